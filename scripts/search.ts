@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { builtInSocket, stopBuiltInEngine } from '../src/core/docker/built-in-engine';
+import { builtInEngineSocket, stopBuiltInEngine } from '../src/core/docker/built-in-engine';
 import { listTopologyContainers } from '../src/core/docker/containers/list-containers';
 import { listTopologyVolumes } from '../src/core/docker/volumes/volumes';
 import { LABEL } from '../src/core/stored/labels';
-import { removeByLabel } from '../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../src/topologies/removal/remove-topology';
 import { copyBuiltImages } from '../test/built-in/copy-images';
 import { bundleEngine, startCopy } from '../test/built-in/own-engine';
 import { Fixture } from '../test/fixtures/fixture';
@@ -302,7 +302,7 @@ live(async (atEnd, ending) => {
     );
     const startCopies = async (): Promise<string[]> => {
       await Promise.all(copies.map((copy) => startCopy(folder, copy, command)));
-      return copies.map(builtInSocket);
+      return copies.map(builtInEngineSocket);
     };
     const stop = async (): Promise<void> => {
       await Promise.all([engine.stop(), ...copies.map((copy) => stopBuiltInEngine(copy, true))]);
@@ -325,6 +325,6 @@ async function removeRemains(): Promise<void> {
   const containers = (await listTopologyContainers(engine)).map(({ rawLabels }) => rawLabels);
   const volumes = (await listTopologyVolumes(engine)).map(({ labels }) => labels);
   for (const id of new Set([...containers, ...volumes].map((labels) => labels[LABEL.topology] ?? '')))
-    await removeByLabel(engine, id);
+    await removeTopologyResources(engine, id);
   await fixture.dispose();
 }

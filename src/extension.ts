@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { commands, Disposable, type ExtensionContext, ExtensionMode, window, workspace } from 'vscode';
-import { topologyLabApi } from './api/api';
+import { createLazyTopologyLabApi } from './api/api';
 import type { TopologyLabApi } from './api/types';
 import { MigrationRegistry } from './core/activity/running-migrations';
 import { setRegistryPrefixSource } from './core/docker/images/registry-prefix';
@@ -9,39 +9,43 @@ import { isLoopback } from './core/model/addresses/addresses';
 import { errorMessage, Failure } from './core/model/failure';
 import type { Log } from './core/model/log';
 import type { EngineMonitor } from './core/monitor/engine-monitor';
-import { EngineSession, EngineSessions, Session } from './core/sessions/engine-sessions';
+import { EngineSession, EngineSessions, MonitoringSession } from './core/sessions/engine-sessions';
 import { TopologyLocks } from './core/sessions/topology-locks';
 import { createMonitor, FEATURES } from './features';
-import type { HostCall } from './protocol';
-import { endAllTraffic } from './topologies/traffic/running-traffic';
+import type { TopologyPageCall } from './protocol';
+import { stopAllTrafficAndRemoveKeys } from './topologies/traffic/running-traffic';
 import { registerAssistantTools } from './ui/assistant-tools';
 import type { CommandId } from './ui/command-ids';
 import { reportComposeProblems } from './ui/compose/lazy-problems';
 import { type CommandContext, createCommandContext } from './ui/core/command-context';
 import { syncContextKeys } from './ui/core/context-keys';
 import { showNotices } from './ui/core/dialogs/inform';
-import { endpointToConnect, engineEndpoint, followDockerContext } from './ui/core/docker-contexts';
+import {
+  engineEndpoint,
+  followDockerContext,
+  resolveEndpointAndStartBuiltIn,
+} from './ui/core/docker-contexts';
 import { t } from './ui/core/localize';
-import { NextStarts } from './ui/core/next-starts';
+import { ComposeNextStartCache } from './ui/core/next-starts';
 import { explainRemoteWindow } from './ui/core/remote-window';
 import { registerReportProvider, showReport } from './ui/core/report-documents';
-import { runCommand } from './ui/core/run-command';
+import { runCommandReportingErrors } from './ui/core/run-command';
 import { settings } from './ui/core/settings';
 import { showStatusBar } from './ui/core/status-bar';
-import { withRowIds } from './ui/core/tree/row-loader';
-import { TopologyView } from './ui/core/tree/tree-view';
+import { replaceElementsWithRowIds } from './ui/core/tree/row-loader';
+import { TopologyTreeView } from './ui/core/tree/tree-view';
 import { ActivityStorage } from './ui/dashboard/activity-storage';
 import { createPanelBackends, DashboardPanels } from './ui/dashboard/panels';
-import { SavedAddresses } from './ui/diagnosis/saved-addresses';
-import { engineLogSource, NodeLogs, podLogSource } from './ui/topologies/node-logs';
-import { registerTasks } from './ui/topologies/tasks';
-import { registerSpecDocuments, TopologyCodeLenses } from './ui/topologies/topology-files';
+import { SavedAddressMonitor } from './ui/diagnosis/saved-addresses';
+import { engineLogSource, NodeLogChannels, podLogSource } from './ui/topologies/node-logs';
+import { registerTopologyTaskProvider } from './ui/topologies/tasks';
+import { registerSpecDiffContentProvider, TopologyCodeLenses } from './ui/topologies/topology-files';
 
 /** What the tests in a real editor inspect; other extensions get only {@link TopologyLabApi}. */
 export interface TestApi extends TopologyLabApi {
   readonly monitor: EngineMonitor;
   readonly context: CommandContext;
-  readonly view: TopologyView;
+  readonly view: TopologyTreeView;
   /** CPU time of the activation, excluding loading the code, ms. */
   readonly activationMs: number;
 }
@@ -55,27 +59,27 @@ export const deactivate = (): Promise<void> => shutDown();
 /** Creates the parts of the extension and connects them. No engine is contacted until something needs one. */
 export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   const cpuAtStart = process.cpuUsage();
-  const channel = window.createOutputChannel('Redis Topology Lab', { log: true });
-  const log = withLogFile(channel);
+  const outputChannel = window.createOutputChannel('Redis Topology Lab', { log: true });
+  const log = withLogFile(outputChannel);
   applyTimeoutScale();
   setRegistryPrefixSource(settings.registryPrefix);
   const migrations = new MigrationRegistry();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
   const sessions = createSessions(context, log, migrations);
-  const addressSession = new Session(
+  const addressSession = new MonitoringSession(
     {
-      monitor: new SavedAddresses(context, log),
+      monitor: new SavedAddressMonitor(context, log),
       intervalMs: settings.pollIntervalMs,
     },
     FEATURES,
   );
-  sessions.setAddressSession(addressSession);
+  sessions.setWatchedAddressSession(addressSession);
   const nodeLogs = sessions.attachToAll((session) => {
     const source =
       session instanceof EngineSession
         ? engineLogSource(session.monitor)
         : podLogSource(addressSession.monitor);
-    return new NodeLogs(source, log);
+    return new NodeLogChannels(source, log);
   });
   const activityStorages = sessions.attachToAll(
     ({ monitor, activity }) => new ActivityStorage(context.workspaceState, activity, monitor.store, log),
@@ -84,24 +88,29 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     const flushes = [...sessions.all, ...activityStorages.bySession.values()].map((one) => one.flush());
     try {
       // The removal of sample data adds to the activity, but may take longer than VS Code waits.
-      const trafficRemoval = endAllTraffic().then(() => Promise.all(sessions.all.map((one) => one.flush())));
+      const trafficRemoval = stopAllTrafficAndRemoveKeys().then(() =>
+        Promise.all(sessions.all.map((one) => one.flush())),
+      );
       await Promise.all([locks.release(), trafficRemoval, ...flushes]);
     } finally {
       // Not among the subscriptions: VS Code disposes of those without waiting for `deactivate`.
       sessions.dispose();
-      channel.dispose();
+      outputChannel.dispose();
     }
   };
-  const view = new TopologyView(sessions, log);
-  const nextStarts: NextStarts = new NextStarts(sessions, log, async ({ id }, examination) =>
-    (await import('./ui/deferred')).nextStartOf(commandContext.forId(id), examination),
+  const view = new TopologyTreeView(sessions, log);
+  const nextStarts: ComposeNextStartCache = new ComposeNextStartCache(
+    sessions,
+    log,
+    async ({ id }, examination) =>
+      (await import('./ui/deferred')).predictNextStart(commandContext.forEngineHosting(id), examination),
   );
-  const runCall = async (id: string, call: HostCall) =>
-    (await import('./ui/deferred')).runPageCall(commandContext.forId(id), id, call);
+  const runDashboardCall = async (id: string, call: TopologyPageCall) =>
+    (await import('./ui/deferred')).runPageCall(commandContext.forEngineHosting(id), id, call);
   const panels: DashboardPanels = new DashboardPanels(
     context,
     createPanelBackends(sessions, migrations, nextStarts),
-    runCall,
+    runDashboardCall,
     log,
   );
   // The environment may hold a password, so it must not be written to disk. Terminals restored after a reload lose it.
@@ -112,7 +121,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     log,
     migrations,
     locks,
-    blockBudgetMs: settings.blockBudgetMs,
+    maxBlockingCallMs: settings.migrationBlockBudgetMs,
     notify: (what, options) => showNotices(log, [{ what, ...options }]),
     isDashboardVisible: (topologyId) => panels.isVisible(topologyId),
     version: String(context.extension.packageJSON.version),
@@ -120,7 +129,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
       panels.open(topologyId, wantedView, preserveFocus),
     followLogs: (nodeId) =>
       nodeLogs.bySession
-        .get(sessions.addressSessionOf(nodeId) ?? sessions.sessionOf(nodeId) ?? sessions.main)
+        .get(sessions.watchedAddressSessionOf(nodeId) ?? sessions.sessionOf(nodeId) ?? sessions.main)
         ?.show(nodeId),
     showReport,
     reveal: (id) => view.reveal(id),
@@ -128,7 +137,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     workspaceState: context.workspaceState,
     globalState: context.globalState,
     storageFolder: context.globalStorageUri.fsPath,
-    showLog: () => channel.show(),
+    showExtensionLog: () => outputChannel.show(),
     nextStarts,
     isTrusted: () => workspace.isTrusted,
   });
@@ -144,11 +153,13 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     syncContextKeys(sessions, migrations, log),
     showStatusBar(sessions, locks),
     new TopologyCodeLenses(sessions),
-    registerSpecDocuments(),
-    registerTasks(commandContext),
+    registerSpecDiffContentProvider(),
+    registerTopologyTaskProvider(commandContext),
     registerAssistantTools(commandContext, context.extension),
     sessions.attachToAll(({ monitor }) => ({ dispose: () => panels.closeAllOf(monitor) })),
-    sessions.attachToEngines((session) => cleanUpInterrupted(commandContext.forId(session.id))),
+    sessions.attachToEngines((session) =>
+      cleanUpInterruptedWork(commandContext.forEngineHosting(session.id)),
+    ),
     reportComposeProblems(nextStarts, log, lintRulesUrl(context.extension.packageJSON)),
     nextStarts,
     panels,
@@ -158,7 +169,7 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     nodeLogs,
     view,
   );
-  const api = topologyLabApi(commandContext, () => import('./ui/deferred'));
+  const api = createLazyTopologyLabApi(commandContext, () => import('./ui/deferred'));
   if (context.extensionMode !== ExtensionMode.Test) return api;
   return {
     ...api,
@@ -181,8 +192,8 @@ export function createSessions(
 ): EngineSessions {
   const sessions: EngineSessions = new EngineSessions((engineSetting) => {
     const monitor: EngineMonitor = createMonitor({
-      endpoint: () => endpointToConnect(engineSetting),
-      chosenEndpoint: () => engineEndpoint(engineSetting),
+      endpoint: () => resolveEndpointAndStartBuiltIn(engineSetting),
+      peekEndpoint: () => engineEndpoint(engineSetting),
       log,
       intervalMs: settings.pollIntervalMs,
       discovery: settings.discovery,
@@ -190,9 +201,14 @@ export function createSessions(
       secrets,
       otherMonitors: () => sessions.all.map((one) => one.monitor).filter((one) => one !== monitor),
     });
-    const isMoving = (id: string) => migrations.progressOf(id) !== undefined;
+    const isMigratingSlots = (id: string) => migrations.progressOf(id) !== undefined;
     return new EngineSession(
-      { requestedEngine: engineSetting, monitor, intervalMs: settings.pollIntervalMs, isMoving },
+      {
+        requestedEngine: engineSetting,
+        monitor,
+        intervalMs: settings.pollIntervalMs,
+        isMovingSlots: isMigratingSlots,
+      },
       FEATURES,
     );
   });
@@ -201,12 +217,12 @@ export function createSessions(
 }
 
 /** Cleans up after drills whose windows were closed, and operations that have left temporary changes, as soon as any are listed. */
-function cleanUpInterrupted(context: CommandContext): Disposable {
+function cleanUpInterruptedWork(context: CommandContext): Disposable {
   const { store } = context.monitor;
-  const runDeferred = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', subject: string): void => {
+  const runDeferred = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', logLabel: string): void => {
     import('./ui/deferred')
       .then((deferred) => deferred[name](context))
-      .catch((error: unknown) => context.log.error(`${subject}: ${errorMessage(error)}`));
+      .catch((error: unknown) => context.log.error(`${logLabel}: ${errorMessage(error)}`));
   };
   const unsubscribe = store.subscribe(({ kind }) => {
     if (kind !== 'list') return;
@@ -264,7 +280,12 @@ function registerCommands(
     ...declaredCommands.map(({ command: id }) =>
       commands.registerCommand(id, async (...args: unknown[]) => {
         const { COMMANDS } = await import('./ui/deferred');
-        await runCommand(context, id, toCommandArguments(args.map(withRowIds)), COMMANDS[id]);
+        await runCommandReportingErrors(
+          context,
+          id,
+          toCommandArguments(args.map(replaceElementsWithRowIds)),
+          COMMANDS[id],
+        );
       }),
     ),
   );

@@ -1,7 +1,7 @@
 // The one place that hands the core and the earlier folders the features they need from later folders.
 
 import { MigrationRegistry } from './core/activity/running-migrations';
-import type { Application, ClosableApplication, Features } from './core/application';
+import type { Application, ClosableApplication, FeatureHooks } from './core/application';
 import {
   EngineMonitor,
   type EngineMonitorOptions,
@@ -9,38 +9,40 @@ import {
 } from './core/monitor/engine-monitor';
 import { EngineSession, EngineSessions, type SessionFeatures } from './core/sessions/engine-sessions';
 import { TopologyLocks } from './core/sessions/topology-locks';
-import { Discovery } from './diagnosis/discovery/discovery';
+import { ServerDiscovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
 import { exerciseTrackerOf } from './learn/exercises/exercise-tracker';
-import { ExerciseProgressWriter, listExercises } from './learn/exercises/exercise-volumes';
+import { ExerciseProgressWriter, listLiveExercises } from './learn/exercises/exercise-volumes';
 import { watchPartitionedWrites } from './topologies/lost-writes/keep-counting';
 
 const loadOnDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
 
-export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
-  createDiscoverer: (options) => new Discovery(options),
-  createDiagnoser: (source, isMoving) => new Diagnostics(source, isMoving),
-  annotatorOf: exerciseTrackerOf,
-  trackProgress: (monitor, diagnostics) =>
+export const FEATURES: MonitorFeatures & SessionFeatures & FeatureHooks = {
+  createDiscoverer: (options) => new ServerDiscovery(options),
+  createDiagnoser: (source, isMigratingSlots) => new Diagnostics(source, isMigratingSlots),
+  createSnapshotAnnotator: exerciseTrackerOf,
+  trackExerciseProgress: (monitor, diagnostics) =>
     new ExerciseProgressWriter(monitor, diagnostics, async (id) =>
-      (await loadOnDemand()).collectExerciseEvidence(monitor, id),
+      (await loadOnDemand()).recordEvidenceForExerciseReport(monitor, id),
     ),
   trackLostWrites: (monitor) =>
-    watchPartitionedWrites(monitor, async (...args) => (await loadOnDemand()).countFromBacklog(...args)),
+    watchPartitionedWrites(monitor, async (...args) =>
+      (await loadOnDemand()).countUnreplicatedWritesFromBacklog(...args),
+    ),
   // Every command looks for interrupted drills, and hardly any finds one.
   undoInterruptedDrills: async (app, ...rest) =>
     app.monitor.store.interruptedDrills.length > 0
       ? (await loadOnDemand()).undoInterruptedDrillsOf(app, ...rest)
       : [],
   observePrograms: async (...args) => (await loadOnDemand()).runWhileObservingPrograms(...args),
-  programNames: async (...args) => (await loadOnDemand()).listProgramNames(...args),
-  beginExerciseAction: async (...args) => (await loadOnDemand()).beginExerciseAction(...args),
+  programNames: async (...args) => (await loadOnDemand()).listConnectedProgramNames(...args),
+  beginExerciseAction: async (...args) => (await loadOnDemand()).prepareToRecordNodeAction(...args),
   async saveExerciseResult(app, id) {
-    const exercises = await listExercises(await app.monitor.connect(), app.monitor.store);
+    const exercises = await listLiveExercises(await app.monitor.connect(), app.monitor.store);
     if (exercises.some(({ topology }) => topology.id === id))
       await (await loadOnDemand()).storeExerciseResult(app, id);
   },
-  nextStartOf: async (...args) => (await loadOnDemand()).nextStartOf(...args),
+  nextStartOf: async (...args) => (await loadOnDemand()).predictNextStart(...args),
 };
 
 export const createMonitor = (options: EngineMonitorOptions): EngineMonitor =>
@@ -50,7 +52,7 @@ export const createMonitor = (options: EngineMonitorOptions): EngineMonitor =>
  * An application without an editor, on a single engine.
  * @param processLabel how other windows and processes refer to this one
  */
-export function createEngineApplication(
+export function createHeadlessApplication(
   monitor: EngineMonitor,
   processLabel: string,
   version: string,
@@ -58,9 +60,9 @@ export function createEngineApplication(
 ): ClosableApplication {
   const migrations = new MigrationRegistry();
   const locks = new TopologyLocks(() => processLabel);
-  const isMoving = (id: string) => migrations.progressOf(id) !== undefined;
+  const isMigratingSlots = (id: string) => migrations.progressOf(id) !== undefined;
   const session = new EngineSession(
-    { requestedEngine: undefined, monitor, intervalMs: () => 1000, isMoving },
+    { requestedEngine: undefined, monitor, intervalMs: () => 1000, isMovingSlots: isMigratingSlots },
     FEATURES,
   );
   const sessions = new EngineSessions(() => session);
@@ -75,9 +77,9 @@ export function createEngineApplication(
     diagnostics,
     locks,
     version,
-    forId: () => app,
+    forEngineHosting: () => app,
     notify,
-    blockBudgetMs: () => 20,
+    maxBlockingCallMs: () => 20,
     async close() {
       await Promise.all([locks.release(), session.flush()]);
       sessions.dispose();

@@ -1,9 +1,9 @@
-import type { ActivityChange, ActivityEntry } from './core/model/activity-entry';
+import type { ActivityEntry, ActivityLogChange } from './core/model/activity-entry';
 import type { ClientAccess } from './core/model/observed/client-access';
 import type { NextStartSummary } from './core/model/observed/next-start';
 import type { FailoverCondition } from './core/model/rules/examination';
 import type { Finding } from './core/model/rules/rule';
-import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
+import type { LastMigrationOutcome, MigrationProgress } from './core/model/slots/migration-progress';
 import type {
   ClusterView,
   DataAnswer,
@@ -24,10 +24,10 @@ import {
 } from './core/model/util/guards';
 import { isRecord, isStringArray } from './core/model/util/json';
 import type { OutagePeriod } from './core/monitor/history/outage-log';
-import type { HistoryData } from './core/monitor/history/replication-history';
+import type { HistorySeriesByNode } from './core/monitor/history/replication-history';
 import { isActivityEntry } from './core/stored/activity';
 import { isRunningDrill, type RunningDrill } from './drills/drill/running-drills';
-import { areConnectedPrograms, type ConnectedProgram } from './drills/programs/program-identity';
+import { type ConnectedProgram, isConnectedProgramList } from './drills/programs/program-identity';
 import { type ConsoleUpdate, isConsoleEntry } from './learn/console/entry';
 import type { PageCall } from './protocol-calls';
 
@@ -40,13 +40,13 @@ type NodeDetailsPart =
   | { readonly note: string };
 
 /** Read at one time, in the user's language, and without secrets. */
-export interface NodeDetails {
+export interface PageNodeDetails {
   readonly notes: readonly string[];
   readonly sections: readonly { readonly title: string; readonly parts: readonly NodeDetailsPart[] }[];
 }
 
 /** Messages from the page to the extension. */
-export type MessageToHost<Call = PageCall> =
+export type MessageToExtension<Call = PageCall> =
   | { readonly kind: 'ready' }
   | { readonly kind: 'call'; readonly id: number; readonly call: Call }
   /** The user chose the table or the diagram; dashboards opened from now on begin with the same. */
@@ -75,7 +75,7 @@ export function readConsoleLayout(value: unknown): ConsoleLayout {
 }
 
 /** Validates a message from the page, but not the call in it; undefined if it is malformed or not one of ours. */
-export function parseToHost(value: unknown): MessageToHost<unknown> | undefined {
+export function parseMessageToExtension(value: unknown): MessageToExtension<unknown> | undefined {
   if (!isRecord(value)) return undefined;
   if (value.kind === 'ready') return { kind: 'ready' };
   if (value.kind === 'showTable' && typeof value.asTable === 'boolean')
@@ -124,7 +124,7 @@ export type MessageToPage =
       /** The extension's clock, ms, from which the page computes ages. */
       readonly now: number;
       /** The last five minutes of every node. */
-      readonly history: HistoryData;
+      readonly history: HistorySeriesByNode;
       /** The newest entries, oldest first. */
       readonly activity: readonly ActivityEntry[];
     }
@@ -133,14 +133,14 @@ export type MessageToPage =
       readonly update: PageUpdate;
       readonly now: number;
       /** Points added since the previous message. `update.order` tells which nodes still exist. */
-      readonly history: HistoryData;
+      readonly history: HistorySeriesByNode;
     }
   /** Changes of the activity since the previous message of this kind, or since hydration. */
-  | ({ readonly kind: 'activity' } & ActivityChange)
+  | ({ readonly kind: 'activity' } & ActivityLogChange)
   /** The migration this window is running, or how the last one ended. Both are undefined if there was none. */
   | ({ readonly kind: 'migration' } & MigrationStatus)
   | ({ readonly kind: 'console' } & ConsoleUpdate)
-  | ({ readonly kind: 'open' } & RequestedView)
+  | ({ readonly kind: 'open' } & RequestedDashboardView)
   /** A node was selected in the tree. If the page shows a node's details, it shows this one's. */
   | { readonly kind: 'selected'; readonly node: string }
   /** Findings, worst first. Until the first of these messages arrives, the page shows none. */
@@ -153,7 +153,7 @@ export type MessageToPage =
   | { readonly kind: 'access'; readonly access: ClientAccess | undefined }
   /** The result of the next start of a Compose project. */
   | { readonly kind: 'nextStart'; readonly next: NextStartSummary | undefined }
-  | { readonly kind: 'step'; readonly status: StepStatus | undefined }
+  | { readonly kind: 'step'; readonly status: ExerciseStepStatus | undefined }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
   /** The drill that is under way; undefined once it has ended. */
@@ -166,13 +166,13 @@ export type MessageToPage =
   | { readonly kind: 'engine'; readonly trouble: Text | undefined }
   /** A call is still in progress; sent every {@link WORKING_INTERVAL_MS} until the reply. */
   | { readonly kind: 'working'; readonly id: number }
-  | { readonly kind: 'reply'; readonly id: number; readonly result: CallResult };
+  | { readonly kind: 'reply'; readonly id: number; readonly result: PageCallResult };
 
 /** Interval of `working` messages, ms. If they stop arriving, the page says that it is still waiting. */
-export const WORKING_INTERVAL_MS = 10_000;
+export const CALL_HEARTBEAT_INTERVAL_MS = 10_000;
 
 /** The state of an exercise's step that one window knows, beyond the notes on the engine. */
-export interface StepStatus {
+export interface ExerciseStepStatus {
   readonly step: number;
   /** Why its checks do not pass. */
   readonly missing?: Text | undefined;
@@ -184,20 +184,20 @@ export interface StepStatus {
 
 export interface MigrationStatus {
   readonly progress?: MigrationProgress | undefined;
-  readonly ended?: MigrationEnd | undefined;
+  readonly ended?: LastMigrationOutcome | undefined;
 }
 
 /** The forms for moving slots. */
-const MOVE_FORMS = ['reshard', 'rebalance', 'drain', 'moveSlot'] as const;
+const SLOT_MOVE_FORMS = ['reshard', 'rebalance', 'drain', 'moveSlot'] as const;
 
-export type MoveForm = (typeof MOVE_FORMS)[number];
+export type SlotMoveForm = (typeof SLOT_MOVE_FORMS)[number];
 
 /**
  * The view that a command asks a dashboard to open: a form, optionally with a node selected, a drill report, the
  * console or a node.
  */
-export type RequestedView =
-  | { readonly form: MoveForm; readonly node?: string }
+export type RequestedDashboardView =
+  | { readonly form: SlotMoveForm; readonly node?: string }
   /** The drill, identified by the time its fault began. */
   | { readonly drill: number }
   /** The id of the node to type on. */
@@ -206,7 +206,7 @@ export type RequestedView =
   | { readonly inspect: string };
 
 /** `value` is the answer to a `QueryCall`; actions have none. */
-export type CallResult =
+export type PageCallResult =
   | { readonly ok: true; readonly value?: unknown }
   | { readonly ok: false; readonly message: string; readonly remedies?: readonly OfferedRemedy[] };
 
@@ -224,7 +224,7 @@ const isUpdatedNode = objectWith({
 const isFinding = objectWith({ id: isString, what: isRecord, evidence: Array.isArray, remedy: isRecord });
 
 const REQUESTED_VIEW_GUARDS: readonly Guard[] = [
-  objectWith({ form: oneOf(MOVE_FORMS), node: optional(isString) }),
+  objectWith({ form: oneOf(SLOT_MOVE_FORMS), node: optional(isString) }),
   objectWith({ drill: isNumber }),
   objectWith({ console: isString }),
   objectWith({ inspect: isString }),
@@ -252,7 +252,7 @@ const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
   access: objectWith({ access: optional(isRecord) }),
   nextStart: objectWith({ next: optional(objectWith({ problems: Array.isArray })) }),
   step: objectWith({ status: optional(isRecord) }),
-  programs: objectWith({ programs: areConnectedPrograms }),
+  programs: objectWith({ programs: isConnectedProgramList }),
   drill: objectWith({ drill: optional(isRunningDrill) }),
   outages: objectWith({ outages: listOf(Array.isArray) }),
   gone: isRecord,
@@ -271,7 +271,7 @@ const DEFAULTS_BY_KIND: Readonly<Record<string, Readonly<Record<string, unknown>
 };
 
 /** Validates the outer structure of a message from the extension; undefined if it is malformed or not one of ours. */
-export function parseToPage(raw: unknown): MessageToPage | undefined {
+export function parseMessageToPage(raw: unknown): MessageToPage | undefined {
   if (!hasKind(raw)) return undefined;
   const message = { ...DEFAULTS_BY_KIND[raw.kind], ...raw };
   return GUARDS_BY_KIND[raw.kind](message) ? message : undefined;

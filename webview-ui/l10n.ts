@@ -25,7 +25,7 @@ const language = document.documentElement.lang || 'en';
 const numberFormat = new Intl.NumberFormat(language);
 const timeFormat = new Intl.DateTimeFormat(language, { timeStyle: 'medium', hourCycle: 'h23' });
 
-export const formatNumber = (n: number): string => numberFormat.format(n);
+export const formatLocalNumber = (n: number): string => numberFormat.format(n);
 export const localizeDuration = (ms: number): string => t('{0}', formatDuration(ms));
 export const formatPercent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 /** The time of day, to the second. */
@@ -35,5 +35,5 @@ export const formatTimeOfDay = (ms: number): string => timeFormat.format(ms);
 export const joinNames = (names: readonly (string | number)[]): string => localize(nameList(names));
 
 /** Joins texts with the display language's form of an English separator. */
-export const localizeAll = (texts: readonly Text[], separator: string): string =>
+export const localizeAndJoin = (texts: readonly Text[], separator: string): string =>
   localize(joinTexts(texts, separator) ?? text(''));

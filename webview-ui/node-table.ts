@@ -1,20 +1,20 @@
 import { peerReportOn } from '../src/core/model/answers/peer-reports';
 import { formatBytes, shortId } from '../src/core/model/format';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
-import { sourceCan } from '../src/core/model/sources';
+import { sourceHasAbility } from '../src/core/model/sources';
 import { lagBytes, nodeAddressOf, observedRole } from '../src/core/model/topology';
-import { formatNumber, localize, t } from './l10n';
+import { formatLocalNumber, localize, t } from './l10n';
 import { el, type VNode } from './rendering/elements';
-import { nodesInDisplayOrder, type PageScene } from './state/scene';
-import { serverVersion } from './versions';
+import { nodesInDisplayOrder, type RenderContext } from './state/scene';
+import { serverVersionLabel } from './versions';
 import { copyButton } from './widgets/copy';
 import { statusIcon } from './widgets/marks';
 
 const EMPTY_CELL = '–';
 
-interface Column {
+interface NodeTableColumn {
   readonly label: string;
-  readonly numeric?: true;
+  readonly isNumeric?: true;
   /** The cell's text. */
   readonly cellText: (node: NodeSnapshot) => string;
   /** The value to sort by, if it is not the text. */
@@ -24,10 +24,10 @@ interface Column {
 let sortOrder: { readonly column: number; readonly descending: boolean } | undefined;
 
 /** All nodes with their figures, as a table that can be sorted and copied, for instance into an incident report. */
-export function nodeTable(scene: PageScene): VNode {
-  const columns = columnsOf(scene);
-  const nodes = inSortedOrder(nodesInDisplayOrder(scene.structure), columns);
-  const { pageActions, selected } = scene;
+export function nodeTable(context: RenderContext): VNode {
+  const columns = columnsOf(context);
+  const nodes = inSortedOrder(nodesInDisplayOrder(context.structure), columns);
+  const { pageActions, selectedNode } = context;
   return el(
     'div',
     { key: 'table', class: 'nodes' },
@@ -48,11 +48,11 @@ export function nodeTable(scene: PageScene): VNode {
           ...nodes.map((node) =>
             el(
               'tr',
-              { key: node.id, class: node === selected ? 'selected' : undefined },
-              ...columns.map(({ cellText, numeric }, i) =>
+              { key: node.id, class: node === selectedNode ? 'selected' : undefined },
+              ...columns.map(({ cellText, isNumeric }, i) =>
                 i === 0
-                  ? el('th', { scope: 'row' }, nodeButton(node, scene))
-                  : el('td', { class: numeric && 'n' }, cellText(node)),
+                  ? el('th', { scope: 'row' }, nodeButton(node, context))
+                  : el('td', { class: isNumeric && 'n' }, cellText(node)),
               ),
             ),
           ),
@@ -63,7 +63,7 @@ export function nodeTable(scene: PageScene): VNode {
   );
 }
 
-const nodeButton = (node: NodeSnapshot, { healthOf, pageActions }: PageScene): VNode =>
+const nodeButton = (node: NodeSnapshot, { healthOf, pageActions }: RenderContext): VNode =>
   el(
     'button',
     {
@@ -76,27 +76,27 @@ const nodeButton = (node: NodeSnapshot, { healthOf, pageActions }: PageScene): V
     node.name,
   );
 
-function columnsOf(scene: PageScene): readonly Column[] {
-  const { snapshot } = scene;
+function columnsOf(context: RenderContext): readonly NodeTableColumn[] {
+  const { snapshot } = context;
   const dataAnswerOf = ({ answer }: NodeSnapshot) => (answer.kind === 'data' ? answer : undefined);
   const numericColumn = (
     read: (node: NodeSnapshot) => number | undefined,
     format: (n: number) => string,
   ) => ({
-    numeric: true as const,
+    isNumeric: true as const,
     cellText: (node: NodeSnapshot) => {
       const value = read(node);
       return value === undefined ? EMPTY_CELL : format(value);
     },
     sortValue: (node: NodeSnapshot) => read(node) ?? -1,
   });
-  const inContainers = sourceCan(snapshot, 'containers');
-  const columns: (Column | false)[] = [
+  const inContainers = sourceHasAbility(snapshot, 'containers');
+  const columns: (NodeTableColumn | false)[] = [
     { label: t('Node'), cellText: (node) => node.name },
-    { label: t('Role'), cellText: (node) => roleLabel(node, scene) },
+    { label: t('Role'), cellText: (node) => nodeRoleLabel(node, context) },
     {
       label: t('State'),
-      cellText: (node) => stateLabel(node, scene),
+      cellText: (node) => nodeStateLabel(node, context),
     },
     ...(snapshot.nodes.some(({ container }) => container?.machine !== undefined)
       ? [{ label: t('Machine'), cellText: ({ container }: NodeSnapshot) => container?.machine ?? EMPTY_CELL }]
@@ -107,14 +107,17 @@ function columnsOf(scene: PageScene): readonly Column[] {
     },
     inContainers && {
       label: t('Published port'),
-      numeric: true,
+      isNumeric: true,
       cellText: ({ container }) => container?.publishedPort?.toString() ?? EMPTY_CELL,
       sortValue: ({ container }) => container?.publishedPort ?? -1,
     },
-    { label: t('Offset'), ...numericColumn((node) => dataAnswerOf(node)?.replication.offset, formatNumber) },
+    {
+      label: t('Offset'),
+      ...numericColumn((node) => dataAnswerOf(node)?.replication.offset, formatLocalNumber),
+    },
     { label: t('Lag'), ...numericColumn((node) => lagBytes(node, snapshot), formatBytes) },
     { label: t('Memory'), ...numericColumn((node) => dataAnswerOf(node)?.server.usedMemory, formatBytes) },
-    { label: t('Server'), cellText: (node) => serverVersion(node) ?? EMPTY_CELL },
+    { label: t('Server'), cellText: (node) => serverVersionLabel(node) ?? EMPTY_CELL },
     inContainers && {
       label: t('Container id'),
       cellText: ({ container }) => (!container ? EMPTY_CELL : shortId(container.id)),
@@ -124,7 +127,7 @@ function columnsOf(scene: PageScene): readonly Column[] {
 }
 
 /** A node's role. The one that a data node was created with says nothing after a failover. */
-export function roleLabel(node: NodeSnapshot, { snapshot }: Pick<PageScene, 'snapshot'>): string {
+export function nodeRoleLabel(node: NodeSnapshot, { snapshot }: Pick<RenderContext, 'snapshot'>): string {
   const role = observedRole(node) ?? peerReportOn(node, snapshot)?.role;
   if (role === 'master') return t('master');
   if (role === 'replica') return t('replica');
@@ -134,36 +137,39 @@ export function roleLabel(node: NodeSnapshot, { snapshot }: Pick<PageScene, 'sna
 }
 
 /** A node's state. For a healthy master, it does not repeat the role, which is shown elsewhere. */
-export function stateLabel(node: NodeSnapshot, { healthOf }: Pick<PageScene, 'healthOf'>): string {
+export function nodeStateLabel(node: NodeSnapshot, { healthOf }: Pick<RenderContext, 'healthOf'>): string {
   const { level, sentence } = healthOf(node);
   return level === 'ok' && observedRole(node) === 'master' ? t('responding') : localize(sentence);
 }
 
 /** A heading that sorts by its column: ascending, then descending, then not at all. */
-function columnHeader({ label, numeric }: Column, column: number, redraw: () => void): VNode {
-  const activeSort = sortOrder?.column === column ? sortOrder : undefined;
-  const sort = () => {
+function columnHeader({ label, isNumeric }: NodeTableColumn, columnIndex: number, redraw: () => void): VNode {
+  const activeSort = sortOrder?.column === columnIndex ? sortOrder : undefined;
+  const cycleSortOrder = () => {
     sortOrder = !activeSort
-      ? { column, descending: false }
+      ? { column: columnIndex, descending: false }
       : activeSort.descending
         ? undefined
-        : { column, descending: true };
+        : { column: columnIndex, descending: true };
     redraw();
   };
   const direction = activeSort ? (activeSort.descending ? 'descending' : 'ascending') : undefined;
   return el(
     'th',
-    { key: label, scope: 'col', class: numeric && 'n', 'aria-sort': direction },
+    { key: label, scope: 'col', class: isNumeric && 'n', 'aria-sort': direction },
     el(
       'button',
-      { type: 'button', on: { click: sort } },
+      { type: 'button', on: { click: cycleSortOrder } },
       label,
       activeSort && (activeSort.descending ? ' ↓' : ' ↑'),
     ),
   );
 }
 
-function inSortedOrder(nodes: readonly NodeSnapshot[], columns: readonly Column[]): readonly NodeSnapshot[] {
+function inSortedOrder(
+  nodes: readonly NodeSnapshot[],
+  columns: readonly NodeTableColumn[],
+): readonly NodeSnapshot[] {
   const sortColumn = sortOrder && columns[sortOrder.column];
   if (!sortColumn) return nodes;
   const { cellText, sortValue } = sortColumn;
@@ -175,12 +181,12 @@ function inSortedOrder(nodes: readonly NodeSnapshot[], columns: readonly Column[
   return [...nodes].sort((a, b) => direction * compare(a, b));
 }
 
-function asMarkdown(columns: readonly Column[], nodes: readonly NodeSnapshot[]): string {
+function asMarkdown(columns: readonly NodeTableColumn[], nodes: readonly NodeSnapshot[]): string {
   const tableRow = (cells: readonly string[]) =>
     `| ${cells.map((c) => c.replaceAll('|', '\\|')).join(' | ')} |`;
   return [
     tableRow(columns.map(({ label }) => label)),
-    tableRow(columns.map(({ numeric }) => (numeric ? '--:' : '---'))),
+    tableRow(columns.map(({ isNumeric }) => (isNumeric ? '--:' : '---'))),
     ...nodes.map((node) => tableRow(columns.map(({ cellText }) => cellText(node)))),
     '',
   ].join('\n');

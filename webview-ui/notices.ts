@@ -1,21 +1,25 @@
 import type { Text } from '../src/core/model/text';
 import { localize, t } from './l10n';
-import { type Child, el, type VNode } from './rendering/elements';
+import { el, type VNode, type VNodeChild } from './rendering/elements';
 import { textButton } from './widgets/controls';
 import { type IconName, icon } from './widgets/icons';
 
 /**
  * Shown until the extension first answers: the outlines of the page's parts, so that nothing jumps when they arrive.
  */
-export function loadingPage(isLate: boolean, trouble: Text | undefined, retry: () => void): VNode {
-  if (trouble)
+export function loadingPage(
+  isExtensionSilent: boolean,
+  engineProblem: Text | undefined,
+  retry: () => void,
+): VNode {
+  if (engineProblem)
     return messagePage(
       'error',
-      localize(trouble),
+      localize(engineProblem),
       t('The topology appears as soon as the engine responds.'),
       tryAgainButton(retry),
     );
-  if (isLate)
+  if (isExtensionSilent)
     return messagePage(
       'sync',
       t('The extension has not responded for {0} s.', 10),
@@ -43,7 +47,7 @@ export const renderErrorPage = (reason: string, retry: () => void): VNode =>
 
 const tryAgainButton = (retry: () => void): VNode => textButton(t('Try Again'), retry, { kind: 'primary' });
 
-const messagePage = (iconName: IconName, title: string, detail: string, ...actions: Child[]): VNode =>
+const messagePage = (iconName: IconName, title: string, detail: string, ...actions: VNodeChild[]): VNode =>
   el(
     'div',
     { key: `instead ${title}`, class: 'nothing', role: 'status' },

@@ -1,45 +1,56 @@
 import './page.css';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
-import type { MessageToHost } from '../src/protocol';
-import { type ConsoleLayout, type MessageToPage, parseToPage, readConsoleLayout } from '../src/protocol';
+import type { MessageToExtension } from '../src/protocol';
+import {
+  type ConsoleLayout,
+  type MessageToPage,
+  parseMessageToPage,
+  readConsoleLayout,
+} from '../src/protocol';
 import { titleBar } from './bar';
-import { announceProgress } from './console/announce';
+import { announceConsoleEntryChange } from './console/announce';
 import { consolePane } from './console/console';
 import { focusConsole } from './console/fields';
-import { isFollowedMaster } from './console/follow';
+import { isCurrentMaster } from './console/follow';
 import { ConsoleModel } from './console/model';
 import { type PersistedConsole, readPersistedConsole } from './console/persisted-console';
-import { ConsoleRoom } from './console/room';
+import { ConsoleSpace } from './console/room';
 import { diagram } from './diagram/diagram';
-import { withPrograms } from './diagram/programs';
-import { drillReport } from './drill/drill-report';
-import { connectedProgramsSection, programsReport } from './drill/programs';
+import { withClientProgramCards } from './diagram/programs';
+import { drillReportView } from './drill/drill-report';
+import { connectedProgramsSection, programImpactReportView } from './drill/programs';
 import { stateHeader } from './header/header';
 import { setTranslations, t } from './l10n';
-import { closeForm, currentDraft, type FormDraft, openForm, reopenForm } from './migration/draft';
+import {
+  closeSlotMoveForm,
+  currentSlotMoveDraft,
+  openSlotMoveForm,
+  reopenSlotMoveForm,
+  type SlotMoveDraft,
+} from './migration/draft';
 import { loadingPage, renderErrorPage, topologyGonePage } from './notices';
-import { adoptStyle } from './rendering/adopt-style';
-import { type Child, el } from './rendering/elements';
-import { onFirstPaint } from './rendering/first-paint';
-import { heightOf, renderOnResize } from './rendering/measure';
+import { adoptEmbeddedStyleSheet } from './rendering/adopt-style';
+import { el, type VNodeChild } from './rendering/elements';
+import { markFirstPaint } from './rendering/first-paint';
+import { observedHeightOf, renderOnResize } from './rendering/measure';
 import { returnFocusAfterMenus } from './rendering/menu-focus';
-import { patch } from './rendering/patch';
-import { reveal } from './rendering/reveal';
-import { withShortNames } from './rendering/short-names';
+import { patchChildren } from './rendering/patch';
+import { scrollIntoViewIfHidden } from './rendering/reveal';
+import { withShortNodeNames } from './rendering/short-names';
 import { registerToolkit } from './rendering/toolkit';
-import { expandEntry } from './side-panel/activity';
+import { expandActivityEntry } from './side-panel/activity';
 import { sidePanel } from './side-panel/side-panel';
-import { countWrite } from './slots/heat/heat';
+import { countConsoleWrite } from './slots/heat/heat';
 import { onThemeChange } from './slots/tints';
-import { moveCursorTo } from './slots/view';
-import { stageActions } from './stage-actions';
-import { reportsSuccess } from './state/events';
-import { HostCalls } from './state/messages';
+import { moveRibbonCursorTo } from './slots/view';
+import { diagramActionRow } from './stage-actions';
+import { reportsSuccessfulOperation } from './state/events';
+import { ExtensionCalls } from './state/messages';
 import { describeProcessingError, describeRefusedMessage } from './state/refusal';
 import { RunningActions } from './state/running-actions';
-import { createScene, type PageActions } from './state/scene';
-import { applyMessage, LOADING_STATE, type PageState } from './state/state';
-import { ACTIVITY_VIEW, readViewState, type ViewState } from './state/view-state';
+import { createRenderContext, type PageActions } from './state/scene';
+import { applyMessageToState, LOADING_STATE, type PageState } from './state/state';
+import { ACTIVITY_SIDE_PANEL, readViewState, type ViewState } from './state/view-state';
 import { hasTraffic, throughputChart } from './throughput-chart';
 import { textButton } from './widgets/controls';
 
@@ -47,75 +58,83 @@ import { textButton } from './widgets/controls';
 interface PersistedState extends Omit<ViewState, 'sidePanel'> {
   readonly topologyId: string;
   readonly selected: string | undefined;
-  readonly form: FormDraft | undefined;
+  readonly form: SlotMoveDraft | undefined;
   readonly console?: PersistedConsole;
 }
 declare function acquireVsCodeApi(): {
-  postMessage(message: MessageToHost): void;
+  postMessage(message: MessageToExtension): void;
   getState(): unknown;
   setState(state: PersistedState): void;
 };
 
 const HYDRATE_TIMEOUT_MS = 10_000;
-const host = acquireVsCodeApi();
+const vscodeApi = acquireVsCodeApi();
 const root = document.getElementById('page') as HTMLElement;
-const calls = new HostCalls((message) => host.postMessage(message));
-const runningActions = new RunningActions((call, onSilence) => calls.ask(call, onSilence), render);
+const extensionCalls = new ExtensionCalls((message) => vscodeApi.postMessage(message));
+const runningActions = new RunningActions(
+  (call, onSilence) => extensionCalls.request(call, onSilence),
+  render,
+);
 let consoleLayout: ConsoleLayout = readConsoleLayout(JSON.parse(root.dataset.console ?? '{}'));
 const consoleModel = new ConsoleModel(
-  (call) => calls.ask(call),
+  (call) => extensionCalls.request(call),
   render,
   (entry, previous) => {
-    announceProgress(entry, previous);
+    announceConsoleEntryChange(entry, previous);
     if (entry.path?.slot === undefined) return;
-    moveCursorTo(entry.path.slot);
-    countWrite();
+    moveRibbonCursorTo(entry.path.slot);
+    countConsoleWrite();
   },
   (change) => {
     persistState();
-    if ('height' in change) rememberLayout({ height: change.height });
+    if ('height' in change) saveConsoleLayout({ height: change.height });
   },
-  readPersistedConsole((host.getState() as Partial<PersistedState> | undefined)?.console) ??
+  readPersistedConsole((vscodeApi.getState() as Partial<PersistedState> | undefined)?.console) ??
     (consoleLayout.height === undefined ? undefined : { height: consoleLayout.height }),
 );
-const consoleRoom = new ConsoleRoom();
+const consoleSpace = new ConsoleSpace();
 let state: PageState = LOADING_STATE;
-let isLate = false;
-let lateTimer: ReturnType<typeof setTimeout> | undefined;
-let view: ViewState = readViewState(host.getState(), root.hasAttribute('data-as-table'));
+let isHydrationOverdue = false;
+let hydrationTimer: ReturnType<typeof setTimeout> | undefined;
+let view: ViewState = readViewState(vscodeApi.getState(), root.hasAttribute('data-as-table'));
 if (
-  consoleLayout.node?.startsWith(`${(host.getState() as Partial<PersistedState> | undefined)?.topologyId}/`)
+  consoleLayout.node?.startsWith(
+    `${(vscodeApi.getState() as Partial<PersistedState> | undefined)?.topologyId}/`,
+  )
 )
   view = { ...view, consoleNode: consoleLayout.node, isConsoleNodePicked: true };
-reopenForm((host.getState() as Partial<PersistedState> | undefined)?.form);
+reopenSlotMoveForm((vscodeApi.getState() as Partial<PersistedState> | undefined)?.form);
 
 const pageActions: PageActions = {
   showInSidePanel(sidePanel) {
     // Showing something else in the side panel closes the form.
-    if (currentDraft()) closeForm(() => {});
+    if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
     const node =
       sidePanel.kind === 'node'
         ? currentNodes().find(({ id, container }) => id === sidePanel.id && container)
         : undefined;
     // A learner clicks a node to type on it. Its details would hide what happens meanwhile.
-    const isTyping =
+    const opensConsoleInstead =
       node && state.kind === 'shown' && state.snapshot.exercise && view.isConsoleOpen !== false;
-    const switchesConsole = node && node.id !== view.consoleNode && root.querySelector('.typing');
+    const switchesConsoleNode = node && node.id !== view.consoleNode && root.querySelector('.typing');
     setView({
       ...view,
-      sidePanel: isTyping ? ACTIVITY_VIEW : sidePanel,
-      ...(node && (isTyping ? pinConsoleTo(node.id) : pinConsoleIfOther(node.id))),
+      sidePanel: opensConsoleInstead ? ACTIVITY_SIDE_PANEL : sidePanel,
+      ...(node && (opensConsoleInstead ? pinConsoleTo(node.id) : pinConsoleIfOther(node.id))),
     });
     // A console that nobody asked for does not interrupt the keyboard's way through the nodes.
-    if (node && (isTyping || view.isConsoleOpen || !root.querySelector(':focus-visible:not(textarea)')))
+    if (
+      node &&
+      (opensConsoleInstead || view.isConsoleOpen || !root.querySelector(':focus-visible:not(textarea)'))
+    )
       focusConsole();
-    if (view.sidePanel.kind !== 'activity' && !switchesConsole)
-      reveal(
+    if (view.sidePanel.kind !== 'activity' && !switchesConsoleNode)
+      scrollIntoViewIfHidden(
         root.querySelector(view.sidePanel.kind === 'node' ? '.side-panel .node-name' : '.side-panel h2'),
       );
   },
   showConsole(isConsoleOpen) {
-    rememberLayout({ isHidden: !isConsoleOpen });
+    saveConsoleLayout({ isHidden: !isConsoleOpen });
     setView({ ...view, isConsoleOpen, drill: undefined });
     if (isConsoleOpen) focusConsole();
     else root.querySelector<HTMLElement>('.bar [aria-expanded]')?.focus();
@@ -130,7 +149,7 @@ const pageActions: PageActions = {
   proposeCommand(nodeName, line) {
     const node = currentNodes().find(({ name }) => name === nodeName);
     if (!node) return;
-    consoleModel.propose(line);
+    consoleModel.proposeLine(line);
     pageActions.setConsoleNode(node.id);
     pageActions.showConsole(true);
   },
@@ -138,24 +157,24 @@ const pageActions: PageActions = {
     const node = currentNodes().find(({ name }) => name === nodeName);
     if (node) pageActions.call({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
   },
-  showDrill(at) {
-    if (currentDraft()) closeForm(() => {});
+  showReport(drillTime) {
+    if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
     const previousDrill = view.drill;
-    setView({ ...view, drill: at });
-    if (at === undefined) root.querySelector<HTMLElement>(`[data-drill="${previousDrill}"]`)?.focus();
+    setView({ ...view, drill: drillTime });
+    if (drillTime === undefined) root.querySelector<HTMLElement>(`[data-drill="${previousDrill}"]`)?.focus();
     else scrollTo(0, 0);
   },
-  showEntry(id) {
-    expandEntry(id);
-    pageActions.showInSidePanel(ACTIVITY_VIEW);
-    reveal(root.querySelector(`[data-entry="${CSS.escape(id)}"]`));
+  showActivityEntry(id) {
+    expandActivityEntry(id);
+    pageActions.showInSidePanel(ACTIVITY_SIDE_PANEL);
+    scrollIntoViewIfHidden(root.querySelector(`[data-entry="${CSS.escape(id)}"]`));
   },
   showTable(asTable) {
     setView({ ...view, asTable });
-    host.postMessage({ kind: 'showTable', asTable });
+    vscodeApi.postMessage({ kind: 'showTable', asTable });
   },
   call: (call) => void runningActions.start(call),
-  ask: (question) => calls.ask(question),
+  request: (question) => extensionCalls.request(question),
   redraw() {
     persistState();
     render();
@@ -175,10 +194,10 @@ const followTreeSelection = (id: string): Partial<ViewState> =>
   consoleModel.draft === '' && consoleModel.paste.state !== 'review' ? pinConsoleIfOther(id) : {};
 
 /** Unlike a click on its card, this shows a node's details in an exercise too. */
-function inspect(id: string): void {
-  if (currentDraft()) closeForm(() => {});
+function showNodeDetails(id: string): void {
+  if (currentSlotMoveDraft()) closeSlotMoveForm(() => {});
   setView({ ...view, sidePanel: { kind: 'node', id }, ...followTreeSelection(id), drill: undefined });
-  reveal(root.querySelector('.side-panel .node-name'));
+  scrollIntoViewIfHidden(root.querySelector('.side-panel .node-name'));
 }
 
 function setView(newView: ViewState): void {
@@ -187,9 +206,9 @@ function setView(newView: ViewState): void {
   render();
 }
 
-function rememberLayout(change: Partial<ConsoleLayout>): void {
+function saveConsoleLayout(change: Partial<ConsoleLayout>): void {
   consoleLayout = { ...consoleLayout, ...change };
-  host.postMessage({ kind: 'consoleLayout', ...consoleLayout });
+  vscodeApi.postMessage({ kind: 'consoleLayout', ...consoleLayout });
 }
 
 function persistState(): void {
@@ -199,37 +218,37 @@ function persistState(): void {
   if (!consoleLayout.node?.startsWith(`${state.snapshot.id}/`))
     consoleLayout = { ...consoleLayout, node: undefined };
   const node = view.isConsoleNodePicked && view.consoleNode;
-  if (node !== consoleLayout.node) rememberLayout({ node });
-  const { sidePanel: _, ...rest } = view;
-  host.setState({
+  if (node !== consoleLayout.node) saveConsoleLayout({ node });
+  const { sidePanel: _, ...persistedView } = view;
+  vscodeApi.setState({
     topologyId: state.snapshot.id,
     selected,
-    ...rest,
-    form: currentDraft(),
+    ...persistedView,
+    form: currentSlotMoveDraft(),
     ...(consoleModel.persisted && { console: consoleModel.persisted }),
   });
 }
 
 /** Requests all data again; the page is rebuilt from the reply. */
 function hydrate(): void {
-  isLate = false;
+  isHydrationOverdue = false;
   if (state.kind === 'loading') state = LOADING_STATE;
-  clearTimeout(lateTimer);
-  lateTimer = setTimeout(() => {
-    isLate = true;
+  clearTimeout(hydrationTimer);
+  hydrationTimer = setTimeout(() => {
+    isHydrationOverdue = true;
     render();
   }, HYDRATE_TIMEOUT_MS);
-  host.postMessage({ kind: 'ready' });
+  vscodeApi.postMessage({ kind: 'ready' });
   render();
 }
 
 function onMessage(message: MessageToPage): void {
   if (message.kind === 'reply') {
-    calls.resolveCall(message.id, message.result);
+    extensionCalls.resolveCall(message.id, message.result);
     return;
   }
   if (message.kind === 'working') {
-    calls.keepWaiting(message.id);
+    extensionCalls.onHeartbeat(message.id);
     return;
   }
   if (message.kind === 'selected') {
@@ -242,14 +261,14 @@ function onMessage(message: MessageToPage): void {
     return;
   }
   if (message.kind === 'open') {
-    if ('drill' in message) pageActions.showDrill(message.drill);
+    if ('drill' in message) pageActions.showReport(message.drill);
     else if ('console' in message) {
       pageActions.setConsoleNode(message.console);
-      if (state.kind === 'shown' && isFollowedMaster(message.console, state.snapshot))
+      if (state.kind === 'shown' && isCurrentMaster(message.console, state.snapshot))
         view = { ...view, isConsoleNodePicked: undefined };
       pageActions.showConsole(true);
-    } else if ('inspect' in message) inspect(message.inspect);
-    else openForm(message.form, message.node);
+    } else if ('inspect' in message) showNodeDetails(message.inspect);
+    else openSlotMoveForm(message.form, message.node);
   }
   // Whoever starts a drill from a report wants to watch it.
   if (
@@ -262,24 +281,28 @@ function onMessage(message: MessageToPage): void {
     setView({ ...view, drill: undefined });
     scrollTo(0, 0);
   }
-  if (message.kind === 'console') consoleModel.receive(message);
+  if (message.kind === 'console') consoleModel.applyUpdate(message);
   if (message.kind === 'hydrate') setTranslations(message.translations);
-  if (message.kind === 'activity' && state.kind === 'shown' && reportsSuccess(state.events, message))
+  if (
+    message.kind === 'activity' &&
+    state.kind === 'shown' &&
+    reportsSuccessfulOperation(state.events, message)
+  )
     runningActions.forgetFailures();
-  const nextState = applyMessage(state, message);
+  const nextState = applyMessageToState(state, message);
   if (!nextState) {
     hydrate();
     return;
   }
-  if (nextState.kind !== 'loading') clearTimeout(lateTimer);
+  if (nextState.kind !== 'loading') clearTimeout(hydrationTimer);
   state = nextState;
   if (message.kind === 'hydrate') persistState();
   render();
-  if (message.kind === 'hydrate') onFirstPaint();
+  if (message.kind === 'hydrate') markFirstPaint();
 }
 
-function pageContent(): readonly Child[] {
-  if (state.kind === 'loading') return [loadingPage(isLate, state.engineProblem, hydrate)];
+function pageContent(): readonly VNodeChild[] {
+  if (state.kind === 'loading') return [loadingPage(isHydrationOverdue, state.engineProblem, hydrate)];
   if (state.kind === 'gone') return [topologyGonePage(state.name)];
   // A console that has been typed in stays, even if its room goes.
   if (view.isConsoleOpen === undefined && consoleModel.draft !== '') {
@@ -287,74 +310,81 @@ function pageContent(): readonly Child[] {
     persistState();
   }
   // Findings use the same room.
-  const fillsRoom =
+  const autoOpensConsole =
     view.isConsoleOpen === undefined &&
     !consoleLayout.isHidden &&
-    consoleRoom.hasRoom &&
+    consoleSpace.fitsBelowDiagram &&
     view.sidePanel.kind !== 'findings';
-  const scene = createScene(
+  const context = createRenderContext(
     state,
-    fillsRoom ? { ...view, isConsoleOpen: true } : view,
+    autoOpensConsole ? { ...view, isConsoleOpen: true } : view,
     consoleModel,
     (owner) => runningActions.of(owner),
     pageActions,
   );
-  if (scene.consoleNode && scene.consoleNode.id !== view.consoleNode) {
-    view = { ...view, consoleNode: scene.consoleNode.id, isConsoleNodePicked: undefined };
+  if (context.consoleNode && context.consoleNode.id !== view.consoleNode) {
+    view = { ...view, consoleNode: context.consoleNode.id, isConsoleNodePicked: undefined };
     // Input that returns to a new page was typed for this node.
     persistState();
   }
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
-  if (scene.drill && !currentDraft())
-    return [el('div', { key: 'sheet', class: 'sheet' }, titleBar(scene), drillReport(scene.drill, scene))];
-  if (scene.programs && !currentDraft())
+  if (context.drill && !currentSlotMoveDraft())
     return [
-      el('div', { key: 'sheet', class: 'sheet' }, titleBar(scene), programsReport(scene.programs, scene)),
+      el('div', { key: 'sheet', class: 'sheet' }, titleBar(context), drillReportView(context.drill, context)),
+    ];
+  if (context.programs && !currentSlotMoveDraft())
+    return [
+      el(
+        'div',
+        { key: 'sheet', class: 'sheet' },
+        titleBar(context),
+        programImpactReportView(context.programs, context),
+      ),
     ];
   const sheet = el(
     'div',
     {
       key: 'sheet',
-      class: `sheet${scene.engineProblem ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
+      class: `sheet${context.engineProblem ? ' stale' : ''}${context.consoleNode ? ' typing' : ''}${context.snapshot.exercise ? ' learning' : ''}`,
     },
     el(
       'div',
       { key: 'skip', class: 'skip' },
       textButton(t('Skip to Nodes'), () => findFocusTarget()?.focus(), { kind: 'second' }),
     ),
-    titleBar(scene),
-    stateHeader(scene),
+    titleBar(context),
+    stateHeader(context),
     el(
       'div',
-      { key: 'cols', class: currentDraft() ? 'cols planning' : 'cols' },
+      { key: 'cols', class: currentSlotMoveDraft() ? 'cols planning' : 'cols' },
       el(
         'div',
-        { key: 'stage', class: 'stage', after: (stage) => void heightOf(stage) },
-        withPrograms(diagram(scene), scene),
-        consolePane(scene),
-        stageActions(scene),
-        hasTraffic(scene) && throughputChart(scene),
-        connectedProgramsSection(scene),
+        { key: 'stage', class: 'stage', after: (stage) => void observedHeightOf(stage) },
+        withClientProgramCards(diagram(context), context),
+        consolePane(context),
+        diagramActionRow(context),
+        hasTraffic(context) && throughputChart(context),
+        connectedProgramsSection(context),
       ),
-      sidePanel(scene),
+      sidePanel(context),
     ),
   );
-  return [withShortNames(sheet, scene.snapshot)];
+  return [withShortNodeNames(sheet, context.snapshot)];
 }
 
 function render(): void {
   try {
     const focused = document.activeElement;
-    patch(root, pageContent());
-    if (state.kind === 'shown' && consoleRoom.measure(state.snapshot, view.asTable)) {
-      patch(root, pageContent());
+    patchChildren(root, pageContent());
+    if (state.kind === 'shown' && consoleSpace.measure(state.snapshot, view.asTable)) {
+      patchChildren(root, pageContent());
       if (focused === document.body && document.hasFocus()) focusConsole();
     }
     // Elsewhere in the editor, such as in the Command Palette, nobody must lose the focus because of this page.
     if (focused && focused !== document.body && !focused.isConnected && document.hasFocus())
       findFocusTarget()?.focus({ preventScroll: true });
   } catch (error) {
-    patch(root, [renderErrorPage(error instanceof Error ? error.message : String(error), hydrate)]);
+    patchChildren(root, [renderErrorPage(error instanceof Error ? error.message : String(error), hydrate)]);
   }
 }
 
@@ -368,7 +398,7 @@ function findFocusTarget(): HTMLElement | null | undefined {
     .find((element) => element);
 }
 
-adoptStyle(root);
+adoptEmbeddedStyleSheet(root);
 registerToolkit();
 returnFocusAfterMenus();
 // After a dialog, VS Code gives the focus to the page, but to none of its elements.
@@ -378,16 +408,16 @@ window.addEventListener('focus', () => {
 renderOnResize(render);
 onThemeChange(render);
 function onRawMessage(raw: unknown): void {
-  const message = parseToPage(raw);
-  const refuse = (why: string) => host.postMessage({ kind: 'refused', why });
+  const message = parseMessageToPage(raw);
+  const reportRefusal = (why: string) => vscodeApi.postMessage({ kind: 'refused', why });
   if (!message) {
-    refuse(describeRefusedMessage(raw));
+    reportRefusal(describeRefusedMessage(raw));
     return;
   }
   try {
     onMessage(message);
   } catch (error) {
-    refuse(describeProcessingError(message.kind, error));
+    reportRefusal(describeProcessingError(message.kind, error));
   }
 }
 

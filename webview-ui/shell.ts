@@ -18,7 +18,7 @@ export interface PageHtmlOptions {
   readonly consoleLayout?: ConsoleLayout;
 }
 
-const ESCAPES: Readonly<Record<string, string>> = {
+const HTML_ESCAPES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
   '>': '&gt;',
@@ -26,7 +26,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => ESCAPES[c] ?? c);
+const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => HTML_ESCAPES[c] ?? c);
 
 /**
  * Returns a program as the text of a script element. The element would end at the first closing tag, and `<!--`
@@ -34,7 +34,7 @@ const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => ESC
  * with an unescaped one is refused.
  * @throws RangeError
  */
-function inlineScript(script: string): string {
+function checkInlineScript(script: string): string {
   if (/<\/?script/i.test(script)) throw new RangeError('the page’s program has a script tag in it');
   return script;
 }
@@ -68,7 +68,7 @@ export function pageHtml({
 <body>
 <main id="page" data-style="${escapeHtml(style)}" data-first="${escapeHtml(JSON.stringify(initialMessages))}" data-console="${escapeHtml(JSON.stringify(consoleLayout ?? {}))}"${asTable ? ' data-as-table' : ''}></main>
 <div id="announcer" class="unseen" aria-live="polite"></div>
-<script nonce="${escapeHtml(nonce)}">${inlineScript(script)}</script>
+<script nonce="${escapeHtml(nonce)}">${checkInlineScript(script)}</script>
 </body>
 </html>
 `;

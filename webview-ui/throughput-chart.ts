@@ -1,14 +1,14 @@
 import type { ActivityEntry } from '../src/core/model/activity-entry';
 import { observedPartitionOf } from '../src/core/model/health/sides';
 import { shardNodesOf } from '../src/core/model/topology';
-import { formatNumber, formatTimeOfDay, localize, localizeDuration, t } from './l10n';
-import { type Child, el, svg, type VNode } from './rendering/elements';
-import { memo, memoEach } from './rendering/memo';
-import { OWNER_COLORS, shardTints } from './slots/tints';
-import type { NodeHistory } from './state/history';
-import type { PageScene } from './state/scene';
-import { heading } from './widgets/controls';
-import { entryIcon } from './widgets/entry-icon';
+import { formatLocalNumber, formatTimeOfDay, localize, localizeDuration, t } from './l10n';
+import { el, svg, type VNode, type VNodeChild } from './rendering/elements';
+import { memoizeLast, memoizeLastByKey } from './rendering/memo';
+import { SHARD_COLORS, shardColorIndexes } from './slots/tints';
+import type { NodeMetricsHistory } from './state/history';
+import type { RenderContext } from './state/scene';
+import { sectionHeading } from './widgets/controls';
+import { activityEntryIcon } from './widgets/entry-icon';
 import { icon } from './widgets/icons';
 
 /**
@@ -30,18 +30,19 @@ const MAX_LAYERS = 8;
 /** Commands per second over time; NaN where nothing was recorded. */
 type Series = Float64Array;
 
-interface Layer {
-  readonly tint: string;
+interface ChartLayer {
+  readonly color: string;
   readonly values: Series;
 }
 
 /** Whether programs have used the topology in the last five minutes. A few typed commands are not worth a chart. */
-export const hasTraffic = (scene: PageScene): boolean => showsTraffic(layersOf(scene, DEFAULT_SPAN_MS));
+export const hasTraffic = (context: RenderContext): boolean =>
+  layersShowTraffic(layersOf(context, DEFAULT_SPAN_MS));
 
 /** This many points in a row count as traffic, however low they are. */
 const MIN_STEADY_POINTS = 5;
 
-const showsTraffic = memo((layers: readonly Layer[]): boolean => {
+const layersShowTraffic = memoizeLast((layers: readonly ChartLayer[]): boolean => {
   let streak = 0;
   return (stackLayers(layers).at(-1)?.top ?? []).some((total) => {
     streak = total > 0 ? streak + 1 : 0;
@@ -50,26 +51,27 @@ const showsTraffic = memo((layers: readonly Layer[]): boolean => {
 });
 
 /** Traffic over the last minutes, with one layer per shard and marks for events. */
-export function throughputChart(scene: PageScene): VNode {
-  const { outage } = scene;
+export function throughputChart(context: RenderContext): VNode {
+  const { outage } = context;
   const span = outage ? OUTAGE_SPAN_MS : DEFAULT_SPAN_MS;
-  const { most, peak, picture } = buildChart(layersOf(scene, span));
+  const { most: axisMax, peak, chartImage } = buildChart(layersOf(context, span));
   return el(
     'section',
     { key: 'throughput-chart', class: 'throughput-chart', 'aria-labelledby': 'throughput-chart-title' },
-    heading(
+    sectionHeading(
       'throughput-chart-title',
       t('Commands per second'),
-      peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', formatNumber(peak))),
+      peak > axisMax &&
+        el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', formatLocalNumber(peak))),
     ),
     el(
       'div',
       { key: 'plot', class: 'plot' },
       el('i', { class: 'guide' }),
-      picture,
-      !outage && el('span', { key: 'max', class: 'max n' }, formatNumber(most)),
-      ...outageBands(scene, span),
-      ...eventPins(scene, span),
+      chartImage,
+      !outage && el('span', { key: 'max', class: 'max n' }, formatLocalNumber(axisMax)),
+      ...outageBands(context, span),
+      ...eventPins(context, span),
     ),
     el(
       'div',
@@ -80,16 +82,16 @@ export function throughputChart(scene: PageScene): VNode {
   );
 }
 
-const buildChart = memo((layers: readonly Layer[]) => {
+const buildChart = memoizeLast((layers: readonly ChartLayer[]) => {
   const stacked = stackLayers(layers);
   const totals = stacked.at(-1)?.top.filter((n) => !Number.isNaN(n)) ?? [];
-  const axisMax = niceMaximum(maxWithoutBursts(totals));
+  const axisMax = roundUpAxisMaximum(maxWithoutBursts(totals));
   const peak = Math.round(Math.max(0, ...totals));
   const label = chartAriaLabel(stacked, Math.max(axisMax, peak));
   return {
     most: axisMax,
     peak,
-    picture: el('div', { class: 'clip', role: 'img', 'aria-label': label }, areaChart(stacked, axisMax)),
+    chartImage: el('div', { class: 'clip', role: 'img', 'aria-label': label }, areaChart(stacked, axisMax)),
   };
 });
 
@@ -113,10 +115,15 @@ function maxWithoutBursts(values: readonly number[]): number {
 }
 
 /** Hatches the current outage and the earlier ones. */
-function outageBands({ outage, outages, asOf, snapshot }: PageScene, span: ChartSpan): readonly Child[] {
-  const positionOf = (at: number): number => Math.min(Math.max(0, 1 - (asOf - at) / span), 1);
-  const since = outage?.since;
-  const earlierOutages = outages.filter(([from, to]) => positionOf(to) > 0 && from < (since ?? asOf));
+function outageBands(
+  { outage, outages, snapshotTime, snapshot }: RenderContext,
+  span: ChartSpan,
+): readonly VNodeChild[] {
+  const positionOf = (at: number): number => Math.min(Math.max(0, 1 - (snapshotTime - at) / span), 1);
+  const outageStart = outage?.since;
+  const earlierOutages = outages.filter(
+    ([from, to]) => positionOf(to) > 0 && from < (outageStart ?? snapshotTime),
+  );
   return [
     ...earlierOutages.map(([from, to]) => {
       const label = t(
@@ -126,7 +133,7 @@ function outageBands({ outage, outages, asOf, snapshot }: PageScene, span: Chart
       );
       const css = {
         left: percentOf(positionOf(from)),
-        right: percentOf(1 - positionOf(Math.min(to, since ?? to))),
+        right: percentOf(1 - positionOf(Math.min(to, outageStart ?? to))),
       };
       return el('div', {
         key: `gap ${from}`,
@@ -137,13 +144,13 @@ function outageBands({ outage, outages, asOf, snapshot }: PageScene, span: Chart
         css,
       });
     }),
-    since !== undefined &&
+    outageStart !== undefined &&
       el(
         'div',
         {
           key: 'gap',
-          class: `gap${positionOf(since) > 0.7 ? ' late' : ''}`,
-          css: { left: percentOf(positionOf(since)) },
+          class: `gap${positionOf(outageStart) > 0.7 ? ' late' : ''}`,
+          css: { left: percentOf(positionOf(outageStart)) },
         },
         el('span', {}, snapshot.shape === 'cluster' ? t('not served') : t('no master')),
       ),
@@ -161,108 +168,114 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 /**
  * Commands executed by masters, per shard. Memoized, because the header draws the same data, and clicks render it again.
  */
-const layersOf = (scene: PageScene, span: ChartSpan): readonly Layer[] =>
+const layersOf = (context: RenderContext, span: ChartSpan): readonly ChartLayer[] =>
   (span === OUTAGE_SPAN_MS ? outageSpanLayers : defaultSpanLayers)(
-    JSON.stringify(tintedNodes(scene)),
-    scene.history,
-    lastPointAt(scene.asOf, span),
+    JSON.stringify(shardColorsAndNodes(context)),
+    context.history,
+    lastPointAt(context.snapshotTime, span),
     span,
   );
 
-type TintedNodes = readonly [tint: number, nodeIds: readonly string[]];
+type ShardColorAndNodes = readonly [tint: number, nodeIds: readonly string[]];
 
-function tintedNodes({ structure: { shards }, snapshot }: PageScene): TintedNodes[] {
-  const tints = shardTints(shards, observedPartitionOf(snapshot));
+function shardColorsAndNodes({ structure: { shards }, snapshot }: RenderContext): ShardColorAndNodes[] {
+  const tints = shardColorIndexes(shards, observedPartitionOf(snapshot));
   return shards.map((shard, i) => [tints[i] ?? i, shardNodesOf(shard).map(({ id }) => id)]);
 }
 
-const defaultSpanLayers = memo(computeLayers);
-const outageSpanLayers = memo(computeLayers);
+const defaultSpanLayers = memoizeLast(computeLayers);
+const outageSpanLayers = memoizeLast(computeLayers);
 
-/** @param shards each shard's color and node ids as JSON, which stays the same while the nodes' answers change */
-function computeLayers(shards: string, history: NodeHistory, end: number, span: ChartSpan): readonly Layer[] {
-  const shardLayers = (JSON.parse(shards) as TintedNodes[]).map(([tint, nodeIds]) => ({
-    tint: OWNER_COLORS[tint % OWNER_COLORS.length] ?? '',
+/** @param shardsJson each shard's color and node ids as JSON, which stays the same while the nodes' answers change */
+function computeLayers(
+  shardsJson: string,
+  history: NodeMetricsHistory,
+  end: number,
+  span: ChartSpan,
+): readonly ChartLayer[] {
+  const shardLayers = (JSON.parse(shardsJson) as ShardColorAndNodes[]).map(([tint, nodeIds]) => ({
+    color: SHARD_COLORS[tint % SHARD_COLORS.length] ?? '',
     values: commandRates(nodeIds, history, end, span),
   }));
   const [first] = shardLayers;
   if (shardLayers.length <= MAX_LAYERS || !first) return shardLayers;
   const values = first.values.map((_, index) =>
-    sumKnown(shardLayers.map((layer) => layer.values[index] ?? Number.NaN)),
+    sumIgnoringNaN(shardLayers.map((layer) => layer.values[index] ?? Number.NaN)),
   );
-  return [{ tint: first.tint, values }];
+  return [{ color: first.color, values }];
 }
 
 function commandRates(
   nodeIds: readonly string[],
-  history: NodeHistory,
+  history: NodeMetricsHistory,
   end: number,
   span: ChartSpan,
 ): Series {
-  const points = POINTS_BY_SPAN[span];
-  const step = span / points;
+  const pointCount = POINTS_BY_SPAN[span];
+  const stepMs = span / pointCount;
   const from = end - span;
-  const sums = new Float64Array(points);
-  const counts = new Float64Array(points);
-  const skips: [before: number, after: number][] = [];
+  const sums = new Float64Array(pointCount);
+  const counts = new Float64Array(pointCount);
+  const skippedRanges: [before: number, after: number][] = [];
   for (const id of nodeIds) {
     let previousPoint: number | undefined;
     history.commands(id)?.forEachAfter(from, (at, value) => {
-      const point = Math.floor((at - from) / step);
-      const isKnown = !Number.isNaN(value) && point < points;
-      if (isKnown && previousPoint !== undefined && point - previousPoint > 1)
-        skips.push([previousPoint, point]);
-      previousPoint = isKnown ? point : undefined;
-      if (!isKnown) return;
+      const point = Math.floor((at - from) / stepMs);
+      const hasValue = !Number.isNaN(value) && point < pointCount;
+      if (hasValue && previousPoint !== undefined && point - previousPoint > 1)
+        skippedRanges.push([previousPoint, point]);
+      previousPoint = hasValue ? point : undefined;
+      if (!hasValue) return;
       sums[point] = (sums[point] ?? 0) + value;
       counts[point] = (counts[point] ?? 0) + 1;
     });
   }
   const means = sums.map((sum, i) => (counts[i] ? sum / (counts[i] ?? 1) : Number.NaN));
   // A long poll interval skips points. They are not a gap: the history marks gaps with a sample that has no value.
-  for (const [before, after] of skips) {
+  for (const [before, after] of skippedRanges) {
     means.fill(((means[before] ?? Number.NaN) + (means[after] ?? Number.NaN)) / 2, before + 1, after);
   }
   return means;
 }
 
 /** The sum of the known values; NaN if there are none. */
-function sumKnown(values: readonly number[]): number {
-  const known = values.filter((value) => !Number.isNaN(value));
-  return known.length === 0 ? Number.NaN : known.reduce((sum, value) => sum + value, 0);
+function sumIgnoringNaN(values: readonly number[]): number {
+  const numbers = values.filter((value) => !Number.isNaN(value));
+  return numbers.length === 0 ? Number.NaN : numbers.reduce((sum, value) => sum + value, 0);
 }
 
 interface StackedLayer {
   /** Undefined to inherit the surrounding color. */
-  readonly tint: string | undefined;
+  readonly color: string | undefined;
   readonly bottom: readonly number[];
   readonly top: readonly number[];
 }
 
 /** Stacks each layer on top of those before it. */
-function stackLayers(layers: readonly Layer[]): readonly StackedLayer[] {
+function stackLayers(layers: readonly ChartLayer[]): readonly StackedLayer[] {
   const length = layers[0]?.values.length ?? 0;
-  const isKnownAt = Array.from({ length }, (_, i) => layers.some(({ values }) => !Number.isNaN(values[i])));
-  let bottom: readonly number[] = isKnownAt.map((isKnown) => (isKnown ? 0 : Number.NaN));
-  return layers.map(({ tint, values }) => {
+  const hasValueAt = Array.from({ length }, (_, i) => layers.some(({ values }) => !Number.isNaN(values[i])));
+  let bottom: readonly number[] = hasValueAt.map((isKnown) => (isKnown ? 0 : Number.NaN));
+  return layers.map(({ color, values }) => {
     const layerBottom = bottom;
     bottom = layerBottom.map((n, i) => n + (Number.isNaN(values[i]) ? 0 : (values[i] ?? 0)));
-    return { tint, bottom: layerBottom, top: bottom };
+    return { color, bottom: layerBottom, top: bottom };
   });
 }
 
 /** A sparkline of all commands of the last minute. */
-export const totalSparkline = (scene: PageScene): Child => sparklineOfAll(layersOf(scene, DEFAULT_SPAN_MS));
+export const totalCommandsSparkline = (context: RenderContext): VNodeChild =>
+  sparklineOfAll(layersOf(context, DEFAULT_SPAN_MS));
 
-const sparklineOfAll = memo((layers: readonly Layer[]) =>
+const sparklineOfAll = memoizeLast((layers: readonly ChartLayer[]) =>
   sparkline(stackLayers(layers).at(-1)?.top.slice(-30) ?? [], 'var(--fg)'),
 );
 
 /** A sparkline of a node's commands of the last minute. */
-export const nodeSparkline = (nodeId: string, { history, asOf }: PageScene): Child =>
-  sparklineOfNode(nodeId, nodeId, history, lastPointAt(asOf));
+export const nodeSparkline = (nodeId: string, { history, snapshotTime }: RenderContext): VNodeChild =>
+  sparklineOfNode(nodeId, nodeId, history, lastPointAt(snapshotTime));
 
-const sparklineOfNode = memoEach((nodeId: string, history: NodeHistory, end: number) => {
+const sparklineOfNode = memoizeLastByKey((nodeId: string, history: NodeMetricsHistory, end: number) => {
   const values: number[] = [];
   history.of(nodeId, 'opsPerSecond')?.forEachAfter(end - 60_000, (_, value) => values.push(value));
   return sparkline(values);
@@ -272,14 +285,14 @@ const sparklineOfNode = memoEach((nodeId: string, history: NodeHistory, end: num
  * The smallest of 10, 20, 50, 100 … that leaves 10 % headroom. A step is much larger than usual fluctuations, so the
  * chart's scale rarely changes.
  */
-export function niceMaximum(value: number): number {
+export function roundUpAxisMaximum(value: number): number {
   if (value <= 10) return 10;
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= value * 1.1) ?? 20 * power;
 }
 
 /** Ranges of consecutive known points: the chart has gaps where nothing was recorded. */
-function knownRanges(values: readonly number[]): readonly (readonly [number, number])[] {
+function rangesWithValues(values: readonly number[]): readonly (readonly [number, number])[] {
   const ranges: [number, number][] = [];
   for (const [i, value] of values.entries()) {
     if (Number.isNaN(value)) continue;
@@ -303,21 +316,21 @@ function areaChart(layers: readonly StackedLayer[], axisMax: number): VNode {
   return svg(
     'svg',
     { class: 'area', viewBox: `0 0 ${width} 100`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-    ...layers.flatMap(({ tint, bottom, top }, i) => {
-      const ranges = knownRanges(top);
+    ...layers.flatMap(({ color, bottom, top }, i) => {
+      const ranges = rangesWithValues(top);
       const topPaths = ranges.map(([a, b]) => linePath(top, a, b, 'M'));
       const fillPaths = ranges.map(([a, b], k) => `${topPaths[k]}${linePath(bottom, b, a, 'L')}Z`);
       return [
         svg('path', {
           key: `fill ${i}`,
           class: 'fill',
-          css: tint ? { '--o': tint } : {},
+          css: color ? { '--o': color } : {},
           d: fillPaths.join(''),
         }),
         svg('path', {
           key: `line ${i}`,
           class: 'line',
-          css: tint ? { '--o': tint } : {},
+          css: color ? { '--o': color } : {},
           d: topPaths.join(''),
         }),
       ];
@@ -326,16 +339,16 @@ function areaChart(layers: readonly StackedLayer[], axisMax: number): VNode {
 }
 
 /** A chart the size of a word, by default in the surrounding color. It begins with the first known value. */
-function sparkline(samples: readonly number[], tint?: string): Child {
+function sparkline(samples: readonly number[], color?: string): VNodeChild {
   const values = samples.slice(samples.findIndex((value) => !Number.isNaN(value)));
-  const known = values.filter((value) => !Number.isNaN(value));
-  if (known.length < 2) return undefined;
+  const numbers = values.filter((value) => !Number.isNaN(value));
+  if (numbers.length < 2) return undefined;
   // With a smaller scale than the chart's, a single command would look like a burst.
-  const axisMax = Math.max(Math.max(...known) * 1.15, niceMaximum(0));
+  const axisMax = Math.max(Math.max(...numbers) * 1.15, roundUpAxisMaximum(0));
   return el(
     'span',
     { key: 'spark', class: 'spark', 'aria-hidden': 'true' },
-    areaChart([{ tint, bottom: values.map((v) => (Number.isNaN(v) ? v : 0)), top: values }], axisMax),
+    areaChart([{ color, bottom: values.map((v) => (Number.isNaN(v) ? v : 0)), top: values }], axisMax),
   );
 }
 
@@ -343,11 +356,11 @@ function chartAriaLabel(layers: readonly StackedLayer[], maxRate: number): strin
   const currentRate = layers.at(-1)?.top.findLast((value) => !Number.isNaN(value));
   return currentRate === undefined
     ? t('No values yet')
-    : t('{0} now, at most {1}', formatNumber(Math.round(currentRate)), formatNumber(maxRate));
+    : t('{0} now, at most {1}', formatLocalNumber(Math.round(currentRate)), formatLocalNumber(maxRate));
 }
 
 /** Only what the user did and what affects who serves clients is marked on the chart. */
-const isPinned = ({ kind, severity }: ActivityEntry): boolean =>
+const isMarkedOnChart = ({ kind, severity }: ActivityEntry): boolean =>
   kind === 'failover' ||
   kind === 'operation' ||
   (kind === 'engine' && severity !== 'info' && severity !== 'good');
@@ -355,10 +368,10 @@ const isPinned = ({ kind, severity }: ActivityEntry): boolean =>
 /** Minimum distance between marks, as a fraction of the width. Of those that would overlap, a failover or else the newest is shown. */
 const MIN_PIN_DISTANCE = 0.03;
 
-function eventPins({ events, asOf, pageActions }: PageScene, span: number): readonly VNode[] {
-  const positionOf = ({ at }: ActivityEntry): number => 1 - (asOf - at) / span;
+function eventPins({ events, snapshotTime, pageActions }: RenderContext, span: number): readonly VNode[] {
+  const positionOf = ({ at }: ActivityEntry): number => 1 - (snapshotTime - at) / span;
   const pinnedEntries: ActivityEntry[] = [];
-  for (const entry of events.filter(isPinned).sort((a, b) => b.at - a.at)) {
+  for (const entry of events.filter(isMarkedOnChart).sort((a, b) => b.at - a.at)) {
     if (positionOf(entry) < 0.01) break;
     if (positionOf(entry) > 1) continue;
     const last = pinnedEntries.at(-1);
@@ -378,9 +391,9 @@ function eventPins({ events, asOf, pageActions }: PageScene, span: number): read
         title: label,
         'aria-label': label,
         css: { left: percentOf(positionOf(entry)) },
-        on: { click: () => pageActions.showEntry(entry.id) },
+        on: { click: () => pageActions.showActivityEntry(entry.id) },
       },
-      icon(entryIcon(entry)),
+      icon(activityEntryIcon(entry)),
     );
   });
 }

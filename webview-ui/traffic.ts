@@ -1,20 +1,25 @@
 import { SAMPLE_KEY_PREFIX } from '../src/core/model/sample-traffic';
-import type { TopologyAction } from '../src/protocol';
-import { formatNumber, t } from './l10n';
-import type { Child } from './rendering/elements';
-import type { PageScene } from './state/scene';
+import type { PageTopologyAction } from '../src/protocol';
+import { formatLocalNumber, t } from './l10n';
+import type { VNodeChild } from './rendering/elements';
+import type { RenderContext } from './state/scene';
 import { textButton } from './widgets/controls';
 
 /** The buttons for sample traffic, as the servers report it: it may come from another window or the command line. */
-export function trafficControls({ snapshot, outage, engineProblem, pageActions }: PageScene): Child[] {
+export function trafficControls({
+  snapshot,
+  outage,
+  engineProblem,
+  pageActions,
+}: RenderContext): VNodeChild[] {
   const servers = snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? answer.server : []));
   if (engineProblem || snapshot.state !== 'complete' || servers.length === 0) return [];
-  const actionHandler = (action: TopologyAction) => () => pageActions.call({ name: 'topology', action });
+  const actionHandler = (action: PageTopologyAction) => () => pageActions.call({ name: 'topology', action });
   // Start and Stop share a key, so that the keyboard focus stays on the button.
   const toggleOptions = { key: 'traffic', kind: 'small' } as const;
   const traffic = servers.find(({ sampleTraffic }) => sampleTraffic)?.sampleTraffic;
   if (traffic) {
-    const rate = formatNumber(traffic.rate);
+    const rate = formatLocalNumber(traffic.rate);
     return [
       textButton(
         traffic.hotKey ? t('Sample: {0}/s, hot key', rate) : t('Sample: {0}/s', rate),
@@ -30,9 +35,10 @@ export function trafficControls({ snapshot, outage, engineProblem, pageActions }
   }
   if (outage) return [];
   const isEmpty = servers.every(({ keys }) => keys === 0);
-  const isLeftOver = !isEmpty && servers.some(({ hasSampleData }) => hasSampleData);
+  const hasLeftoverSampleData = !isEmpty && servers.some(({ hasSampleData }) => hasSampleData);
   return [
-    isLeftOver && textButton(t('Remove Sample Data'), actionHandler('removeTraffic'), { kind: 'small' }),
+    hasLeftoverSampleData &&
+      textButton(t('Remove Sample Data'), actionHandler('removeTraffic'), { kind: 'small' }),
     textButton(t('Start Sample Traffic'), actionHandler('startTraffic'), {
       ...toggleOptions,
       ...(isEmpty && { kind: 'second' }),

@@ -1,12 +1,12 @@
 import type { NodeSnapshot, TopologySnapshot } from '../src/core/model/snapshot';
 
 /** "Valkey 9.1.2"; undefined if the node is not responding. */
-export function serverVersion({ answer }: NodeSnapshot): string | undefined {
+export function serverVersionLabel({ answer }: NodeSnapshot): string | undefined {
   if (answer.kind !== 'data' && answer.kind !== 'sentinel') return undefined;
   return `${answer.server.product === 'valkey' ? 'Valkey' : 'Redis'} ${answer.server.version}`;
 }
 
 /** The versions of all responding nodes: usually one, but several during an upgrade. */
-export function serverVersions(snapshot: TopologySnapshot): string {
-  return [...new Set(snapshot.nodes.map(serverVersion).filter((v) => v !== undefined))].join(', ');
+export function serverVersionsLabel(snapshot: TopologySnapshot): string {
+  return [...new Set(snapshot.nodes.map(serverVersionLabel).filter((v) => v !== undefined))].join(', ');
 }

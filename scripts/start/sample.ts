@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { shortId } from '../../src/core/model/format';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
@@ -8,7 +8,7 @@ import { defaultSpec } from '../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../src/core/model/topology';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import type { Say } from '../../test/lab/say';
@@ -38,7 +38,7 @@ export const healthySampleRow = new RegExp(`^${NAME}\\b.*2 of 2 replicas in sync
 /** Runs an action with a monitor of the engine that `docker` uses. */
 async function withLab<T>(act: (monitor: EngineMonitor) => Promise<T>): Promise<T> {
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   try {
@@ -64,7 +64,7 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
       say('using the sample topology from last time');
     } else {
       say('creating a sample topology: 1 master, 2 replicas, 3 sentinels');
-      const spec = await choosePorts(await monitor.connect(), defaultSpec('sentinel', NAME, image));
+      const spec = await withFreePortRanges(await monitor.connect(), defaultSpec('sentinel', NAME, image));
       await createTopology(monitor, spec, {}, quietly);
       await monitor.refresh();
     }

@@ -4,22 +4,28 @@ import { Failure } from '../core/model/failure';
 import { NEVER_ABORTED, type OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { render } from '../core/model/text';
-import { findSession, findTopology } from '../core/sessions/lookup';
+import { findAndQueryTopology, requireEngineSession } from '../core/sessions/lookup';
 import { diagnoseTopology } from '../diagnosis/findings/diagnose';
 import { repairTopology } from '../diagnosis/repair/repair';
 import { proposeApply } from '../topologies/apply/apply';
-import { changeRequest, toPlainApplyResult } from '../topologies/apply/requested-changes';
-import { seedOf } from '../topologies/backup/seed';
+import { applyRequestForFields, toApplyResultJson } from '../topologies/apply/requested-changes';
+import { seedDataFromFields } from '../topologies/backup/seed';
 import { proposeFailover } from '../topologies/failover/failover';
-import { listTopologies, openTopology, readTopology } from '../topologies/find-topologies';
+import { listTopologies, prepareTopologyForChange, readTopology } from '../topologies/find-topologies';
 import { waitForLoadedTopology } from '../topologies/loaded-topology';
 import { proposeReshard } from '../topologies/slots/migration';
 import { specFromFields } from '../topologies/topology-file/topology-fields';
-import { proposeCreation, proposeTopologyRemoval } from '../topologies/up/propose-creation';
-import { plainFailover, plainFinding, plainRepair, plainReshard, plainTopology } from './core/plain-topology';
+import { proposeTopologyCreation, proposeTopologyRemoval } from '../topologies/up/propose-creation';
+import {
+  toPublicFailoverResult,
+  toPublicFinding,
+  toPublicRepairResult,
+  toPublicReshardResult,
+  toPublicTopology,
+} from './core/plain-topology';
 import type * as Api from './types';
 
-const contextOf = ({
+const operationContextOf = ({
   signal = NEVER_ABORTED,
   onStep,
   acceptLoss,
@@ -35,22 +41,22 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
   // A caller without types may pass no id, which must not select the only topology.
   const readById = (id: string): Promise<TopologySnapshot> => readTopology(app, String(id));
   const openForChange = async (id: string, options: Api.ChangeOptions | undefined) => {
-    const operation = contextOf(options);
-    const topology = await openTopology(app, String(id), operation);
-    return { here: app.forId(topology.id), topology, operation };
+    const operation = operationContextOf(options);
+    const topology = await prepareTopologyForChange(app, String(id), operation);
+    return { engineApp: app.forEngineHosting(topology.id), topology, operation };
   };
   return {
     list: async () =>
-      (await listTopologies(app)).map(({ session, topology }) => plainTopology(topology, session.name)),
+      (await listTopologies(app)).map(({ session, topology }) => toPublicTopology(topology, session.name)),
     async snapshot(idOrName) {
-      const match = await findTopology(sessions, idOrName);
-      return match && plainTopology(match.topology, match.session.name);
+      const match = await findAndQueryTopology(sessions, idOrName);
+      return match && toPublicTopology(match.topology, match.session.name);
     },
     async findings(idOrName) {
       const { id } = await readById(idOrName);
-      const { topology, findings } = await diagnoseTopology(app.forId(id), id);
+      const { topology, findings } = await diagnoseTopology(app.forEngineHosting(id), id);
       assertFindingsShown(topology);
-      return findings.map((finding) => plainFinding(finding, topology.nodes));
+      return findings.map((finding) => toPublicFinding(finding, topology.nodes));
     },
     async create(fields, options = {}) {
       const { password, engine } = options;
@@ -59,41 +65,50 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
         password === undefined ? fields : { ...fields, auth: 'password' },
         String(fields.name),
       );
-      const session = engine === undefined ? sessions.main : findSession(sessions, engine);
-      const { run } = await proposeCreation(app.forId(session.id), spec, password, seedOf(fields));
-      const id = await run(contextOf(options));
-      return plainTopology(await readById(id), session.name);
+      const session = engine === undefined ? sessions.main : requireEngineSession(sessions, engine);
+      const { run } = await proposeTopologyCreation(
+        app.forEngineHosting(session.id),
+        spec,
+        password,
+        seedDataFromFields(fields),
+      );
+      const id = await run(operationContextOf(options));
+      return toPublicTopology(await readById(id), session.name);
     },
     async apply(id, changes, options) {
-      const { here: engineApp, topology, operation } = await openForChange(id, options);
-      const proposal = await proposeApply(engineApp, topology, changeRequest(changes), operation);
-      return toPlainApplyResult(await proposal.run(operation));
+      const { engineApp, topology, operation } = await openForChange(id, options);
+      const proposal = await proposeApply(engineApp, topology, applyRequestForFields(changes), operation);
+      return toApplyResultJson(await proposal.run(operation));
     },
     async failOver(id, node, options) {
-      const { here: engineApp, topology, operation } = await openForChange(id, options);
-      const loaded = await waitForLoadedTopology(engineApp, topology, 'failOver', operation);
-      return plainFailover(await proposeFailover(engineApp, loaded, { node }).run(operation));
+      const { engineApp, topology, operation } = await openForChange(id, options);
+      const loadedTopology = await waitForLoadedTopology(engineApp, topology, 'failOver', operation);
+      return toPublicFailoverResult(
+        await proposeFailover(engineApp, loadedTopology, { node }).run(operation),
+      );
     },
     async reshard(id, request, options) {
-      const { here: engineApp, topology, operation } = await openForChange(id, options);
-      const loaded = await waitForLoadedTopology(engineApp, topology, 'moveSlots', operation);
-      return plainReshard(await proposeReshard(engineApp, loaded, request).run(operation));
+      const { engineApp, topology, operation } = await openForChange(id, options);
+      const loadedTopology = await waitForLoadedTopology(engineApp, topology, 'moveSlots', operation);
+      return toPublicReshardResult(await proposeReshard(engineApp, loadedTopology, request).run(operation));
     },
     async repair(id, finding, options = {}) {
-      const { here: engineApp, topology, operation } = await openForChange(id, options);
+      const { engineApp, topology, operation } = await openForChange(id, options);
       const request = { finding: String(finding), strategy: options.strategy ?? options.way };
       const { repaired, summary } = await repairTopology(engineApp, topology.id, request, operation);
       if (repaired.length === 0) throw new Failure(summary);
     },
     async repairAll(id, options = {}) {
-      const { here: engineApp, topology, operation } = await openForChange(id, options);
-      return plainRepair(
+      const { engineApp, topology, operation } = await openForChange(id, options);
+      return toPublicRepairResult(
         await repairTopology(engineApp, topology.id, { strategy: options.strategy }, operation),
       );
     },
     async remove(id, options) {
       const topology = await readById(id);
-      await proposeTopologyRemoval(app.forId(topology.id), topology).run(contextOf(options));
+      await proposeTopologyRemoval(app.forEngineHosting(topology.id), topology).run(
+        operationContextOf(options),
+      );
     },
   };
 }

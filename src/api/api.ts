@@ -3,7 +3,7 @@ import type { apiCalls } from './api-calls';
 import type { TopologyLabApi } from './types';
 
 /** The API for other extensions. Its code is loaded on first use, to keep the activation short. */
-export function topologyLabApi(
+export function createLazyTopologyLabApi(
   app: Application,
   load: () => Promise<{ readonly apiCalls: typeof apiCalls }>,
 ): TopologyLabApi {

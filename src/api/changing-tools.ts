@@ -1,33 +1,36 @@
-import { describeStartCaveat } from '../compose/describe-start';
-import { nextStartAfterOperation } from '../compose/projects/next-start';
+import { describeNextStartCaveat } from '../compose/describe-start';
+import { predictNextStartAfterOperation } from '../compose/projects/next-start';
 import { renderMarkdown } from '../core/document';
 import { render, text } from '../core/model/text';
-import { guessedEdits, planRepairs } from '../diagnosis/repair/preview-repairs';
+import { editsForUnreadNodes, planRepairs } from '../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../diagnosis/repair/propose-repair';
 import { proposeDrill } from '../drills/drill/drill';
-import { drillDocument } from '../drills/drill/drill-reports';
+import { drillReportDocument } from '../drills/drill/drill-reports';
 import { describeFailoverOutcome, proposeFailover } from '../topologies/failover/failover';
 import { proposeReshard } from '../topologies/slots/migration';
-import { nextStartToolLines } from './compose/masked-patch';
-import { plainRepair } from './core/plain-topology';
-import { type AssistantTool, defineChangingTool } from './core/tool';
+import { describeNextStartForAssistant } from './compose/masked-patch';
+import { toPublicRepairResult } from './core/plain-topology';
+import { type AssistantTool, defineToolWithConfirmation } from './core/tool';
 
 /** Promoting a replica after its master is lost is not offered: a person has to weigh what would be lost. */
-export const failOverTool: AssistantTool = defineChangingTool(
+export const failOverTool: AssistantTool = defineToolWithConfirmation(
   'failOver',
   ({ topology }) => text('Failover of {0}', topology),
-  async (app, { topology, node }, open) => {
-    const snapshot = await open(topology);
+  async (app, { topology, node }, openToolTopology) => {
+    const snapshot = await openToolTopology(topology);
     const proposal = proposeFailover(app, snapshot, { node });
     return {
       question: proposal,
       async run({ operation, translate }) {
         const outcome = describeFailoverOutcome(await proposal.run(operation));
-        const nextStart = await nextStartAfterOperation(app, snapshot);
+        const nextStart = await predictNextStartAfterOperation(app, snapshot);
         return [
           outcome,
           ...(nextStart?.problems.length
-            ? ['', ...(await nextStartToolLines(app, nextStart, topology, { operation, translate }))]
+            ? [
+                '',
+                ...(await describeNextStartForAssistant(app, nextStart, topology, { operation, translate })),
+              ]
             : []),
         ];
       },
@@ -35,11 +38,11 @@ export const failOverTool: AssistantTool = defineChangingTool(
   },
 );
 
-export const drillTool: AssistantTool = defineChangingTool(
+export const drillTool: AssistantTool = defineToolWithConfirmation(
   'drill',
   ({ topology }) => text('Failure drill on {0}', topology),
-  async (app, input, open) => {
-    const topology = await open(input.topology);
+  async (app, input, openToolTopology) => {
+    const topology = await openToolTopology(input.topology);
     const proposal = await proposeDrill(app, topology, {
       ...input,
       holdMs: input.holdSeconds === undefined ? undefined : input.holdSeconds * 1000,
@@ -47,18 +50,18 @@ export const drillTool: AssistantTool = defineChangingTool(
     return {
       question: proposal,
       async run({ operation, translate }) {
-        const document = drillDocument(topology.name, await proposal.run(operation));
+        const document = drillReportDocument(topology.name, await proposal.run(operation));
         return [renderMarkdown(document, (message) => render(message, translate))];
       },
     };
   },
 );
 
-export const reshardTool: AssistantTool = defineChangingTool(
+export const reshardTool: AssistantTool = defineToolWithConfirmation(
   'reshard',
   ({ topology }) => text('Moving slots in {0}', topology),
-  async (app, input, open) => {
-    const proposal = proposeReshard(app, await open(input.topology), input);
+  async (app, input, openToolTopology) => {
+    const proposal = proposeReshard(app, await openToolTopology(input.topology), input);
     return {
       question: proposal.lines.length === 0 ? undefined : { ...proposal, remarks: await proposal.estimate() },
       async run({ operation }) {
@@ -69,22 +72,22 @@ export const reshardTool: AssistantTool = defineChangingTool(
   },
 );
 
-export const repairTool: AssistantTool = defineChangingTool(
+export const repairTool: AssistantTool = defineToolWithConfirmation(
   'repair',
   ({ topology }) => text('Repairing {0}', topology),
-  async (app, input, open) => {
-    const { id } = await open(input.topology);
+  async (app, input, openToolTopology) => {
+    const { id } = await openToolTopology(input.topology);
     const request = { finding: input.finding, strategy: input.strategy };
     const preview = await planRepairs(app, id, request);
     const proposal = proposeRepair(app, preview, request);
-    const edits = guessedEdits(preview.plans, preview.nextStart);
+    const edits = editsForUnreadNodes(preview.plans, preview.nextStart);
     return {
       question:
         preview.plans.length > 0 ? { ...proposal, remarks: [...proposal.remarks, ...edits] } : undefined,
-      async run({ operation, decide, translate }) {
-        const outcome = await proposeRepair(app, preview, request, decide).run(operation);
-        const result = plainRepair(outcome, translate);
-        const caveat = describeStartCaveat(outcome.nextStart);
+      async run({ operation, resolveKeyConflict, translate }) {
+        const outcome = await proposeRepair(app, preview, request, resolveKeyConflict).run(operation);
+        const result = toPublicRepairResult(outcome, translate);
+        const caveat = describeNextStartCaveat(outcome.nextStart);
         return [
           result.resolved
             ? `Repaired and verified: ${result.summary}${caveat ? `; ${render(caveat)}` : ''}`
@@ -99,7 +102,7 @@ export const repairTool: AssistantTool = defineChangingTool(
           ...(outcome.nextStart
             ? [
                 '',
-                ...(await nextStartToolLines(app, outcome.nextStart, input.topology, {
+                ...(await describeNextStartForAssistant(app, outcome.nextStart, input.topology, {
                   operation,
                   translate,
                 })),

@@ -6,7 +6,7 @@ import { listTool, readTopologyTool } from './diagnosis/reading-tools';
 import { applyTool, createTool, removeTool } from './topologies/lifecycle-tools';
 
 /** All tools. In the manifest and for MCP, their names begin with `redisTopology_`. */
-export const TOOLS: Readonly<Record<ToolName, AssistantTool>> = {
+export const ASSISTANT_TOOLS: Readonly<Record<ToolName, AssistantTool>> = {
   list: listTool,
   read: readTopologyTool,
   lint: lintTool,

@@ -1,26 +1,26 @@
 import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerCreateOptions, EndpointSettings } from 'dockerode';
-import { extractionFolder, packArchive, pathStat, unpackArchive } from './archives';
+import { extractionFolder, packArchive, pathStatHeader, unpackArchive } from './archives';
 import type { EngineContainer } from './container';
 import { parseSignal } from './container-options';
 import { containerInspectResponse, containerListItem } from './container-views';
-import { type Containers, endpointFor } from './containers';
+import { type ContainerManager, networkEndpointFromSettings } from './containers';
 import type { EventBus } from './events';
-import type { ExecOptions, Execs } from './execs';
-import { API_VERSION, type ApiRequest, type ApiRoute, readJson, route } from './http';
-import { type Images, imageInspectResponse, imageListItem } from './images';
-import { sendLog, tailOffset } from './log-file';
-import { gatewayOf, type NetworkCreateOptions, type NetworkRecord, type Networks } from './networks';
-import { conflict, HttpError, unsupported } from './refusal';
-import { type Volumes, volumeInspectResponse } from './volumes';
+import type { ExecManager, ExecOptions } from './execs';
+import { API_VERSION, type ApiRequest, type ApiRoute, defineRoute, readJsonBody } from './http';
+import { type ImageManager, imageInspectResponse, imageListItem } from './images';
+import { offsetOfLastLines, sendLog } from './log-file';
+import { gatewayOf, type NetworkCreateOptions, type NetworkManager, type NetworkRecord } from './networks';
+import { conflictError, HttpError, unsupportedError } from './refusal';
+import { type VolumeManager, volumeInspectResponse } from './volumes';
 
 export interface EngineServices {
-  readonly images: Images;
-  readonly volumes: Volumes;
-  readonly networks: Networks;
-  readonly containers: Containers;
-  readonly execs: Execs;
+  readonly images: ImageManager;
+  readonly volumes: VolumeManager;
+  readonly networks: NetworkManager;
+  readonly containers: ContainerManager;
+  readonly execs: ExecManager;
   readonly events: EventBus;
 }
 
@@ -37,9 +37,9 @@ export function apiRoutes(services: EngineServices): ApiRoute[] {
 }
 
 const engineRoutes = ({ events }: EngineServices): ApiRoute[] => [
-  route('GET', '/_ping', 200, () => 'OK'),
-  route('HEAD', '/_ping', 200, () => 'OK'),
-  route('GET', '/version', 200, () => ({
+  defineRoute('GET', '/_ping', 200, () => 'OK'),
+  defineRoute('HEAD', '/_ping', 200, () => 'OK'),
+  defineRoute('GET', '/version', 200, () => ({
     Platform: { Name: 'Built-in engine' },
     Version: '1.0 (built-in)',
     ApiVersion: API_VERSION,
@@ -49,7 +49,7 @@ const engineRoutes = ({ events }: EngineServices): ApiRoute[] => [
     KernelVersion: release(),
     Components: [],
   })),
-  route('GET', '/events', 200, ({ query, response }) =>
+  defineRoute('GET', '/events', 200, ({ query, response }) =>
     events.stream(response, query.get('since'), parseFilters(query)),
   ),
 ];
@@ -59,16 +59,18 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
     method: string,
     path: string,
     status: number,
-    handler: (container: EngineContainer, call: ApiRequest) => unknown,
+    handler: (container: EngineContainer, request: ApiRequest) => unknown,
   ): ApiRoute =>
-    route(method, `/containers/([^/]+)${path}`, status, (call) => handler(containers.find(call.name), call));
+    defineRoute(method, `/containers/([^/]+)${path}`, status, (request) =>
+      handler(containers.find(request.name), request),
+    );
   return [
-    route('GET', '/containers/json', 200, ({ query }) => {
+    defineRoute('GET', '/containers/json', 200, ({ query }) => {
       const { label = [], name = [], status = [], id = [], volume = [] } = parseFilters(query);
-      const all = isSet(query, 'all') || status.length > 0;
+      const includesStopped = isQueryFlagSet(query, 'all') || status.length > 0;
       return containers
         .list()
-        .filter(({ record, state }) => all || record.running || status.includes(state))
+        .filter(({ record, state }) => includesStopped || record.running || status.includes(state))
         .filter(({ record }) => hasLabels(record.config.Labels, label))
         .filter(({ record }) => name.every((part) => `/${record.name}`.includes(part)))
         .filter((one) => id.every((prefix) => one.id.startsWith(prefix)))
@@ -76,8 +78,8 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
         .map((container) => containerListItem(container, networks.list()))
         .filter(({ Mounts }) => volume.length === 0 || Mounts.some(({ Name }) => volume.includes(Name)));
     }),
-    route('POST', '/containers/create', 201, async ({ query, body }) => {
-      const createOptions = await readJson<ContainerCreateOptions>(body);
+    defineRoute('POST', '/containers/create', 201, async ({ query, body }) => {
+      const createOptions = await readJsonBody<ContainerCreateOptions>(body);
       return {
         Id: (await containers.create(createOptions, query.get('name') ?? undefined)).id,
         Warnings: [],
@@ -102,39 +104,47 @@ function containerRoutes({ containers, networks }: EngineServices): ApiRoute[] {
       containers.rename(container, query.get('name') ?? ''),
     ),
     containerRoute('DELETE', '', 204, (container, { query }) =>
-      containers.remove(container, { force: isSet(query, 'force'), volumes: isSet(query, 'v') }),
+      containers.remove(container, {
+        force: isQueryFlagSet(query, 'force'),
+        volumes: isQueryFlagSet(query, 'v'),
+      }),
     ),
     containerRoute('POST', '/wait', 200, waitForContainer),
-    containerRoute('POST', '/attach', 200, attach),
+    containerRoute('POST', '/attach', 200, attachToContainer),
     containerRoute('GET', '/logs', 200, async (container, { query, hijack }) => {
-      if (Number(query.get('since') ?? 0) || Number(query.get('until') ?? 0) || isSet(query, 'timestamps'))
-        throw unsupported('tell when something was logged');
+      if (
+        Number(query.get('since') ?? 0) ||
+        Number(query.get('until') ?? 0) ||
+        isQueryFlagSet(query, 'timestamps')
+      )
+        throw unsupportedError('tell when something was logged');
       const tail = query.get('tail') ?? 'all';
       const { log } = container.outputFiles;
-      const startOffset = tail === 'all' ? 0 : tailOffset(log, Number(tail));
-      const ended = isSet(query, 'follow') && container.record.running ? container.nextExit() : undefined;
-      await sendLog(log, startOffset, hijack().output, ended);
+      const startOffset = tail === 'all' ? 0 : offsetOfLastLines(log, Number(tail));
+      const containerExit =
+        isQueryFlagSet(query, 'follow') && container.record.running ? container.nextExit() : undefined;
+      await sendLog(log, startOffset, hijack().output, containerExit);
     }),
     containerRoute('GET', '/stats', 200, async (container, { query }) => {
-      if (query.get('stream') !== 'false') throw unsupported('go on telling what a container uses');
-      const firstSample = { used: container.processorTime(), at: new Date() };
+      if (query.get('stream') !== 'false') throw unsupportedError('go on telling what a container uses');
+      const firstSample = { used: container.cpuTimeNs(), at: new Date() };
       await sleep(1000);
       return {
         preread: firstSample.at.toISOString(),
         read: new Date().toISOString(),
         precpu_stats: { cpu_usage: { total_usage: firstSample.used } },
-        cpu_stats: { cpu_usage: { total_usage: container.processorTime() } },
+        cpu_stats: { cpu_usage: { total_usage: container.cpuTimeNs() } },
       };
     }),
     containerRoute('HEAD', '/archive', 200, (container, { query, response }) => {
       const path = query.get('path') ?? '';
-      const stat = pathStat(containers.rootForPath(container, path), path);
+      const stat = pathStatHeader(containers.rootForPath(container, path), path);
       response.writeHead(200, { 'X-Docker-Container-Path-Stat': stat }).end();
     }),
     containerRoute('GET', '/archive', 200, async (container, { query, response }) => {
       const path = query.get('path') ?? '';
       const root = containers.rootForPath(container, path);
-      const stat = pathStat(root, path);
+      const stat = pathStatHeader(root, path);
       response.writeHead(200, { 'Content-Type': 'application/x-tar', 'X-Docker-Container-Path-Stat': stat });
       await packArchive(root, path, response);
     }),
@@ -154,35 +164,35 @@ async function waitForContainer(container: EngineContainer, { query, response }:
   response.end(JSON.stringify({ StatusCode: await exit }));
 }
 
-async function attach(container: EngineContainer, { query, hijack }: ApiRequest): Promise<void> {
-  const ended = container.nextExit();
-  const startOffset = tailOffset(container.outputFiles.log, 0);
+async function attachToContainer(container: EngineContainer, { query, hijack }: ApiRequest): Promise<void> {
+  const containerExit = container.nextExit();
+  const startOffset = offsetOfLastLines(container.outputFiles.log, 0);
   const { input, output } = hijack();
   const { OpenStdin, StdinOnce } = container.record.config;
-  if (isSet(query, 'stdin') && OpenStdin) {
+  if (isQueryFlagSet(query, 'stdin') && OpenStdin) {
     input.on('data', (chunk) => container.input?.write(chunk));
     const onDetach = (): void => {
       if (StdinOnce) container.input?.end();
     };
     for (const event of ['end', 'close', 'error']) input.on(event, onDetach);
   }
-  await sendLog(container.outputFiles.log, startOffset, output, ended);
+  await sendLog(container.outputFiles.log, startOffset, output, containerExit);
 }
 
 function execRoutes({ containers, execs }: EngineServices): ApiRoute[] {
   return [
-    route('POST', '/containers/([^/]+)/exec', 201, async ({ name, body }) => ({
-      Id: execs.create(containers.find(name), await readJson<ExecOptions>(body)),
+    defineRoute('POST', '/containers/([^/]+)/exec', 201, async ({ name, body }) => ({
+      Id: execs.create(containers.find(name), await readJsonBody<ExecOptions>(body)),
     })),
-    route('POST', '/exec/([^/]+)/start', 200, async ({ name, body, hijack }) => {
+    defineRoute('POST', '/exec/([^/]+)/start', 200, async ({ name, body, hijack }) => {
       const exec = execs.find(name);
-      const { Detach } = await readJson<{ Detach?: boolean }>(body);
+      const { Detach } = await readJsonBody<{ Detach?: boolean }>(body);
       await execs.start(exec, Detach ? undefined : hijack);
     }),
-    route('POST', '/exec/([^/]+)/resize', 200, ({ name, query }) =>
+    defineRoute('POST', '/exec/([^/]+)/resize', 200, ({ name, query }) =>
       execs.resize(execs.find(name), query.get('w') ?? '', query.get('h') ?? ''),
     ),
-    route('GET', '/exec/([^/]+)/json', 200, ({ name }) => {
+    defineRoute('GET', '/exec/([^/]+)/json', 200, ({ name }) => {
       const { container, running, exitCode, pid } = execs.find(name);
       return { ID: name, Running: running, ExitCode: exitCode, Pid: pid, ContainerID: container.id };
     }),
@@ -209,7 +219,7 @@ function imageNetworkVolumeRoutes({
     },
     Containers: Object.fromEntries(
       containers
-        .membersOf(network.name)
+        .runningContainersInNetwork(network.name)
         .map(({ container, address }) => [
           container.id,
           { Name: container.record.name, IPv4Address: `${address}/16` },
@@ -217,15 +227,15 @@ function imageNetworkVolumeRoutes({
     ),
   });
   return [
-    route('GET', '/images/json', 200, () => images.list().map(imageListItem)),
-    route('POST', '/images/create', 200, async ({ query, body, response }) => {
+    defineRoute('GET', '/images/json', 200, () => images.list().map(imageListItem)),
+    defineRoute('POST', '/images/create', 200, async ({ query, body, response }) => {
       const tag = query.get('tag') ?? '';
       const repository = query.get('repo') ?? query.get('fromImage') ?? '';
       const reference = tag && `${repository}${tag.startsWith('sha256:') ? '@' : ':'}${tag}`;
       if (query.get('fromSrc') === '-')
         return { status: (await images.import(body, reference || repository, query.getAll('changes'))).id };
       const sendProgress = (line: object): void => void response.write(`${JSON.stringify(line)}\n`);
-      const login = readLogin(response.req.headers['x-registry-auth']);
+      const login = parseRegistryLogin(response.req.headers['x-registry-auth']);
       response.writeHead(200, { 'Content-Type': 'application/json' });
       // Docker reports errors as lines of the progress stream.
       await images.pull(reference || repository, login, sendProgress).catch((error: unknown) => {
@@ -234,35 +244,35 @@ function imageNetworkVolumeRoutes({
       });
       response.end();
     }),
-    route('GET', '/images/(.+)/json', 200, ({ name }) => imageInspectResponse(images.find(name))),
-    route('POST', '/images/(.+)/tag', 201, ({ name, query }) =>
+    defineRoute('GET', '/images/(.+)/json', 200, ({ name }) => imageInspectResponse(images.find(name))),
+    defineRoute('POST', '/images/(.+)/tag', 201, ({ name, query }) =>
       images.tag(name, `${query.get('repo')}:${query.get('tag') || 'latest'}`),
     ),
-    route('DELETE', '/images/(.+)', 200, async ({ name }) => {
+    defineRoute('DELETE', '/images/(.+)', 200, async ({ name }) => {
       await images.remove(name);
       return [{ Untagged: name }];
     }),
 
-    route('GET', '/networks', 200, ({ query }) =>
-      networks.list().filter(matchesFilters(query)).map(inspectNetwork),
+    defineRoute('GET', '/networks', 200, ({ query }) =>
+      networks.list().filter(createFilterPredicate(query)).map(inspectNetwork),
     ),
-    route('POST', '/networks/create', 201, async ({ body }) => ({
-      Id: networks.create(await readJson<NetworkCreateOptions>(body)).id,
+    defineRoute('POST', '/networks/create', 201, async ({ body }) => ({
+      Id: networks.create(await readJsonBody<NetworkCreateOptions>(body)).id,
       Warning: '',
     })),
-    route('GET', '/networks/([^/]+)', 200, ({ name }) => inspectNetwork(networks.find(name))),
-    route('DELETE', '/networks/([^/]+)', 204, ({ name }) => {
+    defineRoute('GET', '/networks/([^/]+)', 200, ({ name }) => inspectNetwork(networks.find(name))),
+    defineRoute('DELETE', '/networks/([^/]+)', 204, ({ name }) => {
       const network = networks.find(name);
-      if (containers.membersOf(network.name).length > 0)
+      if (containers.runningContainersInNetwork(network.name).length > 0)
         throw new HttpError(403, `network ${network.name} has active endpoints`);
       return networks.remove(network);
     }),
-    route('POST', '/networks/([^/]+)/connect', 200, async ({ name, body }) => {
-      const { Container, EndpointConfig } = await readJson<{
+    defineRoute('POST', '/networks/([^/]+)/connect', 200, async ({ name, body }) => {
+      const { Container, EndpointConfig } = await readJsonBody<{
         Container: string;
         EndpointConfig?: Partial<EndpointSettings>;
       }>(body);
-      const endpoint = endpointFor(EndpointConfig);
+      const endpoint = networkEndpointFromSettings(EndpointConfig);
       const network = networks.find(name);
       if (endpoint.fixed && !network.isSubnetChosen)
         throw new HttpError(
@@ -271,39 +281,40 @@ function imageNetworkVolumeRoutes({
         );
       containers.connect(containers.find(Container), network.name, endpoint);
     }),
-    route('POST', '/networks/([^/]+)/disconnect', 200, async ({ name, body }) => {
-      const { Container } = await readJson<{ Container: string }>(body);
+    defineRoute('POST', '/networks/([^/]+)/disconnect', 200, async ({ name, body }) => {
+      const { Container } = await readJsonBody<{ Container: string }>(body);
       containers.disconnect(containers.find(Container), networks.find(name).name);
     }),
 
-    route('GET', '/volumes', 200, ({ query }) => ({
-      Volumes: volumes.list().filter(matchesFilters(query)).map(volumeInspectResponse),
+    defineRoute('GET', '/volumes', 200, ({ query }) => ({
+      Volumes: volumes.list().filter(createFilterPredicate(query)).map(volumeInspectResponse),
       Warnings: [],
     })),
-    route('POST', '/volumes/create', 201, async ({ body }) => {
-      const { Name, Labels } = await readJson<{ Name: string; Labels?: Record<string, string> }>(body);
+    defineRoute('POST', '/volumes/create', 201, async ({ body }) => {
+      const { Name, Labels } = await readJsonBody<{ Name: string; Labels?: Record<string, string> }>(body);
       const volume = volumes.create(Name, Labels ?? {});
       events.emit('volume', 'create', Name, { driver: 'local' });
       return volumeInspectResponse(volume);
     }),
-    route('GET', '/volumes/([^/]+)', 200, ({ name }) => volumeInspectResponse(volumes.find(name))),
-    route('DELETE', '/volumes/([^/]+)', 204, ({ name }) => {
-      const usingContainer = containers.findVolumeUser(name);
-      if (usingContainer) throw conflict(`remove ${name}: volume is in use - [${usingContainer.id}]`);
+    defineRoute('GET', '/volumes/([^/]+)', 200, ({ name }) => volumeInspectResponse(volumes.find(name))),
+    defineRoute('DELETE', '/volumes/([^/]+)', 204, ({ name }) => {
+      const usingContainer = containers.findContainerUsingVolume(name);
+      if (usingContainer) throw conflictError(`remove ${name}: volume is in use - [${usingContainer.id}]`);
       return volumes.remove(name);
     }),
   ];
 }
 
 /** The `name:password` that a client sends for a registry. Tokens, which few registries use, are not supported. */
-function readLogin(header: string | string[] | undefined): string | undefined {
+function parseRegistryLogin(header: string | string[] | undefined): string | undefined {
   if (header === undefined) return undefined;
   const json = Buffer.from(String(header), 'base64url').toString();
   const { username, password } = JSON.parse(json) as { username?: string; password?: string };
   return username ? `${username}:${password}` : undefined;
 }
 
-const isSet = (query: URLSearchParams, name: string): boolean => /^(1|true)$/i.test(query.get(name) ?? '');
+const isQueryFlagSet = (query: URLSearchParams, name: string): boolean =>
+  /^(1|true)$/i.test(query.get(name) ?? '');
 
 function timeoutSecondsOf(query: URLSearchParams): number | undefined {
   const seconds = query.get('t');
@@ -324,7 +335,9 @@ function parseFilters(query: URLSearchParams): Record<string, string[]> {
   );
 }
 
-function matchesFilters(query: URLSearchParams): (one: Pick<NetworkRecord, 'name' | 'labels'>) => boolean {
+function createFilterPredicate(
+  query: URLSearchParams,
+): (one: Pick<NetworkRecord, 'name' | 'labels'>) => boolean {
   const { label = [], name = [] } = parseFilters(query);
   return (one) => hasLabels(one.labels, label) && name.every((part) => one.name.includes(part));
 }

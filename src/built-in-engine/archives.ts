@@ -4,12 +4,12 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { isPrivileged, SERVER_UID } from './programs';
-import { HttpError, notFound } from './refusal';
+import { hasRootPrivileges, IMAGE_SERVER_UID } from './programs';
+import { HttpError, notFoundError } from './refusal';
 import { hostPathOf } from './root-folder';
 
 /** Without root, everything unpacked belongs to the current user. */
-export const TAR_OWNER_FLAGS = isPrivileged
+export const TAR_OWNER_FLAGS = hasRootPrivileges
   ? ['-p', '--same-owner', '--numeric-owner']
   : ['-p', '--no-same-owner'];
 
@@ -37,7 +37,9 @@ export async function unpackArchive(archive: Readable, folder: string): Promise<
 /** Writes an archive of a file or folder in a container; its entries begin with that name. @throws HttpError */
 export async function packArchive(root: string, path: string, destination: Writable): Promise<void> {
   const source = hostPathOf(root, path, path.endsWith('/.'));
-  const ownerFlags = isPrivileged ? [] : [`--owner=+${SERVER_UID}`, `--group=+${SERVER_UID}`];
+  const ownerFlags = hasRootPrivileges
+    ? []
+    : [`--owner=+${IMAGE_SERVER_UID}`, `--group=+${IMAGE_SERVER_UID}`];
   const sourceArgs = ['-C', dirname(source), '--', basename(source)];
   const tar = spawn('tar', ['-c', '--numeric-owner', ...ownerFlags, ...sourceArgs], {
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -47,10 +49,10 @@ export async function packArchive(root: string, path: string, destination: Writa
 }
 
 /** The value of Docker's X-Docker-Container-Path-Stat header. @throws HttpError if the path does not exist */
-export function pathStat(root: string, path: string): string {
+export function pathStatHeader(root: string, path: string): string {
   const source = hostPathOf(root, path, path.endsWith('/.'));
   const stats = lstatSync(source, { throwIfNoEntry: false });
-  if (!stats) throw notFound(`Could not find the file ${path} in the container`);
+  if (!stats) throw notFoundError(`Could not find the file ${path} in the container`);
   const stat = {
     name: basename(source),
     size: stats.size,
@@ -66,7 +68,7 @@ export function pathStat(root: string, path: string): string {
 export function extractionFolder(root: string, path: string): string {
   const folder = hostPathOf(root, path);
   const stats = lstatSync(folder, { throwIfNoEntry: false });
-  if (!stats) throw notFound(`Could not find the file ${path} in the container`);
+  if (!stats) throw notFoundError(`Could not find the file ${path} in the container`);
   if (!stats.isDirectory()) throw new HttpError(400, `extraction point is not a directory: ${path}`);
   return folder;
 }

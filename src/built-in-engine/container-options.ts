@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import type { ImageConfig } from './image-config';
-import { HttpError, unsupported } from './refusal';
+import { HttpError, unsupportedError } from './refusal';
 
 export interface VolumeMount {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface ContainerConfig extends ImageConfig {
 }
 
 /** Merges the settings of a new container with its image's, like Docker (moby, daemon/commit.go, merge). */
-export function containerConfig(
+export function mergeContainerConfig(
   id: string,
   options: ContainerCreateOptions,
   image: ImageConfig,
@@ -76,20 +76,20 @@ const DEFAULT_CAPABILITIES =
  * kernel cannot count them.
  * @throws HttpError
  */
-export function refuseUnsupported({ Tty, HostConfig = {} }: ContainerCreateOptions): void {
+export function assertOptionsSupported({ Tty, HostConfig = {} }: ContainerCreateOptions): void {
   const { Memory, NanoCpus, CpuQuota, Privileged, CapAdd, RestartPolicy, Mounts } = HostConfig;
   const extraCapabilities = (CapAdd ?? []).filter((name: string) => !DEFAULT_CAPABILITIES.test(name));
-  if (Memory) throw unsupported('limit the memory of a container');
-  if (NanoCpus || CpuQuota) throw unsupported('limit the processor time of a container');
+  if (Memory) throw unsupportedError('limit the memory of a container');
+  if (NanoCpus || CpuQuota) throw unsupportedError('limit the processor time of a container');
   if (Privileged || extraCapabilities.length > 0)
-    throw unsupported(
+    throw unsupportedError(
       `give a container more rights${extraCapabilities.length > 0 ? ` (${extraCapabilities.join(', ')})` : ''}`,
     );
   if (RestartPolicy?.Name && RestartPolicy.Name !== 'no')
-    throw unsupported('restart a container by itself: use the restart policy "no"');
-  if (Tty) throw unsupported('give a container a terminal; its exec can have one');
+    throw unsupportedError('restart a container by itself: use the restart policy "no"');
+  if (Tty) throw unsupportedError('give a container a terminal; its exec can have one');
   const bindSource = (Mounts ?? []).find(({ Type }) => Type === 'bind')?.Source ?? findHostBind(HostConfig);
-  if (bindSource) throw unsupported(`mount ${bindSource}: only volumes`);
+  if (bindSource) throw unsupportedError(`mount ${bindSource}: only volumes`);
 }
 
 const findHostBind = ({ Binds }: HostConfig): string | undefined =>

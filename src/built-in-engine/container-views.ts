@@ -75,7 +75,7 @@ function formatDuration(ms: number): string {
     ['hour', 3_600_000],
     ['minute', 60_000],
   ] as const;
-  const [unit, unitMs] = units.find(([, each]) => ms >= each) ?? ['second', 1000];
+  const [unit, unitMs] = units.find(([, lengthMs]) => ms >= lengthMs) ?? ['second', 1000];
   const count = Math.floor(ms / unitMs);
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
@@ -107,28 +107,28 @@ const endpointMap = (
   );
 
 /** Docker lists published ports only while the container runs. */
-const activePorts = ({ record }: EngineContainer) => (record.running ? record.ports : []);
+const activePublishedPorts = ({ record }: EngineContainer) => (record.running ? record.ports : []);
 
 const portList = (container: EngineContainer) => {
-  const publishedList = activePorts(container);
+  const publishedPorts = activePublishedPorts(container);
   const exposed = container.record.running ? Object.keys(container.record.config.ExposedPorts) : [];
   const exposedPorts = exposed.map((port) => Number.parseInt(port, 10));
   return [
-    ...publishedList.map((port) => ({
+    ...publishedPorts.map((port) => ({
       IP: '127.0.0.1',
       PrivatePort: port.inside,
       PublicPort: port.outside,
       Type: 'tcp',
     })),
     ...exposedPorts
-      .filter((port) => !publishedList.some((one) => one.inside === port))
+      .filter((port) => !publishedPorts.some((one) => one.inside === port))
       .map((port) => ({ PrivatePort: port, Type: 'tcp' })),
   ];
 };
 
 const portMap = (container: EngineContainer) =>
   Object.fromEntries(
-    activePorts(container).map(({ inside, outside }) => [
+    activePublishedPorts(container).map(({ inside, outside }) => [
       `${inside}/tcp`,
       [{ HostIp: '127.0.0.1', HostPort: String(outside) }],
     ]),

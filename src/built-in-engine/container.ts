@@ -7,17 +7,17 @@ import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
 import type { ContainerConfig, VolumeMount } from './container-options';
 import {
+  type ContainerOutputFiles,
   type ContainerProcesses,
   type ContainerProgram,
   launchContainer,
-  type OutputFiles,
   waitForAdoptedContainer,
 } from './launch';
-import { killOthersInSession, processorTime, signalMainProcess, signalSession } from './processes';
-import { type PortBinding, publishPorts } from './published-ports';
-import { writeRecord } from './records';
-import { conflict, HttpError } from './refusal';
-import { hasProgram, hostPathOf, resolveUser } from './root-folder';
+import { killOthersInSession, sessionCpuTimeNs, signalMainProcess, signalSession } from './processes';
+import { type PublishedPortBinding, publishPorts } from './published-ports';
+import { writeRecordFile } from './records';
+import { conflictError, HttpError } from './refusal';
+import { containerHasProgram, hostPathOf, resolveContainerUser } from './root-folder';
 import { writeServerAddress } from './server-address';
 
 /** A container's membership in a network. */
@@ -38,7 +38,7 @@ export interface ContainerRecord {
   readonly config: ContainerConfig;
   readonly host: HostConfig;
   readonly mounts: readonly VolumeMount[];
-  readonly ports: readonly PortBinding[];
+  readonly ports: readonly PublishedPortBinding[];
   /** By network name. */
   readonly endpoints: Readonly<Record<string, NetworkEndpoint>>;
   readonly startedAt?: number;
@@ -52,7 +52,7 @@ export interface ContainerRecord {
 export const CONTAINER_RECORD_FILE = 'container.json';
 
 /** The services that a container needs from the rest of the engine. */
-export interface ContainerOwner {
+export interface ContainerServices {
   /** Puts the container's volumes in their places in its root folder. @throws HttpError */
   mountVolumes(container: EngineContainer): void;
   /** @returns the container's networks, with the addresses it gets in them. @throws HttpError */
@@ -70,12 +70,12 @@ export class EngineContainer {
   input: Writable | undefined;
   #portServers: Server[] = [];
   #isStarting = false;
-  #exit = Promise.withResolvers<number>();
+  #nextExit = Promise.withResolvers<number>();
 
   constructor(
     readonly folder: string,
     public record: ContainerRecord,
-    private readonly owner: ContainerOwner,
+    private readonly services: ContainerServices,
   ) {}
 
   get id(): string {
@@ -86,7 +86,7 @@ export class EngineContainer {
     return join(this.folder, 'root');
   }
 
-  get outputFiles(): OutputFiles {
+  get outputFiles(): ContainerOutputFiles {
     return { log: join(this.folder, 'log'), exitCode: join(this.folder, 'exit-code') };
   }
 
@@ -97,22 +97,22 @@ export class EngineContainer {
 
   /** Resolves with the exit code the next time the container exits. */
   nextExit(): Promise<number> {
-    return this.#exit.promise;
+    return this.#nextExit.promise;
   }
 
   updateRecord(changes: Partial<ContainerRecord>): void {
     this.record = { ...this.record, ...changes };
-    writeRecord(join(this.folder, CONTAINER_RECORD_FILE), this.record);
+    writeRecordFile(join(this.folder, CONTAINER_RECORD_FILE), this.record);
   }
 
   /** @throws HttpError, with status 304 if the container is already running */
   async start(): Promise<void> {
-    if (this.record.paused) throw conflict('cannot start a paused container, try unpause instead');
-    if (this.isActive) throw new HttpError(304, 'it runs already');
+    if (this.record.paused) throw conflictError('cannot start a paused container, try unpause instead');
+    if (this.isRunningOrStarting) throw new HttpError(304, 'it runs already');
     this.#isStarting = true;
     try {
-      this.owner.mountVolumes(this);
-      this.updateRecord({ endpoints: this.owner.joinNetworks(this) });
+      this.services.mountVolumes(this);
+      this.updateRecord({ endpoints: this.services.joinNetworks(this) });
       this.#portServers = await publishPorts(this.record.ports, this.address);
       writeServerAddress(this.root, this.address, this.record.config.Labels);
       const { Entrypoint, Cmd, OpenStdin } = this.record.config;
@@ -122,10 +122,10 @@ export class EngineContainer {
       // A program that exits at once closes its input, which may raise an error here.
       input?.on('error', () => {});
       this.updateRecord({ running, paused: false, startedAt: Date.now() });
-      this.owner.emitEvent(this, 'start');
+      this.services.emitEvent(this, 'start');
       void ended.then((code) => this.#onExit(code));
     } catch (error) {
-      this.#release();
+      this.#releaseRuntimeResources();
       throw error;
     } finally {
       this.#isStarting = false;
@@ -133,7 +133,7 @@ export class EngineContainer {
   }
 
   /** Takes over a container that an earlier engine started. */
-  async resume(): Promise<void> {
+  async adoptIfRunning(): Promise<void> {
     const { running, ports } = this.record;
     if (!running) return;
     void waitForAdoptedContainer(running, this.outputFiles).then((code) => this.#onExit(code));
@@ -141,7 +141,7 @@ export class EngineContainer {
   }
 
   /** Whether it runs or is being started. */
-  get isActive(): boolean {
+  get isRunningOrStarting(): boolean {
     return this.#isStarting || this.record.running !== undefined;
   }
 
@@ -159,14 +159,14 @@ export class EngineContainer {
   ): ContainerProgram {
     const { Env, Hostname, WorkingDir } = this.record.config;
     const folder = WorkingDir || '/';
-    const identity = resolveUser(this.root, user);
-    const environment = [`HOSTNAME=${Hostname}`, `HOME=${identity.home}`, ...Env, ...extraEnv];
-    if (!hasProgram(this.root, environment, command[0] ?? '')) {
+    const containerUser = resolveContainerUser(this.root, user);
+    const environment = [`HOSTNAME=${Hostname}`, `HOME=${containerUser.home}`, ...Env, ...extraEnv];
+    if (!containerHasProgram(this.root, environment, command[0] ?? '')) {
       const reason = `exec: "${command[0] ?? ''}": executable file not found in $PATH`;
       throw new HttpError(400, `OCI runtime create failed: ${reason}`);
     }
     mkdirSync(hostPathOf(this.root, folder), { recursive: true });
-    return { root: this.root, folder, user: identity, environment, command };
+    return { root: this.root, folder, user: containerUser, environment, command };
   }
 
   /** Sends a signal to the first process. @throws HttpError */
@@ -175,7 +175,7 @@ export class EngineContainer {
     // A paused server behind an init process would otherwise run for a moment after that has died.
     if (this.record.paused && signal === 'SIGKILL') killOthersInSession(keeper.pid, main.pid);
     signalMainProcess(main, signal);
-    this.owner.emitEvent(this, 'kill', { signal: String(constants.signals[signal]) });
+    this.services.emitEvent(this, 'kill', { signal: String(constants.signals[signal]) });
     // A paused process could not exit.
     if (this.record.paused && (signal === 'SIGKILL' || signal === this.record.config.StopSignal)) {
       this.#signalAll('SIGCONT');
@@ -187,46 +187,46 @@ export class EngineContainer {
    * Sends the stop signal, then SIGKILL after `seconds`; never if that is negative, or longer than a timer can last.
    * @throws HttpError, with status 304 if it is not running
    */
-  async stop(seconds = this.record.config.StopTimeout ?? 10): Promise<void> {
+  async stop(timeoutSeconds = this.record.config.StopTimeout ?? 10): Promise<void> {
     if (!this.record.running) throw new HttpError(304, 'it does not run');
     const exit = this.nextExit();
     this.kill(this.record.config.StopSignal);
-    const kill = () => {
+    const forceKill = () => {
       if (this.record.running) this.kill('SIGKILL');
     };
-    const isLimited = seconds >= 0 && seconds * 1000 < 2 ** 31;
-    const killTimer = isLimited ? setTimeout(kill, seconds * 1000) : undefined;
+    const hasTimeout = timeoutSeconds >= 0 && timeoutSeconds * 1000 < 2 ** 31;
+    const killTimer = hasTimeout ? setTimeout(forceKill, timeoutSeconds * 1000) : undefined;
     await exit;
     clearTimeout(killTimer);
-    this.owner.emitEvent(this, 'stop');
+    this.services.emitEvent(this, 'stop');
   }
 
   /** @throws HttpError */
   pause(): void {
     this.#requireRunning('pause');
-    if (this.record.paused) throw conflict(`Container ${this.id} is already paused`);
+    if (this.record.paused) throw conflictError(`Container ${this.id} is already paused`);
     this.#signalAll('SIGSTOP');
     this.updateRecord({ paused: true });
-    this.owner.emitEvent(this, 'pause');
+    this.services.emitEvent(this, 'pause');
   }
 
   /** @throws HttpError */
   unpause(): void {
     this.#requireRunning('unpause');
-    if (!this.record.paused) throw conflict(`Container ${this.id} is not paused`);
+    if (!this.record.paused) throw conflictError(`Container ${this.id} is not paused`);
     this.#signalAll('SIGCONT');
     this.updateRecord({ paused: false });
-    this.owner.emitEvent(this, 'unpause');
+    this.services.emitEvent(this, 'unpause');
   }
 
   /** Processor time used since the container started, ns. */
-  processorTime(): number {
-    return this.record.running ? processorTime(this.record.running.keeper.pid) : 0;
+  cpuTimeNs(): number {
+    return this.record.running ? sessionCpuTimeNs(this.record.running.keeper.pid) : 0;
   }
 
   #requireRunning(action: string): ContainerProcesses {
     if (!this.record.running)
-      throw conflict(`Cannot ${action} container: ${this.id}: Container ${this.id} is not running`);
+      throw conflictError(`Cannot ${action} container: ${this.id}: Container ${this.id} is not running`);
     return this.record.running;
   }
 
@@ -239,16 +239,16 @@ export class EngineContainer {
 
   #onExit(exitCode: number): void {
     for (const { pid } of this.execProcesses) if (pid !== undefined) signalSession(pid, 'SIGKILL');
-    this.#release();
+    this.#releaseRuntimeResources();
     this.updateRecord({ running: undefined, paused: false, exitCode, endedAt: Date.now() });
-    this.owner.emitEvent(this, 'die', { exitCode: String(exitCode) });
-    this.#exit.resolve(exitCode);
-    this.#exit = Promise.withResolvers();
-    this.owner.onExit(this);
+    this.services.emitEvent(this, 'die', { exitCode: String(exitCode) });
+    this.#nextExit.resolve(exitCode);
+    this.#nextExit = Promise.withResolvers();
+    this.services.onExit(this);
   }
 
   /** Releases what only a running container holds: published ports, input and addresses. */
-  #release(): void {
+  #releaseRuntimeResources(): void {
     for (const server of this.#portServers) server.close();
     this.#portServers = [];
     this.input = undefined;
@@ -260,7 +260,10 @@ export class EngineContainer {
 }
 
 /** Writes the container's `/etc/hosts`. @param names host names by address, its own included */
-export function writeHosts(container: EngineContainer, names: ReadonlyMap<string, readonly string[]>): void {
+export function writeHostsFile(
+  container: EngineContainer,
+  names: ReadonlyMap<string, readonly string[]>,
+): void {
   const lines = [...names].map(([address, hostNames]) => `${address}\t${hostNames.join(' ')}\n`);
   writeFileSync(hostPathOf(container.root, '/etc/hosts'), `127.0.0.1\tlocalhost\n${lines.join('')}`);
 }

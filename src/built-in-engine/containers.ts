@@ -4,31 +4,31 @@ import { join, normalize } from 'node:path';
 import type { ContainerCreateOptions, EndpointSettings } from 'dockerode';
 import {
   CONTAINER_RECORD_FILE,
-  type ContainerOwner,
   type ContainerRecord,
+  type ContainerServices,
   EngineContainer,
   type NetworkEndpoint,
-  writeHosts,
+  writeHostsFile,
 } from './container';
-import { containerConfig, refuseUnsupported, volumeMountsOf } from './container-options';
+import { assertOptionsSupported, mergeContainerConfig, volumeMountsOf } from './container-options';
 import type { EventBus } from './events';
-import type { Images } from './images';
-import { findFreeAddress, type Networks } from './networks';
+import type { ImageManager } from './images';
+import { findFreeAddress, type NetworkManager } from './networks';
 import { parsePortBindings } from './published-ports';
-import { newId, readRecordFiles } from './records';
-import { conflict, HttpError, notFound, unsupported } from './refusal';
-import { copyRoot, hostPathOf } from './root-folder';
-import type { Volumes } from './volumes';
+import { newDockerId, readRecordFiles } from './records';
+import { conflictError, HttpError, notFoundError, unsupportedError } from './refusal';
+import { createContainerRoot, hostPathOf } from './root-folder';
+import type { VolumeManager } from './volumes';
 
 /** All containers, and whatever involves more than one of them. */
-export class Containers implements ContainerOwner {
+export class ContainerManager implements ContainerServices {
   readonly #containers = new Map<string, EngineContainer>();
 
   constructor(
     private readonly folder: string,
-    private readonly images: Images,
-    private readonly volumes: Volumes,
-    private readonly networks: Networks,
+    private readonly images: ImageManager,
+    private readonly volumes: VolumeManager,
+    private readonly networks: NetworkManager,
     private readonly events: EventBus,
   ) {
     for (const record of readRecordFiles<ContainerRecord>(folder, CONTAINER_RECORD_FILE))
@@ -36,8 +36,8 @@ export class Containers implements ContainerOwner {
   }
 
   /** Takes over the containers that kept running without an engine. */
-  async resume(): Promise<void> {
-    await Promise.all(this.list().map((container) => container.resume()));
+  async adoptRunningContainers(): Promise<void> {
+    await Promise.all(this.list().map((container) => container.adoptIfRunning()));
   }
 
   list(): EngineContainer[] {
@@ -50,25 +50,25 @@ export class Containers implements ContainerOwner {
       this.#containers.get(reference) ??
       this.list().find(({ record }) => record.name === reference.replace(/^\//, '')) ??
       this.list().find(({ id }) => reference.length >= 4 && id.startsWith(reference));
-    if (!container) throw notFound(`No such container: ${reference}`);
+    if (!container) throw notFoundError(`No such container: ${reference}`);
     return container;
   }
 
   /** @throws HttpError */
   async create(options: ContainerCreateOptions, requestedName?: string): Promise<EngineContainer> {
-    refuseUnsupported(options);
+    assertOptionsSupported(options);
     const image = this.images.find(options.Image ?? '');
-    const id = newId();
+    const id = newDockerId();
     const name = requestedName?.replace(/^\//, '') || id.slice(0, 12);
-    const host = { ...options.HostConfig, NetworkMode: options.HostConfig?.NetworkMode || 'default' };
-    const config = containerConfig(id, options, image.config);
-    const mounts = volumeMountsOf(config, host, newId);
-    const ports = parsePortBindings(host);
-    const endpoints = this.#initialEndpoints(options, host.NetworkMode);
+    const hostConfig = { ...options.HostConfig, NetworkMode: options.HostConfig?.NetworkMode || 'default' };
+    const config = mergeContainerConfig(id, options, image.config);
+    const mounts = volumeMountsOf(config, hostConfig, newDockerId);
+    const ports = parsePortBindings(hostConfig);
+    const endpoints = this.#initialEndpoints(options, hostConfig.NetworkMode);
     const folder = join(this.folder, id);
     mkdirSync(folder);
     try {
-      await copyRoot(this.images.rootOf(image), join(folder, 'root'));
+      await createContainerRoot(this.images.rootFolderOf(image), join(folder, 'root'));
       this.#assertNameIsFree(name);
     } catch (error) {
       await rm(folder, { recursive: true });
@@ -76,7 +76,17 @@ export class Containers implements ContainerOwner {
     }
     for (const { name, labels } of mounts) this.volumes.create(name, labels);
     const createdAt = Date.now();
-    const record = { id, name, imageId: image.id, createdAt, config, host, mounts, ports, endpoints };
+    const record = {
+      id,
+      name,
+      imageId: image.id,
+      createdAt,
+      config,
+      host: hostConfig,
+      mounts,
+      ports,
+      endpoints,
+    };
     const container = new EngineContainer(folder, record, this);
     this.#containers.set(id, container);
     container.updateRecord({});
@@ -98,7 +108,9 @@ export class Containers implements ContainerOwner {
     const { id, record } = container;
     if (record.running) {
       if (!options.force)
-        throw conflict(`You cannot remove a running container ${id}. Stop the container before removing it`);
+        throw conflictError(
+          `You cannot remove a running container ${id}. Stop the container before removing it`,
+        );
       container.kill('SIGKILL');
       await container.nextExit();
     }
@@ -108,7 +120,8 @@ export class Containers implements ContainerOwner {
     await rm(container.folder, { recursive: true });
     const anonymousMounts = record.mounts.filter(({ name }) => /^[0-9a-f]{64}$/.test(name));
     if (options.volumes)
-      for (const { name } of anonymousMounts) if (!this.findVolumeUser(name)) await this.volumes.remove(name);
+      for (const { name } of anonymousMounts)
+        if (!this.findContainerUsingVolume(name)) await this.volumes.remove(name);
     this.emitEvent(container, 'destroy');
   }
 
@@ -117,12 +130,14 @@ export class Containers implements ContainerOwner {
   }
 
   /** @returns a container that mounts the volume, running or not */
-  findVolumeUser(volume: string): EngineContainer | undefined {
+  findContainerUsingVolume(volume: string): EngineContainer | undefined {
     return this.list().find(({ record }) => record.mounts.some(({ name }) => name === volume));
   }
 
   /** The running containers in a network, with their addresses. */
-  membersOf(network: string): { container: EngineContainer; address: string; aliases: readonly string[] }[] {
+  runningContainersInNetwork(
+    network: string,
+  ): { container: EngineContainer; address: string; aliases: readonly string[] }[] {
     return this.list().flatMap((container) => {
       const { address, aliases = [] } = container.record.endpoints[network] ?? {};
       return address ? [{ container, address, aliases }] : [];
@@ -137,16 +152,17 @@ export class Containers implements ContainerOwner {
         403,
         `endpoint with name ${container.record.name} already exists in network ${network}`,
       );
-    if (container.record.running) throw unsupported('change the networks of a container that runs');
+    if (container.record.running) throw unsupportedError('change the networks of a container that runs');
     container.updateRecord({ endpoints: { ...container.record.endpoints, [network]: endpoint } });
   }
 
   /** Removes a stopped container from a network. @throws HttpError */
   disconnect(container: EngineContainer, network: string): void {
-    const { [network]: removed, ...others } = container.record.endpoints;
-    if (!removed) throw notFound(`container ${container.id} is not connected to network ${network}`);
-    if (container.record.running) throw unsupported('cut a container off its network while it runs');
-    container.updateRecord({ endpoints: others });
+    const { [network]: removedEndpoint, ...otherEndpoints } = container.record.endpoints;
+    if (!removedEndpoint)
+      throw notFoundError(`container ${container.id} is not connected to network ${network}`);
+    if (container.record.running) throw unsupportedError('cut a container off its network while it runs');
+    container.updateRecord({ endpoints: otherEndpoints });
   }
 
   mountVolumes({ root, record }: EngineContainer): void {
@@ -157,9 +173,11 @@ export class Containers implements ContainerOwner {
         this.volumes.copyTo(name, mountPath);
         continue;
       }
-      const holder = this.#findVolumeHolder(name);
-      if (holder?.isActive && holder.root !== root)
-        throw unsupported(`share volume ${name} with ${holder.record.name}, which runs and writes to it`);
+      const containerWithVolume = this.#findContainerWithVolumeContent(name);
+      if (containerWithVolume?.isRunningOrStarting && containerWithVolume.root !== root)
+        throw unsupportedError(
+          `share volume ${name} with ${containerWithVolume.record.name}, which runs and writes to it`,
+        );
       this.volumes.moveTo(name, mountPath, keepEmpty);
     }
   }
@@ -173,30 +191,36 @@ export class Containers implements ContainerOwner {
     const mount = container.record.mounts.find(({ target }) =>
       `${normalize(path)}/`.startsWith(`${target}/`),
     );
-    const holder = mount?.writable ? this.#findVolumeHolder(mount.name) : undefined;
-    if (holder?.record.mounts.some(({ name, target }) => name === mount?.name && target === mount.target))
-      return holder.root;
+    const containerWithVolume = mount?.writable
+      ? this.#findContainerWithVolumeContent(mount.name)
+      : undefined;
+    if (
+      containerWithVolume?.record.mounts.some(
+        ({ name, target }) => name === mount?.name && target === mount.target,
+      )
+    )
+      return containerWithVolume.root;
     this.mountVolumes(container);
     return container.root;
   }
 
-  #findVolumeHolder(volume: string): EngineContainer | undefined {
-    const { at } = this.volumes.find(volume);
-    return this.list().find(({ root }) => at?.startsWith(`${root}/`));
+  #findContainerWithVolumeContent(volume: string): EngineContainer | undefined {
+    const { at: contentPath } = this.volumes.find(volume);
+    return this.list().find(({ root }) => contentPath?.startsWith(`${root}/`));
   }
 
   joinNetworks({ id, record }: EngineContainer): Record<string, NetworkEndpoint> {
-    const holder = this.#findNetworkHolder(record.host.NetworkMode);
-    if (holder && !holder.record.running)
-      throw conflict(`cannot join network of a non running container: ${holder.id}`);
+    const networkContainer = this.#findSharedNetworkContainer(record.host.NetworkMode);
+    if (networkContainer && !networkContainer.record.running)
+      throw conflictError(`cannot join network of a non running container: ${networkContainer.id}`);
     const endpoints: Record<string, NetworkEndpoint> = {};
     for (const [name, endpoint] of Object.entries(record.endpoints)) {
       const network = this.networks.find(name);
-      const others = this.list().filter((one) => one.id !== id);
-      const usedAddresses = others.flatMap((one) => one.record.endpoints[name]?.address ?? []);
+      const otherContainers = this.list().filter((one) => one.id !== id);
+      const usedAddresses = otherContainers.flatMap((one) => one.record.endpoints[name]?.address ?? []);
       if (endpoint.fixed && usedAddresses.includes(endpoint.fixed))
         throw new HttpError(403, 'Address already in use');
-      const reservedAddresses = others.flatMap((one) => one.record.endpoints[name]?.fixed ?? []);
+      const reservedAddresses = otherContainers.flatMap((one) => one.record.endpoints[name]?.fixed ?? []);
       const address =
         endpoint.fixed ?? findFreeAddress(network, new Set([...usedAddresses, ...reservedAddresses]));
       endpoints[name] = { ...endpoint, address: network.subnet ? address : undefined };
@@ -217,44 +241,46 @@ export class Containers implements ContainerOwner {
   /** Containers find each other by name through `/etc/hosts`, which is rewritten in all members whenever one starts. */
   #updateHostsFiles(startedContainer: EngineContainer): void {
     for (const network of Object.keys(startedContainer.record.endpoints)) {
-      const members = this.membersOf(network);
+      const members = this.runningContainersInNetwork(network);
       const names = new Map(
         members.map(({ container, address, aliases }) => {
           const { name, config } = container.record;
           return [address, [...new Set([config.Hostname, name, ...aliases])]];
         }),
       );
-      for (const { container } of members) writeHosts(container, names);
+      for (const { container } of members) writeHostsFile(container, names);
     }
   }
 
   #assertNameIsFree(name: string): void {
     const existing = this.list().find(({ record }) => record.name === name);
     if (existing)
-      throw conflict(
+      throw conflictError(
         `Conflict. The container name "/${name}" is already in use by container "${existing.id}". You have to remove (or rename) that container to be able to reuse that name.`,
       );
   }
 
   /** The container whose network is shared in this network mode, if any. @throws HttpError if it does not exist */
-  #findNetworkHolder(mode = ''): EngineContainer | undefined {
+  #findSharedNetworkContainer(mode = ''): EngineContainer | undefined {
     return mode.startsWith('container:') ? this.find(mode.slice('container:'.length)) : undefined;
   }
 
   #initialEndpoints(options: ContainerCreateOptions, mode: string): Record<string, NetworkEndpoint> {
     // Without an address of its own, its servers listen on 127.0.0.1, which all containers share anyway.
-    if (this.#findNetworkHolder(mode)) return {};
+    if (this.#findSharedNetworkContainer(mode)) return {};
     const endpointsConfig = options.NetworkingConfig?.EndpointsConfig ?? {};
     const names = new Set([options.NetworkDisabled ? 'none' : mode, ...Object.keys(endpointsConfig)]);
     return Object.fromEntries(
       [...names].map((name) => {
         const network = this.networks.find(name === 'default' ? 'bridge' : name);
-        return [network.name, endpointFor(endpointsConfig[name])];
+        return [network.name, networkEndpointFromSettings(endpointsConfig[name])];
       }),
     );
   }
 }
 
-export function endpointFor(settings: Partial<EndpointSettings> | undefined): NetworkEndpoint {
+export function networkEndpointFromSettings(
+  settings: Partial<EndpointSettings> | undefined,
+): NetworkEndpoint {
   return { aliases: settings?.Aliases ?? [], fixed: settings?.IPAMConfig?.IPv4Address || undefined };
 }

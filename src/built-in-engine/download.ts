@@ -21,20 +21,20 @@ export const isLocalHost = (host: string): boolean => /^(localhost|127(\.\d+){3}
 export async function getFollowingRedirects(
   url: URL,
   headers: Headers,
-  redirects = 0,
+  redirectCount = 0,
 ): Promise<IncomingMessage> {
   const response = await sendRequest(url, headers);
   const { location } = response.headers;
   if (!location || ![301, 302, 303, 307, 308].includes(response.statusCode ?? 0)) return response;
   response.resume();
-  if (redirects === MAX_REDIRECTS) throw new HttpError(500, `the registry ${url.host} keeps redirecting`);
+  if (redirectCount === MAX_REDIRECTS) throw new HttpError(500, `the registry ${url.host} keeps redirecting`);
   const redirectUrl = new URL(location, url);
   // Registries keep their layers with storage services, which must not get the login.
   const { Authorization: _, ...headersWithoutLogin } = headers;
   return getFollowingRedirects(
     redirectUrl,
     redirectUrl.origin === url.origin ? headers : headersWithoutLogin,
-    redirects + 1,
+    redirectCount + 1,
   );
 }
 

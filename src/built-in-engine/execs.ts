@@ -1,12 +1,12 @@
 import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
 import type { EngineContainer } from './container';
-import { createFramingStream, frameChunk, type HijackedConnection } from './http';
+import { createFramingStream, type HijackedConnection, toDockerStreamFrame } from './http';
 import { launchExec } from './launch';
 import { findChildTerminal } from './processes';
 import { runHostProgram } from './programs';
-import { newId } from './records';
-import { conflict, HttpError, notFound } from './refusal';
+import { newDockerId } from './records';
+import { conflictError, HttpError, notFoundError } from './refusal';
 
 export interface ExecOptions {
   readonly Cmd: readonly string[];
@@ -30,13 +30,13 @@ interface Exec {
 const MAX_FINISHED_EXEC_AGE_MS = 300_000;
 
 /** Programs run in containers next to their first one (`docker exec`). */
-export class Execs {
+export class ExecManager {
   readonly #execs = new Map<string, Exec>();
 
   /** @throws HttpError */
   create(container: EngineContainer, options: ExecOptions): string {
     assertRunning(container);
-    const id = newId();
+    const id = newDockerId();
     this.#execs.set(id, { id, container, options, running: false, exitCode: null, pid: 0 });
     return id;
   }
@@ -44,7 +44,7 @@ export class Execs {
   /** @throws HttpError */
   find(id: string): Exec {
     const exec = this.#execs.get(id);
-    if (!exec) throw notFound(`No such exec instance: ${id}`);
+    if (!exec) throw notFoundError(`No such exec instance: ${id}`);
     return exec;
   }
 
@@ -56,7 +56,8 @@ export class Execs {
   async start(exec: Exec, attach: (() => HijackedConnection) | undefined): Promise<void> {
     const { container, options } = exec;
     assertRunning(container);
-    const forgetLater = () => setTimeout(() => this.#execs.delete(exec.id), MAX_FINISHED_EXEC_AGE_MS).unref();
+    const scheduleDeletion = () =>
+      setTimeout(() => this.#execs.delete(exec.id), MAX_FINISHED_EXEC_AGE_MS).unref();
     let program: ReturnType<EngineContainer['prepareProgram']>;
     try {
       program = container.prepareProgram(options.Cmd, options.User || undefined, options.Env ?? []);
@@ -64,9 +65,9 @@ export class Execs {
       if (!(error instanceof HttpError)) throw error;
       // Docker has accepted the connection by this point, and reports the error on it.
       exec.exitCode = 127;
-      forgetLater();
+      scheduleDeletion();
       const message = Buffer.from(`OCI runtime exec failed: ${error.message}\r\n`);
-      attach?.().output.end(options.Tty ? message : frameChunk('stdout', message));
+      attach?.().output.end(options.Tty ? message : toDockerStreamFrame('stdout', message));
       return;
     }
     const folder = options.WorkingDir || program.folder;
@@ -77,7 +78,7 @@ export class Execs {
     const onExit = (exitCode: number): void => {
       container.execProcesses.delete(child);
       Object.assign(exec, { running: false, exitCode });
-      forgetLater();
+      scheduleDeletion();
     };
     child.once('exit', (code, signal) => onExit(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
     child.once('error', () => onExit(126));
@@ -110,6 +111,6 @@ export class Execs {
 }
 
 function assertRunning({ id, record }: EngineContainer): void {
-  if (!record.running) throw conflict(`Container ${id} is not running`);
-  if (record.paused) throw conflict(`Container ${id} is paused, unpause the container before exec`);
+  if (!record.running) throw conflictError(`Container ${id} is not running`);
+  if (record.paused) throw conflictError(`Container ${id} is paused, unpause the container before exec`);
 }

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import { type Duplex, Readable, Transform, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { HttpError, unsupported } from './refusal';
+import { HttpError, unsupportedError } from './refusal';
 
 /** A connection taken over as a program's input and output. */
 export interface HijackedConnection {
@@ -33,7 +33,12 @@ export interface ApiRoute {
   readonly handler: RouteHandler;
 }
 
-export const route = (method: string, path: string, status: number, handler: RouteHandler): ApiRoute => ({
+export const defineRoute = (
+  method: string,
+  path: string,
+  status: number,
+  handler: RouteHandler,
+): ApiRoute => ({
   method,
   path: new RegExp(`^${path}$`),
   status,
@@ -120,7 +125,7 @@ async function handleRequest(
   };
   try {
     const route = routes.find((one) => one.method === request.method && one.path.test(path));
-    if (!route) throw unsupported(`do ${request.method} ${path}`);
+    if (!route) throw unsupportedError(`do ${request.method} ${path}`);
     const name = route.path.exec(path)?.[1] ?? '';
     const value = await route.handler({ name, query: url.searchParams, body, response, hijack });
     if (isHijacked || response.headersSent) return;
@@ -144,7 +149,7 @@ function sendJson(response: ServerResponse, status: number, value: unknown): voi
 export const API_VERSION = '1.41';
 
 /** Parses the request's JSON body; an empty body is an empty object. @throws HttpError */
-export async function readJson<T>(body: Readable): Promise<T> {
+export async function readJsonBody<T>(body: Readable): Promise<T> {
   const text = String(await buffer(body));
   try {
     return JSON.parse(text || '{}') as T;
@@ -156,7 +161,7 @@ export async function readJson<T>(body: Readable): Promise<T> {
 /**
  * A chunk of output in Docker's stream format: a byte for the stream, three zeros, the length in four bytes, the chunk.
  */
-export function frameChunk(source: 'stdout' | 'stderr', chunk: Buffer): Buffer {
+export function toDockerStreamFrame(source: 'stdout' | 'stderr', chunk: Buffer): Buffer {
   const header = Buffer.alloc(8);
   header[0] = source === 'stdout' ? 1 : 2;
   header.writeUInt32BE(chunk.length, 4);
@@ -165,4 +170,4 @@ export function frameChunk(source: 'stdout' | 'stderr', chunk: Buffer): Buffer {
 
 /** A stream that puts each chunk passing through it into a frame. */
 export const createFramingStream = (source: 'stdout' | 'stderr'): Transform =>
-  new Transform({ transform: (chunk: Buffer, _, done) => done(null, frameChunk(source, chunk)) });
+  new Transform({ transform: (chunk: Buffer, _, done) => done(null, toDockerStreamFrame(source, chunk)) });

@@ -1,4 +1,4 @@
-import { unsupported } from './refusal';
+import { unsupportedError } from './refusal';
 
 /** How an image is run, in the field names of Docker's API. */
 export interface ImageConfig {
@@ -18,21 +18,21 @@ const SUPPORTED_INSTRUCTION_PATTERN = /^(ENV|LABEL|ENTRYPOINT|CMD|USER|WORKDIR|E
 export function imageConfigFromChanges(changes: readonly string[]): ImageConfig {
   const instructions = changes.map((change) => {
     const [, name = '', value = ''] = /^\s*(\w+)\s+(.*?)\s*$/s.exec(change) ?? [];
-    if (!SUPPORTED_INSTRUCTION_PATTERN.test(name)) throw unsupported(`change an image by "${change}"`);
+    if (!SUPPORTED_INSTRUCTION_PATTERN.test(name)) throw unsupportedError(`change an image by "${change}"`);
     return { name: name.toUpperCase(), value };
   });
-  const valuesOf = (instruction: string): string[] =>
+  const valuesOfInstruction = (instruction: string): string[] =>
     instructions.filter(({ name }) => name === instruction).map(({ value }) => value);
-  const ports = valuesOf('EXPOSE').map((port) => (port.includes('/') ? port : `${port}/tcp`));
-  const labels = valuesOf('LABEL').map((label) => label.split(/=(.*)/s));
+  const ports = valuesOfInstruction('EXPOSE').map((port) => (port.includes('/') ? port : `${port}/tcp`));
+  const labels = valuesOfInstruction('LABEL').map((label) => label.split(/=(.*)/s));
   return {
-    Env: valuesOf('ENV'),
-    Entrypoint: valuesOf('ENTRYPOINT').map(parseCommand).at(-1) ?? null,
-    Cmd: valuesOf('CMD').map(parseCommand).at(-1) ?? null,
-    User: valuesOf('USER').at(-1) ?? '',
-    WorkingDir: valuesOf('WORKDIR').at(-1) ?? '',
+    Env: valuesOfInstruction('ENV'),
+    Entrypoint: valuesOfInstruction('ENTRYPOINT').map(parseCommand).at(-1) ?? null,
+    Cmd: valuesOfInstruction('CMD').map(parseCommand).at(-1) ?? null,
+    User: valuesOfInstruction('USER').at(-1) ?? '',
+    WorkingDir: valuesOfInstruction('WORKDIR').at(-1) ?? '',
     ExposedPorts: Object.fromEntries(ports.map((port) => [port, {}])),
-    Volumes: Object.fromEntries(valuesOf('VOLUME').map((path) => [path, {}])),
+    Volumes: Object.fromEntries(valuesOfInstruction('VOLUME').map((path) => [path, {}])),
     Labels: Object.fromEntries(labels.map(([name = '', content = '']) => [name, content])),
   };
 }

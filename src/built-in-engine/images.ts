@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { TAR_OWNER_FLAGS, unpackArchive } from './archives';
 import { type ImageConfig, imageConfigFromChanges } from './image-config';
-import { addLayer } from './layers';
+import { mergeLayerIntoRoot } from './layers';
 import { runHostProgram } from './programs';
-import { newId, readRecordFiles, writeRecord } from './records';
-import { notFound } from './refusal';
-import { ARCHITECTURE, type PullProgressListener, RemoteImage } from './registry';
-import { addDevices } from './root-folder';
+import { newDockerId, readRecordFiles, writeRecordFile } from './records';
+import { notFoundError } from './refusal';
+import { HOST_ARCHITECTURE, type PullProgressListener, RemoteImage } from './registry';
+import { addDeviceFiles } from './root-folder';
 import { installServerWrappers } from './server-address';
 
 export interface ImageRecord {
@@ -24,7 +24,7 @@ export interface ImageRecord {
 const RECORD_FILE = 'image.json';
 
 /** All images. Each has a folder with the files of all its layers merged into one root folder. */
-export class Images {
+export class ImageManager {
   readonly #images: Map<string, ImageRecord>;
   /** Downloads in progress by image id, and who is waiting for each. Two at once would fill the same folder. */
   readonly #downloads = new Map<
@@ -36,7 +36,7 @@ export class Images {
     this.#images = new Map(
       readRecordFiles<ImageRecord>(folder, RECORD_FILE).map((image) => [image.id, image]),
     );
-    for (const image of this.list()) installServerWrappers(this.rootOf(image), image.config.Env);
+    for (const image of this.list()) installServerWrappers(this.rootFolderOf(image), image.config.Env);
   }
 
   list(): ImageRecord[] {
@@ -49,15 +49,15 @@ export class Images {
     const match =
       this.list().find(({ tags }) => tags.includes(normalizeReference(reference))) ??
       this.list().find((image) => id.length >= 12 && image.id.startsWith(`sha256:${id}`));
-    if (!match) throw notFound(`No such image: ${reference}`);
+    if (!match) throw notFoundError(`No such image: ${reference}`);
     return match;
   }
 
-  rootOf = ({ id }: ImageRecord): string => join(this.#folderOf(id), 'root');
+  rootFolderOf = ({ id }: ImageRecord): string => join(this.#folderOf(id), 'root');
 
   /** Creates an image from an archive of a root folder. @param changes Dockerfile instructions */
   async import(archive: Readable, reference: string, changes: readonly string[]): Promise<ImageRecord> {
-    const id = `sha256:${newId()}`;
+    const id = `sha256:${newDockerId()}`;
     await this.#create(id, imageConfigFromChanges(changes), (root) => unpackArchive(archive, root));
     if (reference) this.tag(id, reference);
     return this.find(id);
@@ -65,8 +65,8 @@ export class Images {
 
   /** Pulls an image from its registry. @param login `name:password` @throws HttpError */
   async pull(reference: string, login: string | undefined, onProgress: PullProgressListener): Promise<void> {
-    const remote = new RemoteImage(reference, login);
-    const { manifest, config } = await remote.fetchManifest();
+    const remoteImage = new RemoteImage(reference, login);
+    const { manifest, config } = await remoteImage.fetchManifest();
     onProgress({ status: `Pulling from ${reference}` });
     const id = manifest.config.digest;
     const activeDownload = this.#downloads.get(id);
@@ -82,10 +82,10 @@ export class Images {
         const layerArchive = `${root}.tar`;
         const layerFolder = `${root}.layer`;
         for (const layer of manifest.layers) {
-          await remote.downloadLayer(layer, layerArchive, broadcastProgress);
+          await remoteImage.downloadLayer(layer, layerArchive, broadcastProgress);
           mkdirSync(layerFolder);
           await runHostProgram('tar', '-x', ...TAR_OWNER_FLAGS, '-C', layerFolder, '-f', layerArchive);
-          addLayer(layerFolder, root);
+          mergeLayerIntoRoot(layerFolder, root);
           rmSync(layerFolder, { recursive: true });
         }
         rmSync(layerArchive, { force: true });
@@ -104,7 +104,7 @@ export class Images {
     mkdirSync(root, { recursive: true });
     try {
       await fillRoot(root);
-      await addDevices(root);
+      await addDeviceFiles(root);
       installServerWrappers(root, config.Env);
     } catch (error) {
       await rm(this.#folderOf(id), { recursive: true });
@@ -135,7 +135,7 @@ export class Images {
 
   #save(image: ImageRecord): void {
     this.#images.set(image.id, image);
-    writeRecord(join(this.#folderOf(image.id), RECORD_FILE), image);
+    writeRecordFile(join(this.#folderOf(image.id), RECORD_FILE), image);
   }
 
   #folderOf(id: string): string {
@@ -155,7 +155,7 @@ export const imageInspectResponse = ({ id, tags, config, createdAt }: ImageRecor
   RepoTags: tags,
   RepoDigests: [],
   Created: new Date(createdAt).toISOString(),
-  Architecture: ARCHITECTURE,
+  Architecture: HOST_ARCHITECTURE,
   Os: 'linux',
   Config: config,
 });

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, statSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { identifyProcess, isAlive, type ProcessId, signalSession } from './processes';
-import { findProgram, isPrivileged, SERVER_UID } from './programs';
+import { identifyProcess, isProcessAlive, type ProcessIdentity, signalSession } from './processes';
+import { hasRootPrivileges, IMAGE_SERVER_UID, requireHostProgramPath } from './programs';
 import type { ContainerUser } from './root-folder';
 
 /** A program to run in a container, and the user it runs as. */
@@ -22,14 +22,23 @@ export interface ContainerProgram {
  * user, whichever user was asked for.
  */
 function chrootCommand({ root, folder, user: { uid, gid }, command }: ContainerProgram): string[] {
-  if (!isPrivileged) {
-    const prootOptions = ['-b', '/dev', '-b', '/proc', '-w', folder, '-i', `${SERVER_UID}:${SERVER_UID}`];
-    const proot = [findProgram('proot', 'proot'), '-r', root, ...prootOptions, ...command];
-    return [findProgram('perl', 'perl'), '-e', DISABLE_FACCESSAT2_SCRIPT, '--', ...proot];
+  if (!hasRootPrivileges) {
+    const prootOptions = [
+      '-b',
+      '/dev',
+      '-b',
+      '/proc',
+      '-w',
+      folder,
+      '-i',
+      `${IMAGE_SERVER_UID}:${IMAGE_SERVER_UID}`,
+    ];
+    const proot = [requireHostProgramPath('proot', 'proot'), '-r', root, ...prootOptions, ...command];
+    return [requireHostProgramPath('perl', 'perl'), '-e', DISABLE_FACCESSAT2_SCRIPT, '--', ...proot];
   }
-  const changeRoot = [`--root=${root}`, `--wd=${folder}`, `--setgid=${gid}`, `--setuid=${uid}`, '--'];
-  const unshare = [findProgram('unshare', 'util-linux'), ...changeRoot];
-  return [findProgram('setpriv', 'util-linux'), '--no-new-privs', ...unshare, ...command];
+  const unshareOptions = [`--root=${root}`, `--wd=${folder}`, `--setgid=${gid}`, `--setuid=${uid}`, '--'];
+  const unshare = [requireHostProgramPath('unshare', 'util-linux'), ...unshareOptions];
+  return [requireHostProgramPath('setpriv', 'util-linux'), '--no-new-privs', ...unshare, ...command];
 }
 
 /** The number of prctl(2) on x86-64, and on ARM64. */
@@ -48,9 +57,10 @@ syscall(${PRCTL_SYSCALL}, $no_new_privs, 1, 0, 0, 0) == 0 && syscall(${PRCTL_SYS
 exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\\n";`;
 
 /** Checks that the programs this engine needs are installed. @throws HttpError that says what to install */
-export function assertProgramsInstalled(): void {
-  if (isPrivileged) for (const name of ['unshare', 'setpriv']) findProgram(name, 'util-linux');
-  else for (const name of ['proot', 'perl']) findProgram(name, name);
+export function assertHostProgramsInstalled(): void {
+  if (hasRootPrivileges)
+    for (const name of ['unshare', 'setpriv']) requireHostProgramPath(name, 'util-linux');
+  else for (const name of ['proot', 'perl']) requireHostProgramPath(name, name);
 }
 
 function spawnDetached(
@@ -72,7 +82,11 @@ export function launchExec(
   const command = chrootCommand(program);
   if (!needsTerminal) return spawnDetached(program, command, stdio);
   const quoted = command.map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`).join(' ');
-  return spawnDetached(program, [findProgram('script', 'bsdutils'), '-qefc', quoted, '/dev/null'], stdio);
+  return spawnDetached(
+    program,
+    [requireHostProgramPath('script', 'bsdutils'), '-qefc', quoted, '/dev/null'],
+    stdio,
+  );
 }
 
 /**
@@ -85,12 +99,12 @@ echo $? >&4`;
 
 /** A container's first process and its keeper, as recorded on disk. */
 export interface ContainerProcesses {
-  readonly main: ProcessId;
-  readonly keeper: ProcessId;
+  readonly main: ProcessIdentity;
+  readonly keeper: ProcessIdentity;
 }
 
 /** Files that a container's processes write outside its root folder. */
-export interface OutputFiles {
+export interface ContainerOutputFiles {
   readonly log: string;
   readonly exitCode: string;
 }
@@ -98,52 +112,59 @@ export interface OutputFiles {
 /** Starts a container's first program, which keeps running if the engine dies. */
 export async function launchContainer(
   program: ContainerProgram,
-  outputFiles: OutputFiles,
-  openInput: boolean,
+  outputFiles: ContainerOutputFiles,
+  opensStdin: boolean,
 ): Promise<{ running: ContainerProcesses; input: Writable | undefined; ended: Promise<number> }> {
-  const log = openSync(outputFiles.log, 'a');
-  const exitCode = openSync(outputFiles.exitCode, 'w', 0o600);
+  const logFd = openSync(outputFiles.log, 'a');
+  const exitCodeFd = openSync(outputFiles.exitCode, 'w', 0o600);
   const command = chrootCommand({
     ...program,
     command: ['/bin/sh', '-c', KEEPER_SCRIPT, 'sh', ...program.command],
   });
-  const child = spawnDetached(program, command, [openInput ? 'pipe' : 'ignore', log, log, 'pipe', exitCode]);
-  for (const file of [log, exitCode]) closeSync(file);
+  const child = spawnDetached(program, command, [
+    opensStdin ? 'pipe' : 'ignore',
+    logFd,
+    logFd,
+    'pipe',
+    exitCodeFd,
+  ]);
+  for (const file of [logFd, exitCodeFd]) closeSync(file);
   const keeperExit = once(child, 'exit');
   const pidPipe = child.stdio[3] as Readable;
   const [mainPid] = await Promise.race([once(pidPipe, 'data'), keeperExit.then(() => [])]);
   pidPipe.destroy();
-  const running = { main: identifyProcess(Number(mainPid)), keeper: identifyProcess(child.pid ?? 0) };
+  const processes = { main: identifyProcess(Number(mainPid)), keeper: identifyProcess(child.pid ?? 0) };
   // Under proot, the keeper exits only after everything it started has.
-  const ended = (isPrivileged ? keeperExit : waitForMainProcessExit(running, outputFiles)).then(() =>
-    killRestAndReadExitCode(running, outputFiles),
+  const ended = (hasRootPrivileges ? keeperExit : waitForMainProcessExit(processes, outputFiles)).then(() =>
+    killRestAndReadExitCode(processes, outputFiles),
   );
-  return { running, input: child.stdin ?? undefined, ended };
+  return { running: processes, input: child.stdin ?? undefined, ended };
 }
 
 /** Waits until a container that an earlier engine started exits. @returns its exit code */
 export async function waitForAdoptedContainer(
-  running: ContainerProcesses,
-  outputFiles: OutputFiles,
+  processes: ContainerProcesses,
+  outputFiles: ContainerOutputFiles,
 ): Promise<number> {
   // Nobody saw the keeper exit, so its session number may belong to other processes by now: signal nothing.
-  if (!isAlive(running.keeper)) return readExitCode(outputFiles);
-  await waitForMainProcessExit(running, outputFiles);
-  return killRestAndReadExitCode(running, outputFiles);
+  if (!isProcessAlive(processes.keeper)) return readExitCode(outputFiles);
+  await waitForMainProcessExit(processes, outputFiles);
+  return killRestAndReadExitCode(processes, outputFiles);
 }
 
 async function waitForMainProcessExit(
   { keeper }: ContainerProcesses,
-  { exitCode }: OutputFiles,
+  { exitCode }: ContainerOutputFiles,
 ): Promise<void> {
-  while (isAlive(keeper) && statSync(exitCode).size === 0) await sleep(100);
+  while (isProcessAlive(keeper) && statSync(exitCode).size === 0) await sleep(100);
 }
 
 /** As in Docker, a container ends with its first process: the others are killed. */
-function killRestAndReadExitCode({ keeper }: ContainerProcesses, outputFiles: OutputFiles): number {
+function killRestAndReadExitCode({ keeper }: ContainerProcesses, outputFiles: ContainerOutputFiles): number {
   signalSession(keeper.pid, 'SIGKILL');
   return readExitCode(outputFiles);
 }
 
 /** The first process's exit code. If the keeper could not write it down, it was killed, and so was the process: 137. */
-const readExitCode = ({ exitCode }: OutputFiles): number => Number(readFileSync(exitCode, 'utf8') || 137);
+const readExitCode = ({ exitCode }: ContainerOutputFiles): number =>
+  Number(readFileSync(exitCode, 'utf8') || 137);

@@ -7,8 +7,8 @@ const WHITEOUT_PREFIX = '.wh.';
 const OPAQUE_WHITEOUT = '.wh..wh..opq';
 
 /** Moves the content of a layer into a root folder that already holds the layers below it. */
-export function addLayer(layer: string, root: string): void {
-  const entries = readdirSync(layer, { withFileTypes: true });
+export function mergeLayerIntoRoot(layerFolder: string, root: string): void {
+  const entries = readdirSync(layerFolder, { withFileTypes: true });
   if (entries.some(({ name }) => name === OPAQUE_WHITEOUT))
     for (const name of readdirSync(root)) rmSync(join(root, name), { recursive: true });
   for (const entry of entries.filter(
@@ -16,7 +16,7 @@ export function addLayer(layer: string, root: string): void {
   ))
     rmSync(join(root, entry.name.slice(WHITEOUT_PREFIX.length)), { recursive: true, force: true });
   for (const entry of entries.filter(({ name }) => !name.startsWith(WHITEOUT_PREFIX))) {
-    const from = join(layer, entry.name);
+    const from = join(layerFolder, entry.name);
     const to = join(root, entry.name);
     const existing = lstatSync(to, { throwIfNoEntry: false });
     // Only folders are merged. Anything else replaces what was there, including symbolic links to folders.
@@ -26,7 +26,7 @@ export function addLayer(layer: string, root: string): void {
       continue;
     }
     mkdirSync(to, { recursive: true });
-    addLayer(from, to);
+    mergeLayerIntoRoot(from, to);
     const { uid, gid, mode } = lstatSync(from);
     chownSync(to, uid, gid);
     chmodSync(to, mode & 0o7777);

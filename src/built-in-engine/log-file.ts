@@ -2,17 +2,17 @@ import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { frameChunk } from './http';
+import { toDockerStreamFrame } from './http';
 
 /** How often a log is checked for new output, ms. */
 const POLL_INTERVAL_MS = 50;
 
 /** The offset at which the last `lines` lines of a file begin. */
-export function tailOffset(file: string, lines: number): number {
+export function offsetOfLastLines(file: string, lineCount: number): number {
   const content = readFileSync(file);
   // The newline at the very end ends the last line; it does not start another.
   let offset = content.length - 1;
-  for (let remainingLines = lines; remainingLines > 0; remainingLines--) {
+  for (let remainingLines = lineCount; remainingLines > 0; remainingLines--) {
     if (offset <= 0) return 0;
     offset = content.lastIndexOf(10, offset - 1);
   }
@@ -24,10 +24,10 @@ export async function sendLog(
   path: string,
   startOffset: number,
   output: Writable,
-  ended: Promise<unknown> | undefined,
+  followUntil: Promise<unknown> | undefined,
 ): Promise<void> {
-  let hasEnded = ended === undefined;
-  void ended?.then(() => {
+  let hasEnded = followUntil === undefined;
+  void followUntil?.then(() => {
     hasEnded = true;
   });
   // An open file stays readable even if the container is removed when it exits.
@@ -39,7 +39,7 @@ export async function sendLog(
       const { bytesRead, buffer } = await file.read({ position: offset });
       offset += bytesRead;
       if (bytesRead > 0) {
-        if (!output.write(frameChunk('stdout', buffer.subarray(0, bytesRead))) && !output.destroyed)
+        if (!output.write(toDockerStreamFrame('stdout', buffer.subarray(0, bytesRead))) && !output.destroyed)
           await waitForDrain(output);
       } else if (isLastRead) break;
       else await sleep(POLL_INTERVAL_MS);

@@ -17,20 +17,20 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { apiRoutes } from './api';
-import { Containers } from './containers';
+import { ContainerManager } from './containers';
 import { EventBus } from './events';
-import { Execs } from './execs';
-import { type ApiRoute, createApiServer, route } from './http';
-import { Images } from './images';
-import { assertProgramsInstalled } from './launch';
-import { Networks } from './networks';
-import { findProgram } from './programs';
+import { ExecManager } from './execs';
+import { type ApiRoute, createApiServer, defineRoute } from './http';
+import { ImageManager } from './images';
+import { assertHostProgramsInstalled } from './launch';
+import { NetworkManager } from './networks';
+import { requireHostProgramPath } from './programs';
 import { HttpError } from './refusal';
-import { Volumes } from './volumes';
+import { VolumeManager } from './volumes';
 
 /** `main FOLDER`: runs an engine that keeps its state and its socket, `engine.sock`, in that folder. */
 async function main(folder: string): Promise<void> {
-  assertProgramsInstalled();
+  assertHostProgramsInstalled();
   process.umask(0o022);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   // Clears a setgid bit inherited from the parent folder, which would spread to every folder in every container.
@@ -41,12 +41,12 @@ async function main(folder: string): Promise<void> {
   rmSync(socket, { force: true });
 
   const events = new EventBus();
-  const images = new Images(join(folder, 'images'));
-  const volumes = new Volumes(join(folder, 'volumes'));
-  const networks = new Networks(join(folder, 'networks'));
-  const containers = new Containers(join(folder, 'containers'), images, volumes, networks, events);
-  await containers.resume();
-  const services = { images, volumes, networks, containers, execs: new Execs(), events };
+  const images = new ImageManager(join(folder, 'images'));
+  const volumes = new VolumeManager(join(folder, 'volumes'));
+  const networks = new NetworkManager(join(folder, 'networks'));
+  const containers = new ContainerManager(join(folder, 'containers'), images, volumes, networks, events);
+  await containers.adoptRunningContainers();
+  const services = { images, volumes, networks, containers, execs: new ExecManager(), events };
   const server = createApiServer([...apiRoutes(services), shutdownRoute(folder, containers)], logError);
   server.listen(socket, () => chmodSync(socket, 0o600));
 }
@@ -55,8 +55,8 @@ async function main(folder: string): Promise<void> {
  * Stops all containers and ends the engine. The next engine finds the containers again, unless `everything` is set:
  * then the folder is deleted.
  */
-const shutdownRoute = (folder: string, containers: Containers): ApiRoute =>
-  route('DELETE', '/engine', 204, async ({ query, response }) => {
+const shutdownRoute = (folder: string, containers: ContainerManager): ApiRoute =>
+  defineRoute('DELETE', '/engine', 204, async ({ query, response }) => {
     await containers.stopAll();
     rmSync(join(folder, 'engine.sock'));
     if (query.get('everything') === 'true') rmSync(folder, { recursive: true, maxRetries: 5 });
@@ -74,7 +74,7 @@ const ALREADY_RUNNING_EXIT_CODE = 2;
  * program has exited.
  */
 function lockFolder(folder: string): void {
-  const { status, error } = spawnSync(findProgram('flock', 'util-linux'), ['-n', '3'], {
+  const { status, error } = spawnSync(requireHostProgramPath('flock', 'util-linux'), ['-n', '3'], {
     stdio: ['ignore', 'inherit', 'inherit', openSync(folder, 'r')],
   });
   if (status === 1) process.exit(ALREADY_RUNNING_EXIT_CODE);

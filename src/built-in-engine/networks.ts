@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newId, readRecordFiles, writeRecord } from './records';
-import { conflict, HttpError, notFound, unsupported } from './refusal';
+import { newDockerId, readRecordFiles, writeRecordFile } from './records';
+import { conflictError, HttpError, notFoundError, unsupportedError } from './refusal';
 
 export interface NetworkRecord {
   readonly id: string;
@@ -48,7 +48,7 @@ const PREDEFINED_NETWORKS = [
 /**
  * Networks are ranges of 127.0.0.0/8. Linux accepts all of these addresses without configuration, so nothing is set up.
  */
-export class Networks {
+export class NetworkManager {
   readonly #networks: Map<string, NetworkRecord>;
 
   constructor(private readonly folder: string) {
@@ -67,23 +67,23 @@ export class Networks {
     const network =
       this.list().find(({ name }) => name === nameOrId) ??
       this.list().find(({ id }) => nameOrId.length >= 12 && id.startsWith(nameOrId));
-    if (!network) throw notFound(`network ${nameOrId} not found`);
+    if (!network) throw notFoundError(`network ${nameOrId} not found`);
     return network;
   }
 
   /** @throws HttpError */
   create({ Name, Driver = 'bridge', Labels = {}, IPAM }: NetworkCreateOptions): NetworkRecord {
     if (this.list().some(({ name }) => name === Name))
-      throw conflict(`network with name ${Name} already exists`);
-    if (Driver !== 'bridge') throw unsupported(`make a network with the driver "${Driver}"`);
+      throw conflictError(`network with name ${Name} already exists`);
+    if (Driver !== 'bridge') throw unsupportedError(`make a network with the driver "${Driver}"`);
     const requestedSubnet = IPAM?.Config?.[0]?.Subnet;
     const subnet = requestedSubnet ?? this.#findFreeSubnet();
     const secondOctet = secondOctetOf(subnet);
     if (secondOctet === undefined)
-      throw unsupported(`use ${subnet}: its networks are such as 127.${MIN_SECOND_OCTET}.0.0/16`);
+      throw unsupportedError(`use ${subnet}: its networks are such as 127.${MIN_SECOND_OCTET}.0.0/16`);
     if (this.list().some((other) => other.subnet && secondOctetOf(other.subnet) === secondOctet))
       throw new HttpError(403, 'Pool overlaps with other one on this address space');
-    const id = newId();
+    const id = newDockerId();
     const network = {
       id,
       name: Name,
@@ -95,7 +95,7 @@ export class Networks {
     };
     this.#networks.set(id, network);
     mkdirSync(join(this.folder, id));
-    writeRecord(join(this.folder, id, RECORD_FILE), network);
+    writeRecordFile(join(this.folder, id, RECORD_FILE), network);
     return network;
   }
 

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 
 /** Identifies a process for good: a PID can be reused, but not together with the same start time. */
-export interface ProcessId {
+export interface ProcessIdentity {
   readonly pid: number;
   /** Start time in clock ticks after boot, and the boot id. */
   readonly started: string;
@@ -13,9 +13,9 @@ interface ProcessStatus {
   readonly parentPid: number;
   readonly session: number;
   /** Device number of its terminal. */
-  readonly terminal: number;
+  readonly terminalDevice: number;
   /** Processor time in clock ticks, which are 10 ms on Linux. */
-  readonly ticks: number;
+  readonly cpuTicks: number;
   readonly started: string;
 }
 
@@ -35,8 +35,8 @@ function readProcessStatus(pid: number): ProcessStatus | undefined {
       pid,
       parentPid: Number(parent),
       session: Number(session),
-      terminal: Number(terminal),
-      ticks,
+      terminalDevice: Number(terminal),
+      cpuTicks: ticks,
       started,
     };
   } catch {
@@ -46,20 +46,21 @@ function readProcessStatus(pid: number): ProcessStatus | undefined {
 }
 
 /** Identifies the process that has this PID now. One that has already exited never counts as alive again. */
-export const identifyProcess = (pid: number): ProcessId => ({
+export const identifyProcess = (pid: number): ProcessIdentity => ({
   pid,
   started: readProcessStatus(pid)?.started ?? 'ended',
 });
 
-export const isAlive = ({ pid, started }: ProcessId): boolean => readProcessStatus(pid)?.started === started;
+export const isProcessAlive = ({ pid, started }: ProcessIdentity): boolean =>
+  readProcessStatus(pid)?.started === started;
 
 /**
  * Sends a signal to a container's first process, and never to another process that has reused its PID. Like PID 1 in a
  * container, it is spared signals that it does not handle: a plain `sleep` survives SIGTERM.
  */
-export function signalMainProcess(process: ProcessId, signal: NodeJS.Signals): void {
+export function signalMainProcess(process: ProcessIdentity, signal: NodeJS.Signals): void {
   const isAlwaysDelivered = signal === 'SIGKILL' || signal === 'SIGSTOP' || signal === 'SIGCONT';
-  if (isAlive(process) && (isAlwaysDelivered || handlesSignal(process.pid, constants.signals[signal])))
+  if (isProcessAlive(process) && (isAlwaysDelivered || handlesSignal(process.pid, constants.signals[signal])))
     sendSignal(process.pid, signal);
 }
 
@@ -108,12 +109,14 @@ export function killOthersInSession(session: number, sparedPid: number): void {
 }
 
 /** Processor time used by a session's processes, ns. */
-export const processorTime = (session: number): number =>
-  sessionProcesses(session).reduce((sum, { ticks }) => sum + ticks, 0) * 1e7;
+export const sessionCpuTimeNs = (session: number): number =>
+  sessionProcesses(session).reduce((sum, { cpuTicks }) => sum + cpuTicks, 0) * 1e7;
 
 /** The terminal device of a process's child; undefined if it has none. */
 export function findChildTerminal(pid: number): string | undefined {
-  const child = listProcesses().find(({ parentPid, terminal }) => parentPid === pid && terminal !== 0);
+  const child = listProcesses().find(
+    ({ parentPid, terminalDevice }) => parentPid === pid && terminalDevice !== 0,
+  );
   // The bits of the minor device number are in two places (proc(5), tty_nr).
-  return child && `/dev/pts/${(child.terminal & 0xff) | ((child.terminal >> 12) & 0xfff00)}`;
+  return child && `/dev/pts/${(child.terminalDevice & 0xff) | ((child.terminalDevice >> 12) & 0xfff00)}`;
 }

@@ -1,22 +1,22 @@
 import { connect, createServer, type Server } from 'node:net';
 import type { HostConfig } from 'dockerode';
-import { HttpError, unsupported } from './refusal';
+import { HttpError, unsupportedError } from './refusal';
 
-export interface PortBinding {
+export interface PublishedPortBinding {
   readonly inside: number;
   readonly outside: number;
 }
 
 /** The ports that a container wants to publish. @throws HttpError for addresses outside the host's loopback */
-export function parsePortBindings({ PortBindings, PublishAllPorts }: HostConfig): PortBinding[] {
-  if (PublishAllPorts) throw unsupported('choose ports to publish');
+export function parsePortBindings({ PortBindings, PublishAllPorts }: HostConfig): PublishedPortBinding[] {
+  if (PublishAllPorts) throw unsupportedError('choose ports to publish');
   return Object.entries(
     (PortBindings ?? {}) as Record<string, { HostIp?: string; HostPort?: string }[]>,
   ).flatMap(([inside, bindings]) =>
     (bindings ?? []).map(({ HostIp, HostPort }) => {
       if (HostIp && !/^127\.|^::1$|^localhost$/.test(HostIp))
-        throw unsupported(`publish a port on ${HostIp}: only on 127.0.0.1`);
-      if (!Number(HostPort)) throw unsupported('choose ports to publish');
+        throw unsupportedError(`publish a port on ${HostIp}: only on 127.0.0.1`);
+      if (!Number(HostPort)) throw unsupportedError('choose ports to publish');
       return { inside: Number.parseInt(inside, 10), outside: Number(HostPort) };
     }),
   );
@@ -33,15 +33,18 @@ const RESERVATION_ADDRESS = '127.255.255.254';
  * 127.0.0.1 itself, so a port published under its own number is only reserved; under another number it is forwarded.
  * @throws HttpError when a port is taken
  */
-export async function publishPorts(ports: readonly PortBinding[], address: string): Promise<Server[]> {
+export async function publishPorts(
+  ports: readonly PublishedPortBinding[],
+  address: string,
+): Promise<Server[]> {
   const servers: Server[] = [];
   try {
     for (const { inside, outside } of ports) {
-      const isDirect = inside === outside;
-      const server = isDirect
+      const isSamePortNumber = inside === outside;
+      const server = isSamePortNumber
         ? createServer((socket) => socket.destroy())
         : createForwardingServer(address, inside);
-      servers.push(await listen(server, isDirect ? RESERVATION_ADDRESS : '127.0.0.1', outside));
+      servers.push(await listen(server, isSamePortNumber ? RESERVATION_ADDRESS : '127.0.0.1', outside));
     }
   } catch (error) {
     for (const server of servers) server.close();

@@ -3,10 +3,10 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 
 import { join } from 'node:path';
 
 /** An id in Docker's form. */
-export const newId = (): string => randomBytes(32).toString('hex');
+export const newDockerId = (): string => randomBytes(32).toString('hex');
 
 /** Saves a value as JSON atomically: readers find either the old or the new one. */
-export function writeRecord(file: string, value: unknown): void {
+export function writeRecordFile(file: string, value: unknown): void {
   writeFileSync(`${file}.new`, JSON.stringify(value), { mode: 0o600 });
   renameSync(`${file}.new`, file);
 }

@@ -9,12 +9,12 @@ export class HttpError extends Error {
   }
 }
 
-export const notFound = (message: string): HttpError => new HttpError(404, message);
+export const notFoundError = (message: string): HttpError => new HttpError(404, message);
 
-export const conflict = (message: string): HttpError => new HttpError(409, message);
+export const conflictError = (message: string): HttpError => new HttpError(409, message);
 
 /**
  * The error for something that only a real container engine can do. `action` completes "The built-in engine cannot …".
  */
-export const unsupported = (action: string): HttpError =>
+export const unsupportedError = (action: string): HttpError =>
   new HttpError(501, `The built-in engine cannot ${action}. A Docker engine can.`);

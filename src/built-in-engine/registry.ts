@@ -6,7 +6,7 @@ import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { getFollowingRedirects, isLocalHost } from './download';
 import type { ImageConfig } from './image-config';
-import { HttpError, notFound } from './refusal';
+import { HttpError, notFoundError } from './refusal';
 
 /** Reports the progress of a pull, in Docker's format. */
 export type PullProgressListener = (line: {
@@ -28,7 +28,7 @@ interface Manifest {
   readonly manifests?: readonly Descriptor[];
 }
 
-export const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
+export const HOST_ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 
 const MANIFEST_MEDIA_TYPES = [
   'application/vnd.oci.image.index.v1+json',
@@ -73,10 +73,10 @@ export class RemoteImage {
       ? await this.#readVerifiedJson<Manifest>('manifests', this.#digest)
       : ((await json(await this.#get(`manifests/${this.#tag}`))) as Manifest);
     const platformEntry = rootManifest.manifests?.find(
-      ({ platform }) => platform?.os === 'linux' && platform.architecture === ARCHITECTURE,
+      ({ platform }) => platform?.os === 'linux' && platform.architecture === HOST_ARCHITECTURE,
     );
     if (rootManifest.manifests && !platformEntry)
-      throw notFound(`no matching manifest for linux/${ARCHITECTURE} in the manifest list entries`);
+      throw notFoundError(`no matching manifest for linux/${HOST_ARCHITECTURE} in the manifest list entries`);
     const manifest = platformEntry
       ? await this.#readVerifiedJson<Manifest>('manifests', platformEntry.digest)
       : rootManifest;
@@ -93,12 +93,12 @@ export class RemoteImage {
   ): Promise<void> {
     const id = digest.replace('sha256:', '').slice(0, 12);
     const hash = createHash('sha256');
-    let current = 0;
+    let downloadedBytes = 0;
     const hashingStream = new Transform({
       transform: (chunk: Buffer, _, done) => {
         hash.update(chunk);
-        current += chunk.length;
-        onProgress({ status: 'Downloading', id, progressDetail: { current, total: size } });
+        downloadedBytes += chunk.length;
+        onProgress({ status: 'Downloading', id, progressDetail: { current: downloadedBytes, total: size } });
         done(null, chunk);
       },
     });
@@ -125,13 +125,16 @@ export class RemoteImage {
     // This can also happen with a token: it may last only a minute, which a large layer outlasts.
     if (response.statusCode === 401) {
       response.resume();
-      this.#authorization = await authorize(response.headers['www-authenticate'] ?? '', this.login);
+      this.#authorization = await fetchAuthorizationHeader(
+        response.headers['www-authenticate'] ?? '',
+        this.login,
+      );
       response = await request();
     }
     if (response.statusCode === 200) return response;
     const error = await errorFromResponse(response, path);
     throw response.statusCode === 404
-      ? notFound(`manifest for ${this.reference} not found: manifest unknown`)
+      ? notFoundError(`manifest for ${this.reference} not found: manifest unknown`)
       : error;
   }
 }
@@ -162,17 +165,19 @@ function verifyDigest(hash: Hash, digest: string): void {
  * Returns the value for `Authorization`: the login itself, or a token from the service that the registry's challenge
  * names, which also gives tokens for anonymous access.
  */
-async function authorize(challenge: string, login: string | undefined): Promise<string> {
-  const basic = login && `Basic ${Buffer.from(login).toString('base64')}`;
-  if (basic && /^Basic /i.test(challenge)) return basic;
+async function fetchAuthorizationHeader(challenge: string, login: string | undefined): Promise<string> {
+  const basicAuthorization = login && `Basic ${Buffer.from(login).toString('base64')}`;
+  if (basicAuthorization && /^Basic /i.test(challenge)) return basicAuthorization;
   const parameters = Object.fromEntries(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, name, value]) => [name, value]),
   );
   if (!parameters.realm || !/^Bearer /i.test(challenge))
     throw new HttpError(500, 'the registry wants a login: pull access denied');
   const { realm, service = '', scope = '' } = parameters;
-  const address = `${realm}?${new URLSearchParams({ service, scope })}`;
-  const response = await getFollowingRedirects(new URL(address), { ...(basic && { Authorization: basic }) });
+  const tokenUrl = `${realm}?${new URLSearchParams({ service, scope })}`;
+  const response = await getFollowingRedirects(new URL(tokenUrl), {
+    ...(basicAuthorization && { Authorization: basicAuthorization }),
+  });
   if (response.statusCode !== 200) throw await errorFromResponse(response, 'the request for a token');
   const { token, access_token } = (await json(response)) as { token?: string; access_token?: string };
   return `Bearer ${token ?? access_token ?? ''}`;

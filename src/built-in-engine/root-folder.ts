@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { isExecutable, isPrivileged, runHostProgram } from './programs';
+import { hasRootPrivileges, isExecutable, runHostProgram } from './programs';
 import { HttpError } from './refusal';
 
 /** Folders that programs write to: each container has its own copy. The rest is hard links to the image's files. */
@@ -10,10 +10,10 @@ const WRITABLE_FOLDERS = ['data', 'etc', 'home', 'media', 'mnt', 'root', 'run', 
 const DEVICES = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 
 /** Adds device files to an image. A copied device file works like the original. */
-export async function addDevices(root: string): Promise<void> {
+export async function addDeviceFiles(root: string): Promise<void> {
   mkdirSync(join(root, 'dev'), { recursive: true });
   // Without root, proot shows the host's `/dev` instead.
-  if (!isPrivileged) return;
+  if (!hasRootPrivileges) return;
   await runHostProgram(
     'cp',
     '-a',
@@ -24,13 +24,13 @@ export async function addDevices(root: string): Promise<void> {
 }
 
 /** Creates a container's root folder from its image's. */
-export async function copyRoot(imageRoot: string, root: string): Promise<void> {
+export async function createContainerRoot(imageRoot: string, root: string): Promise<void> {
   mkdirSync(root, { mode: 0o755 });
-  const entries = Map.groupBy(readdirSync(imageRoot), (name) =>
+  const namesByCopyFlag = Map.groupBy(readdirSync(imageRoot), (name) =>
     WRITABLE_FOLDERS.includes(name) ? '-a' : '-al',
   );
   await Promise.all(
-    [...entries].map(([flag, names]) =>
+    [...namesByCopyFlag].map(([flag, names]) =>
       runHostProgram('cp', flag, ...names.map((name) => join(imageRoot, name)), root),
     ),
   );
@@ -40,7 +40,7 @@ export async function copyRoot(imageRoot: string, root: string): Promise<void> {
  * The host path of a path in a container. Symbolic links are resolved within the container's root and never lead out of
  * it.
  */
-export function hostPathOf(root: string, path: string, followLast = true): string {
+export function hostPathOf(root: string, path: string, followsLastSymlink = true): string {
   const segmentsOf = (text: string): string[] =>
     text.split('/').filter((segment) => segment !== '' && segment !== '.');
   let resolved: string[] = [];
@@ -51,7 +51,8 @@ export function hostPathOf(root: string, path: string, followLast = true): strin
       resolved.pop();
       continue;
     }
-    const target = remaining.length > 0 || followLast ? linkTarget(join(root, ...resolved, name)) : undefined;
+    const target =
+      remaining.length > 0 || followsLastSymlink ? linkTarget(join(root, ...resolved, name)) : undefined;
     if (target === undefined) {
       resolved.push(name);
       continue;
@@ -73,7 +74,7 @@ function linkTarget(path: string): string | undefined {
 }
 
 /** Whether a container has a program of that name or path. */
-export function hasProgram(root: string, environment: readonly string[], name: string): boolean {
+export function containerHasProgram(root: string, environment: readonly string[], name: string): boolean {
   const path = environment.find((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
   const folders = name.includes('/') ? [''] : path.split(':');
   return folders.some((folder) => isExecutable(hostPathOf(root, `${folder}/${name}`)));
@@ -89,18 +90,22 @@ export interface ContainerUser {
  * Looks up `user`, `uid`, `user:group` or `uid:gid` in the container's own passwd and group files.
  * @throws HttpError
  */
-export function resolveUser(root: string, userSpec: string): ContainerUser {
+export function resolveContainerUser(root: string, userSpec: string): ContainerUser {
   const [user = '', group = ''] = (userSpec || '0').split(':');
-  const entry = findEntry(root, 'passwd', user);
+  const entry = findPasswdOrGroupEntry(root, 'passwd', user);
   const uid = entry?.[2] ?? user;
-  const gid = group ? (findEntry(root, 'group', group)?.[2] ?? group) : (entry?.[3] ?? '0');
+  const gid = group ? (findPasswdOrGroupEntry(root, 'group', group)?.[2] ?? group) : (entry?.[3] ?? '0');
   const unresolvedName = [uid, gid].find((id) => !/^\d+$/.test(id));
   if (unresolvedName !== undefined)
     throw new HttpError(400, `unable to find user ${unresolvedName}: no matching entries in passwd file`);
   return { uid: Number(uid), gid: Number(gid), home: entry?.[5] ?? '/' };
 }
 
-function findEntry(root: string, database: 'passwd' | 'group', nameOrId: string): string[] | undefined {
+function findPasswdOrGroupEntry(
+  root: string,
+  database: 'passwd' | 'group',
+  nameOrId: string,
+): string[] | undefined {
   const file = hostPathOf(root, `/etc/${database}`);
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
   return lines.map((line) => line.split(':')).find(([name, , id]) => name === nameOrId || id === nameOrId);

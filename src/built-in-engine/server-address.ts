@@ -19,9 +19,9 @@ const REAL_PROGRAMS_FOLDER = 'address-given';
 const ADDRESS_FILE = '/etc/server-address';
 
 /** The servers of a container with this label leave their ports on 127.0.0.1 to a program of the host. */
-const OFF_LOOPBACK_LABEL = 'built-in-engine.off-loopback';
+const NO_LOOPBACK_BIND_LABEL = 'built-in-engine.off-loopback';
 
-const OFF_LOOPBACK_FILE = '/etc/server-off-loopback';
+const NO_LOOPBACK_BIND_FILE = '/etc/server-off-loopback';
 
 /**
  * This engine cannot cut a container off its network. So to keep clients from writing to a server that is about to start,
@@ -54,7 +54,7 @@ case \${0##*/}:\${1-} in
   *-server:-v | *-server:--version | *-server:-h | *-server:--help | *-server:--test-memory | *-server:--check-system) ;;
   *-server:* | *-sentinel:*)
     read -r address <${ADDRESS_FILE}
-    if [ "$address" = 127.0.0.1 ] || [ -e ${OFF_LOOPBACK_FILE} ]; then set -- "$@" --bind "$address"; else set -- "$@" --bind "$address" 127.0.0.1; fi
+    if [ "$address" = 127.0.0.1 ] || [ -e ${NO_LOOPBACK_BIND_FILE} ]; then set -- "$@" --bind "$address"; else set -- "$@" --bind "$address" 127.0.0.1; fi
     [ ! -e ${READ_ONLY_FILE} ] || set -- "$@" --replicaof 127.0.0.1 0
     # The option came with 7.0; an older server would end at a word that it does not know.
     case $("$own" --version) in *v=[0-6].*) ;; *) set -- "$@" --bind-source-addr "$address" ;; esac
@@ -109,7 +109,7 @@ export function writeServerAddress(
     writeFileSync(file, content, { mode: 0o644 });
   };
   write(ADDRESS_FILE, `${address}\n`);
-  if (OFF_LOOPBACK_LABEL in labels) write(OFF_LOOPBACK_FILE, '');
+  if (NO_LOOPBACK_BIND_LABEL in labels) write(NO_LOOPBACK_BIND_FILE, '');
   const nextStartMarker = hostPathOf(root, NEXT_START_READ_ONLY_FILE);
   const readOnlyMarker = hostPathOf(root, READ_ONLY_FILE);
   rmSync(readOnlyMarker, { force: true });

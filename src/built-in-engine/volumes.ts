@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readRecordFiles, writeRecord } from './records';
-import { HttpError, notFound } from './refusal';
+import { readRecordFiles, writeRecordFile } from './records';
+import { HttpError, notFoundError } from './refusal';
 
-export interface Volume {
+export interface VolumeRecord {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly createdAt: number;
@@ -21,29 +21,29 @@ const RECORD_FILE = 'volume.json';
  * Without the right to mount, the content of a volume is in the root folder of the container that uses it and moves on
  * to the next one, which costs nothing within a disk. A running container therefore has a writable volume to itself.
  */
-export class Volumes {
-  readonly #volumes: Map<string, Volume>;
+export class VolumeManager {
+  readonly #volumes: Map<string, VolumeRecord>;
 
   constructor(private readonly folder: string) {
     this.#volumes = new Map(
-      readRecordFiles<Volume>(folder, RECORD_FILE).map((volume) => [volume.name, volume]),
+      readRecordFiles<VolumeRecord>(folder, RECORD_FILE).map((volume) => [volume.name, volume]),
     );
     for (const volume of this.list()) if (volume.movingFrom) this.#finishMove(volume);
   }
 
-  list(): Volume[] {
+  list(): VolumeRecord[] {
     return [...this.#volumes.values()];
   }
 
   /** @throws HttpError */
-  find(name: string): Volume {
+  find(name: string): VolumeRecord {
     const existing = this.#volumes.get(name);
-    if (!existing) throw notFound(`get ${name}: no such volume`);
+    if (!existing) throw notFoundError(`get ${name}: no such volume`);
     return existing;
   }
 
   /** Creates a volume, or returns the existing one of that name. @throws HttpError */
-  create(name: string, labels: Record<string, string>): Volume {
+  create(name: string, labels: Record<string, string>): VolumeRecord {
     const existing = this.#volumes.get(name);
     if (existing) return existing;
     if (!/^[a-zA-Z0-9][\w.-]*$/.test(name)) throw new HttpError(400, `"${name}" is no name for a volume`);
@@ -73,9 +73,9 @@ export class Volumes {
 
   /** Gives a container that only reads the volume a copy made of hard links, which costs nothing either. */
   copyTo(name: string, mountPath: string): void {
-    const content = this.#contentPathOf(this.find(name));
+    const contentPath = this.#contentPathOf(this.find(name));
     rmSync(mountPath, { recursive: true, force: true });
-    if (existsSync(content)) execFileSync('cp', ['-al', content, mountPath]);
+    if (existsSync(contentPath)) execFileSync('cp', ['-al', contentPath, mountPath]);
     else mkdirSync(mountPath, { recursive: true });
   }
 
@@ -93,12 +93,12 @@ export class Volumes {
     await rm(join(this.folder, name), { recursive: true });
   }
 
-  #move(volume: Volume, at: string | undefined): void {
-    this.#finishMove(this.#save({ ...volume, at, movingFrom: this.#contentPathOf(volume) }));
+  #move(volume: VolumeRecord, destination: string | undefined): void {
+    this.#finishMove(this.#save({ ...volume, at: destination, movingFrom: this.#contentPathOf(volume) }));
   }
 
   /** The last step of a move. It may already have been done by an engine that died before recording it. */
-  #finishMove({ movingFrom, ...volume }: Volume): void {
+  #finishMove({ movingFrom, ...volume }: VolumeRecord): void {
     if (movingFrom && existsSync(movingFrom)) {
       rmSync(this.#contentPathOf(volume), { recursive: true, force: true });
       renameSync(movingFrom, this.#contentPathOf(volume));
@@ -106,19 +106,19 @@ export class Volumes {
     this.#save(volume);
   }
 
-  #contentPathOf({ name, at }: Volume): string {
+  #contentPathOf({ name, at }: VolumeRecord): string {
     return at ?? join(this.folder, name, 'content');
   }
 
-  #save(volume: Volume): Volume {
+  #save(volume: VolumeRecord): VolumeRecord {
     this.#volumes.set(volume.name, volume);
-    writeRecord(join(this.folder, volume.name, RECORD_FILE), volume);
+    writeRecordFile(join(this.folder, volume.name, RECORD_FILE), volume);
     return volume;
   }
 }
 
 /** The response to `GET /volumes/{name}`. */
-export const volumeInspectResponse = ({ name, labels, createdAt }: Volume) => ({
+export const volumeInspectResponse = ({ name, labels, createdAt }: VolumeRecord) => ({
   Name: name,
   Driver: 'local',
   Mountpoint: '',

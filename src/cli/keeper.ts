@@ -2,4 +2,4 @@
 import { enableCompileCache } from './core/compile-cache';
 
 enableCompileCache();
-void import('./library/keeper').then(({ runKeeper }) => runKeeper());
+void import('./library/keeper').then(({ runTopologyKeeper }) => runTopologyKeeper());

@@ -21,7 +21,7 @@ export interface TopologyOptions extends CommonOptions, FurtherFields<unknown, u
 }
 
 /** Any string, such as one from the environment, is checked at run time. A literal has to be valid, in any case. */
-type Checked<Given, Valid> =
+type ValidatedLiteral<Given, Valid> =
   | Valid
   | null
   | undefined
@@ -34,24 +34,24 @@ type Checked<Given, Valid> =
             : never
           : never));
 
-type Whole<Given> = Checked<Given, number | `${number}`>;
+type WholeNumberOption<Given> = ValidatedLiteral<Given, number | `${number}`>;
 
 /** The parameters are the types of the given values, which TypeScript infers. */
 export interface FurtherFields<N = never, P = never, R = never> {
   /** How many sentinels must consider the master down before one may replace it; their majority if omitted. */
-  readonly quorum?: Whole<N>;
+  readonly quorum?: WholeNumberOption<N>;
   /** The start fails if it is taken. */
-  readonly firstSentinelPort?: Whole<N>;
+  readonly firstSentinelPort?: WholeNumberOption<N>;
   /** How long a failover of the sentinels may take, ms. */
-  readonly failoverTimeoutMs?: Whole<N>;
+  readonly failoverTimeoutMs?: WholeNumberOption<N>;
   /** How many replicas synchronize with a new master at the same time. */
-  readonly parallelSyncs?: Whole<N>;
+  readonly parallelSyncs?: WholeNumberOption<N>;
   /** The memory limit of each data node, in MB. */
-  readonly maxmemoryMb?: Whole<N>;
+  readonly maxmemoryMb?: WholeNumberOption<N>;
   /** `aof` if omitted. */
-  readonly persistence?: Checked<P, 'none' | 'aof' | 'rdb'>;
+  readonly persistence?: ValidatedLiteral<P, 'none' | 'aof' | 'rdb'>;
   /** With `auth: 'users'`, what the user `app` may do; `readWrite` if omitted, which rules out FLUSHALL and KEYS. */
-  readonly appRights?: Checked<R, 'full' | 'readWrite' | 'readOnly'>;
+  readonly appRights?: ValidatedLiteral<R, 'full' | 'readWrite' | 'readOnly'>;
   /** Ignored, so that a topology file can be passed as it is. */
   readonly $schema?: unknown;
 }

@@ -3,21 +3,21 @@
  * which can remove it after the test has ended in any way, and which fake timers and HTTP mocks do not reach.
  */
 import { resolve } from 'node:path';
-import { KeeperProcess } from './library/keeper-process';
-import { deepClone } from './library/messages';
+import { TopologyKeeperProcess } from './library/keeper-process';
+import { cloneForIpc } from './library/messages';
 import type { startTopology as StartTopology, TestTopology } from './library-types';
 
 export const startTopology: typeof StartTopology = async (options = {}) => {
   const { signal, onStep, ...topologyOptions } = options;
   // A getter may throw, and a keeper that was never called would not end.
-  const clonedOptions = deepClone(topologyOptions);
-  const keeper = new KeeperProcess(onStep);
+  const clonedOptions = cloneForIpc(topologyOptions);
+  const keeper = new TopologyKeeperProcess(onStep);
   const cancel = (): void => keeper.cancelCreation();
   const creation = keeper.call<TestTopology>('create', clonedOptions);
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    return withMethods(await creation, keeper);
+    return withKeeperMethods(await creation, keeper);
   } catch (error) {
     await keeper.closed();
     throw error;
@@ -26,7 +26,7 @@ export const startTopology: typeof StartTopology = async (options = {}) => {
   }
 };
 
-function withMethods(properties: TestTopology, keeper: KeeperProcess): TestTopology {
+function withKeeperMethods(properties: TestTopology, keeper: TopologyKeeperProcess): TestTopology {
   let removal: Promise<void> | undefined;
   const remove = (): Promise<void> => {
     removal ??= keeper.call<void>('remove').finally(() => keeper.closed());
@@ -57,8 +57,8 @@ function withMethods(properties: TestTopology, keeper: KeeperProcess): TestTopol
       // The test may have changed its directory since the start.
       const checkOptions = { accept: typeof accept === 'string' ? resolve(accept) : accept };
       const recordingId = await remoteMethod('checkCluster')<number>(checkOptions);
-      let result: Promise<never> | undefined;
-      return { stop: () => (result ??= remoteMethod('stopRecording')(recordingId)) };
+      let stopResult: Promise<never> | undefined;
+      return { stop: () => (stopResult ??= remoteMethod('stopRecording')(recordingId)) };
     },
     remove,
     [Symbol.asyncDispose]: remove,

@@ -1,19 +1,22 @@
 import { Command, Option } from 'commander';
 import { version } from '../../package.json';
-import { BUILT_IN_SETTING, SWARM_PREFIX } from '../core/docker/endpoint';
+import { BUILT_IN_ENGINE_SETTING, SWARM_PREFIX } from '../core/docker/endpoint';
 import { explainParserError } from './core/arguments/parser-errors';
-import { formatOverview, HELP_CONFIGURATION } from './core/help';
+import { formatRootHelp, HELP_CONFIGURATION } from './core/help';
 import { parseDuration, parseRegistryPrefixOption, withSubcommands } from './core/options';
 
-type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
+type LazyCommandModule = readonly [
+  commands: string,
+  load: () => Promise<{ addCommands(program: Command): void }>,
+];
 
 const loadFromOtherCommands =
-  (name: keyof typeof import('./other-commands') & `${string}Commands`): Feature[1] =>
+  (name: keyof typeof import('./other-commands') & `${string}Commands`): LazyCommandModule[1] =>
   async () =>
     (await import('./other-commands'))[name];
 
 /** The file that adds each feature's commands. */
-const FEATURES: readonly Feature[] = [
+const LAZY_COMMAND_MODULES: readonly LazyCommandModule[] = [
   ['run', () => import('./run/run')],
   ['up down remove-engine', loadFromOtherCommands('lifecycleCommands')],
   ['apply', loadFromOtherCommands('applyCommands')],
@@ -45,27 +48,29 @@ const FEATURES: readonly Feature[] = [
  * Creates the command line.
  * @param args only the features that they mention are added, so that a command starts quickly; all if there are none
  */
-export async function createProgram(args: readonly string[] = []): Promise<Command> {
-  const program = rootCommand();
-  const mentionedFeatures = FEATURES.filter(([commands]) =>
+export async function createCliProgram(args: readonly string[] = []): Promise<Command> {
+  const program = createRootCommand();
+  const mentionedModules = LAZY_COMMAND_MODULES.filter(([commands]) =>
     commands.split(' ').some((name) => args.includes(name)),
   );
-  const needsAll = mentionedFeatures.length === 0 || args.includes('--candidates');
-  const features = await Promise.all((needsAll ? FEATURES : mentionedFeatures).map(([, load]) => load()));
-  for (const { addCommands } of features) addCommands(program);
+  const needsAll = mentionedModules.length === 0 || args.includes('--candidates');
+  const commandModules = await Promise.all(
+    (needsAll ? LAZY_COMMAND_MODULES : mentionedModules).map(([, load]) => load()),
+  );
+  for (const { addCommands } of commandModules) addCommands(program);
   for (const command of withSubcommands(program))
     command.configureOutput({ outputError: (message, write) => write(explainParserError(message, command)) });
   // This comes last, because commands inherit the configuration when they are added.
-  return program.configureHelp({ ...HELP_CONFIGURATION, formatHelp: formatOverview });
+  return program.configureHelp({ ...HELP_CONFIGURATION, formatHelp: formatRootHelp });
 }
 
-const rootCommand = (): Command =>
+const createRootCommand = (): Command =>
   new Command('redis-topology-lab')
     .description('Creates, breaks and repairs Redis and Valkey topologies in containers.')
     .version(version)
     .option(
       '--engine <engine>',
-      `Docker context, address, “${BUILT_IN_SETTING}”, or “${SWARM_PREFIX}” and a context (default: as docker does)`,
+      `Docker context, address, “${BUILT_IN_ENGINE_SETTING}”, or “${SWARM_PREFIX}” and a context (default: as docker does)`,
     )
     .option(
       '--registry-prefix <host>',

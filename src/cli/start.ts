@@ -1,9 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { CommanderError } from 'commander';
-import { explainPasswordValue } from './core/arguments/password';
+import { warnIfPasswordFlagHasValue } from './core/arguments/password';
 import { EXIT_OK, EXIT_USAGE_ERROR } from './core/exit-codes';
-import { surviveClosedOutput } from './core/output';
-import { createProgram } from './program';
+import { handleClosedOutputStreams } from './core/output';
+import { createCliProgram } from './program';
 import { withProgramSeparator } from './run/run-arguments';
 
 /**
@@ -16,10 +16,10 @@ function keepHeapSmall(): void {
 }
 
 async function main(rawArgs: readonly string[]): Promise<void> {
-  surviveClosedOutput();
-  const program = await createProgram(rawArgs);
+  handleClosedOutputStreams();
+  const program = await createCliProgram(rawArgs);
   const args = withProgramSeparator(program, rawArgs);
-  explainPasswordValue(program, args);
+  warnIfPasswordFlagHasValue(program, args);
   keepHeapSmall();
   await program.parseAsync(args, { from: 'user' });
 }

@@ -1,12 +1,12 @@
 /** The files that a Dockerfile copies into an image. `up` overlooks their changes unless it is told to build. */
-import { describeCopyInVolume, findMountOf as presentMountAt } from '../core/model/config/data-files';
+import { describeConfigCopyInVolume, findMountOf as presentMountAt } from '../core/model/config/data-files';
 import type { ContainerMount } from '../core/model/observed/evidence/container';
 import { type Text, text } from '../core/model/text';
 import { isWithinPath } from '../core/model/util/is-within-path';
 import { containerBaseName } from '../core/startup/container';
 import { containerFileName, serviceMountAt } from './read/container-files';
 import { declaredImageOf } from './read/dockerfile';
-import type { ComposeMachine, ComposeService } from './read/model';
+import type { ComposeFileSystem, ComposeService } from './read/model';
 import type { ComposeMember, ComposeSetup } from './setup';
 
 export const toForwardSlashes = (path: string): string => path.replaceAll('\\', '/');
@@ -14,7 +14,7 @@ export const toForwardSlashes = (path: string): string => path.replaceAll('\\', 
 /** The paths on the machine that the Dockerfile copies from its context, each with its path in the image. */
 function dockerfileCopiesOf(
   service: ComposeService,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
 ): { from: string; to: string; isIntoFolder: boolean }[] {
   const { build } = service;
   return (build ? declaredImageOf(service, machine).steps : []).flatMap((step) =>
@@ -28,7 +28,7 @@ function dockerfileCopiesOf(
  * The path of a machine's file in a service's image; undefined if the image lacks the file, or if a mounted file hides
  * it.
  */
-function pathInImage(service: ComposeService, file: string, machine: ComposeMachine): string | undefined {
+function pathInImage(service: ComposeService, file: string, machine: ComposeFileSystem): string | undefined {
   const copy = dockerfileCopiesOf(service, machine).findLast(({ from }) =>
     isWithinPath(toForwardSlashes(file), toForwardSlashes(from)),
   );
@@ -47,27 +47,31 @@ export function configFileVolume({ start, node }: ComposeMember): ContainerMount
   return mount?.type === 'volume' ? mount : undefined;
 }
 
-const BUILD_COMMAND = 'docker compose up -d --build';
+const UP_WITH_BUILD_COMMAND = 'docker compose up -d --build';
 
 /** Describes the further steps that it takes for an edit of a file to reach a service's next container. */
-export function describeStepsAfterEdit(file: string, member: ComposeMember, machine: ComposeMachine): Text[] {
+export function describeStepsAfterEdit(
+  file: string,
+  member: ComposeMember,
+  machine: ComposeFileSystem,
+): Text[] {
   const { service, start } = member;
   const isInContainer = file.startsWith('container:');
-  const isBuilt = isInContainer
+  const isBuiltIntoImage = isInContainer
     ? file.startsWith('container:image_') && service.build !== undefined
     : pathInImage(service, file, machine) !== undefined;
   const path = start.kind === 'server' ? start.file?.path : undefined;
-  const volume = isBuilt || isInContainer ? configFileVolume(member) : undefined;
+  const volume = isBuiltIntoImage || isInContainer ? configFileVolume(member) : undefined;
   return [
-    ...(isBuilt
-      ? [text('that file is built into the image, so start with “{0}” afterwards', BUILD_COMMAND)]
+    ...(isBuiltIntoImage
+      ? [text('that file is built into the image, so start with “{0}” afterwards', UP_WITH_BUILD_COMMAND)]
       : []),
-    ...(path && volume ? [describeCopyInVolume(path, volume)] : []),
+    ...(path && volume ? [describeConfigCopyInVolume(path, volume)] : []),
   ];
 }
 
 /** The files from which a server's settings come, and those that the Dockerfile names one by one, such as scripts. */
-function sourceFilesOf({ service, start }: ComposeMember, machine: ComposeMachine): Set<string> {
+function sourceFilesOf({ service, start }: ComposeMember, machine: ComposeFileSystem): Set<string> {
   const words = start.kind === 'server' ? start.directives.flatMap((one) => one.words) : [];
   return new Set([
     ...words.flatMap(({ chars }) => chars[0]?.spans ?? []).map(({ file }) => file),
@@ -80,26 +84,26 @@ function sourceFilesOf({ service, start }: ComposeMember, machine: ComposeMachin
  * where the container still has it as the image does.
  */
 export function describePendingBuilds({ members, machine }: ComposeSetup): Text[] {
-  const pending = members.flatMap((member) => {
+  const pendingBuilds = members.flatMap((member) => {
     const { service, container, node } = member;
     if (!node || !service.build || container?.builtAt === undefined) return [];
     const { id, builtAt } = container;
-    const isPending = (file: string): boolean => {
+    const isChangedSinceBuild = (file: string): boolean => {
       const path = pathInImage(service, file, machine);
       if (path === undefined || machine.modifiedAt(file) <= builtAt) return false;
       const content = machine.read(file);
       return content !== undefined && content !== machine.read(containerFileName(`image_${id}`, path));
     };
-    return [...sourceFilesOf(member, machine)].filter(isPending).map((file) => ({ service, file }));
+    return [...sourceFilesOf(member, machine)].filter(isChangedSinceBuild).map((file) => ({ service, file }));
   });
   const joinDistinct = (names: readonly string[]): string => [...new Set(names)].join(', ');
-  if (pending.length === 0) return [];
+  if (pendingBuilds.length === 0) return [];
   return [
     text(
       'The image of {0} is older than {1}, and a plain “up” does not build it again. Use “{2}”.',
-      joinDistinct(pending.map(({ service }) => service.name)),
-      joinDistinct(pending.map(({ file }) => machine.displayNameOf(file))),
-      BUILD_COMMAND,
+      joinDistinct(pendingBuilds.map(({ service }) => service.name)),
+      joinDistinct(pendingBuilds.map(({ file }) => machine.displayNameOf(file))),
+      UP_WITH_BUILD_COMMAND,
     ),
   ];
 }

@@ -13,9 +13,10 @@ export interface ComposeSecret {
   readonly variable: string | undefined;
 }
 
-export type SettingValue = string | ComposeSecret;
+export type ComposeSettingValue = string | ComposeSecret;
 
-export const revealValue = (value: SettingValue): string => (typeof value === 'string' ? value : value.value);
+export const revealSettingValue = (value: ComposeSettingValue): string =>
+  typeof value === 'string' ? value : value.value;
 
 /** A change to a service, independent of where and how the service's files express it. */
 export type ServiceChange = {
@@ -31,14 +32,14 @@ export type ServiceChange = {
   {
       readonly kind: 'setting';
       readonly name: string;
-      readonly values: readonly SettingValue[] | undefined;
+      readonly values: readonly ComposeSettingValue[] | undefined;
       /**
        * The present first value, if it is a host name that no service can resolve. All uses of that name may then
        * change with it.
        */
       readonly deadHost?: string | undefined;
     }
-  | { readonly kind: 'variable'; readonly name: string; readonly value: SettingValue | undefined }
+  | { readonly kind: 'variable'; readonly name: string; readonly value: ComposeSettingValue | undefined }
   /** A key of the service or, if `isTop`, of its project. */
   | {
       readonly kind: 'key';
@@ -65,10 +66,10 @@ export type ServiceChange = {
 
 export type ServiceSettingChange = Extract<ServiceChange, { kind: 'setting' }>;
 
-export const changeSetting = (
+export const createSettingChange = (
   { service }: ComposeMember,
   name: string,
-  values?: readonly SettingValue[],
+  values?: readonly ComposeSettingValue[],
 ): ServiceChange => ({
   kind: 'setting',
   service,
@@ -77,7 +78,7 @@ export const changeSetting = (
 });
 
 /** Replaces text in a file. That may change all that the service starts. */
-export const rewriteChange = (
+export const createRewriteChange = (
   { service }: ComposeMember,
   span: SourceSpan,
   text: string,

@@ -1,19 +1,19 @@
 /** A change by the user that the containers have not seen yet, as opposed to a mistake. */
 
-import { parseAssignment } from '../core/startup/container';
-import { plainWord, spansOf } from '../core/startup/traced';
+import { parseEnvAssignment } from '../core/startup/container';
+import { editableSpansOf, toUntracedWord } from '../core/startup/traced';
 import type { ComposeProblem } from './problem';
 import type { ComposeService } from './read/model';
 import {
   type ComposeServerStart,
   effectiveSetting,
-  readServiceStart,
+  readComposeServiceStart,
   type ServiceStart,
 } from './read/service-start';
 import {
   type ComposeMember,
   type ComposeSetup,
-  findMember,
+  findMemberOfService,
   monitoredMasterNames,
   type ServerMember,
 } from './setup';
@@ -24,7 +24,7 @@ export type UnappliedEdit =
   | { readonly kind: 'shell'; readonly variable: string };
 
 /** Reads the start command with which a member's container was created. */
-function readCreatedStart(
+function readStartAtCreation(
   { service, container, node }: ComposeMember,
   { machine }: ComposeSetup,
 ): ServiceStart | undefined {
@@ -32,21 +32,21 @@ function readCreatedStart(
   const { entrypoint, cmd, env } = container.created;
   const createdService: ComposeService = {
     ...service,
-    entrypoint: entrypoint.map(plainWord),
-    command: cmd.map(plainWord),
-    environment: new Map(env.map(parseAssignment)),
+    entrypoint: entrypoint.map(toUntracedWord),
+    command: cmd.map(toUntracedWord),
+    environment: new Map(env.map(parseEnvAssignment)),
   };
   const containerFacts = {
     image: container.image,
     containerId: container.id,
     masterName: node && monitoredMasterNames(node)[0],
   };
-  return readServiceStart(createdService, containerFacts, machine);
+  return readComposeServiceStart(createdService, containerFacts, machine);
 }
 
 /** Whether a member's container was created from the definition that it has now, and has read its files as they are now. */
-export function isUnchangedSinceStart(member: ServerMember, setup: ComposeSetup): boolean {
-  const originalStart = readCreatedStart(member, setup);
+export function isMemberUnchangedSinceStart(member: ServerMember, setup: ComposeSetup): boolean {
+  const originalStart = readStartAtCreation(member, setup);
   const fingerprintOf = ({ directives, file }: ComposeServerStart): string =>
     JSON.stringify([file?.path, directives.map(({ words }) => words.map(({ value }) => value))]);
   if (originalStart?.kind !== 'server' || fingerprintOf(originalStart) !== fingerprintOf(member.start))
@@ -63,9 +63,9 @@ export function isUnchangedSinceStart(member: ServerMember, setup: ComposeSetup)
 /** How the settings that a problem is about differ from those with which their containers were started. */
 export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup): UnappliedEdit | undefined {
   for (const { service, name } of problem.changes.filter((one) => one.kind === 'setting')) {
-    const member = findMember(setup, service);
+    const member = findMemberOfService(setup, service);
     if (member?.start.kind !== 'server') continue;
-    const originalStart = readCreatedStart(member, setup);
+    const originalStart = readStartAtCreation(member, setup);
     const writtenSetting = effectiveSetting(member.start, name);
     const chars = writtenSetting?.values.flatMap((word) => word.chars) ?? [];
     if (
@@ -73,14 +73,15 @@ export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup):
       effectiveSetting(originalStart, name)?.text !== writtenSetting?.text
     ) {
       const variable = chars.find(({ unset }) => unset)?.unset ?? findUnsetVariable(member);
-      const file = (writtenSetting?.values.flatMap((word) => spansOf(word.chars)).at(-1) ?? service.span)
-        .file;
+      const file = (
+        writtenSetting?.values.flatMap((word) => editableSpansOf(word.chars)).at(-1) ?? service.span
+      ).file;
       return variable ? { kind: 'shell', variable } : { kind: 'edited', file };
     }
     const { origin } = writtenSetting ?? member.start.directives[0] ?? {};
     const { file, scalar } = (origin?.kind === 'line' && origin.chars[0]?.spans[0]) || {};
     // A file that the server has rewritten itself, as with CONFIG REWRITE, is no edit by the user.
-    const isRewrittenByServer = member.start.file?.isSaved && !problem.isRuntimeDifference;
+    const isRewrittenByServer = member.start.file?.keepsSavedState && !problem.isRuntimeDifference;
     if (
       file &&
       !scalar &&

@@ -1,23 +1,41 @@
 import { isSecretName } from '../core/model/mask';
 import { type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/collections';
-import { filePositionOf, type SourceSpan, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
-import { revealValue, type ServiceChange, type ServiceSettingChange, type SettingValue } from './change';
-import { expandChange } from './edit/apply-changes';
+import {
+  editableSpansOf,
+  filePositionOf,
+  type SourceSpan,
+  sourceSpanOf,
+  type TracedWord,
+  tracedTextToString,
+} from '../core/startup/traced';
+import {
+  type ComposeSettingValue,
+  revealSettingValue,
+  type ServiceChange,
+  type ServiceSettingChange,
+} from './change';
+import { expandChangeForImage } from './edit/apply-changes';
 import { sentinelCopyPath } from './edit/edit-candidates';
-import { imageVariablesFor } from './edit/image-variables';
+import { imageVariableOverridesFor } from './edit/image-variables';
 import { nestAtPath, toFlowYaml } from './edit/yaml-edit';
 import type { ComposeService } from './read/model';
 import { type ComposeServerStart, effectiveSetting } from './read/service-start';
 import type { PlainYaml } from './read/yaml-tree';
-import { type ComposeMember, type ComposeSetup, findMember, indexMembersBy, isSameService } from './setup';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  findMemberOfService,
+  indexMembersBy,
+  isSameService,
+} from './setup';
 
 const PASSWORD_MASK = '<password>';
 
-const formatValue = (value: SettingValue): string =>
+const formatValue = (value: ComposeSettingValue): string =>
   typeof value === 'string' ? value : value.variable ? `\${${value.variable}}` : PASSWORD_MASK;
 
-const formatSetting = (name: string, values: readonly SettingValue[]): string =>
+const formatSetting = (name: string, values: readonly ComposeSettingValue[]): string =>
   [name, ...values.map((value) => formatValue(value) || '""')].join(' ');
 
 /** A value for a Compose file, in which passwords appear only by their variables. */
@@ -29,23 +47,25 @@ const maskLiteralPasswords = (value: PlainYaml): PlainYaml =>
   );
 
 const lastFileLineSpan = ({ directives }: ComposeServerStart): SourceSpan | undefined =>
-  directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outerSpan;
+  directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.spanWithQuotes;
 
 /** Where a setting is written, or would be added. */
 const spanForSetting = (start: ComposeServerStart, name: string): SourceSpan | undefined =>
-  effectiveSetting(start, name)?.span ?? lastFileLineSpan(start) ?? start.command?.at(-1)?.outerSpan;
+  effectiveSetting(start, name)?.span ?? lastFileLineSpan(start) ?? start.command?.at(-1)?.spanWithQuotes;
 
-const wordsOf = ({ start }: ComposeMember): Word[] =>
+const startWordsOf = ({ start }: ComposeMember): TracedWord[] =>
   start.kind === 'server'
     ? [...start.directives.flatMap(({ words }) => words), ...(start.command ?? [])]
     : [];
 
 /** The pieces of 256 characters that a span touches. Spans that overlap have one in common. */
-const blocksOf = ({ file, start, end }: SourceSpan): string[] =>
+const spanBlockKeysOf = ({ file, start, end }: SourceSpan): string[] =>
   Array.from({ length: (end >> 8) - (start >> 8) + 1 }, (_, i) => `${file} ${(start >> 8) + i}`);
 
-const membersInBlock = indexMembersBy((member) =>
-  wordsOf(member).flatMap(({ outerSpan }) => (outerSpan ? blocksOf(outerSpan) : [])),
+const membersInSpanBlock = indexMembersBy((member) =>
+  startWordsOf(member).flatMap(({ spanWithQuotes }) =>
+    spanWithQuotes ? spanBlockKeysOf(spanWithQuotes) : [],
+  ),
 );
 
 /** Whether an edit of that span would also reach a server that is not to get the same change. */
@@ -55,7 +75,7 @@ function isSpanShared(
   allChanges: readonly ServiceChange[],
   setup: ComposeSetup,
 ): boolean {
-  const valuesOf = (one: ServiceSettingChange) => JSON.stringify(one.values?.map(revealValue));
+  const valuesOf = (one: ServiceSettingChange) => JSON.stringify(one.values?.map(revealSettingValue));
   const getsSameChange = (service: ComposeService): boolean =>
     allChanges.some(
       (otherChange) =>
@@ -64,15 +84,17 @@ function isSpanShared(
         otherChange.name === change.name &&
         valuesOf(otherChange) === valuesOf(change),
     );
-  const overlapsSpan = ({ outerSpan }: Word): boolean =>
-    outerSpan?.file === span.file && outerSpan.start <= span.end && span.start <= outerSpan.end;
-  return blocksOf(span)
-    .flatMap((block) => membersInBlock(setup, block))
-    .some((member) => wordsOf(member).some(overlapsSpan) && !getsSameChange(member.service));
+  const overlapsSpan = ({ spanWithQuotes }: TracedWord): boolean =>
+    spanWithQuotes?.file === span.file &&
+    spanWithQuotes.start <= span.end &&
+    span.start <= spanWithQuotes.end;
+  return spanBlockKeysOf(span)
+    .flatMap((block) => membersInSpanBlock(setup, block))
+    .some((member) => startWordsOf(member).some(overlapsSpan) && !getsSameChange(member.service));
 }
 
 /** A setting before and after a change, as a line of a file (`port 6380`) or as an argument (`--port 6380`). */
-function settingTexts(change: ServiceSettingChange, server: ComposeServerStart | undefined) {
+function formatSettingBeforeAndAfter(change: ServiceSettingChange, server: ComposeServerStart | undefined) {
   const oldSetting = server && effectiveSetting(server, change.name);
   const prefix = (oldSetting ? oldSetting.origin.kind === 'line' : server && lastFileLineSpan(server))
     ? ''
@@ -96,7 +118,7 @@ function findValueInOtherFile(
   const oldValues = effectiveSetting(server, name)?.values ?? [];
   const [changedWord, secondChangedWord] = oldValues.filter(({ value }, i) => value !== values[i]);
   const after = changedWord && values[oldValues.indexOf(changedWord)];
-  const span = changedWord && spansOf(changedWord.chars).at(-1);
+  const span = changedWord && editableSpansOf(changedWord.chars).at(-1);
   return changedWord &&
     span &&
     !secondChangedWord &&
@@ -111,13 +133,13 @@ function findValueInOtherFile(
  * @param allChanges the changes that are described together
  * @param shortenPath shortens the path of a file
  */
-export function describeChange(
+export function describeServiceChange(
   change: ServiceChange,
   allChanges: readonly ServiceChange[],
   setup: ComposeSetup,
   shortenPath: (file: string) => string,
 ): Text {
-  const member = findMember(setup, change.service);
+  const member = findMemberOfService(setup, change.service);
   const { service, start } = member ?? { service: change.service };
   const locationOf = (span: SourceSpan = service.span): string => {
     const { file, line } = filePositionOf(span, setup.contentOf(span.file));
@@ -137,7 +159,7 @@ export function describeChange(
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
-      const variables = member ? imageVariablesFor(member, change, setup.machine) : [];
+      const variables = member ? imageVariableOverridesFor(member, change, setup.machine) : [];
       if (variables.length > 0)
         return describeAddition(
           `environment: [${variables.map(([name, value]) => `${name}=${formatValue(value)}`).join(', ')}]`,
@@ -158,14 +180,15 @@ export function describeChange(
       const valueInOtherFile = server && findValueInOtherFile(change, server, span);
       if (valueInOtherFile)
         return describeEdit(valueInOtherFile.span, valueInOtherFile.before, valueInOtherFile.after);
-      const { before, after } = settingTexts(change, server);
+      const { before, after } = formatSettingBeforeAndAfter(change, server);
       return describeEdit(span, before, after);
     }
     case 'variable': {
       const oldValue = service.environment.get(change.name);
-      const before = oldValue && `${change.name}=${isSecretName(change.name) ? '…' : textOf(oldValue)}`;
+      const before =
+        oldValue && `${change.name}=${isSecretName(change.name) ? '…' : tracedTextToString(oldValue)}`;
       return describeEdit(
-        oldValue && spanOf(oldValue),
+        oldValue && sourceSpanOf(oldValue),
         before,
         change.value && `${change.name}=${formatValue(change.value)}`,
       );
@@ -180,12 +203,12 @@ export function describeChange(
         );
       const value = maskLiteralPasswords(change.value);
       // A position in a list cannot be written as a key.
-      const added = path.some((key) => /^\d+$/.test(key))
+      const addedYaml = path.some((key) => /^\d+$/.test(key))
         ? `${path.join('.')}: ${toFlowYaml(value)}`
         : toFlowYaml(nestAtPath(path, value)).slice(1, -1);
       return isTop
-        ? text('at the top level of {0}, add “{1}”', shortenPath(service.span.file), added)
-        : describeAddition(added);
+        ? text('at the top level of {0}, add “{1}”', shortenPath(service.span.file), addedYaml)
+        : describeAddition(addedYaml);
     }
     case 'item':
       return describeAddition(`${change.key}: [${change.value}]`);
@@ -197,12 +220,12 @@ export function describeChange(
       );
     case 'argument':
       return describeEdit(
-        start?.kind === 'creator' ? start.launch.words[0]?.outerSpan : undefined,
+        start?.kind === 'creator' ? start.launch.words[0]?.spanWithQuotes : undefined,
         change.replaces,
         change.value,
       );
     case 'image':
-      return describeEdit(spansOf(change.chars).at(-1), change.service.image, change.value);
+      return describeEdit(editableSpansOf(change.chars).at(-1), change.service.image, change.value);
     case 'rewrite':
       return text('in {0}, {1}', locationOf(change.span), change.said);
     case 'copyFile':
@@ -218,7 +241,7 @@ export function describeChange(
 export function describeFixTitle(changes: readonly ServiceChange[], setup: ComposeSetup): Text {
   const isFixedAddress = (one: ServiceChange) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
   const mainChange = changes.find((one) => one.kind !== 'key') ?? changes.find(isFixedAddress) ?? changes[0];
-  const steps = mainChange ? expandChange(mainChange, setup) : [];
+  const steps = mainChange ? expandChangeForImage(mainChange, setup) : [];
   const step =
     steps.find((one) => one.kind === 'variable' && /_HOST$/.test(one.name)) ?? steps[0] ?? mainChange;
   if (!step) return text('Fix this problem');
@@ -226,11 +249,11 @@ export function describeFixTitle(changes: readonly ServiceChange[], setup: Compo
     ([one]) => one.service.name,
   );
   return servicesWithFixedAddress.length > 0 && !isFixedAddress(step)
-    ? text('{0}, and give {1} a fixed address', titleOf(step), servicesWithFixedAddress.join(', '))
-    : titleOf(step);
+    ? text('{0}, and give {1} a fixed address', changeTitleOf(step), servicesWithFixedAddress.join(', '))
+    : changeTitleOf(step);
 }
 
-function titleOf(change: ServiceChange): Text {
+function changeTitleOf(change: ServiceChange): Text {
   switch (change.kind) {
     case 'setting':
       return change.values

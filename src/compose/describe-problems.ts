@@ -6,15 +6,18 @@ import { groupBy } from '../core/model/util/collections';
 import type { SourceSpan } from '../core/startup/traced';
 import { describeStepsAfterEdit } from './built-files';
 import type { ServiceChange } from './change';
-import { describeChange } from './describe-change';
-import { expandChange, type PatchDraft } from './edit/apply-changes';
+import { describeServiceChange } from './describe-change';
+import { expandChangeForImage, type PatchDraft } from './edit/apply-changes';
 import { maskedDiff } from './edit/masked-diff';
 import type { ComposeProblem } from './problem';
-import type { ComposeMachine } from './read/model';
-import { type ComposeSetup, findMember } from './setup';
+import type { ComposeFileSystem } from './read/model';
+import { type ComposeSetup, findMemberOfService } from './setup';
 
 /** Where the user can see a problem. */
-export const visibleSpanOf = ({ span, member }: ComposeProblem, machine: ComposeMachine): SourceSpan =>
+export const visibleProblemSpanOf = (
+  { span, member }: ComposeProblem,
+  machine: ComposeFileSystem,
+): SourceSpan =>
   span && !span.file.startsWith('container:') && machine.read(span.file) ? span : member.service.span;
 
 /** Describes what the user has to do about similar problems. @param harm what their patch would have done */
@@ -28,31 +31,31 @@ export function describeManualFix(
     changes.find(({ isForUser }) => isForUser)?.isForUser ??
     (harm && text('This is not patched, because then {0}.', harm));
   return [
-    describeChanges(changes, setup),
+    describeServiceChanges(changes, setup),
     (changes.length > 0 ? caveat : similarProblems[0].advice) ?? [],
   ].flat();
 }
 
-export function describeChanges(changes: readonly ServiceChange[], setup: ComposeSetup): Text[] {
-  const steps = changes.flatMap((change) => expandChange(change, setup));
+export function describeServiceChanges(changes: readonly ServiceChange[], setup: ComposeSetup): Text[] {
+  const steps = changes.flatMap((change) => expandChangeForImage(change, setup));
   const edits = steps.map((change) => {
     // The file that the description names is the one that the user will edit.
     const files = new Set<string>();
-    const edit = describeChange(change, steps, setup, (file) => {
+    const edit = describeServiceChange(change, steps, setup, (file) => {
       files.add(file);
       return setup.machine.displayNameOf(file);
     });
     return { change, edit, files };
   });
   const followUps = edits.flatMap(({ change, files }) => {
-    const member = findMember(setup, change.service);
+    const member = findMemberOfService(setup, change.service);
     return [...files]
       .filter((file) => file !== change.service.span.file)
       .flatMap((file) => (member ? describeStepsAfterEdit(file, member, setup.machine) : []))
       .map((edit) => ({ change, edit }));
   });
-  const described = [...edits, ...followUps];
-  return groupBy(described, ({ edit }) => render(edit)).map((group) => {
+  const describedEdits = [...edits, ...followUps];
+  return groupBy(describedEdits, ({ edit }) => render(edit)).map((group) => {
     const names = group.map(({ change }) =>
       'isTop' in change ? change.service.project : change.service.name,
     );
@@ -60,10 +63,10 @@ export function describeChanges(changes: readonly ServiceChange[], setup: Compos
   });
 }
 
-export function buildPatch(
+export function buildComposePatch(
   original: ComposeSetup,
   draft: PatchDraft,
-): Omit<ComposePatch, 'result' | 'dataKeeping'> | undefined {
+): Omit<ComposePatch, 'result' | 'dataRetention'> | undefined {
   const { machine, contentOf } = original;
   const files = [...draft.files]
     .map(([path, after]) => ({ path, name: machine.displayNameOf(path), before: contentOf(path), after }))

@@ -2,34 +2,36 @@
 import { joinNames } from '../core/model/node-names';
 import type {
   ComposePatch,
-  NextStart,
+  NextStartPrediction,
+  NextStartProblem,
   PatchRolloutStep,
-  StartProblem,
 } from '../core/model/observed/next-start';
 import { joinTexts, render, type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/collections';
 
-export const BACKUP_PROMISE = text('Topology Lab backs that data up before it changes the files.');
+export const BACKUP_BEFORE_PATCH_MESSAGE = text(
+  'Topology Lab backs that data up before it changes the files.',
+);
 
 /** The caveat that goes with “healthy” and “repaired”; undefined if the next start has no known problem. */
-export function describeStartCaveat(nextStart: NextStart | undefined): Text | undefined {
+export function describeNextStartCaveat(nextStart: NextStartPrediction | undefined): Text | undefined {
   if (!nextStart || nextStart.problems.length === 0) return undefined;
   return nextStart.problems.some(({ losesData }) => losesData)
     ? text('the next start would lose data')
     : text('the next start would have problems');
 }
 
-export const formatProblemLocations = ({ places }: StartProblem): string =>
+export const formatProblemLocations = ({ places }: NextStartProblem): string =>
   places.map(({ name, line }) => `${name}:${line}`).join(', ');
 
 export const patchedFileNames = ({ files }: ComposePatch): string => joinNames(files);
 
-export const UNCHECKED_WITHOUT_COMPOSE: Text = text(
+export const UNCHECKED_WITHOUT_COMPOSE_MESSAGE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',
 );
 
 /** Merges texts that differ only in the service that they name. */
-export const mergeByService = (texts: readonly Text[]): Text[] =>
+export const mergeTextsByService = (texts: readonly Text[]): Text[] =>
   groupBy(texts, (message) =>
     render(typeof message.args[0] === 'string' ? { ...message, args: message.args.with(0, '') } : message),
   ).map((group) => {
@@ -39,16 +41,18 @@ export const mergeByService = (texts: readonly Text[]): Text[] =>
     return { ...first, args: first.args.with(0, [...names].join(', ')) };
   });
 
-export function describeStartGaps({ notChecked }: Pick<NextStart, 'notChecked'>): Text | undefined {
+export function describeUncheckedInNextStart({
+  notChecked,
+}: Pick<NextStartPrediction, 'notChecked'>): Text | undefined {
   const joined = joinTexts(notChecked, '; ');
   return joined && text('Not checked: {0}', joined);
 }
 
 /** Why nothing is known about the next start, or why files are left alone. */
-export const describeStartObstacle = ({
+export const describeNextStartObstacle = ({
   obstacle,
   isRead,
-}: Pick<NextStart, 'obstacle' | 'isRead'>): Text | undefined =>
+}: Pick<NextStartPrediction, 'obstacle' | 'isRead'>): Text | undefined =>
   obstacle &&
   (isRead
     ? text('{0}, so it is left as it is.', obstacle)
@@ -56,53 +60,70 @@ export const describeStartObstacle = ({
 
 /** A caveat if Compose has not checked the patch. */
 export const describePatchCaveat = ({ review }: ComposePatch): Text | undefined =>
-  review?.isConfirmed
+  review?.isCheckedByCompose
     ? undefined
     : text('Compose is not installed here, so it has not checked the patched files.');
 
-/** Describes what is left to do once a patch is applied. @param commands `below` if the caller lists them afterwards */
-export function describeStepsAfterPatch(patch: ComposePatch, commands: 'inline' | 'below' = 'inline'): Text {
+/** Describes what is left to do once a patch is applied. @param commandPlacement `below` if the caller lists them afterwards */
+export function describeStepsAfterPatch(
+  patch: ComposePatch,
+  commandPlacement: 'inline' | 'below' = 'inline',
+): Text {
   const steps = patch.review?.steps ?? [];
-  const isUnsafe = patch.result.problems.some(({ losesData }) => losesData);
+  const wouldStillLoseData = patch.result.problems.some(({ losesData }) => losesData);
   const sentences = [
     describePatchCaveat(patch) ?? [],
-    steps.length > 0 && isUnsafe ? text('First solve the remaining problems that would lose data.') : [],
-    ...steps.map((step) => stepSentences(step, isUnsafe, commands === 'below')),
+    steps.length > 0 && wouldStillLoseData
+      ? text('First solve the remaining problems that would lose data.')
+      : [],
+    ...steps.map((step) => describeRolloutStep(step, wouldStillLoseData, commandPlacement === 'below')),
   ].flat();
   const effect = joinTexts(sentences, ' ') ?? text('It takes effect at the next start.');
-  const deletesData = steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0);
-  const backupPromise = deletesData ? [BACKUP_PROMISE] : [];
+  const deletesData = steps.some(
+    ({ emptiedServices, nodesAtRiskOfDataLoss }) => emptiedServices.length + nodesAtRiskOfDataLoss.length > 0,
+  );
+  const backupPromise = deletesData ? [BACKUP_BEFORE_PATCH_MESSAGE] : [];
   return joinTexts([effect, ...(patch.backups ?? backupPromise)], ' ') ?? effect;
 }
 
-function stepSentences(
-  { folder, commands, emptied, isCopied, atRisk, interrupted, keepsKeys }: PatchRolloutStep,
-  isUnsafe: boolean,
-  areListedBelow: boolean,
+function describeRolloutStep(
+  {
+    folder,
+    commands,
+    emptiedServices,
+    emptiesReplicasToo,
+    nodesAtRiskOfDataLoss,
+    interruptedMasters,
+    keepsKeys,
+  }: PatchRolloutStep,
+  wouldStillLoseData: boolean,
+  areCommandsListedBelow: boolean,
 ): Text[] {
   const commandList = commands
     .map((command) => text('“{0}”', command))
     .reduce((first, later) => text('{0}, then {1}', first, later));
   const sentences = [
-    areListedBelow
+    areCommandsListedBelow
       ? text('It takes effect when you run the following in {0}.', folder)
       : text('It takes effect with {0}, run in {1}.', commandList, folder),
   ];
-  if (emptied.length > 0)
+  if (emptiedServices.length > 0)
     sentences.push(
-      isCopied
+      emptiesReplicasToo
         ? text(
             'That deletes the present keys: {0} would come back empty, and the replicas would copy that.',
-            emptied.join(', '),
+            emptiedServices.join(', '),
           )
-        : text('That deletes the present keys: {0} would come back empty.', emptied.join(', ')),
+        : text('That deletes the present keys: {0} would come back empty.', emptiedServices.join(', ')),
     );
-  else if (keepsKeys && !isUnsafe) sentences.push(text('That keeps the keys.'));
-  if (atRisk.length > 0)
-    sentences.push(text('That deletes any data that {0} has saved in its container.', atRisk.join(', ')));
-  if (interrupted.length > 0)
+  else if (keepsKeys && !wouldStillLoseData) sentences.push(text('That keeps the keys.'));
+  if (nodesAtRiskOfDataLoss.length > 0)
     sentences.push(
-      text('{0} would be down for a moment, which can start a failover.', interrupted.join(', ')),
+      text('That deletes any data that {0} has saved in its container.', nodesAtRiskOfDataLoss.join(', ')),
+    );
+  if (interruptedMasters.length > 0)
+    sentences.push(
+      text('{0} would be down for a moment, which can start a failover.', interruptedMasters.join(', ')),
     );
   return sentences;
 }

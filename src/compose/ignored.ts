@@ -4,9 +4,9 @@ import type { PatchedFile } from '../core/model/observed/next-start';
 import { getOrCreate, groupBy, memoizeByObject } from '../core/model/util/collections';
 import type { SourceSpan } from '../core/startup/traced';
 import type { ComposeProblem } from './problem';
-import { allServices } from './read/compare-readings';
+import { allServicesOfProject } from './read/compare-readings';
 import type { ComposeService } from './read/model';
-import { applyTextEdits, indentAt, lineBreakOf, lineEnd, lineStart } from './read/text-edit';
+import { applyTextEdits, indentAt, lineBreakOf, lineEndOffset, lineStartOffset } from './read/text-edit';
 import type { LintRule } from './rules';
 import type { ComposeSetup } from './setup';
 
@@ -26,21 +26,21 @@ interface IgnoreComment {
   readonly service: ComposeService | undefined;
 }
 
-const commentCache = memoizeByObject((_: ComposeSetup) => new Map<string, IgnoreComment[]>());
+const ignoreCommentCacheOf = memoizeByObject((_: ComposeSetup) => new Map<string, IgnoreComment[]>());
 
 function ignoreCommentsIn(file: string, setup: ComposeSetup): IgnoreComment[] {
-  return getOrCreate(commentCache(setup), file, () => {
+  return getOrCreate(ignoreCommentCacheOf(setup), file, () => {
     const content = setup.contentOf(file);
-    const services = setup.projects.flatMap(allServices);
+    const services = setup.projects.flatMap(allServicesOfProject);
     return [...content.matchAll(IGNORE_COMMENT_PATTERN)].map(({ 1: rules = '', index }) => {
-      const isOnOwnLine = content.slice(lineStart(content, index), index).trim() === '';
+      const isOnOwnLine = content.slice(lineStartOffset(content, index), index).trim() === '';
       const distanceToCode = /^(?:[ \t]*#.*\r?\n)*[ \t]*/.exec(content.slice(index))?.[0].length ?? 0;
       const offset = isOnOwnLine ? index + distanceToCode : index;
-      const contains = ({ file: spanFile, start, end }: SourceSpan): boolean =>
-        spanFile === file && start <= offset && offset <= lineEnd(content, Math.max(start, end - 1));
+      const containsComment = ({ file: spanFile, start, end }: SourceSpan): boolean =>
+        spanFile === file && start <= offset && offset <= lineEndOffset(content, Math.max(start, end - 1));
       return {
         rules: rules.split(/[\s,]+/),
-        service: services.find(({ definitionSpans }) => definitionSpans.some(contains)),
+        service: services.find(({ definitionSpans }) => definitionSpans.some(containsComment)),
       };
     });
   });
@@ -50,21 +50,21 @@ function ignoreCommentsIn(file: string, setup: ComposeSetup): IgnoreComment[] {
  * Returns the files with a comment that ignores a rule above each of the services. On the problem's own line, a comment
  * could become part of a command.
  */
-export function withIgnoreComments(
+export function filesWithIgnoreComments(
   setup: ComposeSetup,
   rule: LintRule,
   serviceNames: readonly string[],
 ): PatchedFile[] {
   const selectedServices = setup.projects
-    .flatMap(allServices)
+    .flatMap(allServicesOfProject)
     .filter(({ name }) => serviceNames.includes(name));
   return groupBy(selectedServices, ({ span }) => span.file).map((servicesInFile) => {
     const { file } = servicesInFile[0].span;
     const before = setup.contentOf(file);
     const edits = servicesInFile.map(({ span: { start } }) => ({
       file,
-      start: lineStart(before, start),
-      end: lineStart(before, start),
+      start: lineStartOffset(before, start),
+      end: lineStartOffset(before, start),
       text: `${indentAt(before, start)}# ${IGNORE_KEYWORD} ${rule}${lineBreakOf(before)}`,
     }));
     return {
@@ -82,7 +82,7 @@ export function isProblemIgnored(
   setup: ComposeSetup,
   globallyIgnoredRules: readonly string[] = [],
 ): boolean {
-  const files = setup.projects.flatMap(({ roots }) => roots.map((root) => root.span.file));
+  const files = setup.projects.flatMap(({ yamlRoots }) => yamlRoots.map((root) => root.span.file));
   const coversProblem = ({ rules, service }: IgnoreComment): boolean =>
     rules.includes(rule) && (service === undefined || service.name === member.service.name);
   return (

@@ -12,8 +12,14 @@ import { isWithinPath } from '../core/model/util/is-within-path';
 import { configFileVolume, toForwardSlashes } from './built-files';
 import { changedServiceKeys, differingKeys } from './read/compare-readings';
 import type { ComposeProject, ComposeService } from './read/model';
-import { dataFolder, keepsFile } from './saved-data';
-import { type ComposeMember, type ComposeSetup, isSentinel, isServer, type ProjectContainer } from './setup';
+import { nextContainerKeepsFile, serverDataFolder } from './saved-data';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  isSentinelMember,
+  isServerMember,
+  type ProjectContainer,
+} from './setup';
 
 /** The facts about a project that its files do not give. */
 export interface ComposeProjectState {
@@ -31,7 +37,7 @@ export interface ProjectCommand {
   readonly args: readonly string[];
 }
 
-export interface PlannedNextStep extends Omit<PatchRolloutStep, 'folder' | 'commands'> {
+export interface PlannedRolloutStep extends Omit<PatchRolloutStep, 'folder' | 'commands'> {
   readonly invocations: readonly ProjectCommand[];
 }
 
@@ -41,7 +47,9 @@ interface ContainerAction {
   readonly invocations: readonly ProjectCommand[];
 }
 
-const SURVIVING_STORAGE: Readonly<Record<ContainerAction['kind'], readonly DataRetention['keptBy'][]>> = {
+const SURVIVING_STORAGE_BY_ACTION: Readonly<
+  Record<ContainerAction['kind'], readonly DataRetention['keptBy'][]>
+> = {
   restart: ['mount', 'anonymousVolume', 'container'],
   recreate: ['mount', 'anonymousVolume'],
   down: ['mount'],
@@ -59,37 +67,38 @@ const KEYS_COPIED_AT_CREATION = ['volumes'];
 const composeCommand = (...args: string[]): ProjectCommand => ({ program: 'compose', args });
 
 /** The step for one project; undefined if the patch changes nothing in it. */
-export function planNextStep(
+export function planRolloutStep(
   projectName: string,
   setups: { readonly before: ComposeSetup; readonly after: ComposeSetup },
-  patch: Pick<ComposePatch, 'files' | 'dataKeeping'>,
+  patch: Pick<ComposePatch, 'files' | 'dataRetention'>,
   state: ComposeProjectState,
-): PlannedNextStep | undefined {
+): PlannedRolloutStep | undefined {
   const [before, after] = [setups.before, setups.after].map(({ projects }) =>
     projects.find((one) => one.name === projectName),
   );
   if (!before || !after) return undefined;
   const projectMembers = ({ members: allMembers }: ComposeSetup) =>
     allMembers.filter(({ service }) => service.project === projectName);
-  const nodes = patch.dataKeeping.filter(({ project }) => project === projectName);
-  const action = new StepPlanner(
+  const dataRetentions = patch.dataRetention.filter(({ project }) => project === projectName);
+  const action = new RolloutPlanner(
     { project: before, members: projectMembers(setups.before) },
     { project: after, members: projectMembers(setups.after) },
     patch.files.map(({ path }) => path).filter((path) => !after.inputFiles.includes(path)),
-    nodes,
+    dataRetentions,
     state,
   ).planAction();
   if (!action) return undefined;
   // While a master runs, whatever a stopped node has saved is outdated.
-  const isSavedDataOutdated = state.shape !== 'cluster' && patch.dataKeeping.some(({ isMaster }) => isMaster);
+  const isSavedDataOutdated =
+    state.shape !== 'cluster' && patch.dataRetention.some(({ isMaster }) => isMaster);
   const atRisk = isSavedDataOutdated
     ? []
     : projectMembers(setups.before).filter((member) => losesSavedData(member, action));
-  const effect = effectOnData(nodes, patch.dataKeeping, action, state.shape);
+  const effect = effectOnData(dataRetentions, patch.dataRetention, action, state.shape);
   return {
     ...effect,
     invocations: action.invocations,
-    atRisk: [...new Set(atRisk.map(({ service }) => service.name))],
+    nodesAtRiskOfDataLoss: [...new Set(atRisk.map(({ service }) => service.name))],
     keepsKeys: effect.keepsKeys && atRisk.length === 0,
   };
 }
@@ -98,26 +107,33 @@ export function planNextStep(
 function losesSavedData(member: ComposeMember, { kind, services }: ContainerAction): boolean {
   const { node, service } = member;
   if (!node || node.answer.kind === 'data' || kind === 'restart' || !services.has(service.name)) return false;
-  if (!isServer(member) || member.start.isSentinel || keepsFile(member, dataFolder(member))) return false;
+  if (
+    !isServerMember(member) ||
+    member.start.isSentinel ||
+    nextContainerKeepsFile(member, serverDataFolder(member))
+  )
+    return false;
   return (
     kind === 'down' ||
-    findMountOf(dataFolder(member), node.evidence?.container?.mounts ?? [])?.type !== 'volume'
+    findMountOf(serverDataFolder(member), node.evidence?.container?.mounts ?? [])?.type !== 'volume'
   );
 }
 
 function effectOnData(
-  projectNodes: readonly DataRetention[],
-  allNodes: readonly DataRetention[],
+  projectRetentions: readonly DataRetention[],
+  allRetentions: readonly DataRetention[],
   { kind, services }: ContainerAction,
   shape: ComposeProjectState['shape'],
-): Omit<PlannedNextStep, 'invocations' | 'atRisk'> {
-  const affected = projectNodes.filter(({ service }) => services.has(service));
-  const losingData = affected.filter(({ keptBy }) => !SURVIVING_STORAGE[kind].includes(keptBy));
-  const replicas = allNodes.filter(({ isMaster }) => !isMaster);
-  const hasMaster = replicas.length < allNodes.length;
+): Omit<PlannedRolloutStep, 'invocations' | 'nodesAtRiskOfDataLoss'> {
+  const affectedNodes = projectRetentions.filter(({ service }) => services.has(service));
+  const nodesLosingData = affectedNodes.filter(
+    ({ keptBy }) => !SURVIVING_STORAGE_BY_ACTION[kind].includes(keptBy),
+  );
+  const replicas = allRetentions.filter(({ isMaster }) => !isMaster);
+  const hasMaster = replicas.length < allRetentions.length;
   // A replica gets its keys again from its master, and loses them to one that is empty.
   const replicasHaveKeys = shape !== 'cluster' && replicas.some(({ keys }) => keys > 0);
-  const emptied = losingData.filter(({ isMaster, keys }) =>
+  const emptiedNodes = nodesLosingData.filter(({ isMaster, keys }) =>
     isMaster ? keys > 0 || replicasHaveKeys : !hasMaster && keys > 0,
   );
   const canFailOver = shape !== 'other' && replicas.length > 0 && kind !== 'down';
@@ -125,10 +141,11 @@ function effectOnData(
     ...new Set(nodes.map(({ service }) => service)),
   ];
   return {
-    emptied: serviceNamesOf(emptied),
-    isCopied: hasMaster && emptied.length > 0 && replicas.some((one) => !losingData.includes(one)),
-    interrupted: canFailOver ? serviceNamesOf(affected.filter(({ isMaster }) => isMaster)) : [],
-    keepsKeys: emptied.length === 0 && allNodes.some(({ isMaster, keys }) => isMaster && keys > 0),
+    emptiedServices: serviceNamesOf(emptiedNodes),
+    emptiesReplicasToo:
+      hasMaster && emptiedNodes.length > 0 && replicas.some((one) => !nodesLosingData.includes(one)),
+    interruptedMasters: canFailOver ? serviceNamesOf(affectedNodes.filter(({ isMaster }) => isMaster)) : [],
+    keepsKeys: emptiedNodes.length === 0 && allRetentions.some(({ isMaster, keys }) => isMaster && keys > 0),
   };
 }
 
@@ -137,47 +154,61 @@ interface ProjectVersion {
   readonly members: readonly ComposeMember[];
 }
 
-class StepPlanner {
+class RolloutPlanner {
   constructor(
     readonly before: ProjectVersion,
     readonly after: ProjectVersion,
     /** The patched files that Compose itself does not read. */
-    readonly otherFiles: readonly string[],
+    readonly patchedNonComposeFiles: readonly string[],
     readonly nodes: readonly DataRetention[],
     readonly state: ComposeProjectState,
   ) {}
 
   planAction(): ContainerAction | undefined {
-    const networks = this.#changedNetworks();
-    const reconnected = this.#serviceNamesWhere(
+    const changedNetworks = this.#changedNetworks();
+    const reconnectedServices = this.#serviceNamesWhere(
       (service) =>
         this.#containerCount(service) > 0 &&
-        this.#serviceBefore(service)?.networks.some(({ name }) => networks.includes(name)) === true,
+        this.#serviceBeforePatch(service)?.networks.some(({ name }) => changedNetworks.includes(name)) ===
+          true,
     );
-    const rebuilt = this.#servicesToRebuild();
-    const redefined = this.#serviceNamesWhere((service) => this.#isRedefined(service));
-    const stale = this.#serviceNamesWhere(
-      (service) => !redefined.includes(service.name) && this.#isStale(service),
+    const rebuiltServices = this.#servicesToRebuild();
+    const redefinedServices = this.#serviceNamesWhere((service) => this.#isRedefined(service));
+    const staleServices = this.#serviceNamesWhere(
+      (service) => !redefinedServices.includes(service.name) && this.#startsDifferentlyAfterPatch(service),
     );
-    const changed = this.#withSharingServices([...reconnected, ...rebuilt, ...redefined, ...stale]);
-    if (changed.size === 0) return undefined;
-    const stoppedOrFailed = this.#serviceNamesWhere(
-      (service) => !changed.has(service.name) && this.#isStoppedOrFailed(service),
+    const changedServices = this.#withServicesSharingContainers([
+      ...reconnectedServices,
+      ...rebuiltServices,
+      ...redefinedServices,
+      ...staleServices,
+    ]);
+    if (changedServices.size === 0) return undefined;
+    const stoppedOrFailedServices = this.#serviceNamesWhere(
+      (service) => !changedServices.has(service.name) && this.#isStoppedOrFailed(service),
     );
-    const isOnlyMounted =
-      reconnected.length + rebuilt.length + redefined.length + stoppedOrFailed.length === 0;
+    const changesOnlyMountedFiles =
+      reconnectedServices.length +
+        rebuiltServices.length +
+        redefinedServices.length +
+        stoppedOrFailedServices.length ===
+      0;
     if (
-      isOnlyMounted &&
-      [...changed].every((serviceName) => stale.includes(serviceName) && this.#readsMountedFile(serviceName))
+      changesOnlyMountedFiles &&
+      [...changedServices].every(
+        (serviceName) => staleServices.includes(serviceName) && this.#readsMountedFile(serviceName),
+      )
     ) {
-      const hasDependents = this.#restartedDependents(changed).length > 0;
-      const restart = composeCommand('restart', ...(hasDependents ? ['--no-deps'] : []), ...changed);
-      return { kind: 'restart', services: changed, invocations: [restart] };
+      const hasDependents = this.#restartedDependents(changedServices).length > 0;
+      const restart = composeCommand('restart', ...(hasDependents ? ['--no-deps'] : []), ...changedServices);
+      return { kind: 'restart', services: changedServices, invocations: [restart] };
     }
-    const buildFlags = rebuilt.length > 0 ? ['--build'] : [];
-    if (this.#breaksCluster(changed, networks.length > 0)) {
+    const buildFlags = rebuiltServices.length > 0 ? ['--build'] : [];
+    if (this.#breaksCluster(changedServices, changedNetworks.length > 0)) {
       const allServices = new Set(
-        this.#serviceNamesWhere((service) => this.#containerCount(service) > 0 || changed.has(service.name)),
+        this.#serviceNamesWhere(
+          (service) => this.#containerCount(service) > 0 || changedServices.has(service.name),
+        ),
       );
       return {
         kind: 'down',
@@ -185,19 +216,20 @@ class StepPlanner {
         invocations: [composeCommand('down'), this.#upCommand(allServices, buildFlags)],
       };
     }
-    const services = new Set([...changed, ...stoppedOrFailed]);
-    const isForced = reconnected.length > 0 || stale.some((name) => !rebuilt.includes(name));
-    const networksToRemove = networks.filter((name) => !this.state.replaceableNetworks.has(name));
+    const services = new Set([...changedServices, ...stoppedOrFailedServices]);
+    const needsForcedRecreate =
+      reconnectedServices.length > 0 || staleServices.some((name) => !rebuiltServices.includes(name));
+    const networksToRemove = changedNetworks.filter((name) => !this.state.replaceableNetworks.has(name));
     const removalCommands: ProjectCommand[] = [
-      composeCommand('stop', ...(this.#includesAllServices(services) ? [] : reconnected)),
+      composeCommand('stop', ...(this.#includesAllServices(services) ? [] : reconnectedServices)),
       { program: 'docker', args: ['network', 'rm', ...networksToRemove] },
     ];
     // A stopped container may hold the only copy of some keys, so it is started, but never forcibly recreated.
-    const needingNewVolumes = [...changed].filter((name) => this.#keepsOldFile(name));
-    const renewalCommands =
-      needingNewVolumes.length > 0
+    const servicesNeedingNewVolumes = [...changedServices].filter((name) => this.#keepsOldSentinelFile(name));
+    const volumeRenewalCommands =
+      servicesNeedingNewVolumes.length > 0
         ? [
-            this.#upCommand(new Set(needingNewVolumes), [
+            this.#upCommand(new Set(servicesNeedingNewVolumes), [
               ...buildFlags,
               '--force-recreate',
               '--renew-anon-volumes',
@@ -205,21 +237,23 @@ class StepPlanner {
           ]
         : [];
     const upCommands =
-      needingNewVolumes.length === services.size
+      servicesNeedingNewVolumes.length === services.size
         ? []
-        : isForced
+        : needsForcedRecreate
           ? [
-              this.#upCommand(changed, [...buildFlags, '--force-recreate']),
-              ...(stoppedOrFailed.length > 0 ? [this.#upCommand(new Set(stoppedOrFailed), [])] : []),
+              this.#upCommand(changedServices, [...buildFlags, '--force-recreate']),
+              ...(stoppedOrFailedServices.length > 0
+                ? [this.#upCommand(new Set(stoppedOrFailedServices), [])]
+                : []),
             ]
           : [this.#upCommand(services, buildFlags)];
     return {
       kind: 'recreate',
-      services: changed,
+      services: changedServices,
       invocations: [
         ...(networksToRemove.length > 0 ? removalCommands : []),
         ...upCommands,
-        ...renewalCommands,
+        ...volumeRenewalCommands,
       ],
     };
   }
@@ -242,14 +276,14 @@ class StepPlanner {
       .filter((service) => this.#containerCount(service) > service.scale)
       .flatMap((service) => ['--scale', `${service.name}=${this.#containerCount(service)}`]);
     if (needsNoServiceNames) return composeCommand('up', '-d', ...flags, ...scaleFlags);
-    const needsOthers = startedServices.some(({ dependsOn }) =>
+    const dependsOnOtherServices = startedServices.some(({ dependsOn }) =>
       [...dependsOn.keys()].some((name) => !services.has(name)),
     );
     return composeCommand(
       'up',
       '-d',
       ...flags,
-      ...(needsOthers ? ['--no-deps'] : []),
+      ...(dependsOnOtherServices ? ['--no-deps'] : []),
       ...scaleFlags,
       ...startedServices.map(({ name }) => name),
     );
@@ -263,7 +297,7 @@ class StepPlanner {
     return this.after.project.services.every(({ name }) => services.has(name));
   }
 
-  #serviceBefore({ name }: ComposeService): ComposeService | undefined {
+  #serviceBeforePatch({ name }: ComposeService): ComposeService | undefined {
     return this.before.project.services.find((service) => service.name === name);
   }
 
@@ -295,7 +329,7 @@ class StepPlanner {
 
   /** Whether `up` notices the change. A service that the user has never started is left out. */
   #isRedefined(service: ComposeService): boolean {
-    const oldService = this.#serviceBefore(service);
+    const oldService = this.#serviceBeforePatch(service);
     if (!oldService) return true;
     const isNoticedByUp = (key: string) =>
       !KEYS_WITHOUT_RECREATION.includes(key) &&
@@ -308,7 +342,7 @@ class StepPlanner {
   }
 
   /** Whether a service would start differently after the patch, whatever the cause. */
-  #isStale(service: ComposeService): boolean {
+  #startsDifferentlyAfterPatch(service: ComposeService): boolean {
     const startFingerprint = (version: ProjectVersion): string | undefined => {
       const { start } = this.#membersOf(version, service.name)[0] ?? {};
       const lines =
@@ -331,32 +365,34 @@ class StepPlanner {
   }
 
   /** Whether a sentinel would find its old file in the anonymous volume that `up` hands on. It has no keys there. */
-  #keepsOldFile(name: string): boolean {
+  #keepsOldSentinelFile(name: string): boolean {
     const members = this.#membersOf(this.after, name);
-    const keepsFile = (member: ComposeMember): boolean => {
+    const keepsFileInVolume = (member: ComposeMember): boolean => {
       const volume = configFileVolume(member);
       return (
-        isSentinel(member) &&
+        isSentinelMember(member) &&
         volume !== undefined &&
         isAnonymousVolume(volume) &&
-        this.#isStale(member.service)
+        this.#startsDifferentlyAfterPatch(member.service)
       );
     };
-    return members.length > 0 && members.every(keepsFile);
+    return members.length > 0 && members.every(keepsFileInVolume);
   }
 
   /** The services that have a patched file in their image. */
   #servicesToRebuild(): string[] {
     const isInFolder = (file: string, folder: string) =>
       isWithinPath(toForwardSlashes(file), toForwardSlashes(folder));
-    const copiesFile = ({ build, mounts }: ComposeService) =>
-      this.otherFiles.some(
+    const copiesPatchedFile = ({ build, mounts }: ComposeService) =>
+      this.patchedNonComposeFiles.some(
         (file) =>
           build &&
           isInFolder(file, build.context) &&
           !mounts.some(({ kind, source }) => kind === 'bind' && isInFolder(file, source)),
       );
-    return this.#serviceNamesWhere((service) => copiesFile(service) && this.#isStale(service));
+    return this.#serviceNamesWhere(
+      (service) => copiesPatchedFile(service) && this.#startsDifferentlyAfterPatch(service),
+    );
   }
 
   /** The names of the existing networks whose definition the patch changes. */
@@ -381,15 +417,15 @@ class StepPlanner {
    * Adds the services that share these services' network, processes or volumes, because they are bound to those very
    * containers.
    */
-  #withSharingServices(names: readonly string[]): Set<string> {
+  #withServicesSharingContainers(names: readonly string[]): Set<string> {
     const allNames = new Set(names);
     for (const name of allNames)
       for (const service of this.after.project.services) {
         const modes = ['network_mode', 'pid', 'ipc'].map((key) => service.resolvedValues.get(key));
-        const shares =
+        const sharesContainer =
           modes.includes(JSON.stringify(`service:${name}`)) ||
           service.volumesFrom.some((from) => from.split(':')[0] === name);
-        if (shares && this.#containerCount(service) > 0) allNames.add(service.name);
+        if (sharesContainer && this.#containerCount(service) > 0) allNames.add(service.name);
       }
     return allNames;
   }
@@ -399,7 +435,9 @@ class StepPlanner {
     return this.#serviceNamesWhere(
       ({ name, dependsOn }) =>
         !services.has(name) &&
-        [...dependsOn].some(([dependency, { restarts }]) => restarts && services.has(dependency)),
+        [...dependsOn].some(
+          ([dependency, { restartsWithDependency }]) => restartsWithDependency && services.has(dependency),
+        ),
     );
   }
 
@@ -407,9 +445,11 @@ class StepPlanner {
    * A cluster node that forgets the cluster does not join it again, and one that remembers it looks for the others at
    * their old addresses. Then the cluster has to be created anew.
    */
-  #breaksCluster(changed: ReadonlySet<string>, hasNewNetwork: boolean): boolean {
-    const nodes = this.nodes.filter(({ service }) => changed.has(service));
-    const survivingStorage = hasNewNetwork ? SURVIVING_STORAGE.down : SURVIVING_STORAGE.recreate;
+  #breaksCluster(changedServices: ReadonlySet<string>, hasNewNetwork: boolean): boolean {
+    const nodes = this.nodes.filter(({ service }) => changedServices.has(service));
+    const survivingStorage = hasNewNetwork
+      ? SURVIVING_STORAGE_BY_ACTION.down
+      : SURVIVING_STORAGE_BY_ACTION.recreate;
     return this.state.shape === 'cluster' && nodes.some(({ keptBy }) => !survivingStorage.includes(keptBy));
   }
 }

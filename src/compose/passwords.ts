@@ -2,20 +2,26 @@
 import { isSecretName } from '../core/model/mask';
 import {
   createPasswordMasker,
-  isOrdinaryWord,
+  isPasswordAnOrdinaryWord,
   passwordPattern,
   wordsInNames,
 } from '../core/model/mask-values';
 import type { Text } from '../core/model/text';
 import { memoizeByObject } from '../core/model/util/collections';
-import { spansOf, type TracedText, textOf, untraced, type Word } from '../core/startup/traced';
+import {
+  editableSpansOf,
+  type TracedText,
+  type TracedWord,
+  toUntracedText,
+  tracedTextToString,
+} from '../core/startup/traced';
 import { directivesNamed, type TracedDirective } from './read/service-start';
 import { closestKnownSetting, splitDirective } from './setting-spelling';
 import type { ComposeMember, ComposeSetup } from './setup';
 
 const PASSWORD_OPTION = /^(-a|--pass(word)?|--requirepass|--masterauth)$/;
 
-const passwordsInOptions = (words: readonly Word[]): TracedText[] =>
+const passwordsInOptions = (words: readonly TracedWord[]): TracedText[] =>
   words.flatMap(({ value, chars }, index) => {
     if (PASSWORD_OPTION.test(words[index - 1]?.value ?? '')) return [chars];
     // An equals sign, or nothing at all, may stand in place of the space.
@@ -30,20 +36,20 @@ function passwordsInDirective({ words }: TracedDirective, monitoredNames: readon
   const { name, values } = splitDirective({ words });
   const names = [name, closestKnownSetting(name) ?? ''].map((one) => one.replace(/^sentinel /, ''));
   // The password and the master's name are easily swapped.
-  const isSwapped =
+  const arePasswordAndMasterNameSwapped =
     values.length === 2 &&
     monitoredNames.includes(values[1] ?? '') &&
     !monitoredNames.includes(values[0] ?? '');
-  const secret = words.at(isSwapped ? -2 : -1);
+  const secret = words.at(arePasswordAndMasterNameSwapped ? -2 : -1);
   return secret && values.length > 0 && names.some(isSecretName) ? [secret.chars] : [];
 }
 
-function passwordsOf({ service, start }: ComposeMember, { machine }: ComposeSetup): TracedText[] {
-  const monitors = start.kind === 'server' ? directivesNamed(start, 'sentinel monitor') : [];
-  const monitoredNames = monitors.map(({ words }) => words[2]?.value ?? '');
+function passwordsOfMember({ service, start }: ComposeMember, { machine }: ComposeSetup): TracedText[] {
+  const monitorDirectives = start.kind === 'server' ? directivesNamed(start, 'sentinel monitor') : [];
+  const monitoredNames = monitorDirectives.map(({ words }) => words[2]?.value ?? '');
   const secrets = service.mounts
     .filter(({ isSecret }) => isSecret)
-    .map(({ content, source }) => content ?? untraced(machine.read(source)?.trim() ?? ''))
+    .map(({ content, source }) => content ?? toUntracedText(machine.read(source)?.trim() ?? ''))
     // A secret of several lines is a key or a configuration, whose own passwords are among the directives.
     .filter((chars) => !chars.some(({ char }) => char === '\n'));
   return [
@@ -60,10 +66,10 @@ function passwordsOf({ service, start }: ComposeMember, { machine }: ComposeSetu
 
 export const passwordsInSetup = (setup: ComposeSetup): TracedText[] =>
   setup.members
-    .flatMap((member) => passwordsOf(member, setup))
-    .filter((chars) => textOf(chars) !== '' && !chars.some(({ isUnknown }) => isUnknown));
+    .flatMap((member) => passwordsOfMember(member, setup))
+    .filter((chars) => tracedTextToString(chars) !== '' && !chars.some(({ isUnknown }) => isUnknown));
 
-const ordinaryWordsOf = memoizeByObject(({ members, projects }: ComposeSetup): Set<string> => {
+const wordsInHostAndFileNames = memoizeByObject(({ members, projects }: ComposeSetup): Set<string> => {
   const names = [
     ...members.flatMap(({ service }) => [...service.hostnames, ...service.image.split(/[/:]/)]),
     ...projects.flatMap(({ composeFiles }) => composeFiles.map((file) => file.replace(/.*[\\/]/, ''))),
@@ -77,8 +83,8 @@ export const createPasswordMask = (setups: readonly ComposeSetup[]): ((text: str
   createPasswordMasker(
     setups.flatMap((setup) =>
       passwordsInSetup(setup)
-        .map(textOf)
-        .filter((value) => !isOrdinaryWord(value, ordinaryWordsOf(setup))),
+        .map(tracedTextToString)
+        .filter((value) => !isPasswordAnOrdinaryWord(value, wordsInHostAndFileNames(setup))),
     ),
   );
 
@@ -90,21 +96,22 @@ export const maskTextArgs = (message: Text, mask: (text: string) => string): Tex
 });
 
 /** Each password with the file that spells it out. */
-const writtenPasswords = (setup: ComposeSetup): { readonly value: string; readonly file: string }[] =>
+const passwordsWithSourceFiles = (setup: ComposeSetup): { readonly value: string; readonly file: string }[] =>
   passwordsInSetup(setup).flatMap((chars) => {
-    const span = spansOf(chars).at(-1) ?? chars[0]?.spans.at(-1);
-    return span ? { value: textOf(chars), file: span.file } : [];
+    const span = editableSpansOf(chars).at(-1) ?? chars[0]?.spans.at(-1);
+    return span ? { value: tracedTextToString(chars), file: span.file } : [];
   });
 
 /** Whether an edit has written a password into a file that did not have it. People commit some files and not others. */
-export function copiesPassword(before: ComposeSetup, after: ComposeSetup): boolean {
-  const existingPasswords = writtenPasswords(before);
-  return writtenPasswords(after).some(({ value, file }) => {
+export function editCopiesPassword(before: ComposeSetup, after: ComposeSetup): boolean {
+  const existingPasswords = passwordsWithSourceFiles(before);
+  return passwordsWithSourceFiles(after).some(({ value, file }) => {
     const content = before.contentOf(file);
     if (content === after.machine.read(file)) return false;
     if (existingPasswords.some((one) => one.value === value && one.file === file)) return false;
     return (
-      isOrdinaryWord(value, ordinaryWordsOf(before)) || !new RegExp(passwordPattern(value)).test(content)
+      isPasswordAnOrdinaryWord(value, wordsInHostAndFileNames(before)) ||
+      !new RegExp(passwordPattern(value)).test(content)
     );
   });
 }

@@ -1,21 +1,26 @@
-import type { ComposePatch, NextStart, StartProblem } from '../core/model/observed/next-start';
+import type { ComposePatch, NextStartPrediction, NextStartProblem } from '../core/model/observed/next-start';
 import { type Finding, rootCausesIn } from '../core/model/rules/rule';
 import { render, type Text, text } from '../core/model/text';
 import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { filePositionOf } from '../core/startup/traced';
 import { findUnappliedEdit, type UnappliedEdit } from './changed-since';
-import { isFindingOfKind, type LiveState, problemKey } from './checks/check-context';
-import { checkStart, type StartCheck } from './checks/check-start';
+import { composeProblemKey, isFindingOfKind, type LiveTopologyState } from './checks/check-context';
+import { checkNextStart, type StartCheckResult } from './checks/check-start';
 import { findMisreadSettings } from './checks/misread';
-import { buildPatch, describeChanges, describeManualFix, visibleSpanOf } from './describe-problems';
-import { mergeByService } from './describe-start';
-import { canBePatched, fixProblems } from './fix-problems';
+import {
+  buildComposePatch,
+  describeManualFix,
+  describeServiceChanges,
+  visibleProblemSpanOf,
+} from './describe-problems';
+import { mergeTextsByService } from './describe-start';
+import { canBePatched, fixComposeProblems } from './fix-problems';
 import { createPasswordMask, maskTextArgs } from './passwords';
 import type { ComposeProblem } from './problem';
 import {
   type ComposeSetup,
   type ComposeSources,
-  isServer,
+  isServerMember,
   joinServiceNames,
   readComposeSetup,
 } from './setup';
@@ -25,78 +30,88 @@ import {
  * @param mayPatch if false, every change is described for the user to make
  * @throws Failure
  */
-export function planNextStart(sources: ComposeSources, live: LiveState, { mayPatch = true } = {}): NextStart {
-  const original = readComposeSetup(sources);
-  const misread = findMisreadSettings(original, live);
-  const checkSetup = (setup: ComposeSetup): StartCheck => checkStart(setup, live, misread);
-  const check = checkSetup(original);
-  const editsByProblem = new Map<string, UnappliedEdit | undefined>(
-    check.problems.map((one) => [problemKey(one), findUnappliedEdit(one, original)]),
+export function planNextStart(
+  sources: ComposeSources,
+  live: LiveTopologyState,
+  { mayPatch = true } = {},
+): NextStartPrediction {
+  const originalSetup = readComposeSetup(sources);
+  const misreadSettings = findMisreadSettings(originalSetup, live);
+  const checkSetup = (setup: ComposeSetup): StartCheckResult => checkNextStart(setup, live, misreadSettings);
+  const check = checkSetup(originalSetup);
+  const unappliedEditsByProblem = new Map<string, UnappliedEdit | undefined>(
+    check.problems.map((one) => [composeProblemKey(one), findUnappliedEdit(one, originalSetup)]),
   );
-  const unappliedEdits = [...editsByProblem.values()];
+  const unappliedEdits = [...unappliedEditsByProblem.values()];
   const isCausedByFiles = (one: ComposeProblem): boolean =>
-    editsByProblem.get(problemKey(one))?.kind !== 'shell';
+    unappliedEditsByProblem.get(composeProblemKey(one))?.kind !== 'shell';
   const problems = check.problems.filter(isCausedByFiles);
   const editedFile = unappliedEdits.find((one) => one?.kind === 'edited')?.file;
   const mayFix = (one: ComposeProblem): boolean =>
     mayPatch && editedFile === undefined && isCausedByFiles(one);
-  const fixResult = fixProblems(sources, original, check, { checkSetup, mayFix });
+  const fixResult = fixComposeProblems(sources, originalSetup, check, { checkSetup, mayFix });
   const shellVariables = [
     ...new Set(unappliedEdits.flatMap((one) => (one?.kind === 'shell' ? one.variable : []))),
   ];
   const remainingProblems = fixResult.check.problems.filter(isCausedByFiles);
   const isRemaining = (problem: ComposeProblem) =>
-    remainingProblems.some((one) => problemKey(one) === problemKey(problem));
-  const unexplainedGaps = describePossibleRecurrence(
-    live.findings.filter((finding) => isUnexplained(finding, live.findings, [...problems, ...check.ignored])),
+    remainingProblems.some((one) => composeProblemKey(one) === composeProblemKey(problem));
+  const recurrenceCaveats = describePossibleRecurrence(
+    live.findings.filter((finding) =>
+      isUnexplainedByFiles(finding, live.findings, [...problems, ...check.ignoredProblems]),
+    ),
     live.findings,
-    original,
+    originalSetup,
   );
   const summarizeCheck = (
-    { outlook, unchecked, differences: unexplainedValues }: StartCheck,
+    { outlook, unchecked, differences: unexplainedValues }: StartCheckResult,
     checkProblems: readonly ComposeProblem[],
     setup: ComposeSetup,
   ) => ({
     outlook: shellVariables.length > 0 ? [] : outlook,
     problems: groupBy(checkProblems, (one) => `${render(one.what(''))} ${isRemaining(one)}`).map(
-      (similarProblems): StartProblem => ({
+      (similarProblems): NextStartProblem => ({
         ...mergeSimilarProblems(similarProblems, setup, live),
         isPatched: !isRemaining(similarProblems[0]),
         isForUser: !similarProblems.every(canBePatched),
         edits: isRemaining(similarProblems[0]) ? [] : describeManualFix(similarProblems, setup),
         byHand: isRemaining(similarProblems[0])
-          ? describeManualFix(similarProblems, setup, fixResult.harms.get(problemKey(similarProblems[0])))
+          ? describeManualFix(
+              similarProblems,
+              setup,
+              fixResult.harmsByProblemKey.get(composeProblemKey(similarProblems[0])),
+            )
           : [],
       }),
     ),
     notChecked: [
-      ...mergeByService(unchecked),
+      ...mergeTextsByService(unchecked),
       ...unexplainedValues,
-      ...unexplainedGaps,
+      ...recurrenceCaveats,
       ...shellVariables.map((name) =>
         text('what depends on {0} (it had another value when the project was started)', name),
       ),
     ],
   });
-  const patch = buildPatch(original, fixResult.draft);
+  const patch = buildComposePatch(originalSetup, fixResult.draft);
   const [unwritableFile] = remainingProblems.some(({ changes }) => changes.length > 0)
     ? fixResult.unwritableFiles
     : [];
   const changes = [...fixResult.fixedProblems, ...remainingProblems].flatMap((one) => one.changes);
-  const nextStart: NextStart = {
+  const nextStart: NextStartPrediction = {
     files: sources.projects.flatMap(({ files }) => files),
     isRead: true,
-    readNodeIds: original.members.filter(isServer).flatMap(({ node }) => node?.id ?? []),
-    ...summarizeCheck(check, problems, original),
-    obstacle: describePatchObstacle(editedFile, unwritableFile, original),
+    readNodeIds: originalSetup.members.filter(isServerMember).flatMap(({ node }) => node?.id ?? []),
+    ...summarizeCheck(check, problems, originalSetup),
+    obstacle: describePatchObstacle(editedFile, unwritableFile, originalSetup),
     patch: patch && {
       ...patch,
-      dataKeeping: fixResult.check.dataKeeping,
+      dataRetention: fixResult.check.dataKeeping,
       result: summarizeCheck(fixResult.check, remainingProblems, fixResult.draft.setup),
     },
-    edits: describeChanges(changes, original),
+    edits: describeServiceChanges(changes, originalSetup),
   };
-  return withoutPasswords(nextStart, createPasswordMask([original, fixResult.draft.setup]));
+  return withoutPasswords(nextStart, createPasswordMask([originalSetup, fixResult.draft.setup]));
 }
 
 /** Why the files are left alone: the user has edited one since the start, or the patch may not write one. */
@@ -113,7 +128,10 @@ function describePatchObstacle(
 }
 
 /** Texts quote values from the files, and a misplaced password can be any of them. */
-function withoutPasswords(nextStart: NextStart, mask: (text: string) => string): NextStart {
+function withoutPasswords(
+  nextStart: NextStartPrediction,
+  mask: (text: string) => string,
+): NextStartPrediction {
   const maskText = (one: Text): Text => maskTextArgs(one, mask);
   const maskResult = ({ outlook, problems, notChecked }: ComposePatch['result']): ComposePatch['result'] => ({
     outlook: outlook.map(maskText),
@@ -135,24 +153,24 @@ function withoutPasswords(nextStart: NextStart, mask: (text: string) => string):
 }
 
 /** Whether an error may come from the files, although no cause was found in them. */
-function isUnexplained(
+function isUnexplainedByFiles(
   finding: Finding,
   allFindings: readonly Finding[],
   problems: readonly ComposeProblem[],
 ): boolean {
   if (finding.severity !== 'error' || finding.causedBy) return false;
-  const isExit = allFindings.some(
+  const involvesServerExit = allFindings.some(
     (one) =>
       (one === finding || one.causedBy === finding.id) && isFindingOfKind(one, ['exited', 'restarting']),
   );
   // Only a server's own settings explain its exit.
   // Other findings may be caused elsewhere: a replica's link may be down because of its master's `bind`.
   const relatedProblems = problems.filter(
-    ({ member }) => !isExit || finding.nodes.includes(member.node?.id ?? ''),
+    ({ member }) => !involvesServerExit || finding.nodes.includes(member.node?.id ?? ''),
   );
   if (relatedProblems.some(({ causes = [] }) => isFindingOfKind(finding, causes))) return false;
   // An error that a repair of the servers can fix is checked again after that repair.
-  return isExit || finding.remedy.kind === 'advice';
+  return involvesServerExit || finding.remedy.kind === 'advice';
 }
 
 /**
@@ -160,19 +178,19 @@ function isUnexplained(
  * repeat them.
  */
 function describePossibleRecurrence(
-  unexplained: readonly Finding[],
+  unexplainedFindings: readonly Finding[],
   allFindings: readonly Finding[],
   { members }: ComposeSetup,
 ): Text[] {
-  if (unexplained.length === 0) return [];
-  if (rootCausesIn(allFindings).every((one) => one.severity === 'info' || unexplained.includes(one)))
+  if (unexplainedFindings.length === 0) return [];
+  if (rootCausesIn(allFindings).every((one) => one.severity === 'info' || unexplainedFindings.includes(one)))
     return [
-      unexplained.length === 1
+      unexplainedFindings.length === 1
         ? text('whether the present problem would happen again')
         : text('whether the present problems would happen again'),
     ];
-  return mergeByService(
-    unexplained.map(({ what, nodes }) => {
+  return mergeTextsByService(
+    unexplainedFindings.map(({ what, nodes }) => {
       const names = joinServiceNames(members.filter(({ node }) => node && nodes.includes(node.id)));
       return names
         ? text('whether the problem with {0} would happen again', names)
@@ -184,11 +202,11 @@ function describePossibleRecurrence(
 function mergeSimilarProblems(
   similarProblems: readonly [ComposeProblem, ...ComposeProblem[]],
   setup: ComposeSetup,
-  { findings }: LiveState,
+  { findings }: LiveTopologyState,
 ) {
   const nodeIds = similarProblems.flatMap(({ member }) => member.node?.id ?? []);
   const places = similarProblems
-    .map((one) => visibleSpanOf(one, setup.machine))
+    .map((one) => visibleProblemSpanOf(one, setup.machine))
     .map((span) => ({
       ...filePositionOf(span, setup.contentOf(span.file)),
       name: setup.machine.displayNameOf(span.file),

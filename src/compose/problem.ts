@@ -9,7 +9,7 @@ import type { ComposeMember } from './setup';
 /**
  * Something that would go wrong at the next start, as the check of one member finds it. A `Problem` adds the member.
  */
-export interface ProblemDetails {
+export interface ComposeProblemDetails {
   readonly rule: LintRule;
   /** The subject of the problem, if a service can have several problems of this rule: a setting, a port or a path. */
   readonly setting?: string | undefined;
@@ -35,7 +35,7 @@ export interface ProblemDetails {
 }
 
 /** A problem's details, and the member that has the problem. */
-export interface ComposeProblem extends ProblemDetails {
+export interface ComposeProblem extends ComposeProblemDetails {
   readonly member: ComposeMember;
   readonly changes: readonly ServiceChange[];
 }

@@ -6,14 +6,14 @@
 import { type Text, text } from '../core/model/text';
 
 /** A key of a service in which a variable may be used. */
-export type ServiceKey = 'image' | 'ports' | 'networks' | 'scale' | 'depends_on';
+export type InterpolatedServiceKey = 'image' | 'ports' | 'networks' | 'scale' | 'depends_on';
 
 /** The values that a rule needs. It cannot reach a conclusion while a variable in one of them is not set. */
-export interface RuleNeeds {
+export interface LintRuleRequirements {
   /** Without these keys, the rule reports nothing. */
-  readonly set?: readonly ServiceKey[];
+  readonly set?: readonly InterpolatedServiceKey[];
   /** Without these keys, the rule gives no warning and no fix. */
-  readonly toFix?: readonly ServiceKey[];
+  readonly toFix?: readonly InterpolatedServiceKey[];
   /** Set if the variables of other services make no difference. */
   readonly ofOneServer?: true;
   /** Set if the rule compares an address with those of all services, and with their ports. */
@@ -23,7 +23,7 @@ export interface RuleNeeds {
 export interface LintRuleInfo {
   /** The rule's highest severity. An error is only a warning where the files leave a doubt (`isUncertain`). */
   readonly severity: 'error' | 'warning';
-  readonly needs: RuleNeeds;
+  readonly needs: LintRuleRequirements;
   /**
    * The possible cost of the rule's fix. A fix is only offered, unless it is one of the safe edits in lint/fix-risk.ts.
    */

@@ -3,16 +3,16 @@
 import { findMountOf as presentMountAt } from '../core/model/config/data-files';
 import { keyCountOf, observedRole } from '../core/model/topology';
 import { isPathPersistent, resolveContainerPath, serviceMountAt } from './read/container-files';
-import { type ComposeMember, type ServerMember, settingText } from './setup';
+import { type ComposeMember, effectiveSettingText, type ServerMember } from './setup';
 
 export const isMasterWithKeys = ({ node }: ComposeMember): boolean =>
   node !== undefined && observedRole(node) === 'master' && keyCountOf(node) > 0;
 
-export const dataFolder = (member: ServerMember): string =>
-  resolveContainerPath(member.start.folder, settingText(member, 'dir') ?? '.');
+export const serverDataFolder = (member: ServerMember): string =>
+  resolveContainerPath(member.start.folder, effectiveSettingText(member, 'dir') ?? '.');
 
 /** Whether the next container of a server will find the file that the server writes to this path. */
-export function keepsFile({ service, node }: ServerMember, path: string): boolean {
+export function nextContainerKeepsFile({ service, node }: ServerMember, path: string): boolean {
   const mount = serviceMountAt(service, path);
   const mounts = node?.evidence?.container?.mounts;
   const presentMount = mounts && presentMountAt(path, mounts);
@@ -22,29 +22,32 @@ export function keepsFile({ service, node }: ServerMember, path: string): boolea
 }
 
 export const isAofConfigured = (member: ServerMember): boolean =>
-  settingText(member, 'appendonly')?.toLowerCase() === 'yes';
+  effectiveSettingText(member, 'appendonly')?.toLowerCase() === 'yes';
 
 /** With appendonly, a server loads nothing but its AOF, even if it has never written one. */
-export function lacksAof(member: ServerMember): boolean {
+export function lacksConfiguredAofFile(member: ServerMember): boolean {
   const { answer } = member.node ?? {};
   const isAofOff = answer?.kind === 'data' && !answer.server.appendOnlyFile;
-  return isAofConfigured(member) && isAofOff && keepsFile(member, dataFolder(member));
+  return isAofConfigured(member) && isAofOff && nextContainerKeepsFile(member, serverDataFolder(member));
 }
 
 /** Whether the server writes its keys to the files that it would load at its next start. */
-export function savesAtStop(member: ServerMember): boolean {
+export function savesKeysAtStop(member: ServerMember): boolean {
   const { answer, evidence } = member.node ?? {};
   if (isAofConfigured(member)) return answer?.kind !== 'data' || answer.server.appendOnlyFile;
-  return settingText(member, 'save') !== '' && evidence?.config?.persistent !== false;
+  return effectiveSettingText(member, 'save') !== '' && evidence?.config?.persistent !== false;
 }
 
 /** Whether the server would start with the keys that it has when it is stopped. */
-export const keepsData = (member: ServerMember): boolean =>
-  keepsFile(member, dataFolder(member)) && savesAtStop(member);
+export const nextContainerKeepsKeys = (member: ServerMember): boolean =>
+  nextContainerKeepsFile(member, serverDataFolder(member)) && savesKeysAtStop(member);
 
 export const clusterConfigPath = (member: ServerMember): string =>
-  resolveContainerPath(dataFolder(member), settingText(member, 'cluster-config-file') ?? 'nodes.conf');
+  resolveContainerPath(
+    serverDataFolder(member),
+    effectiveSettingText(member, 'cluster-config-file') ?? 'nodes.conf',
+  );
 
 /** Whether the server's nodes.conf outlasts its container. */
-export const remembersCluster = (member: ServerMember): boolean =>
-  keepsFile(member, clusterConfigPath(member));
+export const nextContainerKeepsClusterConfig = (member: ServerMember): boolean =>
+  nextContainerKeepsFile(member, clusterConfigPath(member));

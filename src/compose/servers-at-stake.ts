@@ -4,60 +4,65 @@ import type { DataFolder, ServerToBackUp } from '../core/model/observed/next-sta
 import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { deepEqual } from '../core/model/util/deep-equal';
 import { resolveContainerPath } from '../core/startup/container';
-import { changedMembers } from './edit/edit-effects';
+import { membersChangedBetween } from './edit/edit-effects';
 import { seemsToRunRedis } from './is-redis';
 import { serviceMountAt } from './read/container-files';
 import type { ComposeProject } from './read/model';
 import { directivesNamed, effectiveSetting } from './read/service-start';
-import { dataFolder, isAofConfigured, keepsData } from './saved-data';
+import { isAofConfigured, nextContainerKeepsKeys, serverDataFolder } from './saved-data';
 import {
   type ComposeMember,
   type ComposeSetup,
-  findMember,
+  effectiveSettingText,
+  findMemberOfService,
   isSameService,
-  isServer,
+  isServerMember,
   projectOfService,
-  settingText,
 } from './setup';
 
 /**
  * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a
  * replica reach it, leads to a full synchronization.
- * @param survivors the members that are known to keep their keys in a new container
+ * @param membersKeepingKeys the members that are known to keep their keys in a new container
  */
-export function findServersAtStake(
+export function findServersToBackUp(
   before: ComposeSetup,
   after: ComposeSetup,
-  survivors: readonly ComposeMember[] = [],
+  membersKeepingKeys: readonly ComposeMember[] = [],
 ): ServerToBackUp[] {
   const networksOf = ({ projects }: ComposeSetup): unknown => projects.map(({ networks }) => networks);
-  const addedMembers = after.members.filter(({ service }) => !findMember(before, service));
-  const editedMembers = [...changedMembers(before, after), ...addedMembers];
+  const addedMembers = after.members.filter(({ service }) => !findMemberOfService(before, service));
+  const editedMembers = [...membersChangedBetween(before, after), ...addedMembers];
   // An edit that shows in no member is in a file that was not read, which any of them may use.
-  const changesAll = editedMembers.length === 0 || !deepEqual(networksOf(before), networksOf(after));
-  const recreated = withDependents(changesAll ? before.members : editedMembers, before);
+  const affectsAllMembers = editedMembers.length === 0 || !deepEqual(networksOf(before), networksOf(after));
+  const recreatedMembers = withDependents(affectsAllMembers ? before.members : editedMembers, before);
   // `redis-cli --cluster create` refuses nodes that have keys.
-  if (recreated.every(({ start }) => start.kind === 'creator')) return [];
-  const endangered = before.members.filter(
+  if (recreatedMembers.every(({ start }) => start.kind === 'creator')) return [];
+  const endangeredMembers = before.members.filter(
     (member) =>
       mayHaveData(member) &&
-      (mayReplicate(findMember(after, member.service) ?? member) ||
-        (recreated.includes(member) && !survivors.includes(member))),
+      (mayReplicate(findMemberOfService(after, member.service) ?? member) ||
+        (recreatedMembers.includes(member) && !membersKeepingKeys.includes(member))),
   );
-  return groupBy(endangered, ({ service }) => `${service.project} ${service.name}`).map(([member]) =>
-    toServerAtStake(member, before, after),
+  return groupBy(endangeredMembers, ({ service }) => `${service.project} ${service.name}`).map(([member]) =>
+    toServerToBackUp(member, before, after),
   );
 }
 
 const mayHaveData = (member: ComposeMember): boolean =>
-  isServer(member) ? !member.start.isSentinel : member.start.kind !== 'creator' && seemsToRunRedis(member);
+  isServerMember(member)
+    ? !member.start.isSentinel
+    : member.start.kind !== 'creator' && seemsToRunRedis(member);
 
 export const mayReplicate = (member: ComposeMember): boolean =>
-  !isServer(member) || effectiveSetting(member.start, 'replicaof') !== undefined;
+  !isServerMember(member) || effectiveSetting(member.start, 'replicaof') !== undefined;
 
 /** Compose may restart or replace a container along with one on which it depends. */
-function withDependents(changed: readonly ComposeMember[], { members }: ComposeSetup): ComposeMember[] {
-  const result = new Set(changed);
+function withDependents(
+  changedMembers: readonly ComposeMember[],
+  { members }: ComposeSetup,
+): ComposeMember[] {
+  const result = new Set(changedMembers);
   for (const { service } of result)
     for (const candidate of members)
       if (
@@ -68,40 +73,40 @@ function withDependents(changed: readonly ComposeMember[], { members }: ComposeS
   return [...result];
 }
 
-function toServerAtStake(member: ComposeMember, before: ComposeSetup, after: ComposeSetup): ServerToBackUp {
+function toServerToBackUp(member: ComposeMember, before: ComposeSetup, after: ComposeSetup): ServerToBackUp {
   const { service, baseImage } = member;
   const { name, folder } = projectOfService(before, service) as ComposeProject;
-  const memberAfter = findMember(after, service) ?? member;
+  const memberAfter = findMemberOfService(after, service) ?? member;
   const folders = firstOfEach([member, memberAfter].flatMap(dataFoldersOf), (one) => JSON.stringify(one));
-  const modules = isServer(member) ? directivesNamed(member.start, 'loadmodule') : [];
+  const modules = isServerMember(member) ? directivesNamed(member.start, 'loadmodule') : [];
   return {
     project: { name, folder },
     service: service.name,
     images: [service.image || `${name}-${service.name}`, baseImage].filter(Boolean),
     modules: modules.map(({ words }) => ['loadmodule', ...words.slice(1).map(({ value }) => value)]),
     folders,
-    reloads: folders.length === 1 ? reloadedFormatOf(memberAfter) : undefined,
+    reloadsFrom: folders.length === 1 ? reloadedFormatOf(memberAfter) : undefined,
   };
 }
 
-function reloadedFormatOf(member: ComposeMember): ServerToBackUp['reloads'] {
-  if (!isServer(member) || mayReplicate(member) || !keepsData(member)) return undefined;
+function reloadedFormatOf(member: ComposeMember): ServerToBackUp['reloadsFrom'] {
+  if (!isServerMember(member) || mayReplicate(member) || !nextContainerKeepsKeys(member)) return undefined;
   return isAofConfigured(member) ? 'aof' : 'rdb';
 }
 
 function dataFoldersOf(member: ComposeMember): DataFolder[] {
   const { service } = member;
-  const setting = (name: string): string | undefined =>
-    isServer(member) ? settingText(member, name) : undefined;
+  const settingValue = (name: string): string | undefined =>
+    isServerMember(member) ? effectiveSettingText(member, name) : undefined;
   // A server whose start command cannot be read may save in any mount. Bitnami's images use the folder `data` in their
   // mount.
-  const folders = isServer(member)
-    ? [dataFolder(member)]
+  const folders = isServerMember(member)
+    ? [serverDataFolder(member)]
     : service.mounts.flatMap(({ target, isReadOnly }) => (isReadOnly ? [] : [target, `${target}/data`]));
-  const appendOnlyName = setting('appendfilename') ?? 'appendonly.aof';
+  const appendOnlyName = settingValue('appendfilename') ?? 'appendonly.aof';
   return folders.map((folder) => {
-    const snapshotFile = resolveContainerPath(folder, setting('dbfilename') ?? 'dump.rdb');
-    const appendOnlyFolder = resolveContainerPath(folder, setting('appenddirname') ?? 'appendonlydir');
+    const snapshotFile = resolveContainerPath(folder, settingValue('dbfilename') ?? 'dump.rdb');
+    const appendOnlyFolder = resolveContainerPath(folder, settingValue('appenddirname') ?? 'appendonlydir');
     const appendOnlyManifest = `${appendOnlyFolder}/${appendOnlyName}.manifest`;
     const keptFiles = [
       snapshotFile,

@@ -8,14 +8,20 @@ import type { ImageDefaults } from '../core/startup/images';
 import { serviceMountAt } from './read/container-files';
 import { declaredImageOf } from './read/dockerfile';
 import { hasUnknownPart } from './read/interpolate';
-import type { ComposeNetwork, ComposeProject, ComposeService, ProjectLabels, UserFiles } from './read/model';
-import { readProject } from './read/project';
+import type {
+  ComposeNetwork,
+  ComposeProject,
+  ComposeProjectLabels,
+  ComposeService,
+  EditableComposeFileSystem,
+} from './read/model';
+import { readComposeProject } from './read/project';
 import {
   type ComposeServerStart,
   effectiveSetting,
-  readServiceStart,
+  readComposeServiceStart,
   type ServiceStart,
-  settingName,
+  settingNameOfDirective,
 } from './read/service-start';
 
 /** A container of one of the projects, as the engine describes it. */
@@ -36,12 +42,12 @@ export interface ProjectContainer {
 }
 
 export interface ComposeSources {
-  readonly projects: readonly ProjectLabels[];
+  readonly projects: readonly ComposeProjectLabels[];
   readonly containers: readonly ProjectContainer[];
   readonly nodes: readonly NodeSnapshot[];
-  readonly machine: UserFiles;
+  readonly machine: EditableComposeFileSystem;
   /** Compose's own reading of the services that it reads differently than we do. */
-  readonly resolvedServices: readonly ComposeService[];
+  readonly servicesResolvedByCompose: readonly ComposeService[];
 }
 
 /** A service, with one of its containers. */
@@ -65,7 +71,7 @@ export interface ComposeSetup {
   readonly members: readonly ComposeMember[];
   /** The members that the chosen profiles leave out, but that another profile may start beside them. */
   readonly inactiveMembers?: readonly ComposeMember[];
-  readonly machine: UserFiles;
+  readonly machine: EditableComposeFileSystem;
   /** Empty for a file that cannot be read. */
   readonly contentOf: (file: string) => string;
 }
@@ -76,15 +82,15 @@ export function readComposeSetup({
   containers,
   nodes,
   machine,
-  resolvedServices,
+  servicesResolvedByCompose,
 }: ComposeSources): ComposeSetup {
-  const projects = labels.map((one) => readProject(one, machine));
+  const projects = labels.map((one) => readComposeProject(one, machine));
   const emptyVolumes = containers.length === 0 ? projects.flatMap(unsharedVolumes) : [];
   const members = projects
     .flatMap(({ services, inactiveServices, isCheckout }) =>
       isCheckout ? [...services, ...inactiveServices] : services,
     )
-    .map((service) => resolvedServices.find((one) => isSameService(one, service)) ?? service)
+    .map((service) => servicesResolvedByCompose.find((one) => isSameService(one, service)) ?? service)
     .flatMap((service) => {
       const serviceContainers = containers.filter(
         (one) => one.project === service.project && one.service === service.name,
@@ -96,7 +102,7 @@ export function readComposeSetup({
         const containerNodes = nodes.filter((node) => container && node.container?.id === container.id);
         const masterName = containerNodes[0] && monitoredMasterNames(containerNodes[0])[0];
         const facts = { image, containerId: container?.id, masterName, emptyVolumes };
-        const start = startIfReadable(service, readServiceStart(service, facts, machine));
+        const start = startIfReadable(service, readComposeServiceStart(service, facts, machine));
         return (containerNodes.length > 0 ? containerNodes : [undefined]).map((node) => ({
           service,
           start,
@@ -122,7 +128,7 @@ function unsharedVolumes({ name, services, inactiveServices }: ComposeProject): 
 export const isSameService = (a: ComposeService, b: ComposeService): boolean =>
   a.project === b.project && a.name === b.name;
 
-export const networksIn = ({ projects }: ComposeSetup): ComposeNetwork[] =>
+export const composeNetworksIn = ({ projects }: ComposeSetup): ComposeNetwork[] =>
   projects.flatMap(({ networks }) => networks);
 
 export const projectOfService = (
@@ -130,12 +136,14 @@ export const projectOfService = (
   service: ComposeService,
 ): ComposeProject | undefined => projects.find(({ name }) => name === service.project);
 
-export const isServer = (member: ComposeMember): member is ServerMember => member.start.kind === 'server';
+export const isServerMember = (member: ComposeMember): member is ServerMember =>
+  member.start.kind === 'server';
 
-export const isSentinel = (member: ComposeMember): boolean => isServer(member) && member.start.isSentinel;
+export const isSentinelMember = (member: ComposeMember): boolean =>
+  isServerMember(member) && member.start.isSentinel;
 
 /** Whether a service has several containers, to any of which its name may lead. */
-export const isScaled = ({ service, container }: ComposeMember, { members }: ComposeSetup): boolean =>
+export const isServiceScaled = ({ service, container }: ComposeMember, { members }: ComposeSetup): boolean =>
   container
     ? members.some((one) => one.service === service && one.container !== container)
     : service.scale > 1;
@@ -145,7 +153,7 @@ export const serviceNameOf = ({ service }: ComposeMember): string => service.nam
 export const joinServiceNames = (members: readonly ComposeMember[]): string =>
   [...new Set(members.map(serviceNameOf))].join(', ');
 
-export const settingText = ({ start }: ServerMember, name: string): string | undefined =>
+export const effectiveSettingText = ({ start }: ServerMember, name: string): string | undefined =>
   effectiveSetting(start, name)?.text;
 
 /** The names under which a sentinel monitors its topology's master. */
@@ -170,13 +178,13 @@ export function indexMembersBy(
 const membersNamed = indexMembersBy(({ service }) => [service.name]);
 
 /** The member of a service in a setup that was read again. */
-export const findMember = (
+export const findMemberOfService = (
   setup: ComposeSetup,
   { project, name }: Pick<ComposeService, 'project' | 'name'>,
 ): ComposeMember | undefined => membersNamed(setup, name).find(({ service }) => service.project === project);
 
 /** The keys of a service that decide what it runs, or which hosts it can reach. */
-const DECIDING_KEYS = [
+const START_AFFECTING_KEYS = [
   'build',
   'environment',
   'secrets',
@@ -187,10 +195,10 @@ const DECIDING_KEYS = [
 ];
 
 /** Settings that the checks take at face value. They know that hosts, passwords and the quorum may be unknown. */
-const DECIDING_SETTING_PATTERN =
+const MUST_BE_KNOWN_SETTING_PATTERN =
   /^(?:(?:tls-|cluster-|cluster-announce-bus-)?port|bind|protected-mode|cluster-bus-port-protected-mode|cluster-enabled|tls-cluster|daemonize|dir|logfile|appendonly|save|replica-priority|sentinel resolve-hostnames)$/;
 
-const DECIDING_VARIABLE_PATTERN =
+const START_AFFECTING_VARIABLE_PATTERN =
   /^ALLOW_EMPTY_PASSWORD$|^(?:REDIS|VALKEY)_(?:NODES|CLUSTER_(?:CREATOR|REPLICAS)|\w+_FILE)$/;
 
 function dependsOnUnsetVariable(directive: TracedDirective): boolean {
@@ -199,11 +207,11 @@ function dependsOnUnsetVariable(directive: TracedDirective): boolean {
     chars.some(({ isUnknown, unset }) => isUnknown && unset),
   );
   if (unsetWordIndex < 0) return false;
-  const name = settingName(directive);
+  const name = settingNameOfDirective(directive);
   // After the last value, a variable may hold further options.
   const mayHoldMoreOptions =
     name.startsWith('sentinel ') && !/^sentinel (?:monitor|known-)/.test(name) && words.length > 4;
-  return hasUnknownPart(name) || mayHoldMoreOptions || DECIDING_SETTING_PATTERN.test(name);
+  return hasUnknownPart(name) || mayHoldMoreOptions || MUST_BE_KNOWN_SETTING_PATTERN.test(name);
 }
 
 function startDependsOnVariable(
@@ -212,9 +220,12 @@ function startDependsOnVariable(
 ): boolean {
   if (unsetVariables.length === 0) return false;
   if (start.kind === 'script') return hasUnknownPart(image) && !/^[^?]+:/.test(image);
-  const isUsedIn = (test: (key: string) => boolean): boolean =>
+  const isUnsetVariableUsedIn = (test: (key: string) => boolean): boolean =>
     unsetVariables.some(({ usedIn }) => test(usedIn));
-  if (isUsedIn((key) => DECIDING_KEYS.includes(key)) || mounts.some(({ target }) => hasUnknownPart(target)))
+  if (
+    isUnsetVariableUsedIn((key) => START_AFFECTING_KEYS.includes(key)) ||
+    mounts.some(({ target }) => hasUnknownPart(target))
+  )
     return true;
   if (start.kind === 'unreadable') return hasUnknownPart(serviceMountAt({ mounts }, start.path)?.source);
   if (start.kind === 'creator') return false;
@@ -223,7 +234,8 @@ function startDependsOnVariable(
     ({ source, target }) => hasUnknownPart(source) && !target.endsWith('/data'),
   );
   const affectsImageScript =
-    start.variables !== undefined && (mayFindFile || isUsedIn((key) => DECIDING_VARIABLE_PATTERN.test(key)));
+    start.variables !== undefined &&
+    (mayFindFile || isUnsetVariableUsedIn((key) => START_AFFECTING_VARIABLE_PATTERN.test(key)));
   return affectsImageScript || start.directives.some(dependsOnUnsetVariable);
 }
 

@@ -1,9 +1,9 @@
 import type { ActivityLogs } from './activity/activity-logs';
 import type { MigrationRegistry } from './activity/running-migrations';
 import type { Log } from './model/log';
-import type { NextStart } from './model/observed/next-start';
+import type { NextStartPrediction } from './model/observed/next-start';
 import type { OperationContext } from './model/operation-context';
-import type { Examination } from './model/rules/examination';
+import type { TopologyExamination } from './model/rules/examination';
 import type { Finding } from './model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import type { Text } from './model/text';
@@ -13,7 +13,7 @@ import type { EngineSessions } from './sessions/engine-sessions';
 import type { TopologyLocks } from './sessions/topology-locks';
 
 /** The functions that use cases need from folders that they may not import. src/features.ts hands them in. */
-export interface Features {
+export interface FeatureHooks {
   /** Runs an operation that may interrupt the user's programs, and adds its impact on them to the activity. */
   observePrograms<T>(
     app: Application,
@@ -43,10 +43,10 @@ export interface Features {
    */
   nextStartOf(
     app: Application,
-    examination: Examination,
-    repaired: readonly Finding[],
+    examination: TopologyExamination,
+    repairedFindings: readonly Finding[],
     ignoredRules?: readonly string[],
-  ): Promise<NextStart | undefined>;
+  ): Promise<NextStartPrediction | undefined>;
 }
 
 /** Everything the use cases need on one engine. The editor, the API and the assistant tools share it. */
@@ -57,8 +57,8 @@ export interface Application {
   /**
    * The application for the engine that hosts the row, topology or node with this id; this one if the id is unknown.
    */
-  forId(id: unknown): Application;
-  readonly features: Features;
+  forEngineHosting(id: unknown): Application;
+  readonly features: FeatureHooks;
   readonly log: Log;
   /** Records what operations did. */
   readonly activity: ActivityLogs;
@@ -69,7 +69,7 @@ export interface Application {
   readonly locks: TopologyLocks;
   readonly version: string;
   /** The longest that a single call that moves keys may block a server, ms. */
-  blockBudgetMs(): number;
+  maxBlockingCallMs(): number;
   /** Tells the user of a side effect that no result mentions. */
   notify(message: Text): void;
   /** Whether the files that containers name in their labels may be read. By default, they may. */

@@ -1,4 +1,4 @@
-import { maskOutput } from './known-passwords';
+import { maskServerOutput } from './known-passwords';
 import { stripControlChars } from './model/quoting';
 import { type Text, text } from './model/text';
 
@@ -6,16 +6,16 @@ import { type Text, text } from './model/text';
 export interface ReportDocument {
   /** A string is a name, and is never translated. */
   readonly heading: ReportCell;
-  readonly lead: readonly Text[];
+  readonly introduction: readonly Text[];
   readonly sections: readonly ReportSection[];
 }
 
 export interface ReportSection {
   readonly title: Text;
-  readonly parts: readonly SectionPart[];
+  readonly parts: readonly ReportPart[];
 }
 
-export type SectionPart =
+export type ReportPart =
   /** Names and values in two columns. */
   | { readonly kind: 'rows'; readonly rows: readonly TableRow[] }
   | {
@@ -42,7 +42,7 @@ export type SectionPart =
   /** Output of a server or lines of a file, verbatim. */
   | { readonly kind: 'lines'; readonly lines: readonly ReportCell[] }
   /** Parts that a reader sees only after a click on the summary. */
-  | { readonly kind: 'folded'; readonly summary: Text; readonly parts: readonly SectionPart[] }
+  | { readonly kind: 'folded'; readonly summary: Text; readonly parts: readonly ReportPart[] }
   | { readonly kind: 'note'; readonly note: Text };
 
 /** A node in a diagram. */
@@ -62,16 +62,16 @@ export interface TableRow {
 export type ReportCell = string | Text;
 
 /** Builds a two-column part, leaving out rows without a value. */
-export function rowsPart(
+export function nameValueReportPart(
   ...pairs: readonly (readonly [name: Text, value: ReportCell | undefined])[]
-): SectionPart {
+): ReportPart {
   return {
     kind: 'rows',
     rows: pairs.flatMap(([name, value]) => (value === undefined || value === '' ? [] : [{ name, value }])),
   };
 }
 
-export function notePart(message: Text): SectionPart {
+export function noteReportPart(message: Text): ReportPart {
   return { kind: 'note', note: message };
 }
 
@@ -97,12 +97,12 @@ function padToWidth(value: string, columns: number): string {
 export function renderMarkdown(document: ReportDocument, translate: (message: Text) => string): string {
   const { heading } = document;
   const blocks = [`# ${escapeInline(typeof heading === 'string' ? heading : translate(heading))}`];
-  if (document.lead.length > 0)
-    blocks.push(document.lead.map((message) => escapeParagraph(translate(message))).join('\n\n'));
+  if (document.introduction.length > 0)
+    blocks.push(document.introduction.map((message) => escapeParagraph(translate(message))).join('\n\n'));
   for (const { title, parts } of document.sections) {
     blocks.push(`## ${escapeInline(toMaskedLine(translate(title)))}`);
     for (const part of parts) {
-      const block = renderPart(part, translate);
+      const block = renderReportPart(part, translate);
       if (block !== '') blocks.push(block);
     }
   }
@@ -110,21 +110,21 @@ export function renderMarkdown(document: ReportDocument, translate: (message: Te
 }
 
 /** A part as Markdown, in which lines and tables are indented by four spaces. */
-export function renderPart(part: SectionPart, translate: (message: Text) => string): string {
+export function renderReportPart(part: ReportPart, translate: (message: Text) => string): string {
   switch (part.kind) {
     case 'rows': {
-      const cells = part.rows.map(({ name, value }) => [translate(name), cellText(value, translate)]);
+      const cells = part.rows.map(({ name, value }) => [translate(name), toMaskedCellText(value, translate)]);
       return alignColumns(cells).map(indented).join('\n');
     }
     case 'table': {
       const cells = [
         part.head.map(translate),
-        ...part.rows.map((row) => row.map((cell) => cellText(cell, translate))),
+        ...part.rows.map((row) => row.map((cell) => toMaskedCellText(cell, translate))),
       ];
       return part.rows.length === 0 ? '' : alignColumns(cells).map(indented).join('\n');
     }
     case 'lines':
-      return part.lines.map((line) => indented(cellText(line, translate))).join('\n');
+      return part.lines.map((line) => indented(toMaskedCellText(line, translate))).join('\n');
     case 'note':
       return escapeParagraph(translate(part.note));
     case 'heading':
@@ -134,9 +134,9 @@ export function renderPart(part: SectionPart, translate: (message: Text) => stri
     case 'list':
       return part.items.map((item) => `- ${escapeParagraph(translate(item))}`).join('\n');
     case 'columns':
-      return part.columns.map((lines) => renderPart({ kind: 'lines', lines }, translate)).join('\n\n');
+      return part.columns.map((lines) => renderReportPart({ kind: 'lines', lines }, translate)).join('\n\n');
     case 'diagram':
-      return renderPart(
+      return renderReportPart(
         { kind: 'lines', lines: part.rows.flat().flatMap((box) => treeLines(box, translate)) },
         translate,
       );
@@ -147,7 +147,9 @@ export function renderPart(part: SectionPart, translate: (message: Text) => stri
         /[&<]/g,
         (sign) => `&#${sign.charCodeAt(0)};`,
       );
-      const blocks = part.parts.map((inner) => renderPart(inner, translate)).filter((block) => block !== '');
+      const blocks = part.parts
+        .map((inner) => renderReportPart(inner, translate))
+        .filter((block) => block !== '');
       return blocks.length === 0
         ? ''
         : [`<details><summary>${summary}</summary>`, ...blocks, '</details>'].join('\n\n');
@@ -157,8 +159,8 @@ export function renderPart(part: SectionPart, translate: (message: Text) => stri
     case 'grid': {
       const row = (cells: readonly ReportCell[]): string =>
         `| ${cells.map((cell) => gridCell(cell, translate)).join(' | ')} |`;
-      const rule = `|${'---|'.repeat(part.head.length)}`;
-      return part.rows.length === 0 ? '' : [row(part.head), rule, ...part.rows.map(row)].join('\n');
+      const separatorRow = `|${'---|'.repeat(part.head.length)}`;
+      return part.rows.length === 0 ? '' : [row(part.head), separatorRow, ...part.rows.map(row)].join('\n');
     }
   }
 }
@@ -173,7 +175,7 @@ const treeLines = ({ name, what, below }: DiagramBox, translate: (message: Text)
 ];
 
 function gridCell(cell: ReportCell, translate: (message: Text) => string): string {
-  const content = cellText(cell, translate);
+  const content = toMaskedCellText(cell, translate);
   // Renderers disagree about what ends a code span in a table.
   return typeof cell === 'string' && /^[^`|]+$/.test(content) ? `\`${content}\`` : escapeInline(content);
 }
@@ -202,14 +204,14 @@ export function alignColumns(cells: readonly (readonly string[])[]): string[] {
 }
 
 /** On one line, and without secrets. */
-export function cellText(cell: ReportCell, translate: (message: Text) => string): string {
+export function toMaskedCellText(cell: ReportCell, translate: (message: Text) => string): string {
   return toMaskedLine(typeof cell === 'string' ? cell : translate(cell));
 }
 
 /** Joins lines, so that text from a server or an engine cannot start a line of its own and be taken for Markdown. */
 const joinLines = (value: string): string => stripControlChars(value.replace(/\s*[\r\n]+\s*/g, ' '));
 
-const toMaskedLine = (value: string): string => joinLines(maskOutput(value));
+const toMaskedLine = (value: string): string => joinLines(maskServerOutput(value));
 
 const indented = (line: string): string => `    ${line}`;
 

@@ -4,9 +4,9 @@
  */
 
 import { maskSecrets } from './model/mask';
-import { createPasswordMasker, isOrdinaryWord, wordsInNames } from './model/mask-values';
+import { createPasswordMasker, isPasswordAnOrdinaryWord, wordsInNames } from './model/mask-values';
 import type { ServerLogEntry } from './model/observed/evidence/log';
-import { parseLog } from './model/parse/parse-log';
+import { parseServerLog } from './model/parse/parse-log';
 import { passwordForSentinels } from './model/secrets';
 
 /** Likely passwords that servers also print as words. Hiding them would garble the messages that explain a problem. */
@@ -38,13 +38,15 @@ export function forgetPasswords(): void {
 
 export function maskKnownPasswords(text: string): string {
   mask ??= createPasswordMasker(
-    [...passwords].filter((one) => !COMMON_SERVER_WORD.test(one) && !isOrdinaryWord(one, ordinaryWords)),
+    [...passwords].filter(
+      (one) => !COMMON_SERVER_WORD.test(one) && !isPasswordAnOrdinaryWord(one, ordinaryWords),
+    ),
   );
   return mask(text);
 }
 
 /** Masks by value first, because masking by context may hide only the first word of a password. */
-export const maskOutput = (text: string): string => maskSecrets(maskKnownPasswords(text));
+export const maskServerOutput = (text: string): string => maskSecrets(maskKnownPasswords(text));
 
 /** The entries of a log, for showing or storing them. */
-export const parseMaskedLog = (log: string): ServerLogEntry[] => parseLog(log, maskKnownPasswords);
+export const parseMaskedLog = (log: string): ServerLogEntry[] => parseServerLog(log, maskKnownPasswords);

@@ -1,5 +1,5 @@
 import { appendFileSync } from 'node:fs';
-import { type Log, maskedLog } from './model/log';
+import { type Log, withSecretsMasked } from './model/log';
 
 export const LOG_FILE_VARIABLE = 'TOPOLOGY_LAB_LOG_FILE';
 
@@ -9,7 +9,7 @@ export const LOG_FILE_VARIABLE = 'TOPOLOGY_LAB_LOG_FILE';
  */
 export function withLogFile(log: Log, env: NodeJS.ProcessEnv = process.env): Log {
   let unwritableFile: string | undefined;
-  const writer = (level: Exclude<keyof Log, 'trace'>) => (message: string) => {
+  const createLevelWriter = (level: Exclude<keyof Log, 'trace'>) => (message: string) => {
     log[level](message);
     const file = env[LOG_FILE_VARIABLE];
     if (!file || file === unwritableFile) return;
@@ -22,11 +22,11 @@ export function withLogFile(log: Log, env: NodeJS.ProcessEnv = process.env): Log
       log.warn(`${LOG_FILE_VARIABLE} names a file that cannot be written: ${(error as Error).message}`);
     }
   };
-  return maskedLog({
+  return withSecretsMasked({
     trace: (message) => log.trace(message),
-    debug: writer('debug'),
-    info: writer('info'),
-    warn: writer('warn'),
-    error: writer('error'),
+    debug: createLevelWriter('debug'),
+    info: createLevelWriter('info'),
+    warn: createLevelWriter('warn'),
+    error: createLevelWriter('error'),
   });
 }

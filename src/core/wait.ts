@@ -55,7 +55,7 @@ export async function retry<T>(
  * Listens again, after a pause, whenever a connection has ended. Never rejects: errors go to `onError`, and it ends
  * with the signal.
  */
-export async function keepListening(
+export async function listenWithReconnect(
   listen: (onConnected: () => void) => Promise<void>,
   onError: (error: unknown) => void,
   signal: AbortSignal,

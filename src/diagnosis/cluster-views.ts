@@ -1,7 +1,7 @@
 import { peerReportOn } from '../core/model/answers/peer-reports';
 import { peersById } from '../core/model/cluster-facts';
-import { configSignature } from '../core/model/parse/cluster-nodes';
-import { type EvidenceLine, evidenceLine, oncePerSnapshot } from '../core/model/rules/rule';
+import { slotOwnershipSignature } from '../core/model/parse/cluster-nodes';
+import { type EvidenceLine, oncePerSnapshot, quotedEvidenceLine } from '../core/model/rules/rule';
 import {
   eachSlot,
   mergeSlotRanges,
@@ -32,7 +32,7 @@ export const respondingClusterNodesIn = oncePerSnapshot(
 /** Nodes with the same cluster id, which other nodes mistake for one. */
 export const duplicateIdGroupsIn = oncePerSnapshot(
   (snapshot: TopologySnapshot): readonly (readonly ClusterMember[])[] =>
-    groupBy(respondingClusterNodesIn(snapshot), ({ view }) => view.myId).filter((same) => same.length > 1),
+    groupBy(respondingClusterNodesIn(snapshot), ({ view }) => view.myId).filter((group) => group.length > 1),
 );
 
 interface ClusterMembership {
@@ -49,7 +49,7 @@ export const clusterMembershipOf = oncePerSnapshot((snapshot: TopologySnapshot):
   const duplicates = new Set(duplicateIdGroupsIn(snapshot).flatMap(([, ...more]) => more));
   const candidates = respondingClusterNodesIn(snapshot).filter((m) => !duplicates.has(m));
   const listEachOther = (a: ClusterMember, b: ClusterMember) => listsAsMember(a, b) && listsAsMember(b, a);
-  let largest: ClusterMember[] = [];
+  let largestGroup: ClusterMember[] = [];
   const unvisited = new Set(candidates);
   for (const first of candidates) {
     if (!unvisited.delete(first)) continue;
@@ -61,10 +61,10 @@ export const clusterMembershipOf = oncePerSnapshot((snapshot: TopologySnapshot):
         group.push(candidate);
       }
     }
-    if (group.length > largest.length) largest = group;
+    if (group.length > largestGroup.length) largestGroup = group;
   }
-  const members = new Set(largest);
-  return { members: largest, nonMembers: candidates.filter((m) => !members.has(m)) };
+  const members = new Set(largestGroup);
+  return { members: largestGroup, nonMembers: candidates.filter((m) => !members.has(m)) };
 });
 
 /** During a handshake, an entry has a random id until the other node answers. */
@@ -117,26 +117,29 @@ const formatPeerEntry = ({ id, ip, port, busPort, flags, configEpoch, linkConnec
   `${id.slice(0, 8)}… ${ip}:${port}@${busPort}… ${flags.join(',')} … ${configEpoch} ${linkConnected ? 'connected' : 'disconnected'}`;
 
 /** How a node lists a peer, as evidence. */
-export const peerLine = (reporter: NodeSnapshot, peer: ClusterPeer): EvidenceLine =>
-  evidenceLine(reporter, formatPeerEntry(peer));
+export const peerEvidenceLine = (reporter: NodeSnapshot, peer: ClusterPeer): EvidenceLine =>
+  quotedEvidenceLine(reporter, formatPeerEntry(peer));
 
 /** How much of a cluster a node knows, as evidence. */
-export const clusterSizeLine = (node: NodeSnapshot, { peers, slotsAssigned }: ClusterView): EvidenceLine =>
-  evidenceLine(node, `cluster_known_nodes:${peers.length}, cluster_slots_assigned:${slotsAssigned}`);
+export const clusterSizeEvidenceLine = (
+  node: NodeSnapshot,
+  { peers, slotsAssigned }: ClusterView,
+): EvidenceLine =>
+  quotedEvidenceLine(node, `cluster_known_nodes:${peers.length}, cluster_slots_assigned:${slotsAssigned}`);
 
 /** How the other members list a node, as evidence. */
-export const peerLinesAbout = (id: string, members: readonly ClusterMember[]): EvidenceLine[] =>
-  peerEntriesFor(id, members).map(({ reporter, peer }) => peerLine(reporter.node, peer));
+export const peerEvidenceLinesAbout = (id: string, members: readonly ClusterMember[]): EvidenceLine[] =>
+  peerEntriesFor(id, members).map(({ reporter, peer }) => peerEvidenceLine(reporter.node, peer));
 
 /** A master with slots, as `reporter` lists it: the master itself or, if that was not queried, a peer. */
-export interface ListedMaster {
+export interface ListedSlotOwner {
   readonly node: NodeSnapshot;
   readonly line: ClusterPeer;
   readonly reporter: ClusterMember;
 }
 
 /** The masters that serve slots and are up. */
-export function listedMasters(snapshot: TopologySnapshot): ListedMaster[] {
+export function liveSlotOwnersIn(snapshot: TopologySnapshot): ListedSlotOwner[] {
   const members = clusterMembersIn(snapshot);
   const unqueriedMasters = snapshot.nodes.flatMap((node) => {
     const { id, isUp } = peerReportOn(node, snapshot) ?? {};
@@ -150,7 +153,7 @@ export function listedMasters(snapshot: TopologySnapshot): ListedMaster[] {
 }
 
 /** Adjacent slots with the same claimants and listed owners. */
-interface ClaimedRange {
+interface ClaimedSlotRange {
   readonly first: number;
   readonly last: number;
   /** Responding masters that claim these slots themselves. */
@@ -159,28 +162,33 @@ interface ClaimedRange {
   readonly listedOwnerIds: ReadonlySet<string>;
 }
 
-export const viewSignatureOf = memoizeByObject(configSignature);
+export const viewSignatureOf = memoizeByObject(slotOwnershipSignature);
 
 /** All 16384 slots in ascending order, in as few ranges as possible. Cached, because several rules need it. */
 export const slotClaims = oncePerSnapshot((snapshot: TopologySnapshot) =>
-  findClaims(clusterMembersIn(snapshot)),
+  findSlotClaims(clusterMembersIn(snapshot)),
 );
 
-function findClaims(members: readonly ClusterMember[]): readonly ClaimedRange[] {
+function findSlotClaims(members: readonly ClusterMember[]): readonly ClaimedSlotRange[] {
   const masters = members.filter(({ self }) => hasMasterFlag(self));
   // Usually all members agree, so evaluate identical views only once.
   const listedPeers = distinctBy(members, ({ view }) => viewSignatureOf(view)).flatMap(
     ({ view }) => view.peers,
   );
   const ranges = [...masters.map(({ self }) => self), ...listedPeers].flatMap(({ slots }) => slots);
-  const starts = [...new Set([0, ...ranges.flatMap(([first, last]) => [first, last + 1])])].sort(
+  const rangeStarts = [...new Set([0, ...ranges.flatMap(([first, last]) => [first, last + 1])])].sort(
     (a, b) => a - b,
   );
-  const claims = starts.map((first, i) => {
+  const claims = rangeStarts.map((first, i) => {
     const claimants: ClusterMember[] = [];
-    return { first, last: (starts[i + 1] ?? SLOT_COUNT) - 1, claimants, listedOwnerIds: new Set<string>() };
+    return {
+      first,
+      last: (rangeStarts[i + 1] ?? SLOT_COUNT) - 1,
+      claimants,
+      listedOwnerIds: new Set<string>(),
+    };
   });
-  const indexByStart = new Map(starts.map((slot, i) => [slot, i]));
+  const indexByStart = new Map(rangeStarts.map((slot, i) => [slot, i]));
   const claimsOf = ({ slots }: ClusterPeer) =>
     new Set(
       slots.flatMap(([first, last]) => claims.slice(indexByStart.get(first), indexByStart.get(last + 1))),
@@ -192,7 +200,7 @@ function findClaims(members: readonly ClusterMember[]): readonly ClaimedRange[] 
 }
 
 /** Binary search, because rules look up many slots in clusters with fragmented ranges. */
-export function claimOfSlot(claims: readonly ClaimedRange[], slot: number): ClaimedRange | undefined {
+export function claimOfSlot(claims: readonly ClaimedSlotRange[], slot: number): ClaimedSlotRange | undefined {
   let low = 0;
   let high = claims.length - 1;
   while (low < high) {
@@ -203,9 +211,9 @@ export function claimOfSlot(claims: readonly ClaimedRange[], slot: number): Clai
   return claims[low];
 }
 
-export function slotsWhere(
-  claims: readonly ClaimedRange[],
-  test: (range: ClaimedRange) => boolean,
+export function slotsWhereClaim(
+  claims: readonly ClaimedSlotRange[],
+  test: (range: ClaimedSlotRange) => boolean,
 ): SlotRange[] {
   const ranges = claims.filter(test).map(({ first, last }): SlotRange => [first, last]);
   return mergeSlotRanges(ranges, []);
@@ -218,7 +226,7 @@ export function unownedSlots(snapshot: TopologySnapshot): SlotRange[] {
   const members = clusterMembersIn(snapshot);
   if (members.length === 0) return [];
   const respondingIds = new Set(members.map((m) => m.self.id));
-  return slotsWhere(
+  return slotsWhereClaim(
     slotClaims(snapshot),
     ({ claimants, listedOwnerIds }) =>
       claimants.length === 0 && [...listedOwnerIds].every((id) => respondingIds.has(id)),
@@ -226,7 +234,7 @@ export function unownedSlots(snapshot: TopologySnapshot): SlotRange[] {
 }
 
 /** Slots that are unowned or open. How they are repaired depends on which nodes hold keys in them. */
-export function doubtfulSlots(snapshot: TopologySnapshot): readonly number[] {
+export function unownedOrOpenSlots(snapshot: TopologySnapshot): readonly number[] {
   const openSlots = clusterMembersIn(snapshot).flatMap((m) => m.view.open.map((o) => o.slot));
   return [...eachSlot(mergeSlotRanges(toSlotRanges(openSlots), unownedSlots(snapshot)))];
 }

@@ -9,7 +9,7 @@ export const networksOf = ({ evidence }: NodeSnapshot): readonly string[] | unde
   evidence?.container?.networks.map((n) => n.name);
 
 /** Whether two containers are known to share no network, so that neither can reach the other. */
-export function shareNoNetwork(a: NodeSnapshot, b: NodeSnapshot): boolean {
+export function nodesShareNoNetwork(a: NodeSnapshot, b: NodeSnapshot): boolean {
   const networksOfA = networksOf(a);
   const networksOfB = networksOf(b);
   // A container that uses the network of another one lists none.
@@ -30,7 +30,7 @@ export function mostCommonNetwork(nodes: readonly NodeSnapshot[]): string | unde
 }
 
 /** Whether the container is known to keep its address across restarts. */
-export const hasFixedAddress = ({ evidence }: NodeSnapshot): boolean =>
+export const hasFixedIpAddress = ({ evidence }: NodeSnapshot): boolean =>
   evidence?.container?.networks.every((n) => n.isFixed) ?? false;
 
 export const describeNetworks = (node: NodeSnapshot): string =>

@@ -1,5 +1,5 @@
 import type { AclLogEntry } from '../core/model/observed/evidence/access';
-import { type EvidenceLine, evidenceLine, observationLine } from '../core/model/rules/rule';
+import { type EvidenceLine, inferredEvidenceLine, quotedEvidenceLine } from '../core/model/rules/rule';
 import type { NodeSnapshot } from '../core/model/snapshot';
 
 // Servers keep their records after a fault has been corrected. So a record never raises an alarm by itself: it only
@@ -15,7 +15,7 @@ export const aclRefusalLine = (
   node: NodeSnapshot,
   { reason, object, user, host, count }: AclLogEntry,
 ): EvidenceLine =>
-  evidenceLine(
+  quotedEvidenceLine(
     node,
     `ACL LOG: reason ${reason}, object ${object}, ${user ? `username ${user}, ` : ''}count ${count}, addr=${host}`,
   );
@@ -26,6 +26,6 @@ export const recentRefusalLines = (node: NodeSnapshot): EvidenceLine[] => [
     .slice(0, 2)
     .map((entry) => aclRefusalLine(node, entry)),
   ...Object.entries(node.evidence?.newErrors ?? {}).map(([name, count]) =>
-    observationLine(node, `${name} has just risen by ${count}`),
+    inferredEvidenceLine(node, `${name} has just risen by ${count}`),
   ),
 ];

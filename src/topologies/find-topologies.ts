@@ -5,12 +5,12 @@ import type { InterruptedDrill } from '../core/model/observed/interrupted-drill'
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
-import type { TopologyLocation } from '../core/sessions/engine-sessions';
-import { relistAllEngines, topologyNamed } from '../core/sessions/lookup';
-import { checkLeftoverChanges } from './temporary-changes/check-leftover-changes';
+import type { TopologyInSession } from '../core/sessions/engine-sessions';
+import { findListedTopology, relistAllEngines } from '../core/sessions/lookup';
+import { undoLeftoverChangesIfAny } from './temporary-changes/check-leftover-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
-export async function listTopologies({ sessions }: Application): Promise<readonly TopologyLocation[]> {
+export async function listTopologies({ sessions }: Application): Promise<readonly TopologyInSession[]> {
   await relistAllEngines(sessions);
   await Promise.all(
     sessions.topologies.map(({ session, topology }) => session.monitor.queryNodes(topology.id)),
@@ -36,26 +36,26 @@ export async function readTopology(
  * @param onRemark is called with each thing that was undone
  * @throws Failure, Cancelled
  */
-export async function openTopology(
+export async function prepareTopologyForChange(
   app: Application,
   nameOrId: string | undefined,
   operation: OperationContext,
   onRemark: (remark: Text) => void = (remark) => operation.step(remark),
 ): Promise<TopologySnapshot> {
   const id = await findTopologyId(app, nameOrId);
-  await checkLeftoverChanges(app.forId(id), id, onRemark);
-  for (const remark of await app.features.undoInterruptedDrills(app.forId(id), id, operation))
+  await undoLeftoverChangesIfAny(app.forEngineHosting(id), id, onRemark);
+  for (const remark of await app.features.undoInterruptedDrills(app.forEngineHosting(id), id, operation))
     onRemark(remark);
   return queryTopology(app, id);
 }
 
 /** Queries the nodes of a topology that is listed already. @throws Failure */
 export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
-  app.forId(id).monitor.query(id);
+  app.forEngineHosting(id).monitor.query(id);
 
 /** A warning that the list may be incomplete; undefined if all containers have been examined. */
 export const unfinishedDiscoveryWarning = ({ all }: Application['sessions']): Text | undefined =>
-  all.some(({ monitor }) => monitor.discovery.busy)
+  all.some(({ monitor }) => monitor.discovery.isExamining)
     ? text('Some containers could not be examined in time, so topologies may be missing. Try again.')
     : undefined;
 
@@ -63,7 +63,7 @@ async function findTopologyId({ sessions }: Application, nameOrId: string | unde
   await relistAllEngines(sessions);
   const locations = sessions.topologies;
   const match =
-    nameOrId === undefined ? locations.length === 1 && locations[0] : topologyNamed(sessions, nameOrId);
+    nameOrId === undefined ? locations.length === 1 && locations[0] : findListedTopology(sessions, nameOrId);
   if (match) return match.topology.id;
   if (nameOrId !== undefined) throw unknownTopologyFailure(sessions, nameOrId);
   const names = locations.map(({ topology }) => topology.name).join(', ');
@@ -76,10 +76,10 @@ async function findTopologyId({ sessions }: Application, nameOrId: string | unde
 }
 
 /** The given name belongs to a stopped container that is part of no topology. */
-export class StoppedContainer extends Failure {}
+export class StoppedContainerFailure extends Failure {}
 
 /** A topology that has a node with a given name. */
-export interface NodeOwner {
+export interface OwningTopology {
   readonly topology: TopologySnapshot;
   /**
    * The name by which a command has to refer to the topology: its name, or its id if that name means another topology.
@@ -88,16 +88,18 @@ export interface NodeOwner {
 }
 
 /** The given name belongs to a node, in one topology or in several. */
-export class NodeInsteadOfTopology extends Failure {
+export class NodeInsteadOfTopologyFailure extends Failure {
   constructor(
     nameOrId: string,
-    readonly owners: readonly [NodeOwner, ...NodeOwner[]],
+    readonly owningTopologies: readonly [OwningTopology, ...OwningTopology[]],
   ) {
-    const names = joinNames(owners);
+    const names = joinNames(owningTopologies);
     super(
-      owners[1] ? text('The name {0} is ambiguous', nameOrId) : text('There is no topology {0}', nameOrId),
+      owningTopologies[1]
+        ? text('The name {0} is ambiguous', nameOrId)
+        : text('There is no topology {0}', nameOrId),
       {
-        next: owners[1]
+        next: owningTopologies[1]
           ? text('These topologies have a node of that name: {0}', names)
           : text('That container is a node of {0}.', names),
       },
@@ -105,11 +107,11 @@ export class NodeInsteadOfTopology extends Failure {
   }
 }
 
-const findNodeOwners = (sessions: Application['sessions'], nodeName: string): NodeOwner[] =>
+const findOwningTopologies = (sessions: Application['sessions'], nodeName: string): OwningTopology[] =>
   sessions.topologies.flatMap(({ topology }) => {
     if (findNodesByName(topology.nodes, nodeName).length === 0) return [];
     const { id, name } = topology;
-    return { topology, name: topologyNamed(sessions, name)?.topology.id === id ? name : id };
+    return { topology, name: findListedTopology(sessions, name)?.topology.id === id ? name : id };
   });
 
 /**
@@ -119,18 +121,18 @@ const findNodeOwners = (sessions: Application['sessions'], nodeName: string): No
 function nodeInsteadOfTopologyFailure(
   sessions: Application['sessions'],
   nameOrId: string,
-): NodeInsteadOfTopology | undefined {
-  const [owner, ...others] = findNodeOwners(sessions, nameOrId);
+): NodeInsteadOfTopologyFailure | undefined {
+  const [owner, ...others] = findOwningTopologies(sessions, nameOrId);
   // A node of the same name may be among the containers that have not been examined.
   if (!owner || (others.length === 0 && unfinishedDiscoveryWarning(sessions))) return undefined;
-  return new NodeInsteadOfTopology(nameOrId, [owner, ...others]);
+  return new NodeInsteadOfTopologyFailure(nameOrId, [owner, ...others]);
 }
 
 /** Looks a name up as that of a node, also if a topology has it. @throws Failure if no engine can be reached */
-export async function locateNode(
+export async function lookUpAsNodeName(
   { sessions }: Application,
   nameOrId: string,
-): Promise<NodeInsteadOfTopology | undefined> {
+): Promise<NodeInsteadOfTopologyFailure | undefined> {
   await relistAllEngines(sessions);
   return nodeInsteadOfTopologyFailure(sessions, nameOrId);
 }
@@ -138,7 +140,7 @@ export async function locateNode(
 /** @throws Failure if no engine can be reached */
 export async function hasTopology({ sessions }: Application, nameOrId: string): Promise<boolean> {
   await relistAllEngines(sessions);
-  return topologyNamed(sessions, nameOrId) !== undefined;
+  return findListedTopology(sessions, nameOrId) !== undefined;
 }
 
 /** Why no topology has this name, which may be that of a container. */
@@ -148,10 +150,11 @@ export function unknownTopologyFailure(sessions: Application['sessions'], nameOr
   const owner = topologies.find(({ nodes }) =>
     nodes.some(({ name, container }) => name === nameOrId || container?.name === nameOrId),
   );
-  const state = sessions.all.flatMap(({ monitor }) => monitor.discovery.containerNamed(nameOrId) ?? [])[0]
-    ?.state;
-  if (!owner && (state === 'exited' || state === 'created'))
-    return new StoppedContainer(
+  const containerState = sessions.all.flatMap(
+    ({ monitor }) => monitor.discovery.containerNamed(nameOrId) ?? [],
+  )[0]?.state;
+  if (!owner && (containerState === 'exited' || containerState === 'created'))
+    return new StoppedContainerFailure(
       text(
         'The container {0} is stopped, and the topology that it belongs to cannot be determined',
         nameOrId,
@@ -162,7 +165,7 @@ export function unknownTopologyFailure(sessions: Application['sessions'], nameOr
     );
   // Without Compose, shop-1 and shop-2 form the topology "shop". While they are stopped, we may not know that they do.
   const stoppedNames = sessions.all
-    .flatMap(({ monitor }) => monitor.discovery.stoppedNames)
+    .flatMap(({ monitor }) => monitor.discovery.stoppedServerContainerNames)
     .filter((name) => name.startsWith(nameOrId) && /^[-_.]/.test(name.slice(nameOrId.length)));
   if (!owner && stoppedNames.length > 1)
     return new Failure(text('There is no topology {0}', nameOrId), {
@@ -171,14 +174,14 @@ export function unknownTopologyFailure(sessions: Application['sessions'], nameOr
         stoppedNames.sort().join(','),
       ),
     });
-  const sameName = topologies.filter(({ name }) => name.startsWith(`${nameOrId} (`));
-  if (sameName.length > 1)
+  const topologiesWithBaseName = topologies.filter(({ name }) => name.startsWith(`${nameOrId} (`));
+  if (topologiesWithBaseName.length > 1)
     return new Failure(text('There is no topology {0}', nameOrId), {
-      why: `known: ${sameName.map(({ name, id }) => `"${name}" with the id ${id}`).join(', ')}`,
+      why: `known: ${topologiesWithBaseName.map(({ name, id }) => `"${name}" with the id ${id}`).join(', ')}`,
       next: text('Give the topology’s full name in quotes, or its id.'),
     });
   return (
-    (owner || !state ? nodeInsteadOfTopologyFailure(sessions, nameOrId) : undefined) ??
+    (owner || !containerState ? nodeInsteadOfTopologyFailure(sessions, nameOrId) : undefined) ??
     new Failure(text('There is no topology {0}', nameOrId), {
       why: `known: ${joinNames(topologies) || 'none'}`,
       next: unfinishedDiscoveryWarning(sessions),

@@ -1,27 +1,32 @@
 import type { Application } from '../core/application';
 import { isLoadingData } from '../core/model/answers/node-answers';
-import type { TopologyAction } from '../core/model/conditions';
+import type { GuardedTopologyAction } from '../core/model/conditions';
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { findNodeByName } from '../core/model/topology';
-import { loadingNodesFor, waitForLoading } from './nodes/await-loading';
+import { loadingNodesBlocking, waitForNodesToLoad } from './nodes/await-loading';
 
 /**
  * Waits for the nodes that are loading their data, if an action needs them.
- * @param except the name of a node that is to be removed. All others are then waited for
+ * @param exceptNodeName the name of a node that is to be removed. All others are then waited for
  * @throws Failure, Cancelled
  */
 export async function waitForLoadedTopology(
   app: Application,
   topology: TopologySnapshot,
-  action: TopologyAction,
+  action: GuardedTopologyAction,
   operation: OperationContext,
-  except?: string,
+  exceptNodeName?: string,
 ): Promise<TopologySnapshot> {
   if (!topology.nodes.some(isLoadingData)) return topology;
-  const loading =
-    except === undefined
-      ? loadingNodesFor(topology, action)
-      : topology.nodes.filter((node) => isLoadingData(node) && node !== findNodeByName(topology, except));
-  return waitForLoading({ monitor: app.forId(topology.id).monitor, topology, operation }, loading);
+  const loadingNodes =
+    exceptNodeName === undefined
+      ? loadingNodesBlocking(topology, action)
+      : topology.nodes.filter(
+          (node) => isLoadingData(node) && node !== findNodeByName(topology, exceptNodeName),
+        );
+  return waitForNodesToLoad(
+    { monitor: app.forEngineHosting(topology.id).monitor, topology, operation },
+    loadingNodes,
+  );
 }

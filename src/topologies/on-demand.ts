@@ -2,6 +2,6 @@
 // into many small files.
 
 export { importIntoTopology } from './backup/backup';
-export { findImportData, imageForSources } from './backup/data-sources';
+export { findImportData, imageForImportSources } from './backup/data-sources';
 export { undoLeftoverChanges } from './temporary-changes/undo-leftover-changes';
 export { loadTopologyFile } from './topology-file/load-topology-file';

@@ -1,5 +1,5 @@
 import type { OperationContext } from '../core/model/operation-context';
-import { LossRefused } from '../core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../core/model/refuse-loss';
 import type { Text } from '../core/model/text';
 
 /** The text that a user reads before agreeing to a change. */
@@ -30,8 +30,8 @@ export interface Proposal<Result> extends Confirmation {
    * @throws LossRefused, Failure, Cancelled
    */
   check?(operation: OperationContext): Promise<unknown>;
-  /** @param report gets updates that are too frequent for a log. @throws Failure, Cancelled */
-  run(operation: OperationContext, report?: (line: Text) => void): Promise<Result>;
+  /** @param reportProgress gets updates that are too frequent for a log. @throws Failure, Cancelled */
+  run(operation: OperationContext, reportProgress?: (line: Text) => void): Promise<Result>;
 }
 
 /** The loss for which a proposal's checks would refuse it now. @throws Failure if it cannot run at all; Cancelled */
@@ -43,7 +43,7 @@ export async function predictLoss(
     await proposal.check?.({ ...operation, acceptLoss: false });
     return undefined;
   } catch (error) {
-    if (error instanceof LossRefused) return error.what;
+    if (error instanceof LossNotAcceptedFailure) return error.what;
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import type { Application } from '../core/application';
-import { isStopped } from '../core/model/capabilities';
+import { areAllNodesStopped } from '../core/model/capabilities';
 import { assertActionPossible } from '../core/model/conditions';
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
@@ -7,12 +7,16 @@ import { isReadOnly, readOnlyFailure } from '../core/model/sources';
 import { runAsActivityEntry } from './operations/activity-entry';
 import { runWithLockMode } from './operations/locks';
 import {
-  changesNodes,
   latestSnapshot,
   type OperationOptions,
   type OperationRun,
+  operationChangesNodes,
 } from './operations/operation-run';
-import { prepareServers, tidyUpServers, tidyUpServersAfterFailure } from './operations/server-upkeep';
+import {
+  prepareServersForOperation,
+  tidyUpServersAfterFailure,
+  tidyUpServersAfterOperation,
+} from './operations/server-upkeep';
 import { makeTopologyPermanent } from './temporary/keep-topology';
 import { withUncountedReads } from './temporary/read-unused-topology';
 
@@ -31,7 +35,7 @@ export async function runOperation<O extends OperationContext, T>(
 ): Promise<T> {
   // This also applies to operations that take no lock.
   if (isReadOnly(topology)) throw readOnlyFailure();
-  if (!options.leavesNothing) await makeTopologyPermanent(app, topology, operation);
+  if (!options.leavesNoUserChanges) await makeTopologyPermanent(app, topology, operation);
   const run = { app, topology, options };
   return runWithLockMode(run, operation, (context) => runStages(run, context, action));
 }
@@ -42,7 +46,7 @@ async function runStages<O extends OperationContext, T>(
   action: (operation: O) => Promise<T>,
 ): Promise<T> {
   assertChangeAllowed(run);
-  const stoppedNodeIds = await prepareServers(run, operation);
+  const stoppedNodeIds = await prepareServersForOperation(run, operation);
   let result: T;
   try {
     result = await runAsActivityEntry(run, () => runWithEffectsShown(run, operation, action));
@@ -50,14 +54,18 @@ async function runStages<O extends OperationContext, T>(
     await tidyUpServersAfterFailure(run, error);
     throw error;
   }
-  await tidyUpServers(run, operation, stoppedNodeIds);
+  await tidyUpServersAfterOperation(run, operation, stoppedNodeIds);
   return result;
 }
 
 /** @throws Failure if the topology's state, such as a partition, forbids the change */
 function assertChangeAllowed(run: OperationRun): void {
-  const { effects, leavesNothing, duringPartition = leavesNothing || effects?.removesAll } = run.options;
-  if ((changesNodes(run) || effects?.starts) && !duringPartition)
+  const {
+    effects,
+    leavesNoUserChanges,
+    isAllowedDuringPartition = leavesNoUserChanges || effects?.removesAll,
+  } = run.options;
+  if ((operationChangesNodes(run) || effects?.starts) && !isAllowedDuringPartition)
     assertActionPossible(latestSnapshot(run), 'change');
 }
 
@@ -68,15 +76,16 @@ async function runWithEffectsShown<O extends OperationContext, T>(
   action: (operation: O) => Promise<T>,
 ): Promise<T> {
   const { app, topology } = run;
-  const { doing, effects, leavesNothing, hasSucceeded = () => true } = run.options;
-  const endOperation = effects && app.monitor.store.runningOperations.begin(topology.id, doing, effects);
+  const { progressTitle, effects, leavesNoUserChanges, hasSucceeded = () => true } = run.options;
+  const endOperation =
+    effects && app.monitor.store.runningOperations.begin(topology.id, progressTitle, effects);
   const endAsFailed = (): void => endOperation?.(false);
   operation.signal.addEventListener('abort', endAsFailed);
   try {
-    const result = await (leavesNothing
+    const result = await (leavesNoUserChanges
       ? withUncountedReads(app, topology, () => action(operation))
       : action(operation));
-    endOperation?.(hasSucceeded(result) && !isStopped(latestSnapshot(run)));
+    endOperation?.(hasSucceeded(result) && !areAllNodesStopped(latestSnapshot(run)));
     return result;
   } finally {
     operation.signal.removeEventListener('abort', endAsFailed);

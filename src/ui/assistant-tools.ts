@@ -9,7 +9,7 @@ import {
 } from 'vscode';
 import type { AssistantTool } from '../api/core/tool';
 import type { ToolName } from '../api/core/tool-inputs';
-import { findSession, findTopology } from '../core/sessions/lookup';
+import { findAndQueryTopology, requireEngineSession } from '../core/sessions/lookup';
 import type { KeyConflictResolver } from '../diagnosis/repair-plans/repair-plan';
 import type { Confirmation } from '../topologies/proposal';
 import type { CommandContext } from './core/command-context';
@@ -21,15 +21,16 @@ import { escapeMarkdown } from './core/tree/topology-rows';
  * The context for the engine that a tool's input refers to: the one it names, or the one that has the named topology.
  * @throws Failure if there is no such engine, or none is responding
  */
-export async function contextForEngine(context: CommandContext, input: unknown): Promise<CommandContext> {
+export async function contextForToolInput(context: CommandContext, input: unknown): Promise<CommandContext> {
   const { sessions } = context;
   if (typeof input !== 'object' || input === null) return context;
   if ('engine' in input && typeof input.engine === 'string')
-    return context.forId(findSession(sessions, input.engine).id);
-  if (!sessions.hasSeveral || !('topology' in input) || typeof input.topology !== 'string') return context;
+    return context.forEngineHosting(requireEngineSession(sessions, input.engine).id);
+  if (!sessions.hasSeveralEngines || !('topology' in input) || typeof input.topology !== 'string')
+    return context;
   // If no engine has the topology, the tool itself reports that.
-  const match = await findTopology(sessions, input.topology);
-  return match ? context.forId(match.topology.id) : context;
+  const match = await findAndQueryTopology(sessions, input.topology);
+  return match ? context.forEngineHosting(match.topology.id) : context;
 }
 
 /**
@@ -51,7 +52,7 @@ function registerLanguageModelTools(
   if (typeof lm?.registerTool !== 'function') return new Disposable(() => {});
   const register = ({ name }: { name: string }): Disposable => {
     const toolName = name.replace('redisTopology_', '') as ToolName;
-    const loadTool = async () => (await import('./deferred')).TOOLS[toolName];
+    const loadTool = async () => (await import('./deferred')).ASSISTANT_TOOLS[toolName];
     return lm.registerTool(name, lazyLanguageModelTool(context, loadTool));
   };
   return Disposable.from(...declaredTools.map(register));
@@ -66,7 +67,8 @@ export function lazyLanguageModelTool(
     prepareInvocation: ({ input }) =>
       withReadableErrors(async () => {
         const tool = await loadTool();
-        const question = tool.confirm && (await tool.confirm(await contextForEngine(context, input), input));
+        const question =
+          tool.confirm && (await tool.confirm(await contextForToolInput(context, input), input));
         return {
           invocationMessage: localize(tool.progressMessage(input)),
           ...(question && {
@@ -76,13 +78,13 @@ export function lazyLanguageModelTool(
       }),
     invoke: ({ input }, token) =>
       withReadableErrors(async () => {
-        const abort = new AbortController();
-        const cancelSubscription = token.onCancellationRequested(() => abort.abort());
+        const abortController = new AbortController();
+        const cancelSubscription = token.onCancellationRequested(() => abortController.abort());
         try {
           const tool = await loadTool();
-          const engineContext = await contextForEngine(context, input);
-          const operation = { signal: abort.signal, step: () => {} };
-          const reply = await tool.invoke(engineContext, input, { operation, decide });
+          const engineContext = await contextForToolInput(context, input);
+          const operation = { signal: abortController.signal, step: () => {} };
+          const reply = await tool.invoke(engineContext, input, { operation, resolveKeyConflict });
           return new LanguageModelToolResult([new LanguageModelTextPart(reply)]);
         } finally {
           cancelSubscription.dispose();
@@ -98,7 +100,8 @@ function confirmationMessage({ remarks, lines }: Confirmation): MarkdownString {
   return message.appendCodeblock(lines.map(localize).join('\n'));
 }
 
-const decide: KeyConflictResolver = async (conflict) => (await import('./deferred')).decideConflict(conflict);
+const resolveKeyConflict: KeyConflictResolver = async (conflict) =>
+  (await import('./deferred')).askToResolveKeyConflict(conflict);
 
 /** Rethrows errors with the message that a user would see, for the assistant to read. */
 async function withReadableErrors<T>(action: () => Promise<T>): Promise<T> {

@@ -4,22 +4,22 @@ import { fixFilesCommand } from './compose/fix-files';
 import { checkComposeCommand, fixComposeCommand } from './compose/lint';
 import { applyPreviewedPatch } from './compose/patch-preview';
 import type { CommandHandler } from './core/command-context';
-import { COMMAND_GROUPS, groupCommand } from './core/command-groups';
+import { COMMAND_GROUPS, createGroupPickerCommand } from './core/command-groups';
 import {
-  chooseContext,
-  hideEngine,
+  chooseDockerContextCommand,
+  hideEngineCommand,
   removeBuiltInEngineCommand,
-  showAnotherEngine,
+  showAnotherEngineCommand,
   startBuiltInEngineCommand,
 } from './core/engines';
-import { setRegistryPrefix } from './core/registry-prefix';
-import { addServers, removeServers } from './diagnosis/addresses';
-import { belongsToCommand } from './diagnosis/belongs-to';
-import { addFromKubernetes } from './diagnosis/kubernetes';
-import { copyDiagnosis, fixCommand, verifyCommand } from './diagnosis/repair';
-import { howBuiltCommand, saveTopologyReport } from './diagnosis/report';
+import { setRegistryPrefixCommand } from './core/registry-prefix';
+import { addServersCommand, removeServersCommand } from './diagnosis/addresses';
+import { groupDiscoveredServersCommand } from './diagnosis/belongs-to';
+import { addFromKubernetesCommand } from './diagnosis/kubernetes';
+import { copyDiagnosisCommand, repairFindingCommand, verifyTopologyCommand } from './diagnosis/repair';
+import { explainHowBuiltCommand, saveTopologyReportCommand } from './diagnosis/report';
 import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-check';
-import { drillCommand, drillProgramCommand } from './drills/drill';
+import { drillCommand, repeatProgramDrillCommand } from './drills/drill';
 import { openEndpointCommand } from './drills/endpoint';
 import { watchProgramsCommand } from './drills/programs';
 import {
@@ -32,44 +32,58 @@ import {
 import * as access from './topologies/access';
 import { changeSettingsCommand, changeVersionCommand } from './topologies/apply';
 import * as backup from './topologies/backup';
-import { exportTopology, saveOrExport } from './topologies/export';
+import { exportTopologyCommand, saveOrExportCommand } from './topologies/export';
 import { failoverCommand } from './topologies/failover';
 import { showLostWritesCommand } from './topologies/lost-writes';
 import * as migration from './topologies/migration';
 import * as nodes from './topologies/nodes';
-import { healCommand, partitionCommand } from './topologies/partition';
+import { healPartitionCommand, partitionCommand } from './topologies/partition';
 import * as scaling from './topologies/scaling';
 import * as topologies from './topologies/topologies';
-import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './topologies/topology-file-commands';
+import {
+  applyFileCommand,
+  saveAsFileCommand,
+  showFileDifferencesCommand,
+  upFromFileCommand,
+} from './topologies/topology-file-commands';
 import { chooseTrafficCommand, removeTrafficCommand, startTrafficCommand } from './topologies/traffic';
 
 /** The implementation of every command in the manifest; the type makes sure that none is missing. */
 export const COMMANDS: Readonly<Record<CommandId, CommandHandler>> = {
   'redisTopologyLab.createTopology': topologies.createTopologyCommand,
-  'redisTopologyLab.createTopologyHere': topologies.createTopologyHere,
+  'redisTopologyLab.createTopologyHere': topologies.createTopologyOnEngineCommand,
   'redisTopologyLab.finishTopology': topologies.finishTopologyCommand,
   'redisTopologyLab.removeTopology': topologies.removeTopologyCommand,
-  'redisTopologyLab.refresh': topologies.refresh,
-  'redisTopologyLab.refreshEngine': topologies.refreshEngine,
-  'redisTopologyLab.chooseContext': chooseContext,
-  'redisTopologyLab.setRegistryPrefix': setRegistryPrefix,
-  'redisTopologyLab.openDashboard': topologies.openDashboard,
-  'redisTopologyLab.verify': verifyCommand,
-  'redisTopologyLab.copyDiagnosis': copyDiagnosis,
+  'redisTopologyLab.refresh': topologies.refreshAllEnginesCommand,
+  'redisTopologyLab.refreshEngine': topologies.refreshEngineCommand,
+  'redisTopologyLab.chooseContext': chooseDockerContextCommand,
+  'redisTopologyLab.setRegistryPrefix': setRegistryPrefixCommand,
+  'redisTopologyLab.openDashboard': topologies.openDashboardCommand,
+  'redisTopologyLab.verify': verifyTopologyCommand,
+  'redisTopologyLab.copyDiagnosis': copyDiagnosisCommand,
   'redisTopologyLab.fixFiles': fixFilesCommand,
   'redisTopologyLab.checkCompose': checkComposeCommand,
   'redisTopologyLab.fixCompose': fixComposeCommand,
   'redisTopologyLab.applyPatch': applyPreviewedPatch,
-  'redisTopologyLab.fix': fixCommand,
+  'redisTopologyLab.fix': repairFindingCommand,
   'redisTopologyLab.failover': failoverCommand,
   'redisTopologyLab.drill': drillCommand,
-  'redisTopologyLab.drillProgram': drillProgramCommand,
+  'redisTopologyLab.drillProgram': repeatProgramDrillCommand,
   'redisTopologyLab.openEndpoint': openEndpointCommand,
   'redisTopologyLab.watchPrograms': watchProgramsCommand,
-  'redisTopologyLab.reshard': migration.moveFormCommand('reshard', text('Select a cluster to reshard')),
-  'redisTopologyLab.rebalance': migration.moveFormCommand('rebalance', text('Select a cluster to rebalance')),
-  'redisTopologyLab.drain': migration.moveFormCommand('drain', text('Select a cluster to drain a master in')),
-  'redisTopologyLab.moveSlotOfKey': migration.moveFormCommand(
+  'redisTopologyLab.reshard': migration.createSlotMoveFormCommand(
+    'reshard',
+    text('Select a cluster to reshard'),
+  ),
+  'redisTopologyLab.rebalance': migration.createSlotMoveFormCommand(
+    'rebalance',
+    text('Select a cluster to rebalance'),
+  ),
+  'redisTopologyLab.drain': migration.createSlotMoveFormCommand(
+    'drain',
+    text('Select a cluster to drain a master in'),
+  ),
+  'redisTopologyLab.moveSlotOfKey': migration.createSlotMoveFormCommand(
     'moveSlot',
     text('Select the cluster that contains the key'),
   ),
@@ -85,38 +99,38 @@ export const COMMANDS: Readonly<Record<CommandId, CommandHandler>> = {
   'redisTopologyLab.addSentinels': scaling.addSentinelsCommand,
   'redisTopologyLab.removeNode': scaling.removeNodeCommand,
   'redisTopologyLab.finishAddition': scaling.finishAdditionCommand,
-  'redisTopologyLab.startAll': topologies.startAll,
-  'redisTopologyLab.stopAll': topologies.stopAll,
-  'redisTopologyLab.inspect': nodes.inspect,
-  'redisTopologyLab.start': nodes.nodeCommand('start', text('Select a node to start')),
-  'redisTopologyLab.stop': nodes.nodeCommand('stop', text('Select a node to stop')),
-  'redisTopologyLab.restart': nodes.nodeCommand('restart', text('Select a node to restart')),
-  'redisTopologyLab.pause': nodes.nodeCommand('pause', text('Select a node to pause')),
-  'redisTopologyLab.unpause': nodes.nodeCommand('unpause', text('Select a node to unpause')),
-  'redisTopologyLab.kill': nodes.nodeCommand('kill', text('Select a node to kill')),
+  'redisTopologyLab.startAll': topologies.startAllNodesCommand,
+  'redisTopologyLab.stopAll': topologies.stopAllNodesCommand,
+  'redisTopologyLab.inspect': nodes.inspectNodeCommand,
+  'redisTopologyLab.start': nodes.createNodeActionCommand('start', text('Select a node to start')),
+  'redisTopologyLab.stop': nodes.createNodeActionCommand('stop', text('Select a node to stop')),
+  'redisTopologyLab.restart': nodes.createNodeActionCommand('restart', text('Select a node to restart')),
+  'redisTopologyLab.pause': nodes.createNodeActionCommand('pause', text('Select a node to pause')),
+  'redisTopologyLab.unpause': nodes.createNodeActionCommand('unpause', text('Select a node to unpause')),
+  'redisTopologyLab.kill': nodes.createNodeActionCommand('kill', text('Select a node to kill')),
   'redisTopologyLab.partition': partitionCommand,
-  'redisTopologyLab.heal': healCommand,
-  'redisTopologyLab.showLogs': nodes.showLogs,
-  'redisTopologyLab.openCli': nodes.openCli,
-  'redisTopologyLab.openConsole': nodes.openConsole,
-  'redisTopologyLab.copyAddress': nodes.copyAddress,
-  'redisTopologyLab.copyConnectionCode': access.copyConnectionCode,
-  'redisTopologyLab.copyPassword': access.copyPassword,
+  'redisTopologyLab.heal': healPartitionCommand,
+  'redisTopologyLab.showLogs': nodes.showNodeLogsCommand,
+  'redisTopologyLab.openCli': nodes.openRedisCliCommand,
+  'redisTopologyLab.openConsole': nodes.openConsoleCommand,
+  'redisTopologyLab.copyAddress': nodes.copyAddressCommand,
+  'redisTopologyLab.copyConnectionCode': access.copyConnectionCodeCommand,
+  'redisTopologyLab.copyPassword': access.copyPasswordCommand,
   'redisTopologyLab.chooseClientPlace': access.chooseClientLocationCommand,
-  'redisTopologyLab.exportTopology': exportTopology,
-  'redisTopologyLab.belongsTo': belongsToCommand,
+  'redisTopologyLab.exportTopology': exportTopologyCommand,
+  'redisTopologyLab.belongsTo': groupDiscoveredServersCommand,
   'redisTopologyLab.enterPassword': access.enterPasswordCommand,
-  'redisTopologyLab.ignoreContainer': nodes.ignoreContainer,
-  'redisTopologyLab.upFromFile': upFromFile,
-  'redisTopologyLab.saveAsFile': saveAsFile,
-  'redisTopologyLab.showFileDifferences': showFileDifferences,
+  'redisTopologyLab.ignoreContainer': nodes.ignoreContainerCommand,
+  'redisTopologyLab.upFromFile': upFromFileCommand,
+  'redisTopologyLab.saveAsFile': saveAsFileCommand,
+  'redisTopologyLab.showFileDifferences': showFileDifferencesCommand,
   'redisTopologyLab.runWith': access.setTerminalVariablesCommand,
   'redisTopologyLab.runWithout': access.clearTerminalVariablesCommand,
-  'redisTopologyLab.showAnotherEngine': showAnotherEngine,
-  'redisTopologyLab.hideEngine': hideEngine,
+  'redisTopologyLab.showAnotherEngine': showAnotherEngineCommand,
+  'redisTopologyLab.hideEngine': hideEngineCommand,
   'redisTopologyLab.startBuiltInEngine': startBuiltInEngineCommand,
   'redisTopologyLab.removeBuiltInEngine': removeBuiltInEngineCommand,
-  'redisTopologyLab.exportCa': access.exportCa,
+  'redisTopologyLab.exportCa': access.exportCaCertificateCommand,
   'redisTopologyLab.saveData': backup.backUpCommand,
   'redisTopologyLab.showLostWrites': showLostWritesCommand,
   'redisTopologyLab.compareBackup': backup.compareBackupCommand,
@@ -124,31 +138,31 @@ export const COMMANDS: Readonly<Record<CommandId, CommandHandler>> = {
   'redisTopologyLab.importData': backup.importDataCommand,
   'redisTopologyLab.exportBackup': backup.exportBackupCommand,
   'redisTopologyLab.deleteSavedData': backup.deleteBackupsCommand,
-  'redisTopologyLab.showIgnored': nodes.showIgnored,
-  'redisTopologyLab.showLog': nodes.showLog,
+  'redisTopologyLab.showIgnored': nodes.showIgnoredContainersCommand,
+  'redisTopologyLab.showLog': nodes.showExtensionLogCommand,
   'redisTopologyLab.startExercise': startExerciseCommand,
   'redisTopologyLab.nextExercise': nextExerciseCommand,
   'redisTopologyLab.doExerciseStep': doExerciseStepCommand,
   'redisTopologyLab.startExerciseFile': startExerciseFileCommand,
   'redisTopologyLab.endExercise': endExerciseCommand,
-  'redisTopologyLab.applyFile': applyFile,
+  'redisTopologyLab.applyFile': applyFileCommand,
   'redisTopologyLab.changeSettings': changeSettingsCommand,
   'redisTopologyLab.changeVersion': changeVersionCommand,
-  'redisTopologyLab.howBuilt': howBuiltCommand,
-  'redisTopologyLab.saveTopologyReport': saveTopologyReport,
+  'redisTopologyLab.howBuilt': explainHowBuiltCommand,
+  'redisTopologyLab.saveTopologyReport': saveTopologyReportCommand,
   'redisTopologyLab.startTraffic': startTrafficCommand,
   'redisTopologyLab.chooseTraffic': chooseTrafficCommand,
   'redisTopologyLab.removeTraffic': removeTrafficCommand,
-  'redisTopologyLab.nodeCommands': groupCommand(COMMAND_GROUPS.nodeCommands),
-  'redisTopologyLab.slotCommands': groupCommand(COMMAND_GROUPS.slotCommands),
-  'redisTopologyLab.changeCommands': groupCommand(COMMAND_GROUPS.changeCommands),
-  'redisTopologyLab.connectCommands': groupCommand(COMMAND_GROUPS.connectCommands),
-  'redisTopologyLab.dataCommands': groupCommand(COMMAND_GROUPS.dataCommands),
-  'redisTopologyLab.exportCommands': saveOrExport,
-  'redisTopologyLab.engineCommands': groupCommand(COMMAND_GROUPS.engineCommands),
-  'redisTopologyLab.addServers': addServers,
-  'redisTopologyLab.addFromKubernetes': addFromKubernetes,
-  'redisTopologyLab.removeServers': removeServers,
+  'redisTopologyLab.nodeCommands': createGroupPickerCommand(COMMAND_GROUPS.nodeCommands),
+  'redisTopologyLab.slotCommands': createGroupPickerCommand(COMMAND_GROUPS.slotCommands),
+  'redisTopologyLab.changeCommands': createGroupPickerCommand(COMMAND_GROUPS.changeCommands),
+  'redisTopologyLab.connectCommands': createGroupPickerCommand(COMMAND_GROUPS.connectCommands),
+  'redisTopologyLab.dataCommands': createGroupPickerCommand(COMMAND_GROUPS.dataCommands),
+  'redisTopologyLab.exportCommands': saveOrExportCommand,
+  'redisTopologyLab.engineCommands': createGroupPickerCommand(COMMAND_GROUPS.engineCommands),
+  'redisTopologyLab.addServers': addServersCommand,
+  'redisTopologyLab.addFromKubernetes': addFromKubernetesCommand,
+  'redisTopologyLab.removeServers': removeServersCommand,
   'redisTopologyLab.checkCluster': checkClusterCommand,
   'redisTopologyLab.stopClusterCheck': stopClusterCheckCommand,
 };

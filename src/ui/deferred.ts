@@ -2,17 +2,17 @@
 // many small files.
 
 export { apiCalls } from '../api/api-calls';
-export { TOOLS } from '../api/tools';
-export { nextStartOf } from '../compose/projects/next-start';
-export { EXERCISE_FORMAT } from '../learn/exercises/file/exercise-file';
+export { ASSISTANT_TOOLS } from '../api/tools';
+export { predictNextStart } from '../compose/projects/next-start';
+export { EXERCISE_FILE_FORMAT } from '../learn/exercises/file/exercise-file';
 export {
-  findProblemsInFile,
+  findProblemsInJsonFile,
   parseJsonFile,
-  TOPOLOGY_FORMAT,
+  TOPOLOGY_FILE_FORMAT,
 } from '../topologies/topology-file/topology-file';
 export { COMMANDS } from './commands';
 export { runPageCall } from './dashboard/page-calls';
-export { decideConflict } from './diagnosis/repair';
+export { askToResolveKeyConflict } from './diagnosis/repair';
 export { undoInterruptedDrills } from './drills/drill';
-export { performTask } from './topologies/topology-file-commands';
+export { runTopologyFileTask } from './topologies/topology-file-commands';
 export { undoAllLeftChanges } from './topologies/undo-left-changes';

@@ -1,11 +1,11 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
-import { defaultSpec, type Shape } from '../../src/core/model/spec';
+import { defaultSpec, type TopologyShape } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
@@ -17,7 +17,7 @@ import { makeByHand } from './create/by-hand';
 const RUNS = 5;
 const IMAGES = ['redis:7.0', 'redis:8.0', 'valkey/valkey:8.1', 'valkey/valkey:9.1'];
 /** At most this part of the script's time. */
-const GOALS: readonly [shape: Shape, size: string, ratio: number][] = [
+const GOALS: readonly [shape: TopologyShape, size: string, ratio: number][] = [
   ['replication', '1+2', 0.25],
   ['sentinel', '1+2+3', 0.4],
   ['cluster', '3+3', 0.33],
@@ -26,7 +26,7 @@ const GOALS: readonly [shape: Shape, size: string, ratio: number][] = [
 /** From the first engine call to proven readiness, image present; ours and the script's in turn, in one run. */
 export async function run(say: Say): Promise<BenchResult> {
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   const rows: BenchRow[] = [];
@@ -44,7 +44,7 @@ export async function run(say: Say): Promise<BenchResult> {
 async function compare(
   monitor: EngineMonitor,
   image: string,
-  shape: Shape,
+  shape: TopologyShape,
   size: string,
   goal: number,
   say: Say,
@@ -57,7 +57,7 @@ async function compare(
     firstPort: 21_000,
     firstSentinelPort: 21_500,
   };
-  const spec = await choosePorts(engine, wish);
+  const spec = await withFreePortRanges(engine, wish);
   const ours: number[] = [];
   const theirs: number[] = [];
   for (let i = 0; i < RUNS; i++) {

@@ -1,11 +1,11 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { NEVER_ABORTED } from '../../src/core/model/operation-context';
 import type { Spec } from '../../src/core/model/spec';
-import { createEngineApplication, createMonitor } from '../../src/features';
-import { COURSE } from '../../src/learn/exercises/course';
-import { exerciseSpec, startExercise } from '../../src/learn/exercises/exercise';
+import { createHeadlessApplication, createMonitor } from '../../src/features';
+import { BUNDLED_EXERCISES } from '../../src/learn/exercises/course';
+import { specForExercise, startExercise } from '../../src/learn/exercises/exercise';
 import { setUpTopology, withFreePorts } from '../../src/topologies/create/create';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
@@ -17,14 +17,14 @@ const GOAL_MS = 5000;
 
 /** Each exercise of the course until its first step is open, beside a plain creation of the same topology. */
 export async function run(say: Say): Promise<BenchResult> {
-  const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
-  const app = createEngineApplication(createMonitor({ endpoint, log: silentLog }), 'a benchmark', '0');
+  const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
+  const app = createHeadlessApplication(createMonitor({ endpoint, log: silentLog }), 'a benchmark', '0');
   const work = { signal: NEVER_ABORTED, step() {} };
   const rows: BenchRow[] = [];
   try {
-    for (const [what, plan] of Object.entries(COURSE)) {
+    for (const [what, plan] of Object.entries(BUNDLED_EXERCISES)) {
       const time = async (create: (spec: Spec) => Promise<string>): Promise<number> => {
-        const spec = await withFreePorts(app, exerciseSpec(plan, uniqueName('bench-learn'), IMAGE));
+        const spec = await withFreePorts(app, specForExercise(plan, uniqueName('bench-learn'), IMAGE));
         const began = performance.now();
         const id = await create(spec);
         const ms = Math.round(performance.now() - began);

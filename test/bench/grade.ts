@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { renderMarkdown } from '../../src/core/document';
 import { render, type Text } from '../../src/core/model/text';
 import type { ExerciseNote } from '../../src/core/stored/exercise-progress';
-import { COURSE } from '../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../src/learn/exercises/course';
 import { renderReportHtml } from '../../src/learn/report/exercise-html';
 import { buildExerciseReport } from '../../src/learn/report/exercise-report';
 import { typed, workAt } from '../fixtures/offline/exercise-work';
@@ -21,7 +21,7 @@ const RUNS = 5;
 /** The whole course, with a dozen commands and some evidence in each step. */
 function wholeCourse() {
   const reply = Array.from({ length: 6 }, (_, i) => `field_${i}:172.28.0.${i},port=6379,state=online`);
-  const works = Object.values(COURSE).map((plan, i) => {
+  const works = Object.values(BUNDLED_EXERCISES).map((plan, i) => {
     const notes = plan.steps.flatMap(({ question }, step): ExerciseNote[] => [
       ...(question ? [{ kind: 'answer', at: 2, step, choice: 1 } as const] : []),
       { kind: 'help', at: 3, step, help: 'hint' },

@@ -165,7 +165,7 @@ function keystroke({ folder, files, isBroken }: Project, typed: number): void {
   const content = `# ${'x'.repeat(typed)}\n${files['compose.yaml']}`;
   const { result } = new ProjectLint(
     { folder, files: [file], envFiles: [] },
-    { log: silentLog, readUnsaved: (path) => (path === file ? content : undefined) },
+    { log: silentLog, readUnsavedFile: (path) => (path === file ? content : undefined) },
   );
   if (result.problems.length > 0 !== isBroken)
     throw new Error(`${file} has ${result.problems.length} problems`);

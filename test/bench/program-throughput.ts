@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { parseInfo } from '../../src/core/model/parse/info';
 import { defaultSpec } from '../../src/core/model/spec';
 import { ProgramObserver } from '../../src/drills/programs/observe-programs';
 import { createMonitor } from '../../src/features';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { ensureStockClients } from '../fixtures/client-programs';
@@ -32,7 +32,7 @@ const median = (values: readonly number[]): number =>
  */
 export async function run(say: Say): Promise<BenchResult> {
   await ensureStockClients();
-  const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
+  const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
   const monitor = createMonitor({ endpoint, log: silentLog });
   const work = { signal: new AbortController().signal, step() {} };
   const wish = {
@@ -41,7 +41,7 @@ export async function run(say: Say): Promise<BenchResult> {
     persistence: 'none' as const,
     firstPort: 23_600,
   };
-  const spec = await choosePorts(await monitor.connect(), wish);
+  const spec = await withFreePortRanges(await monitor.connect(), wish);
   const { id } = await createTopology(monitor, spec, {}, work);
   const master = monitor.store.get(id)?.nodes[0];
   const address = ['-h', master?.container?.ip ?? '127.0.0.1', '-p', `${spec.firstPort}`];

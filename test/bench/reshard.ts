@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
@@ -26,7 +26,7 @@ export async function run(say: Say): Promise<BenchResult> {
   const parts = ['cli', 'load', 'bare', 'kill'];
   const keysPerSlot = Number(wanted.find((w) => /^\d+$/.test(w)) ?? KEYS_PER_SLOT);
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   const rows: BenchRow[] = [];

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { homedir } from 'node:os';
 import { promisify } from 'node:util';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
-import type { Shape } from '../../src/core/model/spec';
+import type { TopologyShape } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
@@ -27,7 +27,7 @@ const PROGRAM = ['-p', 'Date.now()'];
 export async function run(say: Say): Promise<BenchResult> {
   await execute(process.execPath, ['scripts/build-npm.mjs'], { cwd: projectDir });
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   try {
@@ -39,7 +39,7 @@ export async function run(say: Say): Promise<BenchResult> {
   }
 }
 
-async function compare(monitor: EngineMonitor, shape: Shape, say: Say): Promise<BenchRow[]> {
+async function compare(monitor: EngineMonitor, shape: TopologyShape, say: Say): Promise<BenchRow[]> {
   const engine = await monitor.connect();
   const ways = {
     run: () => withRun(shape),
@@ -80,7 +80,7 @@ const commandLine = (...args: readonly string[]) =>
   execute(process.execPath, ['dist-npm/main.js', ...args], { cwd: projectDir });
 
 /** @returns ms until the program started */
-async function withRun(shape: Shape, ...more: readonly string[]): Promise<number> {
+async function withRun(shape: TopologyShape, ...more: readonly string[]): Promise<number> {
   const began = Date.now();
   const options = ['--shape', shape, '--image', IMAGE, '--clients', 'host', ...more];
   const { stdout } = await commandLine('run', ...options, '--', process.execPath, ...PROGRAM);
@@ -88,7 +88,7 @@ async function withRun(shape: Shape, ...more: readonly string[]): Promise<number
 }
 
 /** @returns ms until the program of a second run started */
-async function withReuse(shape: Shape): Promise<number> {
+async function withReuse(shape: TopologyShape): Promise<number> {
   const name = uniqueName('reused');
   const options = ['--reuse', '--set', `name=${name}`];
   await withRun(shape, ...options);
@@ -96,7 +96,7 @@ async function withReuse(shape: Shape): Promise<number> {
 }
 
 /** @returns ms until the program started */
-async function inOneContainer(shape: Shape): Promise<number> {
+async function inOneContainer(shape: TopologyShape): Promise<number> {
   const name = uniqueName(`byhand-one-${shape}`);
   const began = Date.now();
   try {

@@ -6,14 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { MigrationRegistry } from '../../src/core/activity/running-migrations';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { type ClusterSpec, defaultSpec } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { moveSlots } from '../../src/topologies/slots/move-slots';
@@ -49,7 +49,7 @@ export async function run(say: Say): Promise<BenchResult> {
   const swarm = await Swarm.make(MACHINES);
   // The process that watches finds the machines there, too.
   process.env.DOCKER_CONFIG = config;
-  const endpoint = () => resolveEndpoint({ setting: ENGINE, env: process.env, home: homedir() });
+  const endpoint = () => resolveEngineEndpoint({ setting: ENGINE, env: process.env, home: homedir() });
   const monitor = createMonitor({ endpoint, log: silentLog });
   try {
     for (const { host } of swarm.machines) await copyImage(IMAGE, host);
@@ -76,7 +76,7 @@ async function againstHand(monitor: EngineMonitor, swarm: Swarm, say: Say): Prom
   const hosts = swarm.machines.map(({ host }) => host);
   const [ours, theirs]: [number[], number[]] = [[], []];
   for (let i = 0; i < RUNS; i++) {
-    const spec = await choosePorts(engine, specOf('ours', 3));
+    const spec = await withFreePortRanges(engine, specOf('ours', 3));
     let began = performance.now();
     const { id } = await createTopology(monitor, spec, {}, work);
     ours.push(performance.now() - began);
@@ -110,7 +110,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
     nodeTimeoutMs: 15_000,
     persistence: 'none',
   };
-  const spec = await choosePorts(engine, wish);
+  const spec = await withFreePortRanges(engine, wish);
   const began = performance.now();
   const { id } = await createTopology(monitor, spec, {}, work);
   const made = (performance.now() - began) / 1000;

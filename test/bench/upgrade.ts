@@ -1,4 +1,4 @@
-import type { Shape, Spec } from '../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../src/core/model/spec';
 import { rollingRestart } from '../../src/topologies/apply/rolling-restart/rolling-restart';
 import { deleteBackup } from '../../src/topologies/backup/create-backup';
 import { runFailover } from '../../src/topologies/failover/run-failover';
@@ -11,7 +11,7 @@ import { underWriteApart } from './failover/under-write-apart';
 const FAILOVERS = 3;
 
 /** A cluster node can be elected again only after four node timeouts. */
-const SPECS: readonly (readonly [Shape, Partial<Spec>])[] = [
+const SPECS: readonly (readonly [TopologyShape, Partial<Spec>])[] = [
   ['replication', {}],
   ['sentinel', {}],
   ['cluster', { nodeTimeoutMs: 3000 }],

@@ -1,11 +1,11 @@
 import { homedir, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import { type ClusterSpec, defaultSpec } from '../../src/core/model/spec';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
@@ -45,7 +45,7 @@ const SIZES: readonly Size[] = [
  */
 export async function run(say: Say): Promise<BenchResult> {
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   const only = process.env.WATCH_BENCH_MASTERS;
@@ -78,7 +78,7 @@ async function measure(monitor: EngineMonitor, size: Size, say: Say): Promise<Be
     firstPort: 23_000,
   };
   const engine = await monitor.connect();
-  const { id } = await createTopology(monitor, await choosePorts(engine, wish), {}, work);
+  const { id } = await createTopology(monitor, await withFreePortRanges(engine, wish), {}, work);
   try {
     const topology = monitor.store.get(id);
     if (!topology) throw new Error('the topology is gone');

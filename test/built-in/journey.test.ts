@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import { builtInFolder, stopBuiltInEngine } from '../../src/core/docker/built-in-engine';
+import { builtInEngineFolder, stopBuiltInEngine } from '../../src/core/docker/built-in-engine';
 import { journey } from '../journey/journey';
 
 const data = mkdtempSync(join(tmpdir(), 'built-in-'));
 const env = { DOCKER_HOST: `unix://${join(data, 'none.sock')}`, XDG_DATA_HOME: data };
 afterAll(async () => {
-  await stopBuiltInEngine(builtInFolder(env, ''), true);
+  await stopBuiltInEngine(builtInEngineFolder(env, ''), true);
   rmSync(data, { recursive: true, force: true });
 });
 

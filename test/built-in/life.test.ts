@@ -15,7 +15,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { builtInSocket, removeBuiltInEngine } from '../../src/core/docker/built-in-engine';
+import { builtInEngineSocket, removeBuiltInEngine } from '../../src/core/docker/built-in-engine';
 import { inspectContainer, startContainer, stopContainer } from '../../src/core/docker/containers/containers';
 import { execInContainer } from '../../src/core/docker/exec/exec';
 import { readContainerFile } from '../../src/core/docker/files/files';
@@ -91,7 +91,7 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
   }
 
   test('a second engine for the same folder exits, even without a socket, and simultaneous starts give one engine', async () => {
-    rmSync(builtInSocket(folder));
+    rmSync(builtInEngineSocket(folder));
     const [program = '', ...args] = command;
     const second = spawn(program, [...args, folder]);
     try {

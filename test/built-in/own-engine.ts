@@ -2,7 +2,11 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import type { TestProject } from 'vitest/node';
-import { builtInSocket, startBuiltInEngine, stopBuiltInEngine } from '../../src/core/docker/built-in-engine';
+import {
+  builtInEngineSocket,
+  startBuiltInEngine,
+  stopBuiltInEngine,
+} from '../../src/core/docker/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
 import { ensureImages, ensureNotRedis, imagesOfRun, RARE_IMAGES } from '../lab/images';
 import { withAnyLock } from '../lab/lock';
@@ -64,7 +68,7 @@ export default async function ownEngine({ config }: TestProject): Promise<() => 
       await ensureImages(images, say);
       await ensureNotRedis(say);
       await Promise.all(copies.map((copy) => startCopy(folder, copy, command)));
-      process.env.LAB_WORKER_SOCKETS = JSON.stringify([folder, ...copies].map(builtInSocket));
+      process.env.LAB_WORKER_SOCKETS = JSON.stringify([folder, ...copies].map(builtInEngineSocket));
       ready.resolve();
       await over.promise;
     } finally {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { readContainerFile } from '../../src/core/docker/files/files';
-import { packFiles } from '../../src/core/docker/files/tar';
+import { packTarFiles } from '../../src/core/docker/files/tar';
 import { inspectImage } from '../../src/core/docker/images/images';
 import { pullImage } from '../../src/core/docker/images/pull-image';
 import { type Lab, openLab } from '../engine/core/docker/lab';
@@ -19,7 +19,7 @@ const layer = async (files: Readonly<Record<string, string>>): Promise<Buffer> =
   const plain = { mode: 0o644, uid: 0, gid: 0 };
   const folders = ['etc', 'full'].map((path) => ({ ...plain, path, mode: 0o755 }));
   const packed = Object.entries(files).map(([path, content]) => ({ ...plain, path, content }));
-  return gzipSync(await packFiles(packed, folders));
+  return gzipSync(await packTarFiles(packed, folders));
 };
 
 /** What a registry has of an image for two kinds of machines, by the last words of its address. */

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { selfPeer } from '../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../src/core/model/cluster-facts';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { render } from '../../src/core/model/text';
@@ -76,7 +76,7 @@ async function write(id: string, wanted: { readonly on: boolean }): Promise<numb
   while (wanted.on) {
     const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
     for (const master of masters) {
-      const slot = selfPeer(master)?.slots[0]?.[0];
+      const slot = myselfEntryOf(master)?.slots[0]?.[0];
       const write = fixture.run(master, 'SET', slot === undefined ? 'k' : keyIn(slot), '.'.repeat(100));
       // A server of a busy machine may be slow once: findings are the proof, not each write.
       await write.then(

@@ -9,7 +9,7 @@ import {
 import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/changing-tools';
 import type { AssistantTool } from '../../src/api/core/tool';
 import { createTool, removeTool } from '../../src/api/topologies/lifecycle-tools';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { observedRole } from '../../src/core/model/topology';
@@ -111,7 +111,7 @@ describe('the assistant’s tools', function () {
     assert.match(plan.message, new RegExp(`400 slots from ${replica.name} to ${taker.name}: \\d+–\\d+`));
     assert.match(await call('reshard', wish), /Moved 400 slots with 0 keys/);
     const slots = (node: NodeSnapshot) =>
-      countSlots(ownSlots(nodes(id).find((n) => n.id === node.id) ?? node));
+      countSlots(claimedSlotsOf(nodes(id).find((n) => n.id === node.id) ?? node));
     await eventually('the taker has them', () => slots(taker) >= 5461 + 399);
     assert.match(await call('reshard', { topology: id, how: 'rebalance' }), /Moved \d+ slots with 0 keys/);
     assert.match(await call('reshard', { topology: id, how: 'rebalance' }), /^Nothing was moved/);

@@ -8,19 +8,19 @@ import { defaultSpec } from '../../src/core/model/spec';
 import { text } from '../../src/core/model/text';
 import { requireContainer } from '../../src/core/model/topology';
 import { listConnectedPrograms } from '../../src/drills/programs/connected-programs';
-import { programName } from '../../src/drills/programs/program-impact';
+import { programDisplayName } from '../../src/drills/programs/program-impact';
 import type { TestApi } from '../../src/extension';
-import { READY_FOR_PASSWORD } from '../../src/learn/redis-cli/redis-cli';
+import { PASSWORD_PROMPT_MARKER } from '../../src/learn/redis-cli/redis-cli';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
-import { NodeTerminal } from '../../src/ui/topologies/redis-cli-terminal';
+import { RedisCliTerminal } from '../../src/ui/topologies/redis-cli-terminal';
 import { eventually } from './eventually';
 import { activated } from './extension';
 
 const work: OperationContext = { signal: new AbortController().signal, step: () => {} };
 
 /** As the editor's terminal does when a program that started before its size was set asks where the cursor is. */
-function reportCursor(terminal: NodeTerminal, data: string): void {
+function reportCursor(terminal: RedisCliTerminal, data: string): void {
   if (data.includes('\x1b[6n')) terminal.handleInput('\x1b[1;120R');
 }
 
@@ -44,7 +44,7 @@ describe('redis-cli in a terminal', function () {
     const topology = api.monitor.store.get(id);
     const node = topology?.nodes[0];
     assert.ok(topology && node);
-    const terminal = new NodeTerminal(await api.monitor.connect(), topology, node, silentLog);
+    const terminal = new RedisCliTerminal(await api.monitor.connect(), topology, node, silentLog);
     let shown = '';
     let code: number | undefined | 'open' = 'open';
     terminal.onDidWrite((data) => {
@@ -85,7 +85,7 @@ describe('redis-cli in a terminal', function () {
       'it is listed',
       async () => (await listConnectedPrograms(api.monitor, [node])).length > 0,
     );
-    assert.deepEqual((await listConnectedPrograms(api.monitor, [node])).map(programName), [
+    assert.deepEqual((await listConnectedPrograms(api.monitor, [node])).map(programDisplayName), [
       text('your terminal'),
     ]);
     assert.equal(terminals().length, 1);
@@ -107,7 +107,7 @@ describe('redis-cli in a terminal', function () {
     const node = topology?.nodes[0];
     assert.ok(topology && node);
     const entrance = { login: { user: 'default', password: 'abcDEF123456' }, tls: undefined };
-    const terminal = new NodeTerminal(await api.monitor.connect(), topology, node, silentLog, entrance);
+    const terminal = new RedisCliTerminal(await api.monitor.connect(), topology, node, silentLog, entrance);
     let shown = '';
     terminal.onDidWrite((data) => {
       shown += data;
@@ -122,7 +122,7 @@ describe('redis-cli in a terminal', function () {
     terminal.handleInput('acl whoami\r');
     await says('"default"');
     assert.doesNotMatch(shown, /NOAUTH|WRONGPASS|abcDEF123456/);
-    assert.ok(!shown.includes(READY_FOR_PASSWORD));
+    assert.ok(!shown.includes(PASSWORD_PROMPT_MARKER));
     terminal.close();
   });
 });

@@ -1,7 +1,7 @@
 import type { OperationContext } from '../../src/core/model/operation-context';
-import { defaultSpec, type Shape, type Spec } from '../../src/core/model/spec';
+import { defaultSpec, type Spec, type TopologyShape } from '../../src/core/model/spec';
 import type { TestApi } from '../../src/extension';
-import { choosePorts } from '../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../src/topologies/create/choose-ports';
 import { createTopology } from '../../src/topologies/create/create-topology';
 import { removeTopology } from '../../src/topologies/removal/remove-topology';
 import { uniqueName } from '../lab/run-record';
@@ -23,7 +23,7 @@ export class Topologies {
     return uniqueName(word);
   }
 
-  async make(shape: Shape, word: string, changes: Partial<Spec> = {}): Promise<string> {
+  async make(shape: TopologyShape, word: string, changes: Partial<Spec> = {}): Promise<string> {
     const { monitor } = this.api;
     const spec = {
       ...defaultSpec(shape, this.name(word), 'redis:8.8'),
@@ -32,7 +32,7 @@ export class Topologies {
     };
     const { id } = await createTopology(
       monitor,
-      await choosePorts(await monitor.connect(), spec as Spec),
+      await withFreePortRanges(await monitor.connect(), spec as Spec),
       {},
       work,
     );

@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
 import type { TreeRow } from '../../src/ui/core/tree/topology-rows';
-import { findNewParents, treeDifference } from '../../src/ui/core/tree/topology-tree';
+import { findRowsThatGainedChildren, treeDifference } from '../../src/ui/core/tree/topology-tree';
 
 const row = (id: string, description: string, ...children: TreeRow[]): TreeRow => ({
   id,
@@ -43,6 +43,6 @@ describe('what the tree draws again', () => {
       ['a', row('a', 'master', row('b', 'in sync'))],
       ['b', row('b', 'in sync')],
     ]);
-    assert.deepEqual(findNewParents(known, after), ['b', 'new']);
+    assert.deepEqual(findRowsThatGainedChildren(known, after), ['b', 'new']);
   });
 });

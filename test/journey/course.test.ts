@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { render } from '../../src/core/model/text';
 import { localizedStringToText } from '../../src/core/stored/exercise-plan';
-import { COURSE } from '../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../src/learn/exercises/course';
 import { journey } from './journey';
 import { Learner, settings } from './learner';
 
@@ -23,7 +23,9 @@ journey(
       await quickInput.fill('MOVED');
       await quickInput.choose('MOVED and ASK');
     });
-    for (const [i, { title, question, actions, solution }] of (COURSE.redirections?.steps ?? []).entries()) {
+    for (const [i, { title, question, actions, solution }] of (
+      BUNDLED_EXERCISES.redirections?.steps ?? []
+    ).entries()) {
       await experiment.reach(render(localizedStringToText(title)));
       if (question) await experiment.part('.choice').first().click();
       if (actions) await experiment.part('.step-buttons .primary').click();

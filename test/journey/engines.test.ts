@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { Fixture } from '../fixtures/fixture';
 import { copyImage } from '../lab/engines/docker-at';
 import { Podman } from '../lab/engines/podman';
@@ -32,7 +32,7 @@ beforeAll(async () => {
   await docker('context', 'create', 'first', '--docker', first.guarded);
   await docker('context', 'create', 'beside', '--docker', `host=${podman.host}`);
   await docker('context', 'use', 'first');
-  const endpoint = () => resolveEndpoint({ setting: first.host, env: {}, home: config });
+  const endpoint = () => resolveEngineEndpoint({ setting: first.host, env: {}, home: config });
   fixture = new Fixture(undefined, { endpoint });
 }, 240_000);
 afterAll(async () => {

@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { BuiltInStepId } from '../../src/core/stored/built-in-steps';
+import type { BuiltInExerciseStepId } from '../../src/core/stored/built-in-steps';
 import { localizedStringToText } from '../../src/core/stored/exercise-plan';
-import { WIRING_PLANS } from '../../src/learn/exercises/plan-of';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
 import { resultsDir } from '../lab/paths';
@@ -13,8 +13,8 @@ import { chinese } from './chinese';
 import { journey } from './journey';
 import { Learner, settings } from './learner';
 
-function reach(learner: Learner, builtIn: BuiltInStepId): Promise<void> {
-  const steps = Object.values(WIRING_PLANS).flatMap((plan) => plan.steps);
+function reach(learner: Learner, builtIn: BuiltInExerciseStepId): Promise<void> {
+  const steps = Object.values(WIRING_EXERCISE_BY_SHAPE).flatMap((plan) => plan.steps);
   const step = steps.find(({ check }) => check?.some((one) => 'builtIn' in one && one.builtIn === builtIn));
   return learner.reach(localizedStringToText(step?.title ?? '').chinese ?? '');
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import { observedRole } from '../../src/core/model/topology';
 import { requireContainerAddresses } from '../lab/container-addresses';
@@ -73,15 +73,15 @@ journey(
       await seeRow(workbench, master.name, `healthy, replica of ${heir}`);
     }
 
-    const wanted = countSlots(ownSlots(to)) + 4000;
-    await move(wanted - countSlots(ownSlots(await targetNow())));
+    const wanted = countSlots(claimedSlotsOf(to)) + 4000;
+    await move(wanted - countSlots(claimedSlotsOf(await targetNow())));
     await dashboard.happened(/Moved .* keys in/).waitFor({ timeout: 120_000 });
     await seeRow(workbench, name, 'healthy');
     await picture('3-finished');
     isWriting = false;
     await writing;
 
-    expect(countSlots(ownSlots(await targetNow()))).toBe(wanted);
+    expect(countSlots(claimedSlotsOf(await targetNow()))).toBe(wanted);
     expect(acknowledged.length).toBeGreaterThan(500);
     const keys = [...Array.from({ length: KEYS }, (_, i) => `key:${i + 1}`), ...acknowledged];
     const missing: string[] = [];

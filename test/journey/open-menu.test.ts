@@ -3,13 +3,13 @@ import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 import { LOG_FILE_VARIABLE } from '../../src/core/log-file';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../src/core/model/spec';
 import { requireContainer, topologyStructure } from '../../src/core/model/topology';
 import { quickFailover } from '../fixtures/fixture';
 import { type JourneyContext, journey } from './journey';
 import { rowOf, seeRow } from './tree';
 
-const SPECS: Record<Shape, Partial<Spec>> = {
+const SPECS: Record<TopologyShape, Partial<Spec>> = {
   replication: { replicas: 1 },
   sentinel: { replicas: 1, ...quickFailover(3000) },
   cluster: { replicasPerMaster: 1, nodeTimeoutMs: 3000 },
@@ -45,7 +45,7 @@ const chooseAtNextRedraw = (item: Locator): Promise<void> =>
 /** Kills the master, has its replica take over, and brings it back, in turn, with one click during each step. */
 async function clickThroughTakeovers(
   { workbench, testbed }: JourneyContext,
-  shape: Shape,
+  shape: TopologyShape,
   clicks: number,
 ): Promise<void> {
   const { name, nodes } = await testbed.make(shape, SPECS[shape]);

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import { findKeyInSlots } from '../../src/core/model/slots/key-slot';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
@@ -93,7 +93,7 @@ journey(
     const total = await fillCluster(testbed, masters, 1000);
     const [first, , last] = masters;
     if (!first || !last) throw new Error('not three masters');
-    const before = masters.map(ownSlots);
+    const before = masters.map(claimedSlotsOf);
     const dashboard = await Dashboard.open(workbench, name);
     await dashboard.button('Move Slots…').click();
     await dashboard.choose('move-to', last.name);
@@ -104,12 +104,12 @@ journey(
       await workbench.answerDialog('Move these slots back?', 'Move Back');
     };
     await dashboard.happened(/Moved 100 slots/).waitFor({ timeout: MOVED_MS });
-    const [moved] = (await mastersOf(me, name)).map(ownSlots)[2] ?? [];
+    const [moved] = (await mastersOf(me, name)).map(claimedSlotsOf)[2] ?? [];
     if (!moved) throw new Error('no slots have moved');
     await moveBack();
     await expect.poll(() => dashboard.happened(/Moved 100 slots/).count(), { timeout: MOVED_MS }).toBe(2);
     await assertWhole(me, name, total);
-    expect((await mastersOf(me, name)).map(ownSlots)).toEqual(before);
+    expect((await mastersOf(me, name)).map(claimedSlotsOf)).toEqual(before);
     await picture('0-moved-back');
     expect(await dashboard.happened(/slots/).count(), 'one entry for each migration').toBe(2);
     expect(await workbench.notification('Moved 100 slots').count()).toBe(0);
@@ -142,7 +142,7 @@ async function mastersOf({ testbed }: JourneyContext, name: string, count = 3): 
 
 /** How many slots each master has. */
 const sharesOf = async (me: JourneyContext, name: string, masters = 3): Promise<number[]> =>
-  (await mastersOf(me, name, masters)).map((n) => countSlots(ownSlots(n)));
+  (await mastersOf(me, name, masters)).map((n) => countSlots(claimedSlotsOf(n)));
 
 /** Demands that no slot is open, all are served, and no key is lost or there twice. */
 async function assertWhole(me: JourneyContext, name: string, total: number, count = 3): Promise<void> {

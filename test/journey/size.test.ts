@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { observedRole } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
@@ -55,7 +55,9 @@ journey(
     expect(await workbench.notification(/Added to|Moved |Removed from/).allTextContents()).toEqual([]);
 
     const now = await testbed.look(name);
-    const shares = now.nodes.filter((n) => observedRole(n) === 'master').map((n) => ownSlots(n).length > 0);
+    const shares = now.nodes
+      .filter((n) => observedRole(n) === 'master')
+      .map((n) => claimedSlotsOf(n).length > 0);
     expect(shares).toEqual([true, true, true]);
     expect(now.nodes.map((n) => n.name)).not.toContain(gone.name);
   },

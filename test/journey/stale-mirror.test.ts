@@ -2,8 +2,8 @@
 // @module-tag docker
 
 import { afterAll, beforeAll, expect } from 'vitest';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
-import { requireExisting } from '../../src/core/model/failure';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
+import { requireTopologyExists } from '../../src/core/model/failure';
 import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';
 import { copyImage } from '../lab/engines/docker-at';
@@ -31,11 +31,11 @@ afterAll(async () => {
 }, 60_000);
 
 async function look(name: string) {
-  const endpoint = () => resolveEndpoint({ setting: engine.host, env: {}, home: '' });
+  const endpoint = () => resolveEngineEndpoint({ setting: engine.host, env: {}, home: '' });
   const monitor = createMonitor({ endpoint, log: silentLog });
   try {
     await monitor.connect();
-    return requireExisting(monitor.store.topologies.find((one) => one.name === name));
+    return requireTopologyExists(monitor.store.topologies.find((one) => one.name === name));
   } finally {
     monitor.dispose();
   }

@@ -1,10 +1,10 @@
 import { killContainer, startContainer } from '../../src/core/docker/containers/containers';
 import { listBackups } from '../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../src/core/model/spec';
 import { requireContainer } from '../../src/core/model/topology';
 import { deleteBackup } from '../../src/topologies/backup/create-backup';
-import { removeByLabel } from '../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { removeResults } from '../fixtures/kept-results';
 import { nextPorts } from '../lab/port-blocks';
@@ -34,7 +34,7 @@ export class Testbed {
 
   /** Creates a topology with the extension's own code, for journeys that are not about creating one. */
   async make(
-    shape: Shape,
+    shape: TopologyShape,
     changes: Partial<Spec> = {},
     options: { image?: string; password?: string } = {},
   ): Promise<TopologySnapshot> {
@@ -98,7 +98,8 @@ export class Testbed {
     const engine = await this.#fixture.engine();
     for (const [name, before] of this.#claims) {
       // Includes unfinished topologies: they are found by label, whatever exists of them.
-      for (const id of await this.#idsOf(name)) if (!before.has(id)) await removeByLabel(engine, id);
+      for (const id of await this.#idsOf(name))
+        if (!before.has(id)) await removeTopologyResources(engine, id);
       await removeResults(engine, `${name}-`);
     }
     const { saved: backups } = await listBackups(engine);

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { observedRole } from '../../src/core/model/topology';
@@ -20,7 +20,7 @@ journey('a migration that somebody left unfinished: finish it, undo it', 'unfini
   if (!from || !to) throw new Error('no two masters');
   const total = await fillCluster(testbed, await mastersOf(me, name), KEYS);
   const dashboard = await Dashboard.open(workbench, name);
-  const first = ownSlots(from)[0]?.[0] ?? 0;
+  const first = claimedSlotsOf(from)[0]?.[0] ?? 0;
 
   await leaveOpen(me, from, to, [first, first + 1, first + 2]);
   await dashboard.health(/3 slots are open/).waitFor();
@@ -63,7 +63,7 @@ const mastersOf = async ({ testbed }: JourneyContext, name: string): Promise<Nod
   (await testbed.look(name)).nodes.filter((n) => observedRole(n) === 'master');
 
 async function ownerOf(me: JourneyContext, name: string, slot: number): Promise<string | undefined> {
-  const serves = (n: NodeSnapshot) => ownSlots(n).some(([a, b]) => a <= slot && slot <= b);
+  const serves = (n: NodeSnapshot) => claimedSlotsOf(n).some(([a, b]) => a <= slot && slot <= b);
   return (await mastersOf(me, name)).find(serves)?.name;
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { TOOLS } from '../../src/api/tools';
+import { ASSISTANT_TOOLS } from '../../src/api/tools';
 import { work } from '../fixtures/fixture';
 import { POD_IMAGES } from '../lab/kubernetes/cluster';
 import { run } from '../lab/run';
@@ -134,10 +134,10 @@ test('two releases with TLS, a Service and a client in one namespace are found h
   onTestFinished(() => void vi.unstubAllEnvs());
   const app = { log: testLog, monitor: { store: {}, now: Date.now }, version: '0' } as never;
   const ask = (tool: 'list' | 'read', input: object) =>
-    TOOLS[tool].invoke(
+    ASSISTANT_TOOLS[tool].invoke(
       app,
       { namespace: ns.name, ...input },
-      { operation: work(), decide: async () => 'leave' },
+      { operation: work(), resolveKeyConflict: async () => 'leave' },
     );
   expect(JSON.parse(await ask('list', { selector: 'workload=queue' }))).toMatchObject([{ name: 'queue' }]);
   expect(await ask('read', { topology: 'cache' })).toContain('readSecrets, if the user agrees');

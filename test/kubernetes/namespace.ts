@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { plainFinding, plainTopology } from '../../src/api/core/plain-topology';
+import type { toPublicFinding, toPublicTopology } from '../../src/api/core/plain-topology';
 import { projectDir } from '../lab/paths';
 import { run, tryRun } from '../lab/run';
 import { uniqueName } from '../lab/run-record';
@@ -18,10 +18,10 @@ export const manualsRole = (): { rules: { resources: string[] }[] } =>
     /```yaml\n(.*?)```/s.exec(readFileSync(join(projectDir, 'docs/outside-docker.md'), 'utf8'))?.[1] ?? '',
   );
 
-type PlainFinding = ReturnType<typeof plainFinding>;
+type PlainFinding = ReturnType<typeof toPublicFinding>;
 
 /** The result of `status --json`. `problems` are its causes that are more than advice. */
-export interface Status extends ReturnType<typeof plainTopology> {
+export interface Status extends ReturnType<typeof toPublicTopology> {
   code: number | undefined;
   error?: string;
   findings: PlainFinding[];

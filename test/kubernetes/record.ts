@@ -20,7 +20,7 @@ export async function record(ns: Namespace, name: string): Promise<void> {
   const evidence: Record<string, unknown> = {};
   for (const { id } of monitor.store.topologies) {
     await diagnostics.examine(id);
-    for (const node of diagnostics.examinedTopology(id)?.nodes ?? []) evidence[node.name] = node.evidence;
+    for (const node of diagnostics.topologyWithEvidence(id)?.nodes ?? []) evidence[node.name] = node.evidence;
   }
   const list = async (kind: string) => JSON.parse(await ns.kubectl('get', kind, '-o', 'json')).items;
   const recorded = {

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { isPrivileged } from '../../src/built-in-engine/programs';
+import { hasRootPrivileges } from '../../src/built-in-engine/programs';
 import {
-  builtInFolder,
-  builtInSocket,
+  builtInEngineFolder,
+  builtInEngineSocket,
   startBuiltInEngine,
   stopBuiltInEngine,
 } from '../../src/core/docker/built-in-engine';
@@ -24,15 +24,15 @@ export const isBuiltIn = (): boolean => process.env.LAB_ENGINE === 'built-in';
 
 /** Starts the built-in engine, or uses the one that is running. Until it is stopped, it answers in Docker's place. */
 export async function useBuiltInEngine(
-  folder = builtInFolder(process.env, homedir()),
+  folder = builtInEngineFolder(process.env, homedir()),
   command: readonly string[] = BUILT_IN_COMMAND,
 ): Promise<{ ours: boolean; stop(everything?: boolean): Promise<void> }> {
   // Tests and image builds talk to the engine with Docker's command.
   await programOf('docker', [DOCKER_COMMAND]);
-  if (!isPrivileged) await programOf('proot', ['proot']);
+  if (!hasRootPrivileges) await programOf('proot', ['proot']);
   const ours = await startBuiltInEngine(command, folder);
   const before = process.env.DOCKER_HOST;
-  process.env.DOCKER_HOST = `unix://${builtInSocket(folder)}`;
+  process.env.DOCKER_HOST = `unix://${builtInEngineSocket(folder)}`;
   const stop = async (everything = false): Promise<void> => {
     if (before === undefined) delete process.env.DOCKER_HOST;
     else process.env.DOCKER_HOST = before;

@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir, uptime } from 'node:os';
 import { basename, join } from 'node:path';
-import { connectEngine } from '../../src/core/docker/connect-engine';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { createEngineClient } from '../../src/core/docker/connect-engine';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { isCreatorGone, thisCreator } from './creator';
 import { endProcessesWith } from './engines/end-processes';
 import { removeFolder } from './engines/remove-folder';
@@ -99,7 +99,7 @@ export class Run {
     if (host !== undefined && names.length > 0) {
       const current = this.#hasEngine ? await endpoint() : undefined;
       if (current?.host !== host) return false;
-      const engine = connectEngine(current);
+      const engine = createEngineClient(current);
       await removeNamed(engine, names).finally(() => engine.dispose());
     }
     rmSync(file, { force: true });
@@ -107,7 +107,7 @@ export class Run {
   }
 }
 
-const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
+const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
 
 const read = (file: string): [Header, ...Entry[]] =>
   JSON.parse(`[${readFileSync(file, 'utf8').trim().replaceAll('\n', ',')}]`);

@@ -1,6 +1,6 @@
 /** Finds out which settings a real server takes, by what it says about configurations that it refuses. */
 import { execFileSync } from 'node:child_process';
-import { MANY_VALUES, type SettingSyntax } from '../../src/core/model/config/known-settings';
+import { OPEN_ENDED_VALUE_COUNT, type SettingSyntax } from '../../src/core/model/config/known-settings';
 
 /** The versions that the table of settings is made from. */
 export const PROBED_IMAGES = [
@@ -106,7 +106,7 @@ export function probeSettings(image: string, names: readonly string[]): Map<stri
   const takesOne = (name: string): boolean => formOf(said.get(name) ?? []).counts.join() === '1';
   ask(
     [...said.keys()].filter((name) => !takesOne(name)),
-    Array.from({ length: MANY_VALUES - 2 }, (_, i) => i + 3),
+    Array.from({ length: OPEN_ENDED_VALUE_COUNT - 2 }, (_, i) => i + 3),
   );
   // Redis 8 leaves unknown names to modules, so its silence proves nothing.
   const isKnown = (name: string): boolean =>

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { Shape } from '../../src/core/model/spec';
+import type { TopologyShape } from '../../src/core/model/spec';
 import { render, type Text, text } from '../../src/core/model/text';
 
 const bundle = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8')) as Record<string, string>;
@@ -11,7 +11,7 @@ const LINKED = /role:master connected_slaves:2 (.*?role:slave .*?master_link_sta
 const SAME_VALUE = /> (GET \S+ "[^"]*")( \S+> \1){2}/;
 
 /** What the servers must have said, by the title under which a report shows it. */
-const EXPECTED: Readonly<Record<Shape, Readonly<Record<string, RegExp>>>> = {
+const EXPECTED: Readonly<Record<TopologyShape, Readonly<Record<string, RegExp>>>> = {
   replication: {
     'Roles before the setup': /(INFO replication role:master connected_slaves:0.*?){3}/,
     'Roles once replication is set up': LINKED,
@@ -37,7 +37,7 @@ const EXPECTED: Readonly<Record<Shape, Readonly<Record<string, RegExp>>>> = {
   },
 };
 
-const TITLES: Readonly<Record<Shape, string>> = {
+const TITLES: Readonly<Record<TopologyShape, string>> = {
   replication: 'Replication',
   sentinel: 'Sentinel',
   cluster: 'Cluster',
@@ -46,7 +46,7 @@ const TITLES: Readonly<Record<Shape, string>> = {
 /** Asserts that a report, as Markdown or HTML and in either language, has a chapter with all evidence for each shape. */
 export function expectEvidence(
   report: string,
-  shapes: readonly Shape[] = ['replication', 'sentinel', 'cluster'],
+  shapes: readonly TopologyShape[] = ['replication', 'sentinel', 'cluster'],
 ): void {
   const say = report.includes(inChinese(text('Redis exercise report')))
     ? inChinese

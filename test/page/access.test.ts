@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { text } from '../../src/core/model/text';
-import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, header, shape, sidePanel } from './parts';
@@ -60,7 +60,10 @@ for (const [theme, options] of taggedThemes) {
     await button(shape(o), 'Show as Table').click();
     expect(await violations(o), 'table').toEqual([]);
     await o.show(cluster());
-    await o.send({ kind: 'findings', findings: evaluateNow({ ...clusterWithHole(), spec: undefined }, NOW) });
+    await o.send({
+      kind: 'findings',
+      findings: evaluateRulesWithoutDelay({ ...clusterWithHole(), spec: undefined }, NOW),
+    });
     await button(header(o), /finding/).click();
     expect(await violations(o), 'findings').toEqual([]);
     for (const form of ['reshard', 'rebalance', 'drain', 'moveSlot']) {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Browser, Disposable, Page } from 'playwright-core';
-import type { ConsoleLayout, MessageToHost, MessageToPage, PageSnapshot } from '../../src/protocol';
+import type { ConsoleLayout, MessageToExtension, MessageToPage, PageSnapshot } from '../../src/protocol';
 import { pageHtml } from '../../webview-ui/shell';
 import { launchBrowser } from '../lab/editor/browser';
 import { type Bundle, bundlePage } from './bundle';
@@ -11,7 +11,7 @@ import { applyTheme, type Theme } from './themes';
 
 declare global {
   interface Window {
-    sent: MessageToHost[];
+    sent: MessageToExtension[];
     kept: unknown;
     violations: string[];
   }
@@ -46,7 +46,7 @@ export interface Opened {
     translations?: Record<string, string>,
     records?: Partial<Records>,
   ) => Promise<void>;
-  readonly sent: () => Promise<MessageToHost[]>;
+  readonly sent: () => Promise<MessageToExtension[]>;
   /** CSP violations, errors, console messages and requests to other servers. Must be empty. */
   readonly offences: () => Promise<string[]>;
   readonly close: () => Promise<void>;
@@ -169,7 +169,7 @@ function playExtension(given: { variables: Record<string, string>; bodyClass: st
   );
   Object.assign(window, {
     acquireVsCodeApi: () => ({
-      postMessage: (message: MessageToHost) => window.sent.push(structuredClone(message)),
+      postMessage: (message: MessageToExtension) => window.sent.push(structuredClone(message)),
       getState: () => window.kept,
       setState: (state: unknown) => {
         window.kept = state;

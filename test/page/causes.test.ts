@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
 import { container } from '../fixtures/offline/broken';
 import { pages } from './open-page';
 import { button, header, headerWords, sidePanel } from './parts';
@@ -19,7 +19,10 @@ test('a fatal log line is shown as text, with its symptom beneath it and without
   };
   const snapshot = withNode(replication(), 'cache-6379', (node) => ({ ...stopped(node), evidence }));
   await o.show(snapshot);
-  await o.send({ kind: 'findings', findings: evaluateNow({ ...snapshot, spec: undefined }, NOW) });
+  await o.send({
+    kind: 'findings',
+    findings: evaluateRulesWithoutDelay({ ...snapshot, spec: undefined }, NOW),
+  });
   await button(header(o), '1 finding').click();
   expect(Object.values((await headerWords(o)).cells)).toContain(`cache-6379 exited: ${evidence.fatalLine}`);
   expect(await sidePanel(o).locator('.finding .symptoms dd').allTextContents()).toEqual([

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { selfPeer } from '../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../src/core/model/cluster-facts';
 import type { DataAnswer } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import { type ConsoleEntry, warningNote } from '../../src/learn/console/entry';
@@ -258,7 +258,7 @@ test.for(['dark', 'light'] as const)(
     const o = await open({ theme, width: 1024, height: 700, kept: { isConsoleOpen: true } });
     const { nodes } = cluster();
     await o.show(cluster());
-    const ids = nodes.map((node) => selfPeer(node)?.id);
+    const ids = nodes.map((node) => myselfEntryOf(node)?.id);
     const reply = [`${ids[1]} 172.18.0.3:7001@17001 slave ${ids[0]} 0 1 connected`];
     await play(o, 'CLUSTER NODES', { reply });
     await play(o, 'KEYS *', { reply: [String.raw`1) "\xe4\xbd\xa0\xe5\xa5\xbd"`, '2) "b"'] });

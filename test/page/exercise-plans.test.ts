@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
-import { requireExisting } from '../../src/core/model/failure';
+import { requireTopologyExists } from '../../src/core/model/failure';
 import { text } from '../../src/core/model/text';
-import { storedEventText } from '../../src/core/stored/event-texts';
+import { activityEventText } from '../../src/core/stored/event-texts';
 import type { ExercisePlan } from '../../src/core/stored/exercise-plan';
-import { COURSE } from '../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../src/learn/exercises/course';
 import type { PageSnapshot } from '../../src/protocol';
 import { loadAxe, violations } from './axe';
 import { outOfView } from './cut-off';
@@ -20,7 +20,7 @@ import { stopped } from './snapshots/states';
 
 const { open } = pages();
 
-const planNamed = (name: string): ExercisePlan => requireExisting(COURSE[name]);
+const planNamed = (name: string): ExercisePlan => requireTopologyExists(BUNDLED_EXERCISES[name]);
 const lostWrite = (...happened: Happened[]): PageSnapshot =>
   inExercise(replication(1, 'learn'), planNamed('lost-write'), ...happened);
 
@@ -174,7 +174,7 @@ const aborted: ActivityEntry = {
   at: NOW,
   kind: 'sentinel',
   severity: 'error',
-  what: storedEventText('aborts', 'sessions-6379', storedEventText('noGoodReplica')),
+  what: activityEventText('aborts', 'sessions-6379', activityEventText('noGoodReplica')),
   nodes: [],
 };
 

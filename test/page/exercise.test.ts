@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
-import { tooFewMasters } from '../../src/diagnosis/findings/outlook/failover-readiness';
+import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
+import { tooFewMastersRule } from '../../src/diagnosis/findings/outlook/failover-readiness';
 import type { PageSnapshot } from '../../src/protocol';
 import { master, observed, replica, topology } from '../fixtures/offline/observed';
 import { loadAxe, violations } from './axe';
@@ -87,7 +87,7 @@ test('a node that replicates itself gets one warning', async () => {
     ),
     exercise: { shape: 'replication', done: 0 },
   };
-  const findings = evaluateNow({ ...muddled, spec: undefined }, NOW);
+  const findings = evaluateRulesWithoutDelay({ ...muddled, spec: undefined }, NOW);
   expect(findings.map(({ rule }) => rule)).toContain('link-to-itself');
   await show(muddled);
   await send({ kind: 'findings', findings });
@@ -158,7 +158,10 @@ test('after the last step, an open finding takes the place of “All steps are d
     exercise: { shape: 'cluster', done: 4 },
   };
   await show(done);
-  await send({ kind: 'findings', findings: evaluateNow({ ...done, spec: undefined }, NOW, [tooFewMasters]) });
+  await send({
+    kind: 'findings',
+    findings: evaluateRulesWithoutDelay({ ...done, spec: undefined }, NOW, [tooFewMastersRule]),
+  });
   const said = await page.locator('.exercise').textContent();
   expect(said).toContain('No replica can be elected');
   expect(said).not.toContain('All steps are done');

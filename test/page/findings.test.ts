@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';
-import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
 import { clusterWithHole } from './snapshots/cluster';
@@ -38,7 +38,7 @@ test('the findings button appears only with findings, and the worst is the headl
   await o.send({ kind: 'findings', findings: [made({})] });
   expect((await headerWords(o)).says).toBe('Something is wrong with cache-6380');
   await o.show(hole);
-  await o.send({ kind: 'findings', findings: [...evaluateNow(hole, NOW), made({})] });
+  await o.send({ kind: 'findings', findings: [...evaluateRulesWithoutDelay(hole, NOW), made({})] });
   await button(header(o), '2 findings').click();
   const first = await item(o, 0).textContent();
   expect(first).toContain('540 slots are unassigned: 5461–6000');
@@ -108,7 +108,7 @@ test('many findings of one kind are one row, which unfolds by keyboard to each w
   const o = await open();
   const snapshot = withNode(replication(3), 'cache-6380', paused);
   await o.show(snapshot);
-  const [own] = evaluateNow({ ...snapshot, spec: undefined }, NOW);
+  const [own] = evaluateRulesWithoutDelay({ ...snapshot, spec: undefined }, NOW);
   const alike = ['a', 'b', 'c'].map((id) =>
     made({ id, ...(own && { remedy: own.remedy }), what: text('{0} is paused', id) }),
   );
@@ -137,7 +137,10 @@ test('what can be done from here has a button, and all findings are copied with 
   const o = await open(NO_CONSOLE);
   const snapshot = withNode(replication(3), 'cache-6380', paused);
   await o.show(snapshot);
-  await o.send({ kind: 'findings', findings: evaluateNow({ ...snapshot, spec: undefined }, NOW) });
+  await o.send({
+    kind: 'findings',
+    findings: evaluateRulesWithoutDelay({ ...snapshot, spec: undefined }, NOW),
+  });
   expect((await headerWords(o)).says).toBe('cache-6380 is paused');
   await openFindings(o);
   await button(sidePanel(o), 'Repair…').click();
@@ -178,7 +181,7 @@ test.each([
       what: text('Replicas are distributed unevenly: {0} to {1} per master', 1, 3),
     }),
   ];
-  await o.send({ kind: 'findings', findings: [...evaluateNow(hole, NOW), ...more] });
+  await o.send({ kind: 'findings', findings: [...evaluateRulesWithoutDelay(hole, NOW), ...more] });
   await openFindings(o);
   await item(o, 1).locator('button.unfold').click();
   await o.page.screenshot({ path: `test-results/page/findings-${theme}-${width}.png` });

@@ -1,7 +1,7 @@
 // @module-tag long
 import { expect, test } from 'vitest';
 import type { SlotMetric, SlotStats } from '../../src/core/model/slots/slot-stats';
-import type { CallResult, PageSnapshot } from '../../src/protocol';
+import type { PageCallResult, PageSnapshot } from '../../src/protocol';
 import { type Opened, pages } from './open-page';
 import { cluster } from './snapshots/cluster';
 import { NOW } from './snapshots/nodes';
@@ -17,11 +17,11 @@ const slots = (hot: Readonly<Record<number, number>>) =>
 const told = (
   metrics: Partial<Record<SlotMetric, readonly number[]>>,
   over: Partial<SlotStats> = {},
-): CallResult => ({ ok: true, value: { at: NOW, metrics, silent: [], ...over } satisfies SlotStats });
+): PageCallResult => ({ ok: true, value: { at: NOW, metrics, silent: [], ...over } satisfies SlotStats });
 
 const questions = async (o: Opened) =>
   (await o.sent()).flatMap((m) => (m.kind === 'call' && m.call.name === 'slotStats' ? [m.id] : []));
-async function answer(o: Opened, result: CallResult): Promise<void> {
+async function answer(o: Opened, result: PageCallResult): Promise<void> {
   const id = (await questions(o)).at(-1);
   await o.send({ kind: 'reply', id, result });
 }

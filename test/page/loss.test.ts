@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { ActivityLog } from '../../src/core/activity/activity-log';
-import { lossEntry } from '../../src/core/activity/loss-entry';
+import { lossToActivityEntry } from '../../src/core/activity/loss-entry';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { DataLoss } from '../../src/core/model/losses/data-loss';
-import { toSharedEntry } from '../../src/core/stored/activity';
+import { toSharedActivityEntry } from '../../src/core/stored/activity';
 import { loadAxe, violations } from './axe';
 import { pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
@@ -16,7 +16,7 @@ const BETWEEN = { node: 'sessions/sessions-6380', heir: 'sessions/sessions-6379'
 
 function activityOf(...losses: DataLoss[]): ActivityLog {
   const activity = new ActivityLog();
-  activity.merge(losses.map((loss) => toSharedEntry(lossEntry(loss, 'sentinel'))));
+  activity.merge(losses.map((loss) => toSharedActivityEntry(lossToActivityEntry(loss, 'sentinel'))));
   return activity;
 }
 
@@ -43,7 +43,7 @@ test('a loss stays in the header, without a check mark, until it is dismissed', 
     await button(header(o), label).click();
     expect((await calls(o)).at(-1)).toMatchObject({ name: 'dismissLosses', entries: [id] });
     const { revision } = activity;
-    activity.dismiss([id]);
+    activity.dismissLosses([id]);
     await o.send({ kind: 'activity', ...activity.changesSince(revision) });
   }
   const [certain, doubtful] = entriesOf(activity);

@@ -1,5 +1,5 @@
 import type { Locator } from 'playwright-core';
-import type { MessageToHost } from '../../src/protocol';
+import type { MessageToExtension } from '../../src/protocol';
 import type { Opened } from './open-page';
 
 // The parts of the dashboard, by the names that people use for them.
@@ -56,7 +56,7 @@ export const calls = async (o: Opened) =>
 export const consoleCalls = async (
   { sent }: Opened,
   action: string,
-): Promise<Extract<MessageToHost, { kind: 'call' }>[]> =>
+): Promise<Extract<MessageToExtension, { kind: 'call' }>[]> =>
   (await sent()).flatMap((one) =>
     one.kind === 'call' && one.call.name === 'console' && one.call.action === action ? one : [],
   );

@@ -1,7 +1,7 @@
 import type { Locator } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { text } from '../../src/core/model/text';
-import { IOREDIS_REOPEN } from '../../src/topologies/connection-code/libraries/client-libraries';
+import { IOREDIS_RECONNECT_CODE } from '../../src/topologies/connection-code/libraries/client-libraries';
 import { loadAxe, violations } from './axe';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, report, sidePanel } from './parts';
@@ -291,7 +291,7 @@ test('headline, figures and chart are those of your program, after the line to c
   await report(o).locator('.fix code').first().click();
   expect(await o.page.evaluate(() => getSelection()?.toString())).toBe('failoverDetector: true');
   await report(o).locator('.fix code').last().click();
-  expect(await o.page.evaluate(() => getSelection()?.toString())).toBe(IOREDIS_REOPEN);
+  expect(await o.page.evaluate(() => getSelection()?.toString())).toBe(IOREDIS_RECONNECT_CODE);
   await report(o).locator('.test-clients summary').click();
   expect(await visibleText(report(o))).toContain(
     'The test clients of the drill could not write for 6.2 s, and kept all their own writes.',

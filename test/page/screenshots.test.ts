@@ -4,7 +4,7 @@ import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';
-import { evaluateNow } from '../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../src/diagnosis/findings/evaluate-rules';
 import type { PageSnapshot } from '../../src/protocol';
 import type { Opened, Options } from './browse';
 import { cutOffTexts } from './cut-off';
@@ -162,7 +162,7 @@ async function show(name: string, options: Options, translations = {}): Promise<
   await o.show(snapshot, translations, { history: fiveMinutes(snapshot), activity });
   await o.send({
     kind: 'findings',
-    findings: findings ?? evaluateNow({ ...snapshot, spec: undefined }, NOW),
+    findings: findings ?? evaluateRulesWithoutDelay({ ...snapshot, spec: undefined }, NOW),
   });
   await pollTopology?.(o);
   return o;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ActivityEntry } from '../../src/core/model/activity-entry';
 import { text } from '../../src/core/model/text';
-import type { HistoryData } from '../../src/core/monitor/history/replication-history';
+import type { HistorySeriesByNode } from '../../src/core/monitor/history/replication-history';
 import { pages } from './open-page';
 import { throughputChart } from './parts';
 import { failover } from './snapshots/activity';
@@ -10,7 +10,7 @@ import { replication } from './snapshots/replication';
 
 const { open, shared } = pages();
 
-function traffic(rate: (secondsAgo: number) => number): HistoryData {
+function traffic(rate: (secondsAgo: number) => number): HistorySeriesByNode {
   const ago = Array.from({ length: 300 }, (_, i) => 299 - i);
   const series = { at: ago.map((s) => NOW - s * 1000), value: ago.map(rate) };
   return { 'cache/cache-6379': { opsPerSecond: series, bytesPerSecond: series } };

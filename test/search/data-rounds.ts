@@ -1,8 +1,8 @@
 import { errorMessage } from '../../src/core/model/failure';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../src/core/model/spec';
-import { createEngineApplication } from '../../src/features';
-import { removeByLabel } from '../../src/topologies/removal/remove-topology';
+import type { Spec, TopologyShape } from '../../src/core/model/spec';
+import { createHeadlessApplication } from '../../src/features';
+import { removeTopologyResources } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { RoundTrip } from '../fixtures/generated-data/round-trip';
 import { LAB_IMAGES } from '../lab/images';
@@ -13,7 +13,7 @@ const SEEDS_PER_TOPOLOGY = 7;
 
 const SHAPES = ['cluster', 'replication', 'sentinel'] as const;
 
-function layoutOf(group: number, images: readonly string[]): [Shape, string, Partial<Spec>] {
+function layoutOf(group: number, images: readonly string[]): [TopologyShape, string, Partial<Spec>] {
   const shape = SHAPES[group % SHAPES.length] ?? 'cluster';
   const image = images[group % images.length] ?? '';
   if (shape !== 'cluster') return [shape, image, { replicas: 1 }];
@@ -27,7 +27,7 @@ function layoutOf(group: number, images: readonly string[]): [Shape, string, Par
 /** Takes one generated data set after another through all operations. */
 export class DataRounds {
   readonly #fixture = new Fixture();
-  readonly #app = createEngineApplication(this.#fixture.monitor, 'search', '0.0.0');
+  readonly #app = createHeadlessApplication(this.#fixture.monitor, 'search', '0.0.0');
   #current: { readonly group: number; readonly topology: TopologySnapshot } | undefined;
 
   constructor(private readonly images: readonly string[] = LAB_IMAGES) {}
@@ -60,7 +60,7 @@ export class DataRounds {
   }
 
   async #discard(): Promise<void> {
-    if (this.#current) await removeByLabel(await this.#fixture.engine(), this.#current.topology.id);
+    if (this.#current) await removeTopologyResources(await this.#fixture.engine(), this.#current.topology.id);
     this.#current = undefined;
   }
 

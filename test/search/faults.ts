@@ -9,7 +9,7 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { observedRole, requireContainer } from '../../src/core/model/topology';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
-import { shardFor } from '../../src/topologies/nodes/shard-roles';
+import { shardOfNode } from '../../src/topologies/nodes/shard-roles';
 import { pickOne } from '../lab/random';
 import type { PlannedFault } from './plan-round';
 import { lacking } from './recover';
@@ -53,7 +53,7 @@ export function chooseFault(
 
 /** Whether another node of a shard has all that one has, and will keep it. */
 function othersHaveIt(topology: TopologySnapshot, node: NodeSnapshot, taken: ReadonlySet<string>): boolean {
-  const shard = shardFor(topology, node.id);
+  const shard = shardOfNode(topology, node.id);
   const family = shard ? [...shard.replicas, ...(shard.master ? [shard.master] : [])] : [];
   return family.some((other) => {
     if (other.id === node.id || taken.has(other.id) || other.answer.kind !== 'data') return false;

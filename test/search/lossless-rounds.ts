@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../src/core/model/failure';
-import type { Shape } from '../../src/core/model/spec';
+import type { TopologyShape } from '../../src/core/model/spec';
 import { render } from '../../src/core/model/text';
-import { createEngineApplication } from '../../src/features';
+import { createHeadlessApplication } from '../../src/features';
 import { deleteBackupsOf } from '../fixtures/backups';
 import { Fixture, work } from '../fixtures/fixture';
 import { pickOne, randomNumbers } from '../lab/random';
@@ -19,7 +19,7 @@ const EVERYWHERE: readonly OperationKind[] = [
   ...(['add', 'remove', 'backup', 'restore'] as const),
 ];
 
-const LOSSLESS: Readonly<Record<Shape, readonly OperationKind[]>> = {
+const LOSSLESS: Readonly<Record<TopologyShape, readonly OperationKind[]>> = {
   replication: EVERYWHERE,
   sentinel: EVERYWHERE,
   cluster: [...EVERYWHERE, 'reshard', 'rebalance', 'drain'],
@@ -72,7 +72,7 @@ class Scene {
   readonly setup: string;
   readonly #plan;
   readonly #fixture = new Fixture();
-  readonly #app = createEngineApplication(this.#fixture.monitor, 'the search', '1.1.0');
+  readonly #app = createHeadlessApplication(this.#fixture.monitor, 'the search', '1.1.0');
   readonly #other = new WindowProcess((told) => told.kind === 'chose' && this.#hear(`  ${told.words}`));
   #hear = (_line: string): void => {};
   #id: string | undefined;

@@ -9,17 +9,17 @@ import { render, text } from '../../src/core/model/text';
 import { observedRole, topologyStructure } from '../../src/core/model/topology';
 import { runDrill } from '../../src/drills/drill/drill';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
-import { planPossibleDrill } from '../../src/drills/drill/prepare-drill';
+import { planDrillOrThrow } from '../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../src/topologies/backup/backup';
 import { describeFailoverOutcome, failOver, promoteReplica } from '../../src/topologies/failover/failover';
 import { planPromotions } from '../../src/topologies/failover/plan-failover';
 import { type NodeActionName, runNodeAction } from '../../src/topologies/node-actions/node-actions';
-import { prepareAddition } from '../../src/topologies/scaling/add-nodes';
-import type { AdditionRequest } from '../../src/topologies/scaling/plan-addition';
+import { prepareNodeAddition } from '../../src/topologies/scaling/add-nodes';
+import type { NodeAdditionRequest } from '../../src/topologies/scaling/plan-addition';
 import { planNodeRemoval } from '../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../src/topologies/scaling/scaling';
 import { migrateSlots } from '../../src/topologies/slots/migration';
-import { type MigrationRequest, planMoves } from '../../src/topologies/slots/plans/plan-migration';
+import { type MigrationRequest, planSlotMoves } from '../../src/topologies/slots/plans/plan-migration';
 import { findLossesOfRestart, findLossesOfStop } from '../../src/topologies/start-stop/before-stop';
 import { pickOne } from '../lab/random';
 import type { OperationKind } from './plan-round';
@@ -88,7 +88,7 @@ export const OPERATIONS: Readonly<
     if (dataNodes(topology).length >= LARGEST) return 'it is large enough';
     const request = addition(window, topology);
     window.chose(request.kind);
-    const plan = await prepareAddition(window.app.monitor, topology.id, request);
+    const plan = await prepareNodeAddition(window.app.monitor, topology.id, request);
     return render(await growTopology(window.app, topology, plan, window.operation));
   },
 
@@ -144,7 +144,7 @@ export const OPERATIONS: Readonly<
     const node = one(window, topology.nodes);
     const fault = one(window, possibleFaults(node, topology), String);
     const { app, operation } = window;
-    const plan = await planPossibleDrill(app.monitor, topology, node, fault);
+    const plan = await planDrillOrThrow(app.monitor, topology, node, fault);
     const result = await runDrill(app, topology, plan, { ...operation, report() {} });
     const lost = result.felt.reduce((sum, felt) => sum + (felt.lost ?? 0), 0);
     return `${lost} writes of its own were lost`;
@@ -191,7 +191,7 @@ function someNodes(window: Window, topology: TopologySnapshot): readonly NodeSna
   return topology.nodes;
 }
 
-function addition(window: Window, topology: TopologySnapshot): AdditionRequest {
+function addition(window: Window, topology: TopologySnapshot): NodeAdditionRequest {
   const sentinels = topology.nodes.filter((node) => node.intended === 'sentinel').length;
   const choice = window.random();
   if (topology.shape === 'cluster' && choice < 0.5) return { kind: 'shard', replicas: choice < 0.25 ? 0 : 1 };
@@ -203,7 +203,7 @@ function addition(window: Window, topology: TopologySnapshot): AdditionRequest {
 }
 
 async function move(window: Window, topology: TopologySnapshot, request: MigrationRequest) {
-  const plan = planMoves(topology, request);
+  const plan = planSlotMoves(topology, request);
   if (plan.kind !== 'move') throw new Failure(plan.why);
   const method = window.random() < 0.5 ? 'keyByKey' : undefined;
   const moved = await migrateSlots(window.app, topology, plan.moves, method, window.operation);

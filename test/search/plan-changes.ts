@@ -1,4 +1,4 @@
-import type { Persistence, Shape, Spec } from '../../src/core/model/spec';
+import type { Persistence, Spec, TopologyShape } from '../../src/core/model/spec';
 import { LAB_IMAGES } from '../lab/images';
 import { pickOne, randomNumbers } from '../lab/random';
 
@@ -21,7 +21,7 @@ export type Change =
 
 /** A round of changes as plain data: the same seed gives the same. */
 export interface ChangePlan {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly image: string;
   readonly spec: Partial<Spec>;
   readonly changes: readonly Change[];
@@ -37,8 +37,8 @@ const DIRECTIVES = ['lazyfree-lazy-expire yes', 'tcp-backlog 128', 'rename-comma
 export function planChanges(seed: number, images: readonly string[] = LAB_IMAGES): ChangePlan {
   const random = randomNumbers(seed ^ 0x5eed);
   const one = <T>(among: readonly T[]): T => pickOne(among, random()) as T;
-  const shape = one<Shape>(['replication', 'replication', 'sentinel', 'cluster']);
-  const size: Record<Shape, Partial<Spec>> = {
+  const shape = one<TopologyShape>(['replication', 'replication', 'sentinel', 'cluster']);
+  const size: Record<TopologyShape, Partial<Spec>> = {
     replication: { replicas: one([0, 1, 2]) },
     sentinel: { replicas: 1, clients: one(['host', 'containers'] as const) },
     cluster: { replicasPerMaster: one([0, 1]), clients: one(['host', 'containers'] as const) },

@@ -1,4 +1,4 @@
-import type { Persistence, Shape, Spec } from '../../src/core/model/spec';
+import type { Persistence, Spec, TopologyShape } from '../../src/core/model/spec';
 import { LAB_IMAGES } from '../lab/images';
 import { pickOne, randomNumbers } from '../lab/random';
 
@@ -44,13 +44,13 @@ export interface PlannedStep {
 /** A round as plain data: the same seed gives the same. */
 export interface RoundPlan {
   readonly seed: number;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly image: string;
   readonly changes: Partial<Spec>;
   readonly steps: readonly PlannedStep[];
 }
 
-const SHAPES: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
+const SHAPES: readonly TopologyShape[] = ['replication', 'sentinel', 'cluster'];
 
 const PERSISTENCE: readonly Persistence[] = ['aof', 'rdb', 'none'];
 
@@ -60,7 +60,7 @@ const EVERYWHERE: readonly OperationKind[] = [
   ...(['restart', 'restart', 'stop', 'backup', 'restore', 'drill'] as const),
 ];
 
-const OPERATIONS: Readonly<Record<Shape, readonly OperationKind[]>> = {
+const OPERATIONS: Readonly<Record<TopologyShape, readonly OperationKind[]>> = {
   replication: EVERYWHERE,
   sentinel: EVERYWHERE,
   cluster: [...EVERYWHERE, 'reshard', 'reshard', 'reshard', 'rebalance', 'drain', 'drain'],

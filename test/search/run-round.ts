@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { listBackups } from '../../src/core/docker/volumes/volumes';
 import { errorMessage } from '../../src/core/model/failure';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
-import type { Shape } from '../../src/core/model/spec';
+import type { TopologyShape } from '../../src/core/model/spec';
 import { observedRole } from '../../src/core/model/topology';
 import { LABEL } from '../../src/core/stored/labels';
-import { createEngineApplication } from '../../src/features';
+import { createHeadlessApplication } from '../../src/features';
 import { deleteBackups } from '../../src/topologies/backup/backup';
 import { tearDownTopology } from '../../src/topologies/create/create';
 import { savedVolumes } from '../fixtures/backup-remains';
@@ -36,7 +36,7 @@ const RECOVERS_MS = 20_000;
 const WRITABLE_MS = 15_000;
 
 /** Who missed a master for a moment may replace it although it is back: an election takes some seconds. ms */
-const CALM_MS: Readonly<Record<Shape, number>> = { replication: 1000, sentinel: 5000, cluster: 5000 };
+const CALM_MS: Readonly<Record<TopologyShape, number>> = { replication: 1000, sentinel: 5000, cluster: 5000 };
 
 /** Settings that operations change for a while. */
 const SETTINGS = [
@@ -77,7 +77,7 @@ class Round implements RoundResult {
   acknowledged = 0;
   readonly #plan: RoundPlan;
   readonly #fixture = new Fixture();
-  readonly #app = createEngineApplication(this.#fixture.monitor, 'the search', '1.1.0');
+  readonly #app = createHeadlessApplication(this.#fixture.monitor, 'the search', '1.1.0');
   readonly #random: () => number;
   readonly #window = new WindowProcess((told) => this.#hear(told));
   readonly #began = Date.now();

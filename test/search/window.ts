@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { Cancelled, errorMessage, Failure } from '../../src/core/model/failure';
 import type { Log } from '../../src/core/model/log';
 import { render } from '../../src/core/model/text';
-import { createEngineApplication, createMonitor } from '../../src/features';
+import { createHeadlessApplication, createMonitor } from '../../src/features';
 import { randomNumbers } from '../lab/random';
 import { OPERATIONS } from './operations';
 import type { OperationKind } from './plan-round';
@@ -35,10 +35,10 @@ const note = (words: string) => tell({ kind: 'log', words });
 const log: Log = { trace() {}, debug() {}, info: note, warn: note, error: note };
 
 const monitor = createMonitor({
-  endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+  endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
   log,
 });
-const app = createEngineApplication(monitor, 'a window of the search', '1.1.0');
+const app = createHeadlessApplication(monitor, 'a window of the search', '1.1.0');
 let cancel = new AbortController();
 
 async function operate({ operation, topologyId, seed }: Extract<Order, { kind: 'operate' }>): Promise<void> {

@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { name as packageName, version } from '../../package.json';
-import { resolveEndpoint } from '../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../src/core/docker/endpoint';
 import { Fixture } from '../fixtures/fixture';
 import { removeNamed } from '../lab/engines/remove-named';
 import { Wire } from '../lab/engines/wire';
@@ -20,7 +20,7 @@ let clone: string;
 let env: NodeJS.ProcessEnv;
 
 beforeAll(async () => {
-  const { host } = await resolveEndpoint({ env: process.env, home: homedir() });
+  const { host } = await resolveEngineEndpoint({ env: process.env, home: homedir() });
   if (!host.startsWith('unix://')) throw new Unavailable('an engine on this machine');
   wine = await Wine.start();
   // Windows programs cannot connect to a Unix socket.

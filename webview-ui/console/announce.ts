@@ -14,7 +14,7 @@ export function announceToScreenReader(message: string): void {
 }
 
 /** Announces what is new in an entry. */
-export function announceProgress(entry: ConsoleEntry, previous: ConsoleEntry | undefined): void {
+export function announceConsoleEntryChange(entry: ConsoleEntry, previous: ConsoleEntry | undefined): void {
   // The messages of a stream are left for the user to read in the log.
   if (previous?.stream && entry.state === 'running') return;
   const alreadyAnnounced = previous ? sentencesOf(previous) : [];

@@ -1,7 +1,7 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/addresses';
-import { completeCommandName, findCommand } from '../../src/learn/console/command-list';
-import type { PageScene } from '../state/scene';
+import { completeCommandName, findServerCommandInfo } from '../../src/learn/console/command-list';
+import type { RenderContext } from '../state/scene';
 import { announceToScreenReader } from './announce';
 
 /** How many completions are listed. */
@@ -19,14 +19,17 @@ let tabCycle: readonly NodeCompletion[] = [];
  * Completes a begun command, or a node's id or address. Otherwise, and after the last node, Tab moves the focus.
  * @returns whether there was something to complete
  */
-export function completeInput(node: NodeSnapshot, { console: model, snapshot }: PageScene): boolean {
+export function completeConsoleInput(
+  node: NodeSnapshot,
+  { consoleModel: model, snapshot }: RenderContext,
+): boolean {
   const { draft } = model;
   const index = tabCycle.findIndex(({ line }) => line === draft);
   if (index < 0) tabCycle = nodeCompletions(draft, node, snapshot);
-  const next = tabCycle[index + 1];
-  if (next) {
-    model.setDraft(next.line);
-    announceToScreenReader(next.name);
+  const nextCompletion = tabCycle[index + 1];
+  if (nextCompletion) {
+    model.setDraft(nextCompletion.line);
+    announceToScreenReader(nextCompletion.name);
     return true;
   }
   const matches = completeCommandName(model.commandsOf(node), draft);
@@ -37,23 +40,23 @@ export function completeInput(node: NodeSnapshot, { console: model, snapshot }: 
 }
 
 /** What Tab would complete, or else the command's arguments. */
-export function completionHint(node: NodeSnapshot, { console: model, snapshot }: PageScene): string {
+export function completionHint(node: NodeSnapshot, { consoleModel: model, snapshot }: RenderContext): string {
   const { draft } = model;
-  const [current, ...remaining] = tabCycle.slice(
+  const [currentCompletion, ...remainingCompletions] = tabCycle.slice(
     Math.max(
       0,
       tabCycle.findIndex(({ line }) => line === draft),
     ),
   );
-  if (current?.line === draft)
-    return remaining.length === 0
-      ? current.name
-      : `${current.name} · Tab: ${formatCompletions(remaining.map(({ name }) => name))}`;
+  if (currentCompletion?.line === draft)
+    return remainingCompletions.length === 0
+      ? currentCompletion.name
+      : `${currentCompletion.name} · Tab: ${formatCompletions(remainingCompletions.map(({ name }) => name))}`;
   const commands = model.commandsOf(node);
   const matches = completeCommandName(commands, draft).map((name) => name.split(' ').at(-1) ?? '');
   if (matches.length > 0) return formatCompletions(matches);
-  const command = findCommand(commands, draft.trim().split(/\s+/, 2));
-  const nodes = nodeCompletions(draft, node, snapshot).map(({ name }) => name);
+  const command = findServerCommandInfo(commands, draft.trim().split(/\s+/, 2));
+  const nodeNames = nodeCompletions(draft, node, snapshot).map(({ name }) => name);
   const syntax = command ? `${command.name} ${command.syntax ?? ''}` : '';
-  return [syntax, nodes.length > 0 && `Tab: ${formatCompletions(nodes)}`].filter(Boolean).join(' · ');
+  return [syntax, nodeNames.length > 0 && `Tab: ${formatCompletions(nodeNames)}`].filter(Boolean).join(' · ');
 }

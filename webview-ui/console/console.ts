@@ -3,20 +3,20 @@ import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { hasContainer } from '../../src/core/model/topology';
 import { nodeNamesById } from '../../src/learn/console/annotate';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { iconButton, textButton } from '../widgets/controls';
 import { announceToScreenReader } from './announce';
-import { completeInput, completionHint } from './completion';
+import { completeConsoleInput, completionHint } from './completion';
 import { focusConsole, setFieldValue } from './fields';
-import { consoleLog, followLatest } from './log';
+import { consoleLog, followLatestConsoleEntry } from './log';
 import type { ConsoleModel } from './model';
-import { pasteProgress, pasteReview, reviewSummary } from './paste-review';
-import { resizeHandle } from './resize';
-import { fitConsole } from './room';
+import { pasteProgressLine, pasteReviewPanel, pasteReviewSummary } from './paste-review';
+import { consoleResizeHandle } from './resize';
+import { fitConsoleToWindow } from './room';
 
 /** The button that opens the console and folds it away. */
-export const consoleToggle = ({ hasConsole, consoleNode, pageActions }: PageScene): Child =>
+export const consoleToggle = ({ hasConsole, consoleNode, pageActions }: RenderContext): VNodeChild =>
   hasConsole &&
   textButton(t('Console'), () => pageActions.showConsole(!consoleNode), {
     key: 'console',
@@ -26,8 +26,8 @@ export const consoleToggle = ({ hasConsole, consoleNode, pageActions }: PageScen
   });
 
 /** The console below the diagram; nothing while it is folded away. */
-export function consolePane(scene: PageScene): Child {
-  const { console: model, consoleNode: node, snapshot, pageActions } = scene;
+export function consolePane(context: RenderContext): VNodeChild {
+  const { consoleModel: model, consoleNode: node, snapshot, pageActions } = context;
   if (!node) return undefined;
   model.setTarget(node, snapshot);
   model.loadHistory();
@@ -46,18 +46,18 @@ export function consolePane(scene: PageScene): Child {
       class: `console${isReviewing ? ' reviewing' : ''}${height === undefined ? '' : ' resized'}`,
       'aria-label': t('Console'),
       css: height === undefined ? {} : { '--height': `${height}px` },
-      after: fitConsole,
+      after: fitConsoleToWindow,
     },
     isReviewing && review
-      ? pasteReview(review, scene)
+      ? pasteReviewPanel(review, context)
       : consoleLog(model.visibleEntries, JSON.stringify(nodeNamesById(snapshot)), model, pageActions),
-    review && !isReviewing && pasteProgress(review, scene),
+    review && !isReviewing && pasteProgressLine(review, context),
     problem && el('p', { key: 'trouble', class: 'failed', role: 'alert' }, problem),
     el(
       'div',
       { key: 'prompt', class: 'prompt' },
-      consoleNodeSelect(node, scene),
-      commandInput(node, scene),
+      consoleNodeSelect(node, context),
+      commandInput(node, context),
       model.isRunning(node) &&
         el(
           'span',
@@ -82,14 +82,14 @@ export function consolePane(scene: PageScene): Child {
       ),
       iconButton('chevron-down', t('Hide Console'), () => pageActions.showConsole(false)),
     ),
-    el('p', { key: 'hint', id: 'console-hint', class: 'dim' }, inputHint(node, scene)),
-    resizeHandle(model),
+    el('p', { key: 'hint', id: 'console-hint', class: 'dim' }, inputHint(node, context)),
+    consoleResizeHandle(model),
   );
 }
 
 const consoleNodeSelect = (
   selectedNode: NodeSnapshot,
-  { snapshot, console: model, pageActions }: PageScene,
+  { snapshot, consoleModel: model, pageActions }: RenderContext,
 ): VNode =>
   el(
     'select',
@@ -111,8 +111,8 @@ const consoleNodeSelect = (
   );
 
 /** A text area, because a field of one line would join pasted commands into one. */
-function commandInput(node: NodeSnapshot, scene: PageScene): VNode {
-  const { console: model } = scene;
+function commandInput(node: NodeSnapshot, context: RenderContext): VNode {
+  const { consoleModel: model } = context;
   return el('textarea', {
     key: 'input',
     id: 'console-input',
@@ -126,13 +126,13 @@ function commandInput(node: NodeSnapshot, scene: PageScene): VNode {
       focus: () => void model.commandsOf(node),
       input: (event: InputEvent) => model.setDraft((event.target as HTMLTextAreaElement).value),
       paste: (event: ClipboardEvent) => {
-        if (!model.takePaste(event.clipboardData?.getData('text/plain') ?? '')) return;
+        if (!model.tryReviewPaste(event.clipboardData?.getData('text/plain') ?? '')) return;
         event.preventDefault();
-        announceReview(model);
+        announcePasteReview(model);
       },
       keydown: (event: KeyboardEvent) => {
         // An input method uses the same keys to choose its characters.
-        if (event.isComposing || !onInputKeyDown(event, node, scene)) return;
+        if (event.isComposing || !onInputKeyDown(event, node, context)) return;
         event.preventDefault();
         event.stopPropagation();
       },
@@ -141,13 +141,13 @@ function commandInput(node: NodeSnapshot, scene: PageScene): VNode {
   });
 }
 
-function announceReview({ paste: { state, review } }: ConsoleModel): void {
-  if (state === 'review' && review) announceToScreenReader(reviewSummary(review));
+function announcePasteReview({ paste: { state, review } }: ConsoleModel): void {
+  if (state === 'review' && review) announceToScreenReader(pasteReviewSummary(review));
 }
 
 /** @returns whether the key was used */
-function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, scene: PageScene): boolean {
-  const { console: model } = scene;
+function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, context: RenderContext): boolean {
+  const { consoleModel: model } = context;
   const { key, ctrlKey, shiftKey, altKey, metaKey } = event;
   const { selectionStart, selectionEnd } = event.target as HTMLTextAreaElement;
   if (key === 'Escape' || (ctrlKey && key === 'c' && selectionStart === selectionEnd))
@@ -155,31 +155,31 @@ function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, scene: PageSce
   if (ctrlKey && key === 'l') model.clear();
   else if (ctrlKey || shiftKey || altKey || metaKey) return false;
   else if (key === 'Enter') {
-    followLatest();
+    followLatestConsoleEntry();
     // No server knows this word: it is redis-cli that ends on it.
     if (model.draft.trim().toLowerCase() === 'exit') {
-      model.emptyInput();
-      scene.pageActions.showConsole(false);
+      model.resetInput();
+      context.pageActions.showConsole(false);
     } else if (model.draft.trim() !== '') {
       void model.submit(node);
-      announceReview(model);
+      announcePasteReview(model);
     }
     // A key that is held down confirms nothing.
     else if (!event.repeat) void model.paste.confirm();
   } else if ((key === 'ArrowUp' || key === 'ArrowDown') && !model.draft.includes('\n'))
-    model.recall(key === 'ArrowUp' ? -1 : 1);
-  else return key === 'Tab' && completeInput(node, scene);
+    model.recallHistoryLine(key === 'ArrowUp' ? -1 : 1);
+  else return key === 'Tab' && completeConsoleInput(node, context);
   return true;
 }
 
-function inputHint(node: NodeSnapshot, scene: PageScene): string {
-  const { console: model } = scene;
+function inputHint(node: NodeSnapshot, context: RenderContext): string {
+  const { consoleModel: model } = context;
   const waitingCount = model.queues.waitingLines(node.id).length;
   if (model.hasDisplacedDraft) return t('What you had typed comes back after you run this line.');
-  if (model.draft.trim() !== '') return completionHint(node, scene);
+  if (model.draft.trim() !== '') return completionHint(node, context);
   if (model.paste.state === 'review') {
     if (!model.paste.review) return t('Reading the pasted text…');
-    const obstacle = model.paste.review.ticked.find((one) => one.obstacle)?.obstacle;
+    const obstacle = model.paste.review.tickedCommands.find((one) => one.obstacle)?.obstacle;
     if (obstacle) return t('Cannot run yet: {0}', localize(obstacle));
     return model.paste.canRun
       ? t('Enter runs the ticked commands · Esc edits the text')

@@ -1,5 +1,5 @@
 import { observedPartitionOf, successorAcrossPartition } from '../../src/core/model/health/sides';
-import { isBeingWired } from '../../src/core/model/manual-mode';
+import { awaitsManualWiring } from '../../src/core/model/manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
   authoritativeMaster,
@@ -26,26 +26,26 @@ export function consoleNodeOf(
   { shards, sentinels }: TopologyStructure,
   model: ConsoleModel,
 ): NodeSnapshot | undefined {
-  const choices = [...shards.flatMap(shardNodesOf), ...sentinels].filter(hasContainer);
-  const currentNode = choices.find(({ id }) => id === consoleNode);
+  const candidateNodes = [...shards.flatMap(shardNodesOf), ...sentinels].filter(hasContainer);
+  const currentNode = candidateNodes.find(({ id }) => id === consoleNode);
   const shard = shards.find((one) => (currentNode ? shardNodesOf(one).includes(currentNode) : one.master));
   const currentMaster = snapshot.shape === 'cluster' ? shard?.master : authoritativeMaster(snapshot);
-  const master = choices.find((node) => node === currentMaster);
+  const master = candidateNodes.find((node) => node === currentMaster);
   if (!currentNode)
     return (
-      choices.find((node) => successorAcrossPartition(node, observedPartitionOf(snapshot))) ??
+      candidateNodes.find((node) => successorAcrossPartition(node, observedPartitionOf(snapshot))) ??
       master ??
-      choices[0]
+      candidateNodes[0]
     );
   if (mayStillBeMaster(currentNode, snapshot)) return currentNode;
   // A learner who has just made this node a replica wants to look at it next.
-  if (!master || isConsoleNodePicked || isBeingWired(snapshot)) return currentNode;
+  if (!master || isConsoleNodePicked || awaitsManualWiring(snapshot)) return currentNode;
   return model.canSwitchNode(currentNode, master) ? master : currentNode;
 }
 
 /** Whoever opens the console on such a node wants the master, whichever node that will be. */
-export function isFollowedMaster(id: string, snapshot: TopologySnapshot): boolean {
-  if (isBeingWired(snapshot)) return false;
+export function isCurrentMaster(id: string, snapshot: TopologySnapshot): boolean {
+  if (awaitsManualWiring(snapshot)) return false;
   return snapshot.shape === 'cluster'
     ? topologyStructure(snapshot).shards.some(({ master }) => master?.id === id)
     : authoritativeMaster(snapshot)?.id === id;

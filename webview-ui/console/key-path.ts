@@ -1,10 +1,10 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import type { KeyPath, KeyPathStop } from '../../src/learn/console/entry';
+import type { KeyRoute, KeyRouteStop } from '../../src/learn/console/entry';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 
-function keyStatusLabel(status: KeyPathStop['seen']): string {
+function keyStatusLabel(status: KeyRouteStop['seen']): string {
   switch (status) {
     case 'redirected':
       return t('redirected');
@@ -22,15 +22,15 @@ function keyStatusLabel(status: KeyPathStop['seen']): string {
 }
 
 /** The position of each stop on the way. Replicas share theirs, since they do not wait for each other. */
-function stopPositions({ stops }: KeyPath): number[] {
-  const redirections = stops.filter(({ seen }) => seen === 'redirected').length;
-  return stops.map((_, i) => Math.min(i, redirections + 1) + 1);
+function stopPositions({ stops }: KeyRoute): number[] {
+  const redirectionCount = stops.filter(({ seen }) => seen === 'redirected').length;
+  return stops.map((_, i) => Math.min(i, redirectionCount + 1) + 1);
 }
 
 /**
  * "user:1 · slot 10778 → a-7002 has the key → a-7003 has a copy". Redirections are left out, as the reply shows them.
  */
-export function describeKeyPath(path: KeyPath): string {
+export function describeKeyPath(path: KeyRoute): string {
   const stops = path.stops
     .filter(({ seen }) => seen !== 'redirected')
     .map(({ node, seen }, i) => `${i > 1 ? ',' : ' →'} ${node} ${keyStatusLabel(seen)}`);
@@ -38,9 +38,9 @@ export function describeKeyPath(path: KeyPath): string {
 }
 
 /** The mark on a node that the key of the last command has passed. */
-export function keyMark(
+export function keyPathBadge(
   { name, answer }: NodeSnapshot,
-  { console: model, consoleNode }: PageScene,
+  { consoleModel: model, consoleNode }: RenderContext,
 ): VNode | undefined {
   const path = consoleNode && answer.kind === 'data' ? model.latestEntry?.path : undefined;
   const index = path?.stops.findLastIndex(({ node }) => node === name) ?? -1;

@@ -1,9 +1,9 @@
-import { MASK } from '../../src/core/model/mask';
+import { SECRET_MASK } from '../../src/core/model/mask';
 import { annotateReply } from '../../src/learn/console/annotate';
-import { type ConsoleEntry, type ConsoleNote, promptOf } from '../../src/learn/console/entry';
+import { type ConsoleEntry, type ConsoleNote, consolePromptOf } from '../../src/learn/console/entry';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import { memo, memoEach } from '../rendering/memo';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { memoizeLast, memoizeLastByKey } from '../rendering/memo';
 import type { PageActions } from '../state/scene';
 import { icon } from '../widgets/icons';
 import { focusConsole } from './fields';
@@ -13,7 +13,7 @@ import type { ConsoleModel } from './model';
 /** Whether the log follows the latest command. It does not while the user reads something else. */
 let isFollowing = true;
 
-export function followLatest(): void {
+export function followLatestConsoleEntry(): void {
   isFollowing = true;
 }
 
@@ -35,14 +35,19 @@ const onScroll = ({ target }: Event): void => {
   isFollowing ||= (target as Element).scrollTop === 0;
 };
 
-const parseNodeNames = memo((json: string): ReadonlyMap<string, string> => new Map(JSON.parse(json)));
+const parseNodeNames = memoizeLast((json: string): ReadonlyMap<string, string> => new Map(JSON.parse(json)));
 
 /**
  * Commands and replies. It is no live region: announce.ts reads out less.
  * @param names of nodes by id and address, as JSON, so that a new snapshot with the same nodes changes nothing
  */
-export const consoleLog = memo(
-  (entries: readonly ConsoleEntry[], names: string, model: ConsoleModel, pageActions: PageActions): VNode =>
+export const consoleLog = memoizeLast(
+  (
+    entries: readonly ConsoleEntry[],
+    nodeNamesJson: string,
+    model: ConsoleModel,
+    pageActions: PageActions,
+  ): VNode =>
     el(
       'div',
       {
@@ -69,7 +74,7 @@ export const consoleLog = memo(
               entryItem(
                 entry,
                 i >= entries.length - RECENT_ENTRY_COUNT,
-                parseNodeNames(names),
+                parseNodeNames(nodeNamesJson),
                 model,
                 pageActions,
               ),
@@ -82,15 +87,16 @@ export const consoleLog = memo(
 const RECENT_ENTRY_COUNT = 6;
 
 /** Names and readings are attributes that the style sheet shows, so that copying yields the reply as it is. */
-const replyParts = memoEach((reply: readonly string[], names: ReadonlyMap<string, string>): Child[] =>
-  annotateReply(reply.join('\n'), names).flatMap(({ text, node, reading }) => [
-    text,
-    (node ?? reading) !== undefined &&
-      el('span', { class: node ? 'of-node' : 'reading', 'data-note': node ?? reading }),
-  ]),
+const replyParts = memoizeLastByKey(
+  (reply: readonly string[], nodeNames: ReadonlyMap<string, string>): VNodeChild[] =>
+    annotateReply(reply.join('\n'), nodeNames).flatMap(({ text, node, decodedText }) => [
+      text,
+      (node ?? decodedText) !== undefined &&
+        el('span', { class: node ? 'of-node' : 'reading', 'data-note': node ?? decodedText }),
+    ]),
 );
 
-function streamControl({ id, line }: ConsoleEntry, model: ConsoleModel): VNode {
+function stopStreamControl({ id, line }: ConsoleEntry, model: ConsoleModel): VNode {
   const click = (): void => {
     model.stopStream(id);
     focusConsole();
@@ -106,7 +112,7 @@ function streamControl({ id, line }: ConsoleEntry, model: ConsoleModel): VNode {
 function entryItem(
   entry: ConsoleEntry,
   isRecent: boolean,
-  names: ReadonlyMap<string, string>,
+  nodeNames: ReadonlyMap<string, string>,
   model: ConsoleModel,
   pageActions: PageActions,
 ): VNode {
@@ -118,7 +124,7 @@ function entryItem(
     el(
       'p',
       { class: 'sent' },
-      el('span', { class: 'dim' }, `${promptOf(entry)} `),
+      el('span', { class: 'dim' }, `${consolePromptOf(entry)} `),
       el('b', { 'data-verbatim': '' }, line),
       by === 'lab' && el('small', { class: 'dim' }, ` ${t('Do It for Me')}`),
       by === 'step' && el('small', { class: 'dim' }, ` ${t('Exercise')}`),
@@ -134,9 +140,9 @@ function entryItem(
       el(
         'pre',
         { key: 'reply', class: state === 'failed' && !stream ? 'failed' : undefined },
-        ...replyParts(id, reply, names),
+        ...replyParts(id, reply, nodeNames),
       ),
-    isStreaming && streamControl(entry, model),
+    isStreaming && stopStreamControl(entry, model),
     isCut &&
       el('p', { key: 'cut', class: 'remark' }, t('The reply was cut here. A terminal shows all of it.')),
     state === 'checking' && el('p', { key: 'checking', class: 'remark dim soon' }, t('Checking the effect…')),
@@ -170,7 +176,7 @@ function noteItem(
       link(t('Copy Password'), () => pageActions.call({ name: 'topology', action: 'copyPassword' })),
     needsTerminal &&
       link(t('Send to Terminal'), () =>
-        pageActions.openInTerminal(node, line.includes(MASK) ? undefined : line),
+        pageActions.openInTerminal(node, line.includes(SECRET_MASK) ? undefined : line),
       ),
   );
 }

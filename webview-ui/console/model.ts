@@ -1,32 +1,33 @@
-import { MASK } from '../../src/core/model/mask';
+import { SECRET_MASK } from '../../src/core/model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import type { ListedCommand } from '../../src/learn/console/command-list';
+import type { ServerCommandInfo } from '../../src/learn/console/command-list';
 import {
   type ConsoleEntry,
   type ConsoleUpdate,
   MAX_CONSOLE_ENTRIES,
   mergeConsoleEntries,
 } from '../../src/learn/console/entry';
-import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
-import type { CallResult, ConsoleCall } from '../../src/protocol';
+import { hasPromptOrShellProgram } from '../../src/learn/paste/line-patterns';
+import type { ConsoleCall, PageCallResult } from '../../src/protocol';
 import { t } from '../l10n';
-import { memo } from '../rendering/memo';
-import { isPathOutdated } from './outdated-path';
+import { memoizeLast } from '../rendering/memo';
+import { isKeyPathOutdated } from './outdated-path';
 import { PasteController } from './paste-controller';
 import type { PastedTextContext } from './pasted-text';
 import type { PersistedConsole } from './persisted-console';
-import { type LineOutcome, NodeQueues, type QueuedLine } from './queues';
+import { type ConsoleLineOutcome, ConsoleLineQueues, type QueuedLine } from './queues';
 
 /** How long the diagram shows the path of a key, which says nothing about the present. ms */
-const KEY_MARK_DURATION_MS = 30_000;
+const KEY_PATH_BADGE_DURATION_MS = 30_000;
 
 /** Changes of the input within this interval reach the extension together, ms. */
 const SAVE_UNSENT_DELAY_MS = 100;
 
 const EMPTY = { commands: [], names: {} } as const;
 
-const withoutCleared = memo((entries: readonly ConsoleEntry[], cleared: readonly string[] | undefined) =>
-  cleared?.length ? entries.filter(({ id }) => !cleared.includes(id)) : entries,
+const withoutCleared = memoizeLast(
+  (entries: readonly ConsoleEntry[], cleared: readonly string[] | undefined) =>
+    cleared?.length ? entries.filter(({ id }) => !cleared.includes(id)) : entries,
 );
 
 /** The page's side of the console: the entries, the input, and the servers' command lists. */
@@ -48,23 +49,23 @@ export class ConsoleModel {
       return this.queues.run(node.id, { line, isPasted: true });
     },
     cancel: (node) => this.cancel(node),
-    rememberNames: (names) => this.persist({ names: { ...this.persisted?.names, ...names } }),
+    rememberNodeAliases: (names) => this.persist({ names: { ...this.persisted?.names, ...names } }),
     onChange: () => this.onInputChanged(),
   });
-  readonly queues = new NodeQueues((node, line) => this.send(node, line));
+  readonly queues = new ConsoleLineQueues((node, line) => this.send(node, line));
   private target: { readonly current: NodeSnapshot; readonly topology: TopologySnapshot } | undefined;
   /** The topology when the way of the latest key became known. */
-  private topologyAtLatest: TopologySnapshot | undefined;
+  private topologyAtLatestKeyPath: TopologySnapshot | undefined;
   /** Whether the draft has pasted lines, which are reviewed before they run. */
-  private isPasted = false;
+  private hasPastedLines = false;
   /** The draft that a proposed command has displaced. */
   private displacedDraft: { readonly node: string; readonly draft: string } | undefined;
   private proposedLine: string | undefined;
   private saveTimer: ReturnType<typeof setTimeout> | undefined;
-  private savedUnsent = '';
+  private savedUnsentInput = '';
   /** How many lines at the start of the draft have returned from a queue. */
   private returnedLineCount = 0;
-  private readonly commandLists = new Map<string, readonly ListedCommand[]>();
+  private readonly commandListsByRunId = new Map<string, readonly ServerCommandInfo[]>();
   /** The run ids of servers whose commands are on their way. */
   private readonly fetchingRunIds = new Set<string>();
   /** The run ids of servers whose commands could not be fetched. */
@@ -75,7 +76,7 @@ export class ConsoleModel {
   private replayState: 'needed' | 'asked' | 'failed' | 'done' = 'needed';
 
   constructor(
-    private readonly callHost: (call: ConsoleCall) => Promise<CallResult>,
+    private readonly callHost: (call: ConsoleCall) => Promise<PageCallResult>,
     private readonly redraw: () => void,
     /** Called when there is news about a command that was typed here. */
     private readonly onProgress: (entry: ConsoleEntry, previous: ConsoleEntry | undefined) => void,
@@ -98,11 +99,11 @@ export class ConsoleModel {
   }
 
   /** Called before the diagram is drawn. Drops the marks of a key that a node may have discarded. */
-  dropOutdatedKeyMarks(topology: TopologySnapshot): void {
+  dropOutdatedKeyPath(topology: TopologySnapshot): void {
     const path = this.latestEntry?.path;
     if (!path) return;
-    this.topologyAtLatest ??= topology;
-    if (isPathOutdated(path, this.topologyAtLatest, topology)) this.latestEntry = undefined;
+    this.topologyAtLatestKeyPath ??= topology;
+    if (isKeyPathOutdated(path, this.topologyAtLatestKeyPath, topology)) this.latestEntry = undefined;
   }
 
   isRunning({ name }: NodeSnapshot): boolean {
@@ -133,14 +134,14 @@ export class ConsoleModel {
     this.persist({ cleared: this.entries.flatMap(({ id, state }) => (state === 'running' ? [] : id)) });
   }
 
-  receive({ entries, modes, unsaved }: ConsoleUpdate): void {
+  applyUpdate({ entries, modes, unsaved }: ConsoleUpdate): void {
     for (const entry of entries) {
       if (entry.state === 'running') this.startedEntryIds.add(entry.id);
       if ((entry.state === 'running' && !entry.stream) || entry.id === this.latestEntry?.id)
         this.latestEntry = entry;
-      if (entry === this.latestEntry && !entry.path) this.topologyAtLatest = undefined;
+      if (entry === this.latestEntry && !entry.path) this.topologyAtLatestKeyPath = undefined;
       if (entry === this.latestEntry && entry.path)
-        setTimeout(() => this.removeKeyMarks(entry), KEY_MARK_DURATION_MS);
+        setTimeout(() => this.removeKeyPath(entry), KEY_PATH_BADGE_DURATION_MS);
       if (this.startedEntryIds.has(entry.id))
         this.onProgress(
           entry,
@@ -157,12 +158,12 @@ export class ConsoleModel {
     if (this.replayState !== 'needed') return;
     this.replayState = 'asked';
     // By a second attempt, the extension may have this page's own input, which must not be added twice.
-    const isOwnInput = this.savedUnsent !== '';
+    const hasSavedInputBefore = this.savedUnsentInput !== '';
     void this.call({ name: 'console', action: 'replay' }, () => {
       this.replayState = 'failed';
     }).then((unsent) => {
-      if (!isOwnInput && typeof unsent === 'string' && unsent !== '') {
-        this.savedUnsent = unsent;
+      if (!hasSavedInputBefore && typeof unsent === 'string' && unsent !== '') {
+        this.savedUnsentInput = unsent;
         this.setDraft([unsent, this.draft].filter(Boolean).join('\n'));
       }
       if (this.replayState !== 'asked') return;
@@ -172,48 +173,48 @@ export class ConsoleModel {
   }
 
   /** A node's commands; none until they have been fetched. */
-  commandsOf({ id, answer }: NodeSnapshot): readonly ListedCommand[] {
+  commandsOf({ id, answer }: NodeSnapshot): readonly ServerCommandInfo[] {
     if (!('server' in answer)) return [];
     const { runId } = answer.server;
-    if (!this.commandLists.has(runId)) {
-      this.commandLists.set(runId, []);
+    if (!this.commandListsByRunId.has(runId)) {
+      this.commandListsByRunId.set(runId, []);
       this.fetchingRunIds.add(runId);
       void this.call({ name: 'console', action: 'commands', node: id }).then((list) => {
-        if (Array.isArray(list) && list.length > 0) this.commandLists.set(runId, list);
+        if (Array.isArray(list) && list.length > 0) this.commandListsByRunId.set(runId, list);
         else this.failedRunIds.add(runId);
         this.fetchingRunIds.delete(runId);
         this.redraw();
       });
     }
-    return this.commandLists.get(runId) ?? EMPTY.commands;
+    return this.commandListsByRunId.get(runId) ?? EMPTY.commands;
   }
 
   setDraft(draft: string): void {
     if (this.draft === '') this.forgetFailedFetches();
     this.draft = draft;
-    this.isPasted &&= draft !== '';
+    this.hasPastedLines &&= draft !== '';
     this.historyCursor = undefined;
     this.onInputChanged();
   }
 
   /** Puts a proposed command into the input. What the user had typed returns after it. */
-  propose(line: string): void {
+  proposeLine(line: string): void {
     if (this.draft.trim() !== '' && this.draft !== this.proposedLine) {
       const node = this.target?.current.name ?? '';
       const earlierDrafts = this.displacedDraft
-        ? [this.linesFor(this.displacedDraft.node, this.displacedDraft.draft)]
+        ? [this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.draft)]
         : [];
       this.displacedDraft = { node, draft: [this.draft, ...earlierDrafts].join('\n') };
     }
     this.proposedLine = line;
-    this.isPasted = false;
+    this.hasPastedLines = false;
     this.setDraft(line);
   }
 
   /** Moves through the earlier lines, beyond the newest of which is the draft. */
-  recall(direction: -1 | 1): void {
+  recallHistoryLine(direction: -1 | 1): void {
     const typedEntries = this.entries.filter(
-      ({ by, line }) => by === 'user' && !line.includes(MASK) && !line.endsWith('…'),
+      ({ by, line }) => by === 'user' && !line.includes(SECRET_MASK) && !line.endsWith('…'),
     );
     const lines = typedEntries.map(({ line }) => line).filter((line, i, all) => line !== all[i + 1]);
     this.historyCursor ??= { lines: [...lines, this.draft], at: lines.length };
@@ -227,7 +228,7 @@ export class ConsoleModel {
   /** Runs the draft's lines in order; those that are not sent return to the input. Lines from a tutorial are reviewed first. */
   async submit(node: NodeSnapshot): Promise<void> {
     const { draft, paste } = this;
-    const needsReview = this.isPasted || hasPromptOrProgram(draft);
+    const needsReview = this.hasPastedLines || hasPromptOrShellProgram(draft);
     this.failure =
       needsReview && paste.state === 'running'
         ? t('Wait for the pasted commands to finish, or stop them.')
@@ -237,12 +238,12 @@ export class ConsoleModel {
     if (needsReview || /^\s*(clear|cls)\s*$/i.test(draft)) {
       if (needsReview) paste.add(draft);
       else this.clear();
-      return this.emptyInput();
+      return this.resetInput();
     }
     if (paste.state === 'review') paste.show('paused');
     const lines = draft.split('\n').filter((line) => !/^\s*(#|$)/.test(line));
     const results = Promise.all(lines.map((line) => this.queues.run(node.id, { line, isPasted: false })));
-    this.emptyInput();
+    this.resetInput();
     const outcomes = await results;
     const unsent = lines.filter((_, i) => outcomes[i] === 'unsent');
     if (unsent.length > 0) this.returnToInput(node.name, unsent);
@@ -254,7 +255,7 @@ export class ConsoleModel {
     const stream = this.entries.findLast((entry) => entry.stream && entry.state === 'running');
     if (this.paste.state === 'running') this.paste.stop();
     else if (this.isRunning(node) || this.queues.isBusy(node.id)) this.cancel(node);
-    else if (this.draft !== '' || this.displacedDraft) this.emptyInput();
+    else if (this.draft !== '' || this.displacedDraft) this.resetInput();
     else if (this.paste.state === 'review') this.editPaste();
     else if (stream) this.stopStream(stream.id);
     else return false;
@@ -262,7 +263,7 @@ export class ConsoleModel {
   }
 
   cancel({ id }: NodeSnapshot): void {
-    this.queues.drop(id);
+    this.queues.dropWaitingLines(id);
     void this.call({ name: 'console', action: 'cancel', node: id });
   }
 
@@ -271,9 +272,9 @@ export class ConsoleModel {
   }
 
   /** @returns whether the text goes to review; otherwise it belongs into the input */
-  takePaste(text: string): boolean {
+  tryReviewPaste(text: string): boolean {
     if (this.draft.trim() !== '' || this.paste.state === 'running') {
-      this.isPasted ||= text.trim().includes('\n');
+      this.hasPastedLines ||= text.trim().includes('\n');
       return false;
     }
     if (!this.paste.needsReview(text)) return false;
@@ -283,10 +284,10 @@ export class ConsoleModel {
   }
 
   editPaste(): void {
-    const { unsent } = this.paste;
+    const { unsentText } = this.paste;
     this.paste.discard();
-    this.setDraft([unsent, this.draft].filter(Boolean).join('\n'));
-    this.isPasted = this.draft !== '';
+    this.setDraft([unsentText, this.draft].filter(Boolean).join('\n'));
+    this.hasPastedLines = this.draft !== '';
   }
 
   private pasteContext(): PastedTextContext | undefined {
@@ -298,18 +299,20 @@ export class ConsoleModel {
       source && 'server' in source.answer && this.fetchingRunIds.has(source.answer.server.runId);
     return {
       topology,
-      current,
+      consoleNode: current,
       list: isFetching ? undefined : list,
       remembered: this.persisted?.names ?? EMPTY.names,
     };
   }
 
-  emptyInput(): void {
+  resetInput(): void {
     const { displacedDraft } = this;
     this.displacedDraft = undefined;
-    this.isPasted = false;
+    this.hasPastedLines = false;
     this.returnedLineCount = 0;
-    this.setDraft(displacedDraft ? this.linesFor(displacedDraft.node, displacedDraft.draft) : '');
+    this.setDraft(
+      displacedDraft ? this.withPromptIfOtherNode(displacedDraft.node, displacedDraft.draft) : '',
+    );
   }
 
   /** Puts lines before what is being typed, and after those that have just returned. */
@@ -317,21 +320,23 @@ export class ConsoleModel {
     const draftLines = this.draft === '' ? [] : this.draft.split('\n');
     this.failure ??= t('The lines that were not sent are back in the input.');
     this.setDraft(
-      draftLines.toSpliced(this.returnedLineCount, 0, this.linesFor(node, lines.join('\n'))).join('\n'),
+      draftLines
+        .toSpliced(this.returnedLineCount, 0, this.withPromptIfOtherNode(node, lines.join('\n')))
+        .join('\n'),
     );
     this.returnedLineCount += lines.length;
   }
 
   /** Lines for another node than the console's get its prompt, so that they still run there. */
-  private linesFor(node: string, lines: string): string {
+  private withPromptIfOtherNode(node: string, lines: string): string {
     if (node === this.target?.current.name) return lines;
-    return lines.replace(/^.+$/gm, (line) => (hasPromptOrProgram(line) ? line : `${node}> ${line}`));
+    return lines.replace(/^.+$/gm, (line) => (hasPromptOrShellProgram(line) ? line : `${node}> ${line}`));
   }
 
-  private async send(node: string, { line, isPasted }: QueuedLine): Promise<LineOutcome> {
+  private async send(node: string, { line, isPasted }: QueuedLine): Promise<ConsoleLineOutcome> {
     this.onInputChanged();
-    const hasWorked = await this.call({ name: 'console', action: 'run', node, line, isPasted });
-    return hasWorked === undefined ? 'unsent' : hasWorked ? 'done' : 'failed';
+    const hasSucceeded = await this.call({ name: 'console', action: 'run', node, line, isPasted });
+    return hasSucceeded === undefined ? 'unsent' : hasSucceeded ? 'done' : 'failed';
   }
 
   /** Redraws, and has the extension keep all that has not been sent: VS Code discards a page that is out of sight. */
@@ -340,24 +345,27 @@ export class ConsoleModel {
     this.saveTimer ??= setTimeout(() => {
       this.saveTimer = undefined;
       const queued = (this.target?.topology.nodes ?? []).map(({ id, name }) =>
-        this.linesFor(name, this.queues.waitingLines(id).join('\n')),
+        this.withPromptIfOtherNode(name, this.queues.waitingLines(id).join('\n')),
       );
       const displacedLines =
-        this.displacedDraft && this.linesFor(this.displacedDraft.node, this.displacedDraft.draft);
-      const unsent = [...queued, this.paste.unsent, this.draft, displacedLines].filter(Boolean).join('\n');
-      if (unsent !== this.savedUnsent) void this.call({ name: 'console', action: 'keep', unsent });
-      this.savedUnsent = unsent;
+        this.displacedDraft &&
+        this.withPromptIfOtherNode(this.displacedDraft.node, this.displacedDraft.draft);
+      const unsent = [...queued, this.paste.unsentText, this.draft, displacedLines]
+        .filter(Boolean)
+        .join('\n');
+      if (unsent !== this.savedUnsentInput) void this.call({ name: 'console', action: 'keep', unsent });
+      this.savedUnsentInput = unsent;
     }, SAVE_UNSENT_DELAY_MS);
   }
 
   /** Called once for each new line. Trying again at each redraw would never end, since a failure causes a redraw. */
   private forgetFailedFetches(): void {
-    for (const runId of this.failedRunIds) this.commandLists.delete(runId);
+    for (const runId of this.failedRunIds) this.commandListsByRunId.delete(runId);
     this.failedRunIds.clear();
     if (this.replayState === 'failed') this.replayState = 'needed';
   }
 
-  private removeKeyMarks(entry: ConsoleEntry): void {
+  private removeKeyPath(entry: ConsoleEntry): void {
     if (this.latestEntry !== entry) return;
     this.latestEntry = undefined;
     this.redraw();

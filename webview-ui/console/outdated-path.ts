@@ -1,13 +1,13 @@
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { includesSlot } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import type { KeyPath } from '../../src/learn/console/entry';
+import type { KeyRoute } from '../../src/learn/console/entry';
 
 /** Differs once a node has restarted, taken another master's data, or gained or lost the slot. Undefined without a reply. */
-function dataSourceOf(node: NodeSnapshot, { slot }: KeyPath): string | undefined {
+function dataFingerprintOf(node: NodeSnapshot, { slot }: KeyRoute): string | undefined {
   const { answer } = node;
   if (answer.kind !== 'data') return undefined;
-  const hasSlot = slot !== undefined && includesSlot(ownSlots(node), slot);
+  const hasSlot = slot !== undefined && includesSlot(claimedSlotsOf(node), slot);
   return [answer.server.runId, answer.replication.replicationId, hasSlot].join(' ');
 }
 
@@ -15,14 +15,18 @@ function dataSourceOf(node: NodeSnapshot, { slot }: KeyPath): string | undefined
  * Whether the nodes on the way of a key may no longer have what they had after the command.
  * @param before the topology when that way became known
  */
-export function isPathOutdated(path: KeyPath, before: TopologySnapshot, current: TopologySnapshot): boolean {
+export function isKeyPathOutdated(
+  path: KeyRoute,
+  before: TopologySnapshot,
+  current: TopologySnapshot,
+): boolean {
   if (current.runningOperations?.some(({ effects, endedAt }) => effects.loads && endedAt === undefined))
     return true;
   return path.stops.some((stop) => {
-    const [previousSource, currentSource] = [before, current].map(({ nodes }) => {
+    const [previousFingerprint, currentFingerprint] = [before, current].map(({ nodes }) => {
       const node = nodes.find(({ name }) => name === stop.node);
-      return node && dataSourceOf(node, path);
+      return node && dataFingerprintOf(node, path);
     });
-    return currentSource !== undefined && currentSource !== previousSource;
+    return currentFingerprint !== undefined && currentFingerprint !== previousFingerprint;
   });
 }

@@ -1,20 +1,20 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { runIdOf } from '../../src/core/model/topology';
-import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
+import { hasPromptOrShellProgram } from '../../src/learn/paste/line-patterns';
 import type { NodeNameByAlias } from '../../src/learn/paste/match-servers';
-import { type PasteStep, pasteStepsOf } from '../../src/learn/paste/paste-steps';
-import { type PastePause, type PauseState, pauseState } from '../../src/learn/paste/pauses';
+import { type PasteLineToSend, pasteLinesToSend } from '../../src/learn/paste/paste-steps';
+import { type PastePause, type PastePauseState, pastePauseStateOf } from '../../src/learn/paste/pauses';
 import { PastedText, type PastedTextContext, type PasteReview } from './pasted-text';
-import type { LineOutcome } from './queues';
+import type { ConsoleLineOutcome } from './queues';
 
 /** The parts of the console that a paste needs. */
 export interface PasteHost {
   /** Undefined before the console is drawn. */
   pasteContext(): PastedTextContext | undefined;
   modes(): Readonly<Record<string, string>>;
-  send(step: PasteStep): Promise<LineOutcome>;
+  send(step: PasteLineToSend): Promise<ConsoleLineOutcome>;
   cancel(node: NodeSnapshot): void;
-  rememberNames(names: NodeNameByAlias): void;
+  rememberNodeAliases(names: NodeNameByAlias): void;
   onChange(): void;
 }
 
@@ -23,12 +23,12 @@ export class PasteController {
   /** `paused`: some commands are left, and the log is in front. */
   state: 'none' | 'review' | 'running' | 'paused' = 'none';
   /** The step that is running, and those after it. */
-  steps: readonly PasteStep[] = [];
+  steps: readonly PasteLineToSend[] = [];
   text = new PastedText('');
-  hasBegun = false;
+  hasStartedRunning = false;
   private isStopping = false;
   /** The commands of this run that were sent. They leave the plan when it ends, so that it is not made anew for each. */
-  private readonly sentIds = new Set<string>();
+  private readonly sentCommandIds = new Set<string>();
   /** The run id of the pause's node before the user acts on it. */
   private runIdAtPause: string | undefined;
 
@@ -40,16 +40,18 @@ export class PasteController {
   }
 
   get canRun(): boolean {
-    const { ticked = [], pause } = this.review ?? {};
-    return (ticked.length > 0 || pause !== undefined) && !ticked.some(({ obstacle }) => obstacle);
+    const { tickedCommands = [], pause } = this.review ?? {};
+    return (
+      (tickedCommands.length > 0 || pause !== undefined) && !tickedCommands.some(({ obstacle }) => obstacle)
+    );
   }
 
   /** The pause that the run has reached. */
-  get reachedPause(): (PastePause & { readonly state: PauseState }) | undefined {
-    const { pause, ticked = [] } = this.review ?? {};
+  get reachedPause(): (PastePause & { readonly state: PastePauseState }) | undefined {
+    const { pause, tickedCommands = [] } = this.review ?? {};
     const topology = this.host.pasteContext()?.topology;
-    if (this.state !== 'paused' || !pause || !topology || ticked.length > 0) return undefined;
-    return { ...pause, state: pauseState(pause, topology, this.runIdAtPause) };
+    if (this.state !== 'paused' || !pause || !topology || tickedCommands.length > 0) return undefined;
+    return { ...pause, state: pastePauseStateOf(pause, topology, this.runIdAtPause) };
   }
 
   /** Fixes the node of a pause. Otherwise, the next master would be offered as soon as this one has stopped. */
@@ -60,7 +62,7 @@ export class PasteController {
   }
 
   /** Gives a server of the text the present master. A server that had that node gets the other's. */
-  useMaster({ server, master }: NonNullable<PastePause['instead']>): void {
+  assignCurrentMaster({ server, master }: NonNullable<PastePause['instead']>): void {
     const { servers = [] } = this.review ?? {};
     const textServer = servers.find(({ aliases }) => aliases.includes(server));
     const masterServer = servers.find(({ node }) => node?.id === master.id);
@@ -70,37 +72,40 @@ export class PasteController {
   }
 
   /** Leaves the pause behind. What follows is reviewed again, since its nodes may have changed. */
-  proceed(): void {
+  continueAfterPause(): void {
     const { reachedPause } = this;
-    if (reachedPause) this.text.passPause(reachedPause);
+    if (reachedPause) this.text.markPausePassed(reachedPause);
     if (this.review?.commands.length) this.show('review');
     else this.pauseOrFinish();
   }
 
   /** @param hasMore whether commands are left that the user has not seen with their nodes */
   private pauseOrFinish(hasMore = false): void {
-    const { pause, ticked = [], names = {} } = this.review ?? {};
-    this.host.rememberNames(names);
+    const { pause, tickedCommands = [], names = {} } = this.review ?? {};
+    this.host.rememberNodeAliases(names);
     if (pause?.node) this.pinPauseNode(pause, pause.node);
-    if (pause || hasMore || ticked.length > 0) this.show('paused');
+    if (pause || hasMore || tickedCommands.length > 0) this.show('paused');
     else this.discard();
   }
 
   /** The pasted text; once some of it has run, only the commands that have not. */
-  get unsent(): string {
+  get unsentText(): string {
     const { review } = this;
-    return this.hasBegun && review ? this.text.remainingText(review, this.sentIds) : this.text.source;
+    return this.hasStartedRunning && review
+      ? this.text.remainingText(review, this.sentCommandIds)
+      : this.text.source;
   }
 
   /** Whether text is more than one line that can run on the console's node as it is. */
   needsReview(source: string): boolean {
-    if (source.trim().includes('\n') || hasPromptOrProgram(source)) return true;
+    if (source.trim().includes('\n') || hasPromptOrShellProgram(source)) return true;
     const pasteContext = this.host.pasteContext();
     const { commands = [], pause } = (pasteContext && new PastedText(source).review(pasteContext)) ?? {};
     return (
       pause !== undefined ||
       commands.some(
-        ({ node, line, obstacle }) => node !== pasteContext?.current || line !== source.trim() || obstacle,
+        ({ node, line, obstacle }) =>
+          node !== pasteContext?.consoleNode || line !== source.trim() || obstacle,
       )
     );
   }
@@ -120,38 +125,38 @@ export class PasteController {
   /** Runs the ticked commands as they are shown, up to the pause. An error that the tutorial does not have ends the run. */
   async confirm(): Promise<void> {
     const { review } = this;
-    if (this.reachedPause?.state === 'done') return this.proceed();
+    if (this.reachedPause?.state === 'done') return this.continueAfterPause();
     if (this.state !== 'review' || !review) return;
     if (review.commands.length === 0 && !review.pause) this.discard();
     if (!this.canRun) return;
-    const steps = pasteStepsOf(review.ticked, this.host.modes());
+    const steps = pasteLinesToSend(review.tickedCommands, this.host.modes());
     this.state = 'running';
     this.steps = steps;
-    this.hasBegun = true;
+    this.hasStartedRunning = true;
     this.isStopping = false;
-    this.host.rememberNames(review.names);
+    this.host.rememberNodeAliases(review.names);
     const doneIds: string[] = [];
     for (const [i, step] of steps.entries()) {
       this.steps = steps.slice(i);
       const { command } = step;
-      this.sentIds.add(command.id);
+      this.sentCommandIds.add(command.id);
       const outcome = await this.host.send(step);
       // The other steps are SELECTs.
-      const isCommand = step.line === command.line;
-      const isLast = steps[i + 1]?.command !== command;
-      const hasPassed = outcome === 'done' || (outcome === 'failed' && isCommand && command.expectsError);
-      if (isLast && hasPassed) doneIds.push(command.id);
+      const isCommandStep = step.line === command.line;
+      const isLastStepOfCommand = steps[i + 1]?.command !== command;
+      const hasPassed = outcome === 'done' || (outcome === 'failed' && isCommandStep && command.expectsError);
+      if (isLastStepOfCommand && hasPassed) doneIds.push(command.id);
       // It may have taken effect, so it is repeated only if the user asks for that.
-      else if (isCommand && outcome === 'failed') this.text.setTicked(command.id, false);
+      else if (isCommandStep && outcome === 'failed') this.text.setTicked(command.id, false);
       if (!hasPassed || this.isStopping) break;
     }
     this.steps = [];
-    this.sentIds.clear();
+    this.sentCommandIds.clear();
     this.text.markDone(doneIds);
     // The run may have removed the reason why a command was not ticked, but the user has not agreed to that one.
-    for (const { id, isTicked, unmatched } of review.commands)
-      if (!isTicked && unmatched.length === 0) this.text.setTicked(id, false);
-    this.pauseOrFinish(review.afterPause.length > 0);
+    for (const { id, isChecked, unmatchedAliases } of review.commands)
+      if (!isChecked && unmatchedAliases.length === 0) this.text.setTicked(id, false);
+    this.pauseOrFinish(review.commandsAfterPause.length > 0);
   }
 
   stop(): void {
@@ -163,10 +168,10 @@ export class PasteController {
   discard(): void {
     const { review } = this;
     // Output such as that of `docker ps` has no commands, but says who is who in the next paste.
-    if (review?.commands.length === 0 && !this.hasBegun) this.host.rememberNames(review.names);
+    if (review?.commands.length === 0 && !this.hasStartedRunning) this.host.rememberNodeAliases(review.names);
     this.state = 'none';
     this.text = new PastedText('');
-    this.hasBegun = false;
+    this.hasStartedRunning = false;
     this.host.onChange();
   }
 }

@@ -7,7 +7,7 @@ import { textButton } from '../widgets/controls';
 import { focusConsole, setFieldValue } from './fields';
 
 /** The buttons disappear with what they act on, so the focus returns to the input. */
-export const pasteButton = (
+export const pasteActionButton = (
   key: string,
   label: string,
   onClick: () => void,
@@ -23,13 +23,13 @@ export const pasteButton = (
     { key, kind: isPrimary ? 'primary' : 'second', disabled },
   );
 
-function withRole(name: string, node: NodeSnapshot): string {
+function nameWithRole(name: string, node: NodeSnapshot): string {
   const role = observedRole(node);
   if (role === 'master') return `${name} · ${t('master')}`;
   return role === 'replica' ? `${name} · ${t('replica')}` : name;
 }
 
-export function nodeSelect(
+export function pasteNodeSelect(
   label: string,
   selectedNode: NodeSnapshot | undefined,
   topology: TopologySnapshot,
@@ -53,7 +53,7 @@ export function nodeSelect(
     !selectedNode && el('option', { key: '', value: '' }, t('Choose…')),
     ...nodes.filter(hasContainer).map((node) => {
       const name = shortNodeName(node, topology);
-      return el('option', { key: node.name, value: node.name }, hasRoles ? withRole(name, node) : name);
+      return el('option', { key: node.name, value: node.name }, hasRoles ? nameWithRole(name, node) : name);
     }),
   );
 }

@@ -1,21 +1,21 @@
 import { maskSecrets } from '../../src/core/model/mask';
-import type { PastePause, PauseState } from '../../src/learn/paste/pauses';
+import type { PastePause, PastePauseState } from '../../src/learn/paste/pauses';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
-import { nodeSelect, pasteButton } from './paste-controls';
+import { pasteActionButton, pasteNodeSelect } from './paste-controls';
 import type { PasteReview } from './pasted-text';
 
-type ReachedPause = PastePause & { readonly state: PauseState };
+type ReachedPause = PastePause & { readonly state: PastePauseState };
 
-export const pauseDescription = ({ why, quote }: PastePause): Child[] => [
+export const pastePauseDescription = ({ why, quotedText }: PastePause): VNodeChild[] => [
   el('b', {}, localize(why)),
   ' ',
-  el('code', {}, maskSecrets(quote.slice(0, 300))),
+  el('code', {}, maskSecrets(quotedText.slice(0, 300))),
 ];
 
-export const multipleMastersWarning = ({ masters }: PasteReview): Child =>
+export const multipleMastersWarning = ({ masters }: PasteReview): VNodeChild =>
   masters.length > 1 &&
   el(
     'p',
@@ -27,53 +27,56 @@ export const multipleMastersWarning = ({ masters }: PasteReview): Child =>
   );
 
 /** The panel below the log while the run waits for the user. */
-export function pastePause(pause: ReachedPause, review: PasteReview, scene: PageScene): VNode {
-  const { paste } = scene.console;
+export function pastePausePanel(pause: ReachedPause, review: PasteReview, context: RenderContext): VNode {
+  const { paste } = context.consoleModel;
   const { state, node, action, isMismatch, instead } = pause;
-  const isOpen = state === 'open' || state === 'early';
+  const awaitsUserAction = state === 'open' || state === 'early';
   return el(
     'div',
     { key: 'pause', class: 'paste-progress paste-pause', 'data-state': state },
-    el('p', { key: 'why', role: 'status' }, ...pauseDescription(pause)),
-    action === 'start' && isOpen && multipleMastersWarning(review),
+    el('p', { key: 'why', role: 'status' }, ...pastePauseDescription(pause)),
+    action === 'start' && awaitsUserAction && multipleMastersWarning(review),
     el(
       'div',
       { key: 'actions', class: 'paste-head' },
       el('span', { key: 'state', class: 'dim', role: 'status' }, pauseStateLabel(state)),
-      isOpen &&
+      awaitsUserAction &&
         !isMismatch &&
-        nodeSelect(localize(pause.why), node, scene.snapshot, (one) => paste.pinPauseNode(pause, one)),
+        pasteNodeSelect(localize(pause.why), node, context.snapshot, (one) => paste.pinPauseNode(pause, one)),
       instead &&
-        pasteButton(
+        pasteActionButton(
           'master',
           t('Use the master {0}', instead.master.name),
-          () => paste.useMaster(instead),
+          () => paste.assignCurrentMaster(instead),
           true,
         ),
-      isOpen && pauseActionButton(pause, scene),
-      pasteButton(
+      awaitsUserAction && pauseActionButton(pause, context),
+      pasteActionButton(
         'next',
         state === 'done' ? t('Continue') : t('Skip'),
-        () => paste.proceed(),
+        () => paste.continueAfterPause(),
         state === 'done',
       ),
-      pasteButton('review', t('Review'), () => paste.show('review')),
-      pasteButton('discard', t('Discard'), () => paste.discard()),
+      pasteActionButton('review', t('Review'), () => paste.show('review')),
+      pasteActionButton('discard', t('Discard'), () => paste.discard()),
     ),
   );
 }
 
-function pauseStateLabel(state: PauseState): string {
+function pauseStateLabel(state: PastePauseState): string {
   if (state === 'early') return t('Waiting for the sentinels to find all nodes…');
   if (state === 'settling') return t('Waiting for the nodes to take their roles…');
   return state === 'done' ? t('The nodes are ready.') : '';
 }
 
-function pauseActionButton(pause: ReachedPause, { pageActions, console: { paste } }: PageScene): Child {
+function pauseActionButton(
+  pause: ReachedPause,
+  { pageActions, consoleModel: { paste } }: RenderContext,
+): VNodeChild {
   const { node, line = '', state } = pause;
   if (!node || pause.action === 'wait') return undefined;
   if (pause.action === 'type')
-    return pasteButton(
+    return pasteActionButton(
       'act',
       `${node.name}> ${line}`,
       () => pageActions.proposeCommand(node.name, line),
@@ -84,5 +87,5 @@ function pauseActionButton(pause: ReachedPause, { pageActions, console: { paste 
     paste.pinPauseNode(pause, node);
     pageActions.call({ name: 'node', node: node.id, action });
   };
-  return pasteButton('act', t('{0} {1}', actionLabel(action), node.name), run, true, state === 'early');
+  return pasteActionButton('act', t('{0} {1}', actionLabel(action), node.name), run, true, state === 'early');
 }

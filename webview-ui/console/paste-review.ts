@@ -1,19 +1,24 @@
 import { maskSecrets } from '../../src/core/model/mask';
 import { sentinelNodes } from '../../src/core/model/topology';
-import { maskLine } from '../../src/learn/console/hide-passwords';
-import { aliasLabel, isContainerId, isNodeId, isUnparsedAlias } from '../../src/learn/paste/aliases';
+import { maskPasswordsInLine } from '../../src/learn/console/hide-passwords';
+import {
+  formatServerAlias,
+  isClusterNodeId,
+  isContainerId,
+  isUnidentifiedServerAlias,
+} from '../../src/learn/paste/aliases';
 import { PASTE_LIMITS } from '../../src/learn/paste/lines';
 import type { TutorialServer } from '../../src/learn/paste/match-servers';
 import { warnOfMissingReplicas } from '../../src/learn/paste/missing-replicas';
-import type { LeftOutLine } from '../../src/learn/paste/paste';
-import type { PlannedCommand } from '../../src/learn/paste/plan-paste';
+import type { SkippedPasteLine } from '../../src/learn/paste/paste';
+import type { PlannedPasteCommand } from '../../src/learn/paste/plan-paste';
 import { joinNames, localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import { memo } from '../rendering/memo';
-import type { PageScene } from '../state/scene';
-import { followLatest } from './log';
-import { nodeSelect, pasteButton } from './paste-controls';
-import { multipleMastersWarning, pastePause, pauseDescription } from './paste-pause';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { memoizeLast } from '../rendering/memo';
+import type { RenderContext } from '../state/scene';
+import { followLatestConsoleEntry } from './log';
+import { pasteActionButton, pasteNodeSelect } from './paste-controls';
+import { multipleMastersWarning, pastePauseDescription, pastePausePanel } from './paste-pause';
 import { type PasteReview, serversToAskAbout } from './pasted-text';
 
 /** A range of slots that an old server needs spelled out has thousands of words. */
@@ -22,49 +27,59 @@ const MAX_SHOWN_CHARACTERS = 2000;
 const truncateLine = (line: string): string =>
   line.length > MAX_SHOWN_CHARACTERS ? `${line.slice(0, MAX_SHOWN_CHARACTERS)}…` : line;
 
-export const reviewSummary = ({ commands, afterPause, leftOut }: PasteReview): string =>
+export const pasteReviewSummary = ({ commands, commandsAfterPause, leftOut }: PasteReview): string =>
   leftOut.length === 0
-    ? t('Found {0} commands', commands.length + afterPause.length)
-    : t('Found {0} commands; lines left out: {1}', commands.length + afterPause.length, leftOut.length);
+    ? t('Found {0} commands', commands.length + commandsAfterPause.length)
+    : t(
+        'Found {0} commands; lines left out: {1}',
+        commands.length + commandsAfterPause.length,
+        leftOut.length,
+      );
 
 /** What a paste would do, in place of the log. */
-export function pasteReview(review: PasteReview, scene: PageScene): VNode {
-  const { console: model } = scene;
+export function pasteReviewPanel(review: PasteReview, context: RenderContext): VNode {
+  const { consoleModel: model } = context;
   const { paste } = model;
-  const { commands, ticked, mentionedServers, leftOut, pause, afterPause } = review;
+  const { commands, tickedCommands, mentionedServers, leftOut, pause, commandsAfterPause } = review;
   const run = (): void => {
-    followLatest();
+    followLatestConsoleEntry();
     void paste.confirm();
   };
-  const questions = serversToAskAbout(review).sort(byLabel);
-  const matches = mentionedServers
-    .filter(({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isUnparsedAlias))
+  const serversToChooseFor = serversToAskAbout(review).sort(byLabel);
+  const matchedServers = mentionedServers
+    .filter(
+      ({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isUnidentifiedServerAlias),
+    )
     .sort(byLabel);
-  const runLabel = ticked.length === 0 && pause ? t('Continue') : t('Run {0} commands', ticked.length);
+  const runLabel =
+    tickedCommands.length === 0 && pause ? t('Continue') : t('Run {0} commands', tickedCommands.length);
   return el(
     'div',
     { key: 'paste', class: 'paste', role: 'group', 'aria-label': t('Pasted text') },
     el(
       'div',
       { key: 'head', class: 'paste-head' },
-      el('b', {}, reviewSummary(review)),
-      pasteButton('edit', t('Edit Text'), () => model.editPaste()),
-      pasteButton('discard', t('Discard'), () => paste.discard()),
-      (commands.length > 0 || pause) && pasteButton('run', runLabel, run, true, !paste.canRun),
+      el('b', {}, pasteReviewSummary(review)),
+      pasteActionButton('edit', t('Edit Text'), () => model.editPaste()),
+      pasteActionButton('discard', t('Discard'), () => paste.discard()),
+      (commands.length > 0 || pause) && pasteActionButton('run', runLabel, run, true, !paste.canRun),
     ),
     el(
       'div',
       { key: 'body', class: 'paste-body', tabindex: '0' },
       review.isTooLarge && tooLargeWarning(),
-      missingWiringWarning(leftOut),
-      ticked.length > 0 && multipleMastersWarning(review),
-      ...(paste.hasBegun
+      skippedSetupLinesWarning(leftOut),
+      tickedCommands.length > 0 && multipleMastersWarning(review),
+      ...(paste.hasStartedRunning
         ? []
-        : warnOfMissingReplicas({ ...review, commands: [...commands, ...afterPause] }, scene.snapshot)
+        : warnOfMissingReplicas(
+            { ...review, commands: [...commands, ...commandsAfterPause] },
+            context.snapshot,
+          )
       ).map((warning, i) =>
         el('p', { key: `replica${i}`, class: 'paste-missing caution', role: 'alert' }, localize(warning)),
       ),
-      questions.length > 0 &&
+      serversToChooseFor.length > 0 &&
         el(
           'table',
           { key: 'questions', class: 'paste-questions' },
@@ -72,17 +87,17 @@ export function pasteReview(review: PasteReview, scene: PageScene): VNode {
           el(
             'tbody',
             {},
-            ...questions.map((server) =>
+            ...serversToChooseFor.map((server) =>
               el(
                 'tr',
                 { key: server.aliases[0] ?? '', class: server.node ? undefined : 'open' },
                 el('th', { scope: 'row' }, serverLabel(server)),
-                el('td', {}, serverSelect(server, scene)),
+                el('td', {}, serverSelect(server, context)),
               ),
             ),
           ),
         ),
-      matches.length > 0 &&
+      matchedServers.length > 0 &&
         el(
           'ul',
           {
@@ -90,27 +105,27 @@ export function pasteReview(review: PasteReview, scene: PageScene): VNode {
             class: 'paste-servers',
             'aria-label': t('The tutorial’s servers, and your nodes'),
           },
-          ...matches.map((server) => serverChoice(server, scene)),
+          ...matchedServers.map((server) => serverMappingItem(server, context)),
         ),
       commands.length > 0 &&
         el(
           'ol',
           { key: 'commands', class: 'paste-commands' },
-          ...commands.map((command) => commandRow(command, scene)),
+          ...commands.map((command) => commandRow(command, context)),
         ),
       pause &&
         el(
           'p',
           { key: 'pause', class: 'paste-later' },
-          ...pauseDescription(pause),
+          ...pastePauseDescription(pause),
           el('br', {}),
           el(
             'span',
             { class: 'dim' },
-            t('The run pauses for you. Commands to review afterwards: {0}', afterPause.length),
+            t('The run pauses for you. Commands to review afterwards: {0}', commandsAfterPause.length),
           ),
         ),
-      leftOutList(leftOut, commands.length === 0 && !pause),
+      leftOutLinesList(leftOut, commands.length === 0 && !pause),
     ),
   );
 }
@@ -130,7 +145,7 @@ const tooLargeWarning = (): VNode =>
   );
 
 /** This warning comes first, so that nobody runs the rest in the belief that it builds the tutorial's topology. */
-function missingWiringWarning(leftOut: readonly LeftOutLine[]): Child {
+function skippedSetupLinesWarning(leftOut: readonly SkippedPasteLine[]): VNodeChild {
   const lines = leftOut.filter(({ matters }) => matters);
   return (
     lines.length > 0 &&
@@ -150,9 +165,9 @@ function missingWiringWarning(leftOut: readonly LeftOutLine[]): Child {
 }
 
 /** One line below the log while pasted commands run, or after they have stopped. */
-export function pasteProgress(review: PasteReview, scene: PageScene): VNode {
-  const { paste } = scene.console;
-  if (paste.reachedPause) return pastePause(paste.reachedPause, review, scene);
+export function pasteProgressLine(review: PasteReview, context: RenderContext): VNode {
+  const { paste } = context.consoleModel;
+  if (paste.reachedPause) return pastePausePanel(paste.reachedPause, review, context);
   const isRunning = paste.state === 'running';
   return el(
     'div',
@@ -162,59 +177,67 @@ export function pasteProgress(review: PasteReview, scene: PageScene): VNode {
       { role: isRunning ? undefined : 'status' },
       isRunning
         ? t('Running pasted commands: {0} left', paste.steps.length)
-        : t('Pasted commands that have not run: {0}', review.ticked.length + review.afterPause.length),
+        : t(
+            'Pasted commands that have not run: {0}',
+            review.tickedCommands.length + review.commandsAfterPause.length,
+          ),
     ),
-    isRunning && pasteButton('stop', t('Stop'), () => paste.stop()),
-    !isRunning && pasteButton('discard', t('Discard'), () => paste.discard()),
-    !isRunning && pasteButton('review', t('Review'), () => paste.show('review')),
+    isRunning && pasteActionButton('stop', t('Stop'), () => paste.stop()),
+    !isRunning && pasteActionButton('discard', t('Discard'), () => paste.discard()),
+    !isRunning && pasteActionButton('review', t('Review'), () => paste.show('review')),
   );
 }
 
 /** A server's name if it has one, and its address or port. */
 function serverLabel({ aliases }: TutorialServer): string {
-  const name = aliases.find((alias) => !alias.includes(':') && !isNodeId(alias) && !isContainerId(alias));
+  const name = aliases.find(
+    (alias) => !alias.includes(':') && !isClusterNodeId(alias) && !isContainerId(alias),
+  );
   const address = aliases.find((alias) => alias.indexOf(':') > 0);
   const [first = ''] = aliases;
-  const fallbackLabel = first.startsWith(':') ? t('port {0}', first.slice(1)) : aliasLabel(first);
-  return name ? aliasLabel(name) : (address ?? fallbackLabel);
+  const fallbackLabel = first.startsWith(':') ? t('port {0}', first.slice(1)) : formatServerAlias(first);
+  return name ? formatServerAlias(name) : (address ?? fallbackLabel);
 }
 
-const serverSelect = (server: TutorialServer, { snapshot, pageActions, console: model }: PageScene): VNode =>
-  nodeSelect(serverLabel(server), server.node, snapshot, ({ name }) => {
+const serverSelect = (
+  server: TutorialServer,
+  { snapshot, pageActions, consoleModel: model }: RenderContext,
+): VNode =>
+  pasteNodeSelect(serverLabel(server), server.node, snapshot, ({ name }) => {
     model.paste.text.assignNode(server.aliases, name);
     pageActions.redraw();
   });
 
-const serverChoice = (server: TutorialServer, scene: PageScene): VNode =>
+const serverMappingItem = (server: TutorialServer, context: RenderContext): VNode =>
   el(
     'li',
     { key: server.aliases[0] ?? '' },
-    el('span', { title: joinNames(server.aliases.map(aliasLabel)) }, serverLabel(server)),
+    el('span', { title: joinNames(server.aliases.map(formatServerAlias)) }, serverLabel(server)),
     el('span', { 'aria-hidden': 'true' }, '→'),
-    serverSelect(server, scene),
+    serverSelect(server, context),
   );
 
 const NO_PASSWORDS: ReadonlySet<string> = new Set();
 
 function commandRow(
-  command: PlannedCommand,
+  command: PlannedPasteCommand,
 
-  { snapshot, pageActions, console: model }: PageScene,
+  { snapshot, pageActions, consoleModel: model }: RenderContext,
 ): VNode {
-  const { id, isTicked, nodes, line, database, replaced, target, obstacle, caution, remark } = command;
+  const { id, isChecked, nodes, line, database, replaced, target, obstacle, caution, remark } = command;
   const onChange = (event: Event): void => {
     model.paste.text.setTicked(id, (event.target as HTMLInputElement).checked);
     pageActions.redraw();
   };
   const syncChecked = (checkbox: Element): void => {
-    (checkbox as HTMLInputElement).checked = isTicked;
+    (checkbox as HTMLInputElement).checked = isChecked;
   };
   const isOnAllSentinels =
     nodes.length > 1 &&
     command.node?.intended === 'sentinel' &&
     nodes.length === sentinelNodes(snapshot).length;
   const prompt = isOnAllSentinels ? t('on all sentinels') : nodes.map(({ name }) => name).join(', ') || '?';
-  const warning = isTicked ? (obstacle ?? caution) : (caution ?? obstacle);
+  const warning = isChecked ? (obstacle ?? caution) : (caution ?? obstacle);
   const remarks = [
     target?.name,
     replaced.length > 0 && t('instead of {0}', replaced.join(' ')),
@@ -222,7 +245,7 @@ function commandRow(
   ];
   return el(
     'li',
-    { key: id, class: isTicked ? undefined : 'skipped' },
+    { key: id, class: isChecked ? undefined : 'skipped' },
     el(
       'label',
       {},
@@ -234,7 +257,7 @@ function commandRow(
           'span',
           { class: 'sent' },
           el('span', { class: 'dim' }, `${prompt}${database ? `[${database}]` : ''}> `),
-          el('b', {}, maskLine(truncateLine(line), NO_PASSWORDS).line),
+          el('b', {}, maskPasswordsInLine(truncateLine(line), NO_PASSWORDS).line),
         ),
         ' ',
         warning
@@ -245,7 +268,7 @@ function commandRow(
   );
 }
 
-function leftOutReasonLabel(why: LeftOutLine['why']): string {
+function leftOutReasonLabel(why: SkippedPasteLine['why']): string {
   switch (why) {
     case 'comment':
       return t('comment');
@@ -272,10 +295,10 @@ function leftOutReasonLabel(why: LeftOutLine['why']): string {
  * Lines that were left out for these reasons would have done something, so they are shown at once. The others are
  * folded.
  */
-const NOTABLE_REASONS: readonly LeftOutLine['why'][] = ['config', 'shell', 'mode', 'variable', 'quote'];
+const NOTABLE_REASONS: readonly SkippedPasteLine['why'][] = ['config', 'shell', 'mode', 'variable', 'quote'];
 
-const leftOutList = memo((lines: readonly LeftOutLine[], showsAll: boolean): Child => {
-  const list = (listedLines: readonly LeftOutLine[]): VNode =>
+const leftOutLinesList = memoizeLast((lines: readonly SkippedPasteLine[], showsAll: boolean): VNodeChild => {
+  const list = (listedLines: readonly SkippedPasteLine[]): VNode =>
     el(
       'ul',
       {},

@@ -1,30 +1,35 @@
-import { type Alias, aliasLabel, isUnnamedAlias, isUnparsedAlias } from '../../src/learn/paste/aliases';
+import {
+  formatServerAlias,
+  isUnidentifiedServerAlias,
+  isUnnamedServerAlias,
+  type PastedServerAlias,
+} from '../../src/learn/paste/aliases';
 import type { TutorialRole } from '../../src/learn/paste/headings';
 import type { NodeNameByAlias, TutorialServer } from '../../src/learn/paste/match-servers';
-import type { LeftOutLine, Paste } from '../../src/learn/paste/paste';
+import type { ParsedPaste, SkippedPasteLine } from '../../src/learn/paste/paste';
 import {
   INITIAL_PASTE_PROGRESS,
   type PasteContext,
   type PasteProgress,
 } from '../../src/learn/paste/paste-context';
-import { mayBeNoCommand } from '../../src/learn/paste/pasted-command';
-import { type PastePause, pauseId } from '../../src/learn/paste/pauses';
-import { type PastePlan, type PlannedCommand, planPaste } from '../../src/learn/paste/plan-paste';
-import { readPaste } from '../../src/learn/paste/read-paste';
-import { memo } from '../rendering/memo';
+import { mayNotBeCommand } from '../../src/learn/paste/pasted-command';
+import { type PastePause, pastePauseId } from '../../src/learn/paste/pauses';
+import { type PastePlan, type PlannedPasteCommand, planPaste } from '../../src/learn/paste/plan-paste';
+import { parsePastedText } from '../../src/learn/paste/read-paste';
+import { memoizeLast } from '../rendering/memo';
 
-export interface PastedTextContext extends Omit<PasteContext, 'chosen' | 'list' | 'progress'> {
+export interface PastedTextContext extends Omit<PasteContext, 'chosenNodeNames' | 'list' | 'progress'> {
   /** Undefined while it is being fetched. */
   readonly list: PasteContext['list'] | undefined;
 }
 
 export interface PasteReview extends PastePlan {
-  readonly leftOut: readonly LeftOutLine[];
+  readonly leftOut: readonly SkippedPasteLine[];
   /** The commands that would run now. */
-  readonly ticked: readonly PlannedCommand[];
+  readonly tickedCommands: readonly PlannedPasteCommand[];
   /** The commands after the pause. */
-  readonly afterPause: readonly PlannedCommand[];
-  readonly paste: Paste;
+  readonly commandsAfterPause: readonly PlannedPasteCommand[];
+  readonly paste: ParsedPaste;
 }
 
 /**
@@ -36,50 +41,68 @@ export class PastedText {
   private commandList: PasteContext['list'] | undefined;
   private chosenNodes: NodeNameByAlias = {};
   private progress = INITIAL_PASTE_PROGRESS;
-  private readonly read = memo(readPaste);
-  private readonly plan = memo(
+  private readonly parseMemoized = memoizeLast(parsePastedText);
+  private readonly planMemoized = memoizeLast(
     (
-      paste: Paste,
-      chosen: NodeNameByAlias,
+      paste: ParsedPaste,
+      chosenNodes: NodeNameByAlias,
       progress: PasteProgress,
       topology: PastedTextContext['topology'],
-      current: PastedTextContext['current'],
-      list: PasteContext['list'],
-      remembered: NodeNameByAlias,
-    ) => planPaste(paste, { topology, current, list, chosen, remembered, progress }),
+      currentNode: PastedTextContext['consoleNode'],
+      commandList: PasteContext['list'],
+      rememberedNodes: NodeNameByAlias,
+    ) =>
+      planPaste(paste, {
+        topology,
+        consoleNode: currentNode,
+        list: commandList,
+        chosenNodeNames: chosenNodes,
+        remembered: rememberedNodes,
+        progress,
+      }),
   );
 
   constructor(public source: string) {}
 
   /** Undefined until the server's commands are known, without which prose cannot be told from them. */
-  review({ topology, current, remembered, ...rest }: PastedTextContext): PasteReview | undefined {
+  review({ topology, consoleNode, remembered, ...rest }: PastedTextContext): PasteReview | undefined {
     // While the nodes are starting, none has a list.
     if (!this.commandList || (this.commandList.length === 0 && this.progress === INITIAL_PASTE_PROGRESS))
       this.commandList = rest.list;
     const { commandList } = this;
     if (!commandList) return undefined;
-    const paste = this.read(this.source, commandList);
-    const plan = this.plan(
+    const paste = this.parseMemoized(this.source, commandList);
+    const plan = this.planMemoized(
       paste,
       this.chosenNodes,
       this.progress,
       topology,
-      current,
+      consoleNode,
       commandList,
       remembered,
     );
     const { pause } = plan;
-    const later = plan.commands.filter(({ at }) => pause && at >= pause.before);
-    const commands = plan.commands.slice(0, plan.commands.length - later.length);
-    const ticked = commands.filter(({ isTicked }) => isTicked);
-    return { ...plan, commands, ticked, afterPause: later, paste, leftOut: paste.leftOut };
+    const commandsAfterPause = plan.commands.filter(({ at }) => pause && at >= pause.before);
+    const commands = plan.commands.slice(0, plan.commands.length - commandsAfterPause.length);
+    const ticked = commands.filter(({ isChecked }) => isChecked);
+    return {
+      ...plan,
+      commands,
+      tickedCommands: ticked,
+      commandsAfterPause,
+      paste,
+      leftOut: paste.skippedLines,
+    };
   }
 
   setTicked(id: string, isTicked: boolean): void {
-    this.progress = { ...this.progress, ticks: new Map(this.progress.ticks).set(id, isTicked) };
+    this.progress = {
+      ...this.progress,
+      isCheckedByCommandId: new Map(this.progress.isCheckedByCommandId).set(id, isTicked),
+    };
   }
 
-  assignNode(aliases: readonly Alias[], nodeName: string): void {
+  assignNode(aliases: readonly PastedServerAlias[], nodeName: string): void {
     this.chosenNodes = {
       ...this.chosenNodes,
       ...Object.fromEntries(aliases.map((alias) => [alias, nodeName])),
@@ -90,7 +113,7 @@ export class PastedText {
     this.progress = { ...this.progress, done: new Set([...this.progress.done, ...ids]) };
   }
 
-  passPause({ id, before, action, node, isMismatch }: PastePause): void {
+  markPausePassed({ id, before, action, node, isMismatch }: PastePause): void {
     if (isMismatch) this.setTicked(`${before}.0`, false);
     this.markDone([id]);
     const startedNode = action === 'start' || action === 'restart' ? node?.name : undefined;
@@ -98,40 +121,47 @@ export class PastedText {
   }
 
   /** Makes sure that nothing that is left runs or pauses, unless the user ticks it again. */
-  skipRemaining({ commands, afterPause, paste }: PasteReview): void {
-    this.markDone(paste.interruptions.map((_, i) => pauseId(i)));
-    const ticks = new Map([...commands, ...afterPause].map(({ id }) => [id, false]));
-    this.progress = { ...this.progress, ticks };
+  skipRemaining({ commands, commandsAfterPause, paste }: PasteReview): void {
+    this.markDone(paste.lifecycleSteps.map((_, i) => pastePauseId(i)));
+    const ticks = new Map([...commands, ...commandsAfterPause].map(({ id }) => [id, false]));
+    this.progress = { ...this.progress, isCheckedByCommandId: ticks };
   }
 
   /** The remaining commands, as text that can be pasted again. @param runningIds the commands to leave out */
-  remainingText({ ticked, afterPause, pause, paste }: PasteReview, runningIds: ReadonlySet<string>): string {
-    const pauses = paste.interruptions.flatMap(({ action, before }, i) => {
-      if (this.progress.done.has(pauseId(i)) || action === 'wait') return [];
-      const name = pause?.id === pauseId(i) ? pause.node?.name : undefined;
+  remainingText(
+    { tickedCommands, commandsAfterPause, pause, paste }: PasteReview,
+    runningIds: ReadonlySet<string>,
+  ): string {
+    const pauses = paste.lifecycleSteps.flatMap(({ action, before }, i) => {
+      if (this.progress.done.has(pastePauseId(i)) || action === 'wait') return [];
+      const name = pause?.id === pastePauseId(i) ? pause.node?.name : undefined;
       return { at: before, lines: [`docker ${action} ${name ?? 'SERVER'}`] };
     });
-    const prompt = (name: string, database: number | undefined): string =>
+    const formatPrompt = (name: string, database: number | undefined): string =>
       `${name}${database === undefined ? '' : `[${database}]`}> `;
-    const beforePauseLines = ticked
+    const beforePauseLines = tickedCommands
       .filter(({ id }) => !runningIds.has(id))
       .map(({ at, nodes, database, line }) => ({
         at,
-        lines: nodes.map(({ name }) => prompt(name, database) + line),
+        lines: nodes.map(({ name }) => formatPrompt(name, database) + line),
       }));
-    const afterPauseLines = afterPause
+    const afterPauseLines = commandsAfterPause
       .filter(
-        ({ isTicked, at }) =>
-          isTicked || (paste.commands[at]?.form !== 'config' && !paste.commands[at]?.doubt),
+        ({ isChecked, at }) =>
+          isChecked || (paste.commands[at]?.sourceForm !== 'config' && !paste.commands[at]?.uncertainty),
       )
       .map(({ at, nodes, database, line }) => {
-        const { server = '', shownRole, args = [] } = paste.commands[at] ?? {};
-        const reply = shownRole ? [sampleReplyForRole(shownRole, args)] : [];
+        const { server = '', roleInReply, args = [] } = paste.commands[at] ?? {};
+        const reply = roleInReply ? [sampleReplyForRole(roleInReply, args)] : [];
         // A call that cannot be read is asked about again.
         const lines =
-          isUnparsedAlias(server) || nodes.length === 0
-            ? [`redis-cli -h $SERVER # ${aliasLabel(server)}`, prompt('redis', database) + line, ...reply]
-            : nodes.flatMap(({ name }) => [prompt(name, database) + line, ...reply]);
+          isUnidentifiedServerAlias(server) || nodes.length === 0
+            ? [
+                `redis-cli -h $SERVER # ${formatServerAlias(server)}`,
+                formatPrompt('redis', database) + line,
+                ...reply,
+              ]
+            : nodes.flatMap(({ name }) => [formatPrompt(name, database) + line, ...reply]);
         return { at, lines };
       });
     return [...pauses, ...beforePauseLines, ...afterPauseLines]
@@ -147,13 +177,15 @@ export class PastedText {
  */
 export const serversToAskAbout = ({ mentionedServers, commands, paste }: PasteReview): TutorialServer[] =>
   mentionedServers.filter(({ aliases, node }) =>
-    commands.some(({ at, unmatched, isTicked }) => {
+    commands.some(({ at, unmatchedAliases, isChecked }) => {
       const command = paste.commands[at];
-      if (!command || (aliases.some(isUnparsedAlias) && !aliases.includes(command.server ?? '')))
+      if (!command || (aliases.some(isUnidentifiedServerAlias) && !aliases.includes(command.server ?? '')))
         return false;
-      if (node) return aliases.some(isUnparsedAlias);
-      if (!isTicked && mayBeNoCommand(command)) return false;
-      return aliases.some((alias) => unmatched.includes(alias) && (isTicked || isUnnamedAlias(alias)));
+      if (node) return aliases.some(isUnidentifiedServerAlias);
+      if (!isChecked && mayNotBeCommand(command)) return false;
+      return aliases.some(
+        (alias) => unmatchedAliases.includes(alias) && (isChecked || isUnnamedServerAlias(alias)),
+      );
     }),
   );
 

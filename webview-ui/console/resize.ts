@@ -3,16 +3,16 @@ import { el, type VNode } from '../rendering/elements';
 import type { ConsoleModel } from './model';
 
 /** px */
-const MIN_HEIGHT = 110;
-const KEY_STEP_PX = 34;
+const MIN_CONSOLE_HEIGHT_PX = 110;
+const ARROW_KEY_STEP_PX = 34;
 
 const paneOf = (event: Event): HTMLElement =>
   (event.currentTarget as HTMLElement).parentElement as HTMLElement;
 
 /** The console's lower edge, which can be dragged, or moved with the arrow keys. A double click resets it. */
-export function resizeHandle(model: ConsoleModel): VNode {
+export function consoleResizeHandle(model: ConsoleModel): VNode {
   const resize = (pane: HTMLElement, height: number): void => {
-    model.persist({ height: Math.max(MIN_HEIGHT, Math.round(height)) });
+    model.persist({ height: Math.max(MIN_CONSOLE_HEIGHT_PX, Math.round(height)) });
     // It is never higher than the window.
     if (pane.offsetHeight < height - 1) model.persist({ height: pane.offsetHeight });
   };
@@ -41,7 +41,7 @@ export function resizeHandle(model: ConsoleModel): VNode {
         event.preventDefault();
         resize(
           paneOf(event),
-          paneOf(event).offsetHeight + (event.key === 'ArrowDown' ? KEY_STEP_PX : -KEY_STEP_PX),
+          paneOf(event).offsetHeight + (event.key === 'ArrowDown' ? ARROW_KEY_STEP_PX : -ARROW_KEY_STEP_PX),
         );
       },
     },

@@ -1,6 +1,6 @@
 import { hasContainer } from '../../src/core/model/topology';
 import type { PageSnapshot } from '../../src/protocol';
-import { widthOf } from '../rendering/measure';
+import { observedWidthOf } from '../rendering/measure';
 
 /** In a narrower page, the side panel may need the room below the diagram, px. */
 const MIN_PAGE_WIDTH = 780;
@@ -9,39 +9,39 @@ const MIN_PAGE_WIDTH = 780;
 const MIN_CONSOLE_HEIGHT = 100;
 
 /** Above the console, px. */
-const MARGIN = 12;
+const CONSOLE_TOP_MARGIN_PX = 12;
 
 /**
  * Whether the console fits below the diagram. That is decided once for each size of window and topology: cards and
  * charts grow during a failover, and the console must not come and go with them.
  */
-export class ConsoleRoom {
-  hasRoom = false;
-  private decidedFor = '';
+export class ConsoleSpace {
+  fitsBelowDiagram = false;
+  private measuredLayoutKey = '';
 
   /** Call it after the page has been drawn. @returns whether the answer has changed */
   measure({ nodes, state, exercise }: PageSnapshot, asTable: boolean): boolean {
     const isPossible = !exercise && !asTable && state === 'complete' && innerWidth >= MIN_PAGE_WIDTH;
-    const situation = [isPossible, innerWidth, innerHeight, nodes.filter(hasContainer).length].join();
-    if (situation === this.decidedFor) return false;
-    const room = isPossible ? roomBelowStage() : 0;
-    if (room === undefined) return false;
-    const hadRoom = this.hasRoom;
-    this.decidedFor = situation;
-    this.hasRoom = room >= MIN_CONSOLE_HEIGHT;
-    return this.hasRoom !== hadRoom;
+    const layoutKey = [isPossible, innerWidth, innerHeight, nodes.filter(hasContainer).length].join();
+    if (layoutKey === this.measuredLayoutKey) return false;
+    const freeHeight = isPossible ? freeHeightBelowDiagram() : 0;
+    if (freeHeight === undefined) return false;
+    const didFit = this.fitsBelowDiagram;
+    this.measuredLayoutKey = layoutKey;
+    this.fitsBelowDiagram = freeHeight >= MIN_CONSOLE_HEIGHT;
+    return this.fitsBelowDiagram !== didFit;
   }
 }
 
 /** px; undefined until the diagram has been drawn for its present width. */
-function roomBelowStage(): number | undefined {
+function freeHeightBelowDiagram(): number | undefined {
   const stage = document.querySelector('.stage');
   const shape = document.querySelector('.shape');
   if (!stage || !shape) return undefined;
-  if (widthOf(shape) !== Math.floor(shape.getBoundingClientRect().width)) return undefined;
+  if (observedWidthOf(shape) !== Math.floor(shape.getBoundingClientRect().width)) return undefined;
   const consoleHeight = stage.querySelector<HTMLElement>('.console')?.offsetHeight;
   const bottom = stage.getBoundingClientRect().bottom + scrollY;
-  return innerHeight - bottom + (consoleHeight === undefined ? 0 : consoleHeight + MARGIN);
+  return innerHeight - bottom + (consoleHeight === undefined ? 0 : consoleHeight + CONSOLE_TOP_MARGIN_PX);
 }
 
 /** The input with the hint below it, px. */
@@ -54,7 +54,7 @@ let lastLayout = { bottom: 0, height: 0 };
  * Lets the console grow down to the edge of the window. Where that is too little, it grows further, and the page
  * scrolls along with whoever is typing, unless they have scrolled away.
  */
-export function fitConsole(pane: Element): void {
+export function fitConsoleToWindow(pane: Element): void {
   // A new console is not in the document yet.
   requestAnimationFrame(() => {
     const cols = pane.closest<HTMLElement>('.cols');
@@ -62,12 +62,14 @@ export function fitConsole(pane: Element): void {
     if (!cols || !diagram) return;
     // A stage that sticks is lower than it would be at the top of the page.
     const topInStage = pane.getBoundingClientRect().top - diagram.getBoundingClientRect().top;
-    const above = Math.ceil(cols.offsetTop + topInStage);
-    (pane as HTMLElement).style.setProperty('--above', `${above}px`);
-    const currentLayout = { bottom: above + pane.clientHeight, height: innerHeight };
+    const heightAboveConsole = Math.ceil(cols.offsetTop + topInStage);
+    (pane as HTMLElement).style.setProperty('--above', `${heightAboveConsole}px`);
+    const currentLayout = { bottom: heightAboveConsole + pane.clientHeight, height: innerHeight };
     const wasInView = lastLayout.bottom - PROMPT_HEIGHT <= scrollY + lastLayout.height;
-    const isPushed = currentLayout.bottom > lastLayout.bottom || currentLayout.height < lastLayout.height;
-    if (wasInView && isPushed && pane.matches(':focus-within')) pane.scrollIntoView({ block: 'nearest' });
+    const hasMovedTowardEdge =
+      currentLayout.bottom > lastLayout.bottom || currentLayout.height < lastLayout.height;
+    if (wasInView && hasMovedTowardEdge && pane.matches(':focus-within'))
+      pane.scrollIntoView({ block: 'nearest' });
     lastLayout = currentLayout;
   });
 }

@@ -1,4 +1,4 @@
-import { isStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/capabilities';
 import { reportsMasterDown } from '../../src/core/model/health/outage';
 import { observedPartitionOf } from '../../src/core/model/health/sides';
 import { hidesFindings } from '../../src/core/model/manual-mode';
@@ -7,29 +7,29 @@ import { keySlot } from '../../src/core/model/slots/key-slot';
 import { isReadOnly } from '../../src/core/model/sources';
 import { currentBuiltInStep } from '../../src/learn/goals/exercise-steps';
 import { localize, t } from '../l10n';
-import { currentPlan, openForm } from '../migration/draft';
+import { currentSlotMovePlan, openSlotMoveForm } from '../migration/draft';
 import { nodeTable } from '../node-table';
-import { type Child, el, type VNode } from '../rendering/elements';
-import { widthOf } from '../rendering/measure';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { observedWidthOf } from '../rendering/measure';
 import { announceSlot, slotAnnouncement } from '../slots/announcement';
-import { heatView } from '../slots/heat/heat';
-import { hottestTable } from '../slots/heat/hottest';
-import { heatLegend } from '../slots/heat/legend';
-import { heatSwitch } from '../slots/heat/switch';
+import { pollSlotHeatmapView } from '../slots/heat/heat';
+import { busiestSlotsTable } from '../slots/heat/hottest';
+import { slotHeatmapLegend } from '../slots/heat/legend';
+import { ribbonModeSwitch } from '../slots/heat/switch';
 import { slotLabel } from '../slots/labels';
 import { type SlotRun, slotRunsOf } from '../slots/owners';
-import { ribbon, slotReadout } from '../slots/ribbon';
-import { ZOOM_IN_FACTOR, zoomCenter } from '../slots/ribbon-input';
-import { tintClass } from '../slots/tints';
-import { ribbonView, showSlots } from '../slots/view';
-import { ALL_SLOTS, zoomWindow } from '../slots/window';
-import type { PageScene } from '../state/scene';
-import { heading, iconButton, textButton } from '../widgets/controls';
-import { onNodeKey } from './keys';
+import { describePointedSlot, slotRibbon } from '../slots/ribbon';
+import { ribbonZoomCenter, ZOOM_IN_FACTOR } from '../slots/ribbon-input';
+import { shardColorClass } from '../slots/tints';
+import { ribbonView, zoomRibbonToSlots } from '../slots/view';
+import { FULL_SLOT_WINDOW, zoomSlotWindow } from '../slots/window';
+import type { RenderContext } from '../state/scene';
+import { iconButton, sectionHeading, textButton } from '../widgets/controls';
+import { onDiagramKeyDown } from './keys';
 import { partitionDiagram } from './partition';
 import { sentinelDiagram } from './sentinels';
-import { shardRows } from './shard';
-import { CARD_GAP, slotBands } from './slot-bands';
+import { shardNodeCards } from './shard';
+import { SHARD_CARD_GAP_PX, slotBands } from './slot-bands';
 import { shardTiles } from './tiles';
 
 /** Minimum width of a shard's card, px. Narrower cards would cut off every node's name. */
@@ -52,57 +52,60 @@ const MAX_CARDS = 12;
 const DEFAULT_WIDTH = 700;
 
 /** The topology as a diagram, or as a table with the same information in numbers. */
-export function diagram(scene: PageScene): VNode {
-  const { snapshot, asTable, pageActions } = scene;
+export function diagram(context: RenderContext): VNode {
+  const { snapshot, asTable, pageActions } = context;
   const shape = snapshot.shape;
-  const toggle = iconButton('table', t('Show as Table'), () => pageActions.showTable(!asTable), {
+  const tableToggle = iconButton('table', t('Show as Table'), () => pageActions.showTable(!asTable), {
     kind: 'small',
     pressed: asTable,
   });
-  const split = asTable ? undefined : observedPartitionOf(snapshot);
-  const children = split
+  const partition = asTable ? undefined : observedPartitionOf(snapshot);
+  const children = partition
     ? [
-        heading('shape-title', t('What each side believes'), undefined, toggle),
-        partitionDiagram(split, scene),
+        sectionHeading('shape-title', t('What each side believes'), undefined, tableToggle),
+        partitionDiagram(partition, context),
       ]
     : shape === 'cluster' && !asTable
-      ? clusterDiagram(scene, toggle)
+      ? clusterDiagram(context, tableToggle)
       : [
-          heading(
+          sectionHeading(
             'shape-title',
-            diagramTitle(scene),
-            !asTable && shape === 'sentinel' && !isStopped(snapshot) && dimAside(describeAgreement(scene)),
-            toggle,
+            diagramTitle(context),
+            !asTable &&
+              shape === 'sentinel' &&
+              !areAllNodesStopped(snapshot) &&
+              dimHeadingNote(describeSentinelAgreement(context)),
+            tableToggle,
           ),
           asTable
-            ? nodeTable(scene)
+            ? nodeTable(context)
             : shape === 'sentinel'
-              ? sentinelDiagram(scene)
-              : replicationDiagram(scene),
+              ? sentinelDiagram(context)
+              : replicationDiagram(context),
         ];
   return el(
     'section',
     {
       key: 'shape',
-      class: shape === 'cluster' && !hasFewCards(scene) ? 'shape many-shards' : 'shape',
+      class: shape === 'cluster' && !hasFewCards(context) ? 'shape many-shards' : 'shape',
       'aria-labelledby': 'shape-title',
-      after: (section) => void widthOf(section),
-      on: { keydown: (event: KeyboardEvent) => onNodeKey(event, pageActions) },
+      after: (section) => void observedWidthOf(section),
+      on: { keydown: (event: KeyboardEvent) => onDiagramKeyDown(event, pageActions) },
     },
     ...children,
   );
 }
 
-const hasFewCards = ({ snapshot, structure }: PageScene): boolean =>
+const hasFewCards = ({ snapshot, structure }: RenderContext): boolean =>
   snapshot.exercise !== undefined || structure.shards.length <= 3;
 
-function diagramTitle({ snapshot, asTable }: PageScene): string {
+function diagramTitle({ snapshot, asTable }: RenderContext): string {
   return snapshot.shape === 'sentinel' && !asTable ? t('Who is master') : t('Nodes');
 }
 
-const dimAside = (label: string): VNode => el('span', { key: 'aside', class: 'dim plain' }, label);
+const dimHeadingNote = (label: string): VNode => el('span', { key: 'aside', class: 'dim plain' }, label);
 
-function describeAgreement({ snapshot, structure, outage, healthOf }: PageScene): string {
+function describeSentinelAgreement({ snapshot, structure, outage, healthOf }: RenderContext): string {
   const { sentinels } = structure;
   const lostMaster = outage?.lostMaster;
   if (!lostMaster || hidesFindings(snapshot)) return t('as each sentinel sees it');
@@ -120,87 +123,88 @@ function describeAgreement({ snapshot, structure, outage, healthOf }: PageScene)
 }
 
 /** A master with its replicas. */
-const replicationDiagram = (scene: PageScene): VNode =>
+const replicationDiagram = (context: RenderContext): VNode =>
   el(
     'div',
     { key: 'group', class: 'group' },
-    ...scene.structure.shards.map((shard) =>
-      el('div', { key: shard.key, class: 'shard o0' }, shardRows([shard], scene)),
+    ...context.structure.shards.map((shard) =>
+      el('div', { key: shard.key, class: 'shard o0' }, shardNodeCards([shard], context)),
     ),
   );
 
 /** The ribbon of all slots with the shards that serve them below. */
-function clusterDiagram(scene: PageScene, toggle: VNode): readonly Child[] {
-  const { structure, pageActions } = scene;
+function clusterDiagram(context: RenderContext, tableToggle: VNode): readonly VNodeChild[] {
+  const { structure, pageActions } = context;
   const { shards } = structure;
-  const runs = slotRunsOf(scene);
-  const heat = currentBuiltInStep(scene.snapshot) ? undefined : heatView(scene);
-  const width = widthOf(document.querySelector('.shape')) ?? DEFAULT_WIDTH;
+  const slotRuns = slotRunsOf(context);
+  const heat = currentBuiltInStep(context.snapshot) ? undefined : pollSlotHeatmapView(context);
+  const width = observedWidthOf(document.querySelector('.shape')) ?? DEFAULT_WIDTH;
   const cardsPerRow = (cardWidth: number) =>
-    Math.max(1, Math.floor((width + CARD_GAP) / (cardWidth + CARD_GAP)));
-  const [minWidth, minWrappedWidth] = scene.snapshot.exercise
+    Math.max(1, Math.floor((width + SHARD_CARD_GAP_PX) / (cardWidth + SHARD_CARD_GAP_PX)));
+  const [minWidth, minWrappedWidth] = context.snapshot.exercise
     ? [MIN_EXERCISE_CARD_WIDTH, MIN_EXERCISE_CARD_WIDTH]
     : [
         shards.length <= MAX_SINGLE_ROW_SHARDS ? MIN_SINGLE_ROW_CARD_WIDTH : MIN_CARD_WIDTH,
         MIN_WRAPPED_CARD_WIDTH,
       ];
-  const rows =
+  const rowCount =
     shards.length <= cardsPerRow(minWidth) ? 1 : Math.ceil(shards.length / cardsPerRow(minWrappedWidth));
   const masterIds = shards.map((s) => s.master?.id);
-  const plan = currentPlan(scene);
+  const plan = currentSlotMovePlan(context);
   const moves = typeof plan === 'object' && plan.kind === 'move' ? plan.moves : [];
   const plannedSlots = moves.reduce<readonly SlotRange[]>(
     (all, { slots }) => mergeSlotRanges(all, slots),
     [],
   );
   const cards =
-    rows === 1 || shards.length <= MAX_CARDS
+    rowCount === 1 || shards.length <= MAX_CARDS
       ? el(
           'div',
           {
             key: 'shards',
-            class: `shards${rows > 1 ? ' apart' : ''}`,
-            css: { '--columns': `${Math.ceil(shards.length / rows)}` },
+            class: `shards${rowCount > 1 ? ' apart' : ''}`,
+            css: { '--columns': `${Math.ceil(shards.length / rowCount)}` },
           },
           ...shards.map((shard, i) =>
             el(
               'div',
               {
                 key: shard.key,
-                class: `shard ${tintClass(i)}`,
+                class: `shard ${shardColorClass(i)}`,
               },
-              shardRows([shard], scene),
+              shardNodeCards([shard], context),
             ),
           ),
         )
-      : shardTiles(scene);
+      : shardTiles(context);
   // Nobody reports the slots then, which is no reason for an alarm.
-  if (isStopped(scene.snapshot)) return [heading('shape-title', t('Nodes'), undefined, toggle), cards];
+  if (areAllNodesStopped(context.snapshot))
+    return [sectionHeading('shape-title', t('Nodes'), undefined, tableToggle), cards];
   return [
-    heading(
+    sectionHeading(
       'shape-title',
       t('Slots'),
       el(
         'span',
         { key: 'readout', class: 'readout dim plain', 'data-verbatim': '' },
-        slotReadout(runs, heat?.metricView, scene.snapshot),
+        describePointedSlot(slotRuns, heat?.metricView, context.snapshot),
       ),
-      heat && heatSwitch(heat),
-      findKeyForm(runs, scene),
+      heat && ribbonModeSwitch(heat),
+      findKeyForm(slotRuns, context),
       ...zoomButtons(pageActions.redraw),
-      toggle,
+      tableToggle,
     ),
-    heat?.isChosen && heat.metricView && heatLegend(heat.metricView),
-    ribbon(runs, plannedSlots, heat?.metricView, scene),
+    heat?.isChosenByUser && heat.metricView && slotHeatmapLegend(heat.metricView),
+    slotRibbon(slotRuns, plannedSlots, heat?.metricView, context),
     el('p', { class: 'unseen', key: 'spoken', 'aria-live': 'polite' }, slotAnnouncement()),
-    rows === 1 && slotBands(runs, moves, masterIds, width),
+    rowCount === 1 && slotBands(slotRuns, moves, masterIds, width),
     cards,
-    heat?.isChosen && hottestTable(heat.metricView?.heat, runs, pageActions.redraw),
+    heat?.isChosenByUser && busiestSlotsTable(heat.metricView?.metricValues, slotRuns, pageActions.redraw),
   ];
 }
 
 /** Finds the slot of a key as servers do: if the key contains a {tag}, only that is hashed. Enter moves to the slot. */
-function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw } }: PageScene): VNode {
+function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw } }: RenderContext): VNode {
   const slot = ribbonView.key === '' ? undefined : keySlot(ribbonView.key);
   return el(
     'form',
@@ -211,7 +215,7 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
         submit: (event: SubmitEvent) => {
           event.preventDefault();
           if (slot === undefined) return;
-          showSlots(slot);
+          zoomRibbonToSlots(slot);
           redraw();
         },
       },
@@ -226,8 +230,9 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
       on: {
         input: (event: InputEvent) => {
           ribbonView.key = (event.target as HTMLInputElement).value;
-          ribbonView.cursor = ribbonView.key === '' ? undefined : keySlot(ribbonView.key);
-          if (ribbonView.cursor !== undefined) announceSlot(slotLabel(runs, ribbonView.cursor), redraw);
+          ribbonView.cursorSlot = ribbonView.key === '' ? undefined : keySlot(ribbonView.key);
+          if (ribbonView.cursorSlot !== undefined)
+            announceSlot(slotLabel(runs, ribbonView.cursorSlot), redraw);
           redraw();
         },
       },
@@ -237,7 +242,7 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
       textButton(
         t('Move…'),
         () => {
-          openForm('moveSlot', undefined, ribbonView.key);
+          openSlotMoveForm('moveSlot', undefined, ribbonView.key);
           redraw();
         },
         { key: 'move', kind: 'small' },
@@ -246,20 +251,20 @@ function findKeyForm(runs: readonly SlotRun[], { snapshot, pageActions: { redraw
 }
 
 function zoomButtons(redraw: () => void): readonly VNode[] {
-  const zoomTo = (window: typeof ALL_SLOTS) => () => {
-    ribbonView.window = window;
+  const zoomTo = (window: typeof FULL_SLOT_WINDOW) => () => {
+    ribbonView.visibleSlots = window;
     redraw();
   };
   const zoomInButton = iconButton(
     'zoom-in',
     t('Zoom in'),
-    zoomTo(zoomWindow(ribbonView.window, ZOOM_IN_FACTOR, zoomCenter())),
+    zoomTo(zoomSlotWindow(ribbonView.visibleSlots, ZOOM_IN_FACTOR, ribbonZoomCenter())),
     {
       kind: 'small',
-      disabled: ribbonView.window.count <= 32,
+      disabled: ribbonView.visibleSlots.count <= 32,
     },
   );
-  return ribbonView.window.count === SLOT_COUNT
+  return ribbonView.visibleSlots.count === SLOT_COUNT
     ? [zoomInButton]
-    : [textButton(t('All slots'), zoomTo(ALL_SLOTS), { kind: 'small' }), zoomInButton];
+    : [textButton(t('All slots'), zoomTo(FULL_SLOT_WINDOW), { kind: 'small' }), zoomInButton];
 }

@@ -26,33 +26,36 @@ export function findNeighborIndex(
   const centerOf = (box: Box) => [box.left + box.width / 2, box.top + box.height / 2] as const;
   const [x, y] = centerOf(start);
   // A card that is only indented is not beside this one.
-  const edge = Math.abs(dx * start.width + dy * start.height) / 2;
+  const minDistance = Math.abs(dx * start.width + dy * start.height) / 2;
   let best: { readonly index: number; readonly cost: number } | undefined;
   for (const [index, box] of boxes.entries()) {
     const [bx, by] = centerOf(box);
-    const along = dx * (bx - x) + dy * (by - y);
-    const across = Math.abs(dy * (bx - x)) + Math.abs(dx * (by - y));
-    if (along > edge && along + 2 * across < (best?.cost ?? Number.POSITIVE_INFINITY)) {
-      best = { index, cost: along + 2 * across };
+    const distanceAlong = dx * (bx - x) + dy * (by - y);
+    const distanceAcross = Math.abs(dy * (bx - x)) + Math.abs(dx * (by - y));
+    if (
+      distanceAlong > minDistance &&
+      distanceAlong + 2 * distanceAcross < (best?.cost ?? Number.POSITIVE_INFINITY)
+    ) {
+      best = { index, cost: distanceAlong + 2 * distanceAcross };
     }
   }
   return best?.index;
 }
 
 /** Arrow keys move between the nodes of the diagram; Escape returns to the activity. */
-export function onNodeKey(event: KeyboardEvent, { showInSidePanel }: PageActions): void {
-  const current = (event.target as Element).closest<HTMLElement>('[data-node]');
-  if (!current) return;
+export function onDiagramKeyDown(event: KeyboardEvent, { showInSidePanel }: PageActions): void {
+  const focusedNode = (event.target as Element).closest<HTMLElement>('[data-node]');
+  if (!focusedNode) return;
   if (event.key === 'Escape') showInSidePanel({ kind: 'activity' });
   const nodeElements = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[data-node]')];
   const nextIndex = findNeighborIndex(
     nodeElements.map((one) => (one.closest('.node') ?? one).getBoundingClientRect()),
-    nodeElements.indexOf(current),
+    nodeElements.indexOf(focusedNode),
     event.key,
   );
   if (nextIndex === undefined) return;
   event.preventDefault();
-  current.tabIndex = -1;
+  focusedNode.tabIndex = -1;
   const target = nodeElements[nextIndex];
   if (!target) return;
   target.tabIndex = 0;

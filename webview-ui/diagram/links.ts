@@ -2,7 +2,7 @@ import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { masterOf, type Shard, shardMasterOf } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 import { isShownAsDown } from './node-mark';
 
 /** Duration of the dashes' animation, s: the more bytes, the faster, up to what the eye can follow. */
@@ -13,13 +13,13 @@ const dashAnimationSeconds = (bytesPerSecond: number): number =>
  * Bytes per second below which nothing but the servers themselves writes: an idle master sends a PING of 14 bytes, and
  * passes on what each sentinel publishes every 2 s, 134 bytes with short addresses (measured on Redis 7.0.15).
  */
-const idleRate = (sentinelCount: number): number => 15 + 200 * sentinelCount;
+const idleReplicationBytesPerSecond = (sentinelCount: number): number => 15 + 200 * sentinelCount;
 
 /** The node from which a replica receives data right now. For a replica that was not asked, the others tell. */
-function sourceOf(
+function replicationSourceOf(
   node: NodeSnapshot,
   shards: readonly Shard[],
-  { snapshot }: PageScene,
+  { snapshot }: RenderContext,
 ): NodeSnapshot | undefined {
   const peerReport = peerReportOn(node, snapshot);
   const shard = shards.find(({ replicas }) => replicas.includes(node));
@@ -40,17 +40,17 @@ function sourceOf(
 export function replicationArrows(
   indents: ReadonlyMap<NodeSnapshot, number>,
   shards: readonly Shard[],
-  scene: PageScene,
+  context: RenderContext,
 ): VNode[] {
   const rows = [...indents.keys()];
   const arrows = rows.flatMap((node, to) => {
-    const source = sourceOf(node, shards, scene);
+    const source = replicationSourceOf(node, shards, context);
     const from = source ? rows.indexOf(source) : -1;
     return source && from >= 0 && from !== to ? { node, source, from, to } : [];
   });
-  const lanes = [...new Set(arrows.map(({ source }) => source))];
+  const sourcesByLane = [...new Set(arrows.map(({ source }) => source))];
   return arrows.map(({ node, source, from, to }) => {
-    const rate = scene.history.of(source.id, 'bytesPerSecond')?.last?.value ?? 0;
+    const rate = context.history.of(source.id, 'bytesPerSecond')?.last?.value ?? 0;
     const isLongest = !arrows.some((other) => other.from === from && (other.to - to) * (to - from) > 0);
     return el(
       'i',
@@ -60,12 +60,12 @@ export function replicationArrows(
         css: {
           'grid-row': `${Math.min(from, to) + 1} / ${Math.max(from, to) + 1}`,
           '--indent': `${indents.get(node)}`,
-          '--lane': `${lanes.indexOf(source)}`,
+          '--lane': `${sourcesByLane.indexOf(source)}`,
         },
       },
       // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
       isLongest &&
-        rate > idleRate(scene.structure.sentinels.length) &&
+        rate > idleReplicationBytesPerSecond(context.structure.sentinels.length) &&
         el('i', { class: 'dashes', css: { '--pace': `${dashAnimationSeconds(rate).toFixed(1)}s` } }),
     );
   });

@@ -1,42 +1,44 @@
 import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import { containerCapabilities, displayRoleOf, nodeCapabilities } from '../../src/core/model/capabilities';
-import { ownSlots } from '../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../src/core/model/cluster-facts';
 import { formatBytes } from '../../src/core/model/format';
-import { describeNode, describeUnusualState } from '../../src/core/model/health/describe';
+import { describeNode, describeUnusualNodeState } from '../../src/core/model/health/describe';
 import { containerExitCode } from '../../src/core/model/health/outage';
-import { isBeingWired } from '../../src/core/model/manual-mode';
+import { awaitsManualWiring } from '../../src/core/model/manual-mode';
 import { shortNodeName } from '../../src/core/model/node-names';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { lagBytes, masterOf, nodeAddressOf, observedRole } from '../../src/core/model/topology';
-import { keyMark } from '../console/key-path';
-import { formatNumber, localize, t } from '../l10n';
-import { currentPlan } from '../migration/draft';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { keyPathBadge } from '../console/key-path';
+import { formatLocalNumber, localize, t } from '../l10n';
+import { currentSlotMovePlan } from '../migration/draft';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { nodeSparkline } from '../throughput-chart';
-import { iconButton, openMenu, textButton } from '../widgets/controls';
+import { iconButton, openContextMenu, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { levelLabel } from '../widgets/marks';
-import { consoleMark, isShownAsDown, isStoppedWithTopology, nodeMark } from './node-mark';
+import { healthLevelName } from '../widgets/marks';
+import { consoleNodeIndicator, isShownAsDown, isStoppedWithTopology, nodeStateIcon } from './node-mark';
 
 /**
  * A node's card. Clicking it shows the node's details; its context menu has the node's actions.
  * @param indent 0 for a master, 1 for its replicas, and more for replicas of replicas
  */
-export function nodeCard(node: NodeSnapshot, scene: PageScene, indent = 0): VNode {
-  const { snapshot, selected, outage, pageActions } = scene;
-  const { level } = scene.healthOf(node);
+export function nodeCard(node: NodeSnapshot, renderContext: RenderContext, indent = 0): VNode {
+  const { snapshot, selectedNode, outage, pageActions } = renderContext;
+  const { level } = renderContext.healthOf(node);
   const role = peerReportOn(node, snapshot)?.role ?? displayRoleOf(node);
   const isSuccessor = outage?.heir === node;
   const isNodeDown = isShownAsDown(node, snapshot);
-  const isStoppedWithAll = isStoppedWithTopology(node, scene);
+  const isStoppedWithAll = isStoppedWithTopology(node, renderContext);
   const isActiveMaster = role === 'master' && !isNodeDown;
-  const keyMarker = keyMark(node, scene);
+  const keyBadge = keyPathBadge(node, renderContext);
   const detailLines = [
-    ...firstLines(node, keyMarker, scene),
+    ...addressOrKeyBadgeLines(node, keyBadge, renderContext),
     // The header starts them all.
-    ...(isStoppedWithAll ? [] : withStartButton(cardDetailLines(node, scene, indent > 1), node, scene)),
+    ...(isStoppedWithAll
+      ? []
+      : withStartButton(cardDetailLines(node, renderContext, indent > 1), node, renderContext)),
   ];
   const classes = [
     'node',
@@ -44,9 +46,9 @@ export function nodeCard(node: NodeSnapshot, scene: PageScene, indent = 0): VNod
     level,
     isActiveMaster && 'leads',
     isStoppedWithAll ? 'resting' : isNodeDown && 'down',
-    isNodeDown && (scene.doing || scene.health.level === 'off') && 'expected',
-    selected === node && 'sel',
-    keyMarker && 'passed',
+    isNodeDown && (renderContext.operationTitle || renderContext.health.level === 'off') && 'expected',
+    selectedNode === node && 'sel',
+    keyBadge && 'passed',
     isSuccessor && 'heir',
   ];
   const capabilities = nodeCapabilities(role, node, snapshot);
@@ -72,18 +74,18 @@ export function nodeCard(node: NodeSnapshot, scene: PageScene, indent = 0): VNod
       },
     },
     isActiveMaster && icon('crown', 'crown'),
-    nodeMark(node, isActiveMaster, scene),
+    nodeStateIcon(node, isActiveMaster, renderContext),
     el(
       'div',
       { class: 'top' },
-      nameButton(node, scene),
-      el('span', { class: 'role' }, cardRoleLabel(node, scene)),
-      el('span', { class: 'right' }, isSuccessor ? t('taking over') : unusualStateLabel(node, scene)),
+      nameButton(node, renderContext),
+      el('span', { class: 'role' }, cardRoleLabel(node, renderContext)),
+      el('span', { class: 'right' }, isSuccessor ? t('taking over') : unusualStateLabel(node, renderContext)),
       el(
         'span',
         { class: 'tools' },
         // While the console is open, a click on the card must not open a terminal by accident.
-        !scene.consoleNode &&
+        !renderContext.consoleNode &&
           capabilities.includes('reachable') &&
           iconButton(
             'terminal',
@@ -95,44 +97,45 @@ export function nodeCard(node: NodeSnapshot, scene: PageScene, indent = 0): VNod
             { kind: 'small', key: 'cli' },
           ),
         node.container &&
-          iconButton('ellipsis', t('More actions on {0}', node.name), openMenu, {
+          iconButton('ellipsis', t('More actions on {0}', node.name), openContextMenu, {
             kind: 'small',
             key: 'menu',
           }),
       ),
     ),
     ...detailLines.map((line, i) => el('div', { key: `line ${i}`, class: 'more' }, ...line)),
-    scene.consoleNode === node && consoleMark(),
+    renderContext.consoleNode === node && consoleNodeIndicator(),
   );
 }
 
 /** The address. A key's mark takes its place, so that the card keeps its size, unless a learner still needs it. */
-function firstLines(
+function addressOrKeyBadgeLines(
   node: NodeSnapshot,
-  keyMarker: VNode | undefined,
-  { snapshot, healthOf }: PageScene,
+  keyBadge: VNode | undefined,
+  { snapshot, healthOf }: RenderContext,
 ): CardLines {
-  if (keyMarker) return isBeingWired(snapshot) ? [[addressLabel(node)], [keyMarker]] : [[keyMarker]];
+  if (keyBadge) return awaitsManualWiring(snapshot) ? [[addressLabel(node)], [keyBadge]] : [[keyBadge]];
   const { level } = healthOf(node);
   // A sentinel's card is narrow: with both its problem and its address, all cards would grow in a failover.
-  const isFull = !snapshot.exercise && node.answer.kind === 'sentinel' && level !== 'ok' && level !== 'off';
-  return isFull || nodeAddressOf(node) === undefined ? [] : [[addressLabel(node)]];
+  const lacksRoomForAddress =
+    !snapshot.exercise && node.answer.kind === 'sentinel' && level !== 'ok' && level !== 'off';
+  return lacksRoomForAddress || nodeAddressOf(node) === undefined ? [] : [[addressLabel(node)]];
 }
 
 /** A node that does not respond has no role, unless the others name one. */
-function cardRoleLabel(node: NodeSnapshot, { snapshot }: PageScene): string {
+function cardRoleLabel(node: NodeSnapshot, { snapshot }: RenderContext): string {
   const role = peerReportOn(node, snapshot)?.role ?? observedRole(node);
   if (role === 'master') return t('master');
   return role === 'replica' ? t('replica') : '';
 }
 
-type CardLines = readonly (readonly Child[])[];
+type CardLines = readonly (readonly VNodeChild[])[];
 
 /** Adds a button to the first line of a node that is stopped. */
 function withStartButton(
   detailLines: CardLines,
   node: NodeSnapshot,
-  { pageActions, engineProblem, runningAction, runningDrill }: PageScene,
+  { pageActions, engineProblem, runningActionOf, runningDrill }: RenderContext,
 ): CardLines {
   if (!containerCapabilities(node).includes('startable') || runningDrill?.victim === node.name)
     return detailLines;
@@ -145,17 +148,21 @@ function withStartButton(
     icon: 'debug-start',
     kind: 'second',
     title: t('Start {0}', node.name),
-    disabled: engineProblem !== undefined || (runningAction(node.id) ?? runningAction())?.kind === 'running',
+    disabled:
+      engineProblem !== undefined || (runningActionOf(node.id) ?? runningActionOf())?.kind === 'running',
   });
   return [[...(detailLines[0] ?? []), button], ...detailLines.slice(1)];
 }
 
-function nameButton(node: NodeSnapshot, { snapshot, healthOf, structure, selected }: PageScene): VNode {
+function nameButton(
+  node: NodeSnapshot,
+  { snapshot, healthOf, structure, selectedNode }: RenderContext,
+): VNode {
   const label = t(
     '{0}: {1} ({2})',
     node.name,
     localize(describeNode(node, snapshot)),
-    levelLabel(healthOf(node).level),
+    healthLevelName(healthOf(node).level),
   );
   const firstNode = structure.shards[0]?.master ?? structure.shards[0]?.replicas[0] ?? structure.sentinels[0];
   const shortName = shortNodeName(node, snapshot);
@@ -168,17 +175,17 @@ function nameButton(node: NodeSnapshot, { snapshot, healthOf, structure, selecte
       'aria-label': snapshot.exercise ? `${label} ${nodeAddressOf(node) ?? ''}` : label,
       title: node.name,
       // Only one node is in the tab order; arrow keys move to the others (keys.ts).
-      tabindex: (selected ?? firstNode) === node ? '0' : '-1',
+      tabindex: (selectedNode ?? firstNode) === node ? '0' : '-1',
     },
-    ...nameParts(node, snapshot),
+    ...nodeNameParts(node, snapshot),
   );
 }
 
 /** All nodes start with the topology's name. If space is short, only the rest is shown, which tells them apart. */
-export function nameParts(
+export function nodeNameParts(
   { name, intended }: NodeSnapshot,
-  snapshot: Pick<PageScene['snapshot'], 'name'>,
-): readonly Child[] {
+  snapshot: Pick<RenderContext['snapshot'], 'name'>,
+): readonly VNodeChild[] {
   // In a topology called “sentinel”, only a number would be left.
   if (intended === 'sentinel' && /^[\d:]+$/.test(name.slice(snapshot.name.length + 1))) return [name];
   const prefix =
@@ -187,37 +194,40 @@ export function nameParts(
 }
 
 /** A node's state if it is unusual, short enough to fit beside its name. */
-function unusualStateLabel(node: NodeSnapshot, { healthOf }: PageScene): string {
-  const unusual = describeUnusualState(node);
+function unusualStateLabel(node: NodeSnapshot, { healthOf }: RenderContext): string {
+  const unusualState = describeUnusualNodeState(node);
   // In these cases, a line of its own says the same at greater length.
-  if (!unusual || node.answer.kind === 'notAsked') return '';
-  return node.answer.kind === 'data' && healthOf(node).sentence.key.startsWith(unusual.key)
+  if (!unusualState || node.answer.kind === 'notAsked') return '';
+  return node.answer.kind === 'data' && healthOf(node).sentence.key.startsWith(unusualState.key)
     ? ''
-    : localize(unusual);
+    : localize(unusualState);
 }
 
 /** A node's figures and, in a Swarm, its machine. */
-function cardDetailLines(node: NodeSnapshot, scene: PageScene, isChained: boolean): CardLines {
+function cardDetailLines(node: NodeSnapshot, renderContext: RenderContext, isChained: boolean): CardLines {
   const { machine, machineIsAway } = node.container ?? {};
-  const source = isChained ? masterOf(node, scene.snapshot) : undefined;
-  const chain = source ? [[t('replica of {0}', shortNodeName(source, scene.snapshot))]] : [];
-  const detailLines = [...chain, ...figureLines(node, scene)];
+  const source = isChained ? masterOf(node, renderContext.snapshot) : undefined;
+  const sourceLines = source ? [[t('replica of {0}', shortNodeName(source, renderContext.snapshot))]] : [];
+  const detailLines = [...sourceLines, ...statisticLines(node, renderContext)];
   // If it is away, the figures say so.
   if (machine === undefined || machineIsAway) return detailLines;
-  const last = node.answer.kind === 'data' ? (detailLines.at(-1) ?? []) : [];
-  return [...(last.length > 0 ? detailLines.slice(0, -1) : detailLines), [...last, el('span', {}, machine)]];
+  const lastLine = node.answer.kind === 'data' ? (detailLines.at(-1) ?? []) : [];
+  return [
+    ...(lastLine.length > 0 ? detailLines.slice(0, -1) : detailLines),
+    [...lastLine, el('span', {}, machine)],
+  ];
 }
 
 /** A narrow card breaks the address before the colon, not inside the port. */
-function addressLabel(node: NodeSnapshot): Child {
+function addressLabel(node: NodeSnapshot): VNodeChild {
   const [host = '', port = ''] = (nodeAddressOf(node) ?? '').split(/(?=:\d+$)/);
   return el('span', { class: 'address' }, host, el('wbr', {}), port);
 }
 
 /** If the node has a problem, that replaces the first figures. */
-function figureLines(node: NodeSnapshot, scene: PageScene): CardLines {
+function statisticLines(node: NodeSnapshot, renderContext: RenderContext): CardLines {
   const { answer, container } = node;
-  const { level, sentence } = scene.healthOf(node);
+  const { level, sentence } = renderContext.healthOf(node);
   const problemLine =
     level !== 'ok' && level !== 'off'
       ? [el('span', { class: 'fails', title: localize(sentence) }, localize(sentence))]
@@ -225,34 +235,43 @@ function figureLines(node: NodeSnapshot, scene: PageScene): CardLines {
   if (answer.kind === 'sentinel') return problemLine ? [problemLine] : [];
   // The word beside the name says it all.
   if (container?.state === 'paused' || container?.state === 'created') return [];
-  const reportedSlotCount = countSlots(peerReportOn(node, scene.snapshot)?.slots ?? []);
-  if (reportedSlotCount > 0) return [[t('{0} slots', formatNumber(reportedSlotCount))], [localize(sentence)]];
+  const reportedSlotCount = countSlots(peerReportOn(node, renderContext.snapshot)?.slots ?? []);
+  if (reportedSlotCount > 0)
+    return [[t('{0} slots', formatLocalNumber(reportedSlotCount))], [localize(sentence)]];
   if (answer.kind !== 'data') return [unreachableLine(node, localize(sentence))];
   const { replication, server, cluster } = answer;
-  const offset = el('span', {}, t('offset {0}', formatNumber(replication.offset)));
+  const offsetLabel = el('span', {}, t('offset {0}', formatLocalNumber(replication.offset)));
   if (replication.role === 'replica') {
-    const lag = lagBytes(node, scene.snapshot);
+    const lag = lagBytes(node, renderContext.snapshot);
     const linkText = lag ? t('{0} behind', formatBytes(lag)) : localize(sentence);
-    const state = problemLine ?? [level === 'ok' && el('span', {}, linkText)];
+    const stateLine = problemLine ?? [level === 'ok' && el('span', {}, linkText)];
     // On a shard's card, the two would wrap and unwrap as the lag changes.
-    return cluster ? [state, [offset]] : [[...state, offset]];
+    return cluster ? [stateLine, [offsetLabel]] : [[...stateLine, offsetLabel]];
   }
-  const keys = t('{0} keys', formatNumber(server.keys));
-  const rate = scene.snapshot.exercise
+  const keyCountLabel = t('{0} keys', formatLocalNumber(server.keys));
+  const rateParts = renderContext.snapshot.exercise
     ? []
     : [
-        el('span', { class: 'wide' }, t('{0}/s', formatNumber(server.opsPerSecond))),
-        nodeSparkline(node.id, scene),
+        el('span', { class: 'wide' }, t('{0}/s', formatLocalNumber(server.opsPerSecond))),
+        nodeSparkline(node.id, renderContext),
       ];
-  if (!cluster) return [problemLine ? [...problemLine, offset] : [el('span', {}, keys), offset, ...rate]];
+  if (!cluster)
+    return [
+      problemLine
+        ? [...problemLine, offsetLabel]
+        : [el('span', {}, keyCountLabel), offsetLabel, ...rateParts],
+    ];
   return [
-    problemLine ?? [el('span', {}, slotCountLabel(node, scene)), el('span', { class: 'wide' }, keys)],
-    [offset, ...rate],
+    problemLine ?? [
+      el('span', {}, slotCountLabel(node, renderContext)),
+      el('span', { class: 'wide' }, keyCountLabel),
+    ],
+    [offsetLabel, ...rateParts],
   ];
 }
 
 /** The line for a node that is not responding: how its container exited, or the reason. */
-function unreachableLine({ container, answer }: NodeSnapshot, sentence: string): readonly Child[] {
+function unreachableLine({ container, answer }: NodeSnapshot, sentence: string): readonly VNodeChild[] {
   const code = containerExitCode(container);
   if (answer.kind !== 'unreachable') return [code === undefined ? sentence : t('exit code {0}', code)];
   const reason = answer.failure || answer.reason === 'cutOff' ? sentence : answer.cause;
@@ -260,14 +279,14 @@ function unreachableLine({ container, answer }: NodeSnapshot, sentence: string):
 }
 
 /** How many slots a master has and, if a form is open, how many it would have. */
-function slotCountLabel(node: NodeSnapshot, scene: PageScene): string {
-  const currentCount = countSlots(ownSlots(node));
-  const plan = currentPlan(scene);
+function slotCountLabel(node: NodeSnapshot, renderContext: RenderContext): string {
+  const currentCount = countSlots(claimedSlotsOf(node));
+  const plan = currentSlotMovePlan(renderContext);
   const plannedCount =
     typeof plan === 'object' && plan.kind === 'move'
       ? plan.shares.find(({ id }) => id === node.id)?.after
       : undefined;
   return plannedCount === undefined || plannedCount === currentCount
-    ? t('{0} slots', formatNumber(currentCount))
-    : t('{0} → {1} slots', formatNumber(currentCount), formatNumber(plannedCount));
+    ? t('{0} slots', formatLocalNumber(currentCount))
+    : t('{0} → {1} slots', formatLocalNumber(currentCount), formatLocalNumber(plannedCount));
 }

@@ -1,6 +1,6 @@
 import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import { clientRefusalReason } from '../../src/core/model/answers/refusals';
-import { isStopped } from '../../src/core/model/capabilities';
+import { areAllNodesStopped } from '../../src/core/model/capabilities';
 import { containerHealth } from '../../src/core/model/health/node-health';
 import type {
   HealthLevel,
@@ -9,8 +9,8 @@ import type {
   UnreachableReason,
 } from '../../src/core/model/snapshot';
 import { t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { type IconName, icon } from '../widgets/icons';
 
 /** The reasons for which nothing has replied. */
@@ -26,11 +26,11 @@ export function isShownAsDown(node: NodeSnapshot, snapshot: TopologySnapshot): b
 }
 
 /** Whether a node is stopped along with its whole topology, which is no failure. */
-export const isStoppedWithTopology = (node: NodeSnapshot, { snapshot, healthOf }: PageScene): boolean =>
-  healthOf(node).level === 'off' && isStopped(snapshot);
+export const isStoppedWithTopology = (node: NodeSnapshot, { snapshot, healthOf }: RenderContext): boolean =>
+  healthOf(node).level === 'off' && areAllNodesStopped(snapshot);
 
 /** Icons that replace the node's dot, so that its state does not depend on color alone. */
-const GLYPHS: Readonly<Record<Exclude<HealthLevel, 'ok'>, IconName>> = {
+const ICON_BY_LEVEL: Readonly<Record<Exclude<HealthLevel, 'ok'>, IconName>> = {
   warning: 'warning',
   error: 'error',
   off: 'error',
@@ -38,18 +38,18 @@ const GLYPHS: Readonly<Record<Exclude<HealthLevel, 'ok'>, IconName>> = {
 };
 
 /** The symbol of a node's state. A master that is well has only its crown. */
-export function nodeMark(node: NodeSnapshot, isMaster: boolean, scene: PageScene): Child {
-  const level = scene.outage?.heir === node ? 'pending' : scene.healthOf(node).level;
-  const glyph = (glyphLevel: keyof typeof GLYPHS): VNode =>
-    el('span', { key: `mark ${glyphLevel}`, class: `glyph ${glyphLevel}` }, icon(GLYPHS[glyphLevel]));
+export function nodeStateIcon(node: NodeSnapshot, isMaster: boolean, context: RenderContext): VNodeChild {
+  const level = context.outage?.heir === node ? 'pending' : context.healthOf(node).level;
+  const glyph = (glyphLevel: keyof typeof ICON_BY_LEVEL): VNode =>
+    el('span', { key: `mark ${glyphLevel}`, class: `glyph ${glyphLevel}` }, icon(ICON_BY_LEVEL[glyphLevel]));
   if (level === 'warning' || level === 'error') return glyph(level);
   if (isMaster) return undefined;
-  if (level === 'off' && isShownAsDown(node, scene.snapshot) && !isStoppedWithTopology(node, scene))
+  if (level === 'off' && isShownAsDown(node, context.snapshot) && !isStoppedWithTopology(node, context))
     return glyph(level);
   // A spinner would promise an answer.
   if (level === 'pending' && node.answer.kind !== 'notAsked') return glyph(level);
   return el('i', { key: 'mark', class: level === 'ok' ? 'dot ok' : 'dot off' });
 }
 
-export const consoleMark = (): VNode =>
+export const consoleNodeIndicator = (): VNode =>
   el('i', { key: 'console', class: 'console-mark', title: t('The console is on this node') });

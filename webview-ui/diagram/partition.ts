@@ -1,4 +1,4 @@
-import { sideNameList } from '../../src/core/model/health/describe-split';
+import { partitionSideNameList } from '../../src/core/model/health/describe-split';
 import {
   describeUncoveredSlots,
   type ObservedPartition,
@@ -8,30 +8,30 @@ import {
 import { isMajority } from '../../src/core/model/sizes';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { type Shard, shardNodesOf } from '../../src/core/model/topology';
-import { describeWrites } from '../../src/core/model/write-count';
+import { describeWriteCount } from '../../src/core/model/write-count';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import { shardTints, tintClass } from '../slots/tints';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { shardColorClass, shardColorIndexes } from '../slots/tints';
+import type { RenderContext } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
 import { withUnbreakableNames } from '../widgets/whole-names';
 import { nodeCard } from './node-card';
-import { shardRows } from './shard';
+import { shardNodeCards } from './shard';
 import { shardTiles } from './tiles';
 
 /** A side with more shards than this shows them as tiles. */
 const MAX_SHARDS = 6;
 
 /** The two sides of a partition, each with what it believes and its nodes, and the line between them. */
-export function partitionDiagram(split: ObservedPartition, scene: PageScene): VNode {
-  const [cutOff, rest] = split.sides;
+export function partitionDiagram(partition: ObservedPartition, context: RenderContext): VNode {
+  const [cutOffSide, otherSide] = partition.sides;
   return el(
     'div',
     { key: 'partition', class: 'partition' },
-    sidePane('cut-off', t('Cut off'), cutOff, split, scene),
+    sidePane('cut-off', t('Cut off'), cutOffSide, partition, context),
     el('p', { class: 'cut-line' }, t('Only clients cross this line')),
-    sidePane('rest', t('The other nodes'), rest, split, scene),
+    sidePane('rest', t('The other nodes'), otherSide, partition, context),
   );
 }
 
@@ -39,24 +39,24 @@ function sidePane(
   key: string,
   title: string,
   partitionSide: PartitionSide,
-  split: ObservedPartition,
-  scene: PageScene,
+  partition: ObservedPartition,
+  context: RenderContext,
 ): VNode {
-  const { snapshot, structure } = scene;
+  const { snapshot, structure } = context;
   const isOnSide = (node: NodeSnapshot | undefined): boolean =>
     partitionSide.nodes.some((one) => one === node);
-  const tints = shardTints(structure.shards, split);
+  const tints = shardColorIndexes(structure.shards, partition);
   const shards = structure.shards
     .map((shard, i): Shard & { readonly tint: string } => ({
       key: shard.key,
       master: isOnSide(shard.master) ? shard.master : undefined,
       replicas: shard.replicas.filter(isOnSide),
-      tint: tintClass(snapshot.shape === 'cluster' ? (tints[i] ?? i) : 0),
+      tint: shardColorClass(snapshot.shape === 'cluster' ? (tints[i] ?? i) : 0),
     }))
     .filter((shard) => shardNodesOf(shard).length > 0);
   // A master on the other side is not down.
   const isBroken = (part: Shard): boolean =>
-    structure.shards.some((whole) => whole.key === part.key && scene.isBroken(whole));
+    structure.shards.some((whole) => whole.key === part.key && context.isBroken(whole));
   const sentinels = structure.sentinels.filter(isOnSide);
   return el(
     'div',
@@ -65,50 +65,53 @@ function sidePane(
       'div',
       { class: 'beliefs' },
       el('h3', { id: `side-${key}` }, title),
-      beliefList(partitionSide, split, scene),
+      sideViewList(partitionSide, partition, context),
     ),
     el(
       'div',
       { class: `members of-${snapshot.shape}` },
       ...(shards.length > MAX_SHARDS
-        ? [shardTiles({ ...scene, structure: { shards, sentinels }, isBroken })]
+        ? [shardTiles({ ...context, structure: { shards, sentinels }, isBroken })]
         : shards.map((shard) =>
             el(
               'div',
               { key: shard.key, class: `shard ${shard.tint}${shard.master ? '' : ' masterless'}` },
-              shardRows([shard], scene),
+              shardNodeCards([shard], context),
             ),
           )),
-      ...partitionSide.nodes.map((node) => soleWritesNote(node, split, scene)),
+      ...partitionSide.nodes.map((node) => unreplicatedWritesNote(node, partition, context)),
       sentinels.length > 0 &&
         el(
           'ul',
           { key: 'sentinels', class: 'watchmen o0', 'aria-label': t('Sentinels') },
-          ...sentinels.map((node) => nodeCard(node, scene)),
+          ...sentinels.map((node) => nodeCard(node, context)),
         ),
     ),
   );
 }
 
-const namesOf = (nodes: readonly NodeSnapshot[]): string => localize(sideNameList(nodes)) || t('none');
+const namesOf = (nodes: readonly NodeSnapshot[]): string =>
+  localize(partitionSideNameList(nodes)) || t('none');
 
-function beliefList(
+function sideViewList(
   partitionSide: PartitionSide,
-  { rivals }: ObservedPartition,
-  { snapshot }: PageScene,
+  { rivalMasters }: ObservedPartition,
+  { snapshot }: RenderContext,
 ): VNode {
   const { masters, down, votes } = partitionSide;
   const uncovered = describeUncoveredSlots(partitionSide);
   const isCluster = snapshot.shape === 'cluster';
-  const row = (label: string, value: string, className?: string): Child[] => [
+  const row = (label: string, value: string, className?: string): VNodeChild[] => [
     el('dt', {}, label),
     el('dd', { class: className }, ...withUnbreakableNames(value)),
   ];
   // Of many masters, those matter about which the sides disagree.
-  const disputed = rivals.flatMap((pair) => pair.masters);
-  const ordered = masters.toSorted((a, b) => Number(disputed.includes(b)) - Number(disputed.includes(a)));
+  const disputedMasters = rivalMasters.flatMap((pair) => pair.masters);
+  const orderedMasters = masters.toSorted(
+    (a, b) => Number(disputedMasters.includes(b)) - Number(disputedMasters.includes(a)),
+  );
   // After a failover, the sides of a cluster know different masters, so their counts do not add up.
-  const count =
+  const votesLabel =
     votes &&
     (isCluster
       ? t('{0} of the {1} masters that it knows', votes.here, votes.all)
@@ -116,12 +119,14 @@ function beliefList(
   return el(
     'dl',
     {},
-    ...row(isCluster ? t('Masters') : t('Master'), namesOf(ordered), 'believed'),
+    ...row(isCluster ? t('Masters') : t('Master'), namesOf(orderedMasters), 'believed'),
     ...row(t('Considers down'), namesOf(down)),
-    ...(count
+    ...(votesLabel
       ? row(
           isCluster ? t('Reaches') : t('Votes'),
-          isMajority(votes.here, votes.all) ? t('a majority ({0})', count) : t('no majority ({0})', count),
+          isMajority(votes.here, votes.all)
+            ? t('a majority ({0})', votesLabel)
+            : t('no majority ({0})', votesLabel),
         )
       : []),
     ...(uncovered ? row(t('Cluster down'), localize(uncovered)) : []),
@@ -129,22 +134,22 @@ function beliefList(
 }
 
 /** The count changes every second, so it is no live region. */
-function soleWritesNote(
+function unreplicatedWritesNote(
   node: NodeSnapshot,
-  split: ObservedPartition,
-  { snapshot, runningDrill, pageActions }: PageScene,
-): Child {
-  const successor = successorAcrossPartition(node, split);
+  partition: ObservedPartition,
+  { snapshot, runningDrill, pageActions }: RenderContext,
+): VNodeChild {
+  const successor = successorAcrossPartition(node, partition);
   if (!node.soleWrites || !successor) return undefined;
-  const isLeftToRedis = Boolean(snapshot.exercise ?? runningDrill);
+  const healsWithoutBackup = Boolean(snapshot.exercise ?? runningDrill);
   return el(
     'p',
     { key: `writes ${node.id}`, class: 'sole-writes' },
-    el('strong', {}, localize(describeWrites(node.soleWrites))),
+    el('strong', {}, localize(describeWriteCount(node.soleWrites))),
     ...withUnbreakableNames(
       t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
     ),
-    !isLeftToRedis &&
+    !healsWithoutBackup &&
       el('span', { class: 'way-back' }, t('{0} keeps them in a backup.', actionLabel('heal'))),
     // Reading them holds up clients for a moment, which a drill would measure.
     !runningDrill &&

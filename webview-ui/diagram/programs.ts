@@ -1,11 +1,11 @@
-import { isBeingDemoted } from '../../src/core/model/health/node-health';
+import { isBeingDemotedBySentinels } from '../../src/core/model/health/node-health';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import type { ProgramPosition } from '../../src/drills/programs/forwarded/program-positions';
-import { programTitle } from '../../src/drills/programs/program-impact';
+import type { ProgramNodeUsage } from '../../src/drills/programs/forwarded/program-positions';
+import { programSentenceSubject } from '../../src/drills/programs/program-impact';
 import { localize, t } from '../l10n';
 import { el, svg, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 import { statusIcon } from '../widgets/marks';
 import { withUnbreakableNames } from '../widgets/whole-names';
 
@@ -21,8 +21,8 @@ interface ProgramCard {
 }
 
 /** The diagram, and during a drill the user's programs beside it, each with a line to the nodes that it uses. */
-export function withPrograms(diagram: VNode, scene: PageScene): VNode {
-  const cards = scene.asTable ? [] : cardsOf(scene);
+export function withClientProgramCards(diagram: VNode, context: RenderContext): VNode {
+  const cards = context.asTable ? [] : programCardsOf(context);
   // The diagram keeps its element, and so the focus, when a drill begins.
   if (cards.length === 0) return el('div', { key: 'diagram', class: 'diagram' }, diagram);
   const visibleCards = cards.slice(0, MAX_CARDS);
@@ -30,9 +30,9 @@ export function withPrograms(diagram: VNode, scene: PageScene): VNode {
     'div',
     {
       key: 'diagram',
-      class: `diagram drilled${scene.snapshot.shape === 'cluster' ? '' : ' beside'}`,
+      class: `diagram drilled${context.snapshot.shape === 'cluster' ? '' : ' beside'}`,
       // New elements are not in the document yet.
-      after: (container) => void requestAnimationFrame(() => routeLines(container)),
+      after: (container) => void requestAnimationFrame(() => layOutConnectorPaths(container)),
     },
     diagram,
     el(
@@ -45,12 +45,12 @@ export function withPrograms(diagram: VNode, scene: PageScene): VNode {
     svg(
       'svg',
       { key: 'lines', class: 'program-lines', 'aria-hidden': 'true' },
-      ...visibleCards.flatMap(({ lines }, card) =>
+      ...visibleCards.flatMap(({ lines }, cardIndex) =>
         lines.map(({ node, isCut }) =>
           svg('path', {
-            key: `${card} ${node.id}`,
+            key: `${cardIndex} ${node.id}`,
             class: isCut ? 'cut' : undefined,
-            'data-card': card,
+            'data-card': cardIndex,
             'data-to': node.id,
           }),
         ),
@@ -59,33 +59,37 @@ export function withPrograms(diagram: VNode, scene: PageScene): VNode {
   );
 }
 
-function cardsOf({ runningDrill, snapshot }: PageScene): ProgramCard[] {
+function programCardsOf({ runningDrill, snapshot }: RenderContext): ProgramCard[] {
   const { programs = [], command } = runningDrill ?? {};
   if (programs.length === 0) return command === undefined ? [] : [{ name: command, library: '', lines: [] }];
-  const linesOf = (program: ProgramPosition): ProgramCard['lines'] =>
+  const connectionsOf = (program: ProgramNodeUsage): ProgramCard['lines'] =>
     snapshot.nodes
       .filter(({ name }) => program.nodes.includes(name))
-      .map((node) => ({ node, isCut: node.answer.kind !== 'data' || isBeingDemoted(node, snapshot) }))
+      .map((node) => ({
+        node,
+        isCut: node.answer.kind !== 'data' || isBeingDemotedBySentinels(node, snapshot),
+      }))
       .filter(({ isCut }) => isCut || !program.isDisconnected);
   return programs.map((program) => ({
-    name: localize(text('{0}', programTitle(program, programs))),
+    name: localize(text('{0}', programSentenceSubject(program, programs))),
     library: program.library,
     isDisconnected: program.isDisconnected,
-    lines: linesOf(program),
+    lines: connectionsOf(program),
   }));
 }
 
 function cardElement({ name, library, isDisconnected, lines }: ProgramCard): VNode {
-  const cutLine = lines.find(({ isCut }) => isCut);
-  const [first, ...otherLines] = lines;
-  const targetLabel = otherLines.length > 0 ? t('{0} nodes', lines.length) : (first?.node.name ?? '');
+  const brokenConnection = lines.find(({ isCut }) => isCut);
+  const [firstConnection, ...otherConnections] = lines;
+  const targetLabel =
+    otherConnections.length > 0 ? t('{0} nodes', lines.length) : (firstConnection?.node.name ?? '');
   return el(
     'li',
-    { class: `program-card${cutLine ? ' cut' : ''}` },
+    { class: `program-card${brokenConnection ? ' cut' : ''}` },
     el(
       'p',
       { class: 'program-name' },
-      statusIcon(cutLine ? 'error' : first ? 'ok' : isDisconnected ? 'off' : 'pending'),
+      statusIcon(brokenConnection ? 'error' : firstConnection ? 'ok' : isDisconnected ? 'off' : 'pending'),
       name,
     ),
     library !== '' && el('p', { class: 'dim' }, library),
@@ -93,9 +97,9 @@ function cardElement({ name, library, isDisconnected, lines }: ProgramCard): VNo
       'p',
       {},
       ...withUnbreakableNames(
-        cutLine
-          ? t('still on {0}', cutLine.node.name)
-          : first
+        brokenConnection
+          ? t('still on {0}', brokenConnection.node.name)
+          : firstConnection
             ? t('uses {0}', targetLabel)
             : isDisconnected
               ? t('not connected')
@@ -106,12 +110,12 @@ function cardElement({ name, library, isDisconnected, lines }: ProgramCard): VNo
 }
 
 /** From the top of a node's row to the middle of its name. px */
-const NAME_Y = 18;
+const NODE_NAME_OFFSET_Y_PX = 18;
 /** From the right edge of a node's row to a line that passes it. px */
-const PASSING_X = 9;
+const CONNECTOR_ROW_GAP_PX = 9;
 
 /** Rows wrap and grow, so their places have to be measured. */
-function routeLines(container: Element): void {
+function layOutConnectorPaths(container: Element): void {
   const origin = container.getBoundingClientRect();
   const cards = container.querySelectorAll('.program-card');
   for (const line of container.querySelectorAll<SVGPathElement>('.program-lines path')) {
@@ -127,14 +131,14 @@ function routeLines(container: Element): void {
     }
     const point = (x: number, y: number): string =>
       `${Math.round(x - origin.left)} ${Math.round(y - origin.top)}`;
-    const y = rowBox.top + NAME_Y;
+    const y = rowBox.top + NODE_NAME_OFFSET_Y_PX;
     const startY = cardBox.top + cardBox.height / 2;
     const middle = (cardBox.left + rowBox.right) / 2;
     const startX = cardBox.left + cardBox.width / 2;
     const bendY = cardBox.top - 10;
-    const passX = rowBox.right + PASSING_X;
+    const passX = rowBox.right + CONNECTOR_ROW_GAP_PX;
     const path =
-      cardBox.left > rowBox.right + 2 * PASSING_X && container.matches('.beside')
+      cardBox.left > rowBox.right + 2 * CONNECTOR_ROW_GAP_PX && container.matches('.beside')
         ? `M${point(cardBox.left, startY)}C${point(middle, startY)} ${point(middle, y)} ${point(rowBox.right, y)}`
         : `M${point(startX, cardBox.top)}L${point(startX, bendY)} ${point(passX, bendY)} ${point(passX, y)} ${point(rowBox.right, y)}`;
     if (line.getAttribute('d') !== path) line.setAttribute('d', path);

@@ -1,16 +1,16 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { findNodeAt } from '../../src/core/model/topology';
 import { t } from '../l10n';
-import { type Child, el, svg, type VNode } from '../rendering/elements';
-import { heightOf } from '../rendering/measure';
-import { nodesInDisplayOrder, type PageScene } from '../state/scene';
+import { el, svg, type VNode, type VNodeChild } from '../rendering/elements';
+import { observedHeightOf } from '../rendering/measure';
+import { nodesInDisplayOrder, type RenderContext } from '../state/scene';
 import { nodeCard } from './node-card';
-import { shardRows } from './shard';
+import { shardNodeCards } from './shard';
 
 /** px */
-const GAP = 8;
-const WIDTH = 96;
-const PADDING = 12;
+const CARD_GAP_PX = 8;
+const BANDS_WIDTH_PX = 96;
+const CARD_PADDING_PX = 12;
 const DEFAULT_CARD_HEIGHT = 66;
 
 /** Where a card is in its column, px. */
@@ -24,7 +24,7 @@ function cardHeights(columnSelector: string, count: number): number[] {
   const cards = document.querySelectorAll(`.watch ${columnSelector} .node`);
   return Array.from(
     { length: count },
-    (_, i) => (heightOf(cards[i] ?? null) ?? DEFAULT_CARD_HEIGHT) + PADDING,
+    (_, i) => (observedHeightOf(cards[i] ?? null) ?? DEFAULT_CARD_HEIGHT) + CARD_PADDING_PX,
   );
 }
 
@@ -35,77 +35,83 @@ const cardPositions = (heights: readonly number[], gap: number): CardPosition[] 
   heights.map((height, i) => ({ top: totalHeight(heights.slice(0, i), gap), height }));
 
 /** Sentinels on the left, nodes on the right, and a band from each sentinel to the node that it considers master. */
-export function sentinelDiagram(scene: PageScene): VNode {
-  const { sentinels, shards } = scene.structure;
-  const byRole = nodesInDisplayOrder({ shards, sentinels: [] });
+export function sentinelDiagram(context: RenderContext): VNode {
+  const { sentinels, shards } = context.structure;
+  const nodesByRole = nodesInDisplayOrder({ shards, sentinels: [] });
   // Cards keep their places in a failover; the bands move.
-  const dataNodes = [...byRole].sort((a, b) => a.index - b.index || a.name.localeCompare(b.name));
-  const leftHeights = cardHeights('.watchmen', sentinels.length);
-  const rightHeights = cardHeights('.data', dataNodes.length);
-  const height = Math.max(totalHeight(leftHeights, GAP), totalHeight(rightHeights, GAP), 2 * GAP) - GAP;
-  const leftGap = (height - totalHeight(leftHeights, 0)) / Math.max(1, leftHeights.length - 1);
+  const dataNodes = [...nodesByRole].sort((a, b) => a.index - b.index || a.name.localeCompare(b.name));
+  const sentinelCardHeights = cardHeights('.watchmen', sentinels.length);
+  const dataCardHeights = cardHeights('.data', dataNodes.length);
+  const height =
+    Math.max(
+      totalHeight(sentinelCardHeights, CARD_GAP_PX),
+      totalHeight(dataCardHeights, CARD_GAP_PX),
+      2 * CARD_GAP_PX,
+    ) - CARD_GAP_PX;
+  const sentinelCardGap =
+    (height - totalHeight(sentinelCardHeights, 0)) / Math.max(1, sentinelCardHeights.length - 1);
   return el(
     'div',
     {
       key: 'watch',
       class: 'watch',
       after: (watch) => {
-        for (const card of watch.querySelectorAll('.node')) heightOf(card);
+        for (const card of watch.querySelectorAll('.node')) observedHeightOf(card);
       },
     },
     el(
       'ul',
       { key: 'sentinels', class: 'watchmen o0', 'aria-label': t('Sentinels') },
-      ...sentinels.map((node) => nodeCard(node, scene)),
+      ...sentinels.map((node) => nodeCard(node, context)),
     ),
     svg(
       'svg',
       {
         key: 'bands',
         class: 'calls',
-        viewBox: `0 0 ${WIDTH} ${height}`,
-        width: WIDTH,
+        viewBox: `0 0 ${BANDS_WIDTH_PX} ${height}`,
+        width: BANDS_WIDTH_PX,
         height,
         preserveAspectRatio: 'none',
         'aria-hidden': 'true',
       },
-      ...bands(
+      ...sentinelToMasterBands(
         sentinels,
         dataNodes,
-        [cardPositions(leftHeights, leftGap), cardPositions(rightHeights, GAP)],
-        scene,
+        [cardPositions(sentinelCardHeights, sentinelCardGap), cardPositions(dataCardHeights, CARD_GAP_PX)],
+        context,
       ),
     ),
-    el('div', { key: 'data', class: 'data o0' }, shardRows(shards, scene, dataNodes)),
+    el('div', { key: 'data', class: 'data o0' }, shardNodeCards(shards, context, dataNodes)),
   );
 }
 
 /** One band for each sentinel whose master is a known node; bands to the same node share its edge. */
-function bands(
+function sentinelToMasterBands(
   sentinels: readonly NodeSnapshot[],
   dataNodes: readonly NodeSnapshot[],
-  [left, right]: readonly [readonly CardPosition[], readonly CardPosition[]],
-  scene: PageScene,
-): readonly Child[] {
+  [sentinelPositions, dataNodePositions]: readonly [readonly CardPosition[], readonly CardPosition[]],
+  context: RenderContext,
+): readonly VNodeChild[] {
   const targets = sentinels.map((sentinel) => {
     const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
-    const master = view && findNodeAt(scene.snapshot, view.masterIp, view.masterPort);
+    const master = view && findNodeAt(context.snapshot, view.masterIp, view.masterPort);
     return { sentinel, view, at: master ? dataNodes.indexOf(master) : -1 };
   });
   return targets.map(({ sentinel, view, at }, i) => {
-    const start = left[i];
-    const end = right[at];
+    const start = sentinelPositions[i];
+    const end = dataNodePositions[at];
     if (!view || !start || !end) return undefined;
     const bandsToMaster = targets.filter((one) => one.at === at);
     const bandHeight = end.height / bandsToMaster.length;
     const top = end.top + bandsToMaster.findIndex((one) => one.sentinel === sentinel) * bandHeight;
     const startTop = start.top;
     const isDown = view.flags.some((flag) => flag === 's_down' || flag === 'o_down');
-    const middle = WIDTH / 2;
+    const middle = BANDS_WIDTH_PX / 2;
     return svg('path', {
       key: sentinel.id,
-      class: `band${isDown && !scene.doing ? ' down' : ''}`,
-      d: `M0 ${startTop}C${middle} ${startTop} ${middle} ${top} ${WIDTH} ${top}V${top + bandHeight}C${middle} ${top + bandHeight} ${middle} ${startTop + start.height} 0 ${startTop + start.height}Z`,
+      class: `band${isDown && !context.operationTitle ? ' down' : ''}`,
+      d: `M0 ${startTop}C${middle} ${startTop} ${middle} ${top} ${BANDS_WIDTH_PX} ${top}V${top + bandHeight}C${middle} ${top + bandHeight} ${middle} ${startTop + start.height} 0 ${startTop + start.height}Z`,
     });
   });
 }

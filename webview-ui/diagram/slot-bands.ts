@@ -1,12 +1,12 @@
 import type { SlotMove } from '../../src/core/model/slots/migration-progress';
 import { svg, type VNode } from '../rendering/elements';
 import type { SlotRun } from '../slots/owners';
-import { tintClass } from '../slots/tints';
+import { shardColorClass } from '../slots/tints';
 import { ribbonView } from '../slots/view';
 
 /** px */
-const HEIGHT = 44;
-export const CARD_GAP = 10;
+const BANDS_HEIGHT_PX = 44;
+export const SHARD_CARD_GAP_PX = 10;
 
 interface Band {
   readonly from: number;
@@ -26,15 +26,15 @@ export function slotBands(
   masterIds: readonly (string | undefined)[],
   width: number,
 ): VNode {
-  const { first, count } = ribbonView.window;
+  const { first, count } = ribbonView.visibleSlots;
   const xOfSlot = (slot: number) => Math.min(Math.max(((slot - first) / count) * width, 0), width);
   const bands = runs
     .flatMap((run) => splitIntoBands(run, moves, masterIds))
     .map((band) => ({ ...band, x0: xOfSlot(band.from), x1: xOfSlot(band.to + 1) }))
     .filter(({ x0, x1 }) => x1 - x0 > 0.5);
   const cardCount = masterIds.length;
-  const cardWidth = (width - CARD_GAP * (cardCount - 1)) / cardCount;
-  const totals = masterIds.map((_, shard) =>
+  const cardWidth = (width - SHARD_CARD_GAP_PX * (cardCount - 1)) / cardCount;
+  const totalWidthsByShard = masterIds.map((_, shard) =>
     bands.filter((b) => b.shard === shard).reduce((sum, b) => sum + b.x1 - b.x0, 0),
   );
   const usedWidths = masterIds.map(() => 0);
@@ -43,23 +43,23 @@ export function slotBands(
     {
       key: 'bands',
       class: 'bands',
-      viewBox: `0 0 ${width} ${HEIGHT}`,
+      viewBox: `0 0 ${width} ${BANDS_HEIGHT_PX}`,
       width,
-      height: HEIGHT,
+      height: BANDS_HEIGHT_PX,
       preserveAspectRatio: 'none',
       'aria-hidden': 'true',
     },
     ...bands.flatMap(({ x0, x1, shard, state, from }) => {
-      const total = totals[shard];
+      const total = totalWidthsByShard[shard];
       if (!total) return [];
-      const left = shard * (cardWidth + CARD_GAP) + (usedWidths[shard] ?? 0);
+      const left = shard * (cardWidth + SHARD_CARD_GAP_PX) + (usedWidths[shard] ?? 0);
       const bandWidth = (cardWidth * (x1 - x0)) / total;
       usedWidths[shard] = (usedWidths[shard] ?? 0) + bandWidth;
-      const middle = HEIGHT / 2;
+      const middle = BANDS_HEIGHT_PX / 2;
       return svg('path', {
         key: `${from}`,
-        class: `band ${tintClass(shard)} ${state}`,
-        d: `M${formatCoordinate(x0)} 0C${formatCoordinate(x0)} ${middle} ${formatCoordinate(left)} ${middle} ${formatCoordinate(left)} ${HEIGHT}H${formatCoordinate(left + bandWidth)}C${formatCoordinate(left + bandWidth)} ${middle} ${formatCoordinate(x1)} ${middle} ${formatCoordinate(x1)} 0Z`,
+        class: `band ${shardColorClass(shard)} ${state}`,
+        d: `M${formatCoordinate(x0)} 0C${formatCoordinate(x0)} ${middle} ${formatCoordinate(left)} ${middle} ${formatCoordinate(left)} ${BANDS_HEIGHT_PX}H${formatCoordinate(left + bandWidth)}C${formatCoordinate(left + bandWidth)} ${middle} ${formatCoordinate(x1)} ${middle} ${formatCoordinate(x1)} 0Z`,
       });
     }),
   );
@@ -69,16 +69,16 @@ const formatCoordinate = (n: number) => n.toFixed(1);
 
 /** A run as one band, or as several if only some of its slots are to move. */
 function splitIntoBands(
-  { range, tint, state }: SlotRun,
+  { range, shardIndex, state }: SlotRun,
   moves: readonly SlotMove[],
   masterIds: readonly (string | undefined)[],
 ): Band[] {
   const [first, last] = range;
-  if (tint < 0) return [];
+  if (shardIndex < 0) return [];
   const bands: Band[] = [];
-  let from = first;
+  let nextSlot = first;
   const movingRanges = moves
-    .filter((move) => move.from === masterIds[tint])
+    .filter((move) => move.from === masterIds[shardIndex])
     .flatMap((move) =>
       move.slots.map(([a, b]) => ({
         start: Math.max(a, first),
@@ -90,10 +90,11 @@ function splitIntoBands(
     .sort((one, other) => one.start - other.start);
   const stayingState = state === 'served' ? 'served' : 'moving';
   for (const { start, end, to } of movingRanges) {
-    if (start > from) bands.push({ from, to: start - 1, shard: tint, state: stayingState });
+    if (start > nextSlot)
+      bands.push({ from: nextSlot, to: start - 1, shard: shardIndex, state: stayingState });
     bands.push({ from: start, to: end, shard: to, state: 'moving' });
-    from = end + 1;
+    nextSlot = end + 1;
   }
-  if (from <= last) bands.push({ from, to: last, shard: tint, state: stayingState });
+  if (nextSlot <= last) bands.push({ from: nextSlot, to: last, shard: shardIndex, state: stayingState });
   return bands;
 }

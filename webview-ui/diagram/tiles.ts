@@ -2,54 +2,54 @@ import { describeNode } from '../../src/core/model/health/describe';
 import { shortNodeName } from '../../src/core/model/node-names';
 import type { HealthLevel, NodeSnapshot } from '../../src/core/model/snapshot';
 import { type Shard, shardNodesOf } from '../../src/core/model/topology';
-import { formatNumber, localize, t } from '../l10n';
+import { formatLocalNumber, localize, t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
-import { memoEach } from '../rendering/memo';
-import type { PageActions, PageScene } from '../state/scene';
+import { memoizeLastByKey } from '../rendering/memo';
+import type { PageActions, RenderContext } from '../state/scene';
 import { icon } from '../widgets/icons';
-import { levelLabel } from '../widgets/marks';
-import { consoleMark } from './node-mark';
+import { healthLevelName } from '../widgets/marks';
+import { consoleNodeIndicator } from './node-mark';
 
 /** Many shards: one tile for each, colored by load. Details are in the side panel and in the table. */
-export function shardTiles(scene: PageScene): VNode {
-  const { shards } = scene.structure;
+export function shardTiles(context: RenderContext): VNode {
+  const { shards } = context.structure;
   const loads = shards.map(({ master }) => opsPerSecondOf(master));
   const maxLoad = Math.max(...loads, 1);
   return el(
     'ul',
     { key: 'tiles', class: 'wall', 'aria-label': t('Shards') },
-    ...shards.map((shard, i) => shardTile(shard, (loads[i] ?? 0) / maxLoad, scene)),
+    ...shards.map((shard, i) => shardTile(shard, (loads[i] ?? 0) / maxLoad, context)),
   );
 }
 
 const opsPerSecondOf = (node: NodeSnapshot | undefined): number =>
   node?.answer.kind === 'data' ? node.answer.server.opsPerSecond : 0;
 
-function shardTile(shard: Shard, load: number, scene: PageScene): VNode {
+function shardTile(shard: Shard, load: number, context: RenderContext): VNode {
   const nodes = shardNodesOf(shard);
   const [node] = nodes;
   if (!node) return el('li', { key: shard.key });
-  const levels = nodes.map((n) => scene.healthOf(n).level);
-  const { selected, snapshot, pageActions } = scene;
-  const level: HealthLevel = scene.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
+  const levels = nodes.map((n) => context.healthOf(n).level);
+  const { selectedNode, snapshot, pageActions } = context;
+  const level: HealthLevel = context.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
   return tile(
     shard.key,
     node.id,
     /\d{4,}$/.exec(node.name)?.[0] ?? shortNodeName(node, snapshot),
-    t('{0}/s', formatNumber(opsPerSecondOf(shard.master))),
-    t('{0}: {1} ({2})', node.name, localize(describeNode(node, snapshot)), levelLabel(level)),
+    t('{0}/s', formatLocalNumber(opsPerSecondOf(shard.master))),
+    t('{0}: {1} ({2})', node.name, localize(describeNode(node, snapshot)), healthLevelName(level)),
     level,
     // Rounded to a tenth of the scale, which is as much as the eye can distinguish.
     Math.round(load * 10),
-    selected !== undefined && nodes.includes(selected),
-    scene.isBroken(shard),
-    nodes.some((one) => one === scene.consoleNode),
+    selectedNode !== undefined && nodes.includes(selectedNode),
+    context.isBroken(shard),
+    nodes.some((one) => one === context.consoleNode),
     pageActions,
   );
 }
 
 /** Memoized, because most tiles look the same as a second ago. */
-const tile = memoEach(
+const tile = memoizeLastByKey(
   (
     id: string,
     name: string,
@@ -57,7 +57,7 @@ const tile = memoEach(
     label: string,
     level: HealthLevel,
     load: number,
-    selected: boolean,
+    isSelected: boolean,
     isBroken: boolean,
     hasConsole: boolean,
     pageActions: PageActions,
@@ -68,7 +68,7 @@ const tile = memoEach(
       el(
         'button',
         {
-          class: `tile ${level}${selected ? ' sel' : ''}${isBroken ? ' down' : ''}`,
+          class: `tile ${level}${isSelected ? ' sel' : ''}${isBroken ? ' down' : ''}`,
           type: 'button',
           'data-node': id,
           title: label,
@@ -82,6 +82,6 @@ const tile = memoEach(
           ? icon('crown', 'crown')
           : level !== 'pending' && icon(level === 'error' ? 'error' : 'warning'),
       ),
-      hasConsole && consoleMark(),
+      hasConsole && consoleNodeIndicator(),
     ),
 );

@@ -1,4 +1,4 @@
-import type { ClientImpact, DrillReport, WriteOutage } from '../../src/core/model/observed/drill-report';
+import type { DrillClientImpact, DrillReport, WriteOutage } from '../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../src/core/model/observed/program-impact';
 import { text } from '../../src/core/model/text';
 import {
@@ -9,10 +9,14 @@ import {
 } from '../../src/drills/drill/drill-phases';
 import { longestWaitMs, WRITE_COUNT_INTERVAL_MS } from '../../src/drills/drill/drill-result';
 import { judgedPrograms } from '../../src/drills/drill/with-programs/program-figures';
-import { programSummary, programTitle, programVerdict } from '../../src/drills/programs/program-impact';
+import {
+  programSentenceSubject,
+  programVerdict,
+  summarizeProgramImpact,
+} from '../../src/drills/programs/program-impact';
 import { localize, localizeDuration, t } from '../l10n';
-import { type Child, el, svg, type VNode } from '../rendering/elements';
-import { heading } from '../widgets/controls';
+import { el, svg, type VNode, type VNodeChild } from '../rendering/elements';
+import { sectionHeading } from '../widgets/controls';
 
 /** Converts ms after the fault to a position in the charts, as a fraction of their width. */
 type TimeScale = (ms: number) => number;
@@ -26,7 +30,7 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 const TRAILING_DURATION_MS = 1000;
 
 /** A time axis that is long enough for all these drills. */
-function axisFor(drills: readonly DrillReport[]): { counts: number; scale: TimeScale } {
+function timeAxisFor(drills: readonly DrillReport[]): { counts: number; scale: TimeScale } {
   const bucketCount = Math.max(
     1,
     ...drills.flatMap(({ felt }) => felt).map(({ writes }) => writes.acknowledged.length),
@@ -46,26 +50,26 @@ function axisFor(drills: readonly DrillReport[]): { counts: number; scale: TimeS
 }
 
 /** The writes of each drill's first client, all on the same scale of time. */
-export function writesToCompare(drills: readonly DrillReport[]): Child[] {
-  const { counts: bucketCount, scale } = axisFor(drills);
+export function comparableWriteCharts(drills: readonly DrillReport[]): VNodeChild[] {
+  const { counts: bucketCount, scale } = timeAxisFor(drills);
   return drills.map(({ felt: [first] }) => first && writesChart(first, bucketCount, false, scale));
 }
 
 /** The same for the programs of each drill. */
-export function programsToCompare(drills: readonly DrillReport[]): VNode[] {
-  const { scale } = axisFor(drills);
+export function comparableProgramTracks(drills: readonly DrillReport[]): VNode[] {
+  const { scale } = timeAxisFor(drills);
   return drills.map((drill) => el('div', {}, ...programTracks(drill, scale)));
 }
 
 /** What the test clients could do and what happened meanwhile, on one time axis. */
-export function clientsChart(drill: DrillReport): VNode {
+export function testClientsChart(drill: DrillReport): VNode {
   const { felt } = drill;
-  const { counts: bucketCount, scale } = axisFor([drill]);
-  const longest = felt.flatMap(({ waits }) => waits).find(({ forMs }) => forMs === longestWaitMs(felt));
+  const { counts: bucketCount, scale } = timeAxisFor([drill]);
+  const longestOutage = felt.flatMap(({ waits }) => waits).find(({ forMs }) => forMs === longestWaitMs(felt));
   return el(
     'section',
     { key: 'clients course', class: 'course', 'aria-labelledby': 'writes-title' },
-    heading(
+    sectionHeading(
       'writes-title',
       t('Writes per 100 ms'),
       el(
@@ -78,39 +82,39 @@ export function clientsChart(drill: DrillReport): VNode {
       ),
     ),
     ...felt.map((client) => writesChart(client, bucketCount, felt.length > 1, scale)),
-    ...phasesAndTicks(drillPhases(drill), longest, drill),
+    ...phasesAndTicks(drillPhases(drill), longestOutage, drill),
   );
 }
 
 /** When the user's programs were interrupted, and where that time went for the one that fared worst. */
-export function programsChart(drill: DrillReport): Child {
-  const [worst] = judgedPrograms(drill);
-  if (!worst) return undefined;
+export function programInterruptionsChart(drill: DrillReport): VNodeChild {
+  const [worstProgram] = judgedPrograms(drill);
+  if (!worstProgram) return undefined;
   return el(
     'section',
     { key: 'programs course', class: 'course', 'aria-labelledby': 'interruption-title' },
-    heading('interruption-title', t('Longest interruption'), undefined),
-    ...programTracks(drill, axisFor([drill]).scale),
-    ...phasesAndTicks(programPhases(drill, worst), interruptionOf(worst), drill),
+    sectionHeading('interruption-title', t('Longest interruption'), undefined),
+    ...programTracks(drill, timeAxisFor([drill]).scale),
+    ...phasesAndTicks(programPhases(drill, worstProgram), interruptionOf(worstProgram), drill),
   );
 }
 
 function phasesAndTicks(
   phases: readonly DrillPhase[],
-  wait: WriteOutage | undefined,
+  outage: WriteOutage | undefined,
   drill: DrillReport,
 ): VNode[] {
-  const { counts: bucketCount, scale } = axisFor([drill]);
+  const { counts: bucketCount, scale } = timeAxisFor([drill]);
   const endMs = bucketCount * WRITE_COUNT_INTERVAL_MS - PRE_FAULT_DURATION_MS;
-  const [slowest] = [...phases].sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
-  const step = [1, 2, 5, 10, 20, 30, 60].find((s) => endMs / 1000 / s <= 10) ?? 120;
-  const ticks = Array.from({ length: Math.floor(endMs / 1000 / step) + 1 }, (_, i) => i * step);
+  const [slowestPhase] = [...phases].sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
+  const tickSeconds = [1, 2, 5, 10, 20, 30, 60].find((s) => endMs / 1000 / s <= 10) ?? 120;
+  const ticks = Array.from({ length: Math.floor(endMs / 1000 / tickSeconds) + 1 }, (_, i) => i * tickSeconds);
   return [
     el(
       'div',
       { class: 'happened' },
-      wait && waitBox(wait, scale),
-      el('ol', {}, ...phases.map((phase) => phaseRow(phase, phase === slowest, scale))),
+      outage && outageBox(outage, scale),
+      el('ol', {}, ...phases.map((phase) => phaseRow(phase, phase === slowestPhase, scale))),
     ),
     el(
       'div',
@@ -129,7 +133,7 @@ const MAX_TRACKS = 6;
 /** A bar for each program, with a gap for its longest interruption. It only continues if the program has come back. */
 function programTracks(drill: DrillReport, scale: TimeScale): VNode[] {
   const programs = judgedPrograms(drill).slice(0, MAX_TRACKS);
-  const end = axisFor([drill]).counts * WRITE_COUNT_INTERVAL_MS - PRE_FAULT_DURATION_MS;
+  const endMs = timeAxisFor([drill]).counts * WRITE_COUNT_INTERVAL_MS - PRE_FAULT_DURATION_MS;
   const bar = (fromMs: number, toMs: number, kind: string): VNode =>
     el('i', {
       class: kind,
@@ -137,29 +141,33 @@ function programTracks(drill: DrillReport, scale: TimeScale): VNode[] {
     });
   return programs.map((program) => {
     const { fromMs, silentMs, outcome } = program;
-    const name = localize(text('{0}', programTitle(program, drill.programs ?? [])));
-    const wait = interruptionOf(program);
+    const name = localize(text('{0}', programSentenceSubject(program, drill.programs ?? [])));
+    const interruption = interruptionOf(program);
     const afterClass = programVerdict(program) === 'unknown' ? 'unproven' : 'working';
     return el(
       'div',
       {
         class: 'program-track',
         role: 'img',
-        'aria-label': t('{0}: {1}', name, localize(programSummary(program))),
+        'aria-label': t('{0}: {1}', name, localize(summarizeProgramImpact(program))),
       },
       programs.length > 1 && el('p', { class: 'dim' }, name),
       el(
         'div',
         {},
         bar(-PRE_FAULT_DURATION_MS, fromMs, 'working'),
-        wait && waitBox(wait, scale, el('b', {}, localizeDuration(silentMs))),
-        outcome !== 'gone' && bar(fromMs + silentMs, end, afterClass),
+        interruption && outageBox(interruption, scale, el('b', {}, localizeDuration(silentMs))),
+        outcome !== 'gone' && bar(fromMs + silentMs, endMs, afterClass),
       ),
     );
   });
 }
 
-const waitBox = ({ fromMs, forMs }: WriteOutage, scale: TimeScale, label: Child = undefined): VNode => {
+const outageBox = (
+  { fromMs, forMs }: WriteOutage,
+  scale: TimeScale,
+  label: VNodeChild = undefined,
+): VNode => {
   const from = scale(fromMs);
   const to = scale(fromMs + forMs);
   return el('div', { class: 'wait', css: { left: percentOf(from), width: percentOf(to - from) } }, label);
@@ -167,34 +175,34 @@ const waitBox = ({ fromMs, forMs }: WriteOutage, scale: TimeScale, label: Child 
 
 /** One client's writes: acknowledged ones above the line, failed ones below it. */
 function writesChart(
-  { master, waits, writes: { acknowledged, failed } }: ClientImpact,
+  { master, waits, writes: { acknowledged, failed } }: DrillClientImpact,
   bucketCount: number,
   isOneOfMany: boolean,
   scale: TimeScale,
 ): VNode {
-  const longest = Math.max(0, ...waits.map(({ forMs }) => forMs));
-  const bars = (values: readonly number[], height: number) => {
+  const longestOutageMs = Math.max(0, ...waits.map(({ forMs }) => forMs));
+  const barsPath = (values: readonly number[], height: number) => {
     const maxCount = Math.max(1, ...values);
     return values
       .flatMap((n, i) => (n === 0 ? [] : `M${i + 0.15} 0h.7v${((n / maxCount) * height).toFixed(1)}h-.7Z`))
       .join('');
   };
   const label =
-    longest === 0
+    longestOutageMs === 0
       ? t('Writes to {0} were never interrupted', master)
-      : t('Writes to {0} were interrupted for {1}', master, localizeDuration(longest));
+      : t('Writes to {0} were interrupted for {1}', master, localizeDuration(longestOutageMs));
   return el(
     'div',
     { key: `writes ${master}`, class: 'writes' },
     isOneOfMany && el('p', { class: 'whose' }, master),
     ...waits.map((wait) =>
-      waitBox(wait, scale, wait.forMs === longest && el('b', {}, localizeDuration(wait.forMs))),
+      outageBox(wait, scale, wait.forMs === longestOutageMs && el('b', {}, localizeDuration(wait.forMs))),
     ),
     svg(
       'svg',
       { viewBox: `0 -80 ${bucketCount} 100`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
-      svg('path', { class: 'acknowledged', d: bars(acknowledged, -78) }),
-      svg('path', { class: 'failed', transform: 'translate(0 2)', d: bars(failed, 16) }),
+      svg('path', { class: 'acknowledged', d: barsPath(acknowledged, -78) }),
+      svg('path', { class: 'failed', transform: 'translate(0 2)', d: barsPath(failed, 16) }),
     ),
   );
 }

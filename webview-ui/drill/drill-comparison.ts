@@ -1,35 +1,39 @@
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
-import { type ComparedRow, compareDrills, findBaselineDrill } from '../../src/drills/drill/compare-drills';
+import {
+  compareDrills,
+  type DrillComparisonRow,
+  findBaselineDrill,
+} from '../../src/drills/drill/compare-drills';
 import { describeFault } from '../../src/drills/drill/drill-result';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import { memo } from '../rendering/memo';
-import { formatFullTime } from '../side-panel/activity';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { memoizeLast } from '../rendering/memo';
+import { formatLocalDateTime } from '../side-panel/activity';
 import type { PageActions } from '../state/scene';
-import { heading, textButton } from '../widgets/controls';
-import { programsToCompare, writesToCompare } from './drill-charts';
+import { sectionHeading, textButton } from '../widgets/controls';
+import { comparableProgramTracks, comparableWriteCharts } from './drill-charts';
 
 /** The drill that the user compares a drill with. Both are identified by the time their fault began. */
-const comparedDrills = new Map<number, number | undefined>();
+const comparedDrillTimes = new Map<number, number | undefined>();
 
 const comparedDrillOf = (drill: DrillReport, drills: readonly DrillReport[]): DrillReport | undefined =>
-  drills.find(({ at }) => at === comparedDrills.get(drill.at));
+  drills.find(({ at }) => at === comparedDrillTimes.get(drill.at));
 
 function setComparedDrill(
   drill: DrillReport,
   otherDrillAt: number | undefined,
   pageActions: PageActions,
 ): void {
-  comparedDrills.set(drill.at, otherDrillAt);
+  comparedDrillTimes.set(drill.at, otherDrillAt);
   pageActions.redraw();
 }
 
 /** Shows or hides the comparison; nothing if there is no other drill. */
-export function compareButton(
+export function compareDrillsButton(
   drill: DrillReport,
   drills: readonly DrillReport[],
   pageActions: PageActions,
-): Child {
+): VNodeChild {
   const baseline = findBaselineDrill(drill, drills);
   const isShown = comparedDrillOf(drill, drills) !== undefined;
   const toggle = (): void => setComparedDrill(drill, isShown ? undefined : baseline?.at, pageActions);
@@ -39,19 +43,19 @@ export function compareButton(
   );
 }
 
-const formatStartTime = ({ at }: DrillReport): string => formatFullTime(at).slice(0, 19);
+const formatStartTime = ({ at }: DrillReport): string => formatLocalDateTime(at).slice(0, 19);
 
 /** A drill next to another one, the earlier on the left. */
-export function comparisonSection(
+export function drillComparisonSection(
   drill: DrillReport,
   drills: readonly DrillReport[],
   pageActions: PageActions,
-): Child {
+): VNodeChild {
   const otherDrill = comparedDrillOf(drill, drills);
   if (!otherDrill) return undefined;
   const [earlier, later] = otherDrill.at < drill.at ? [otherDrill, drill] : [drill, otherDrill];
   const { verdict, note } = compareDrills(earlier, later);
-  const [results, testClients] = comparisonTables(earlier, later, drill);
+  const [resultsTable, testClientsTable] = comparisonTables(earlier, later, drill);
   const option = (report: DrillReport): VNode =>
     el(
       'option',
@@ -63,7 +67,7 @@ export function comparisonSection(
   return el(
     'section',
     { key: 'side by side', class: 'side-by-side', 'aria-labelledby': 'side-title' },
-    heading('side-title', localize(verdict), undefined),
+    sectionHeading('side-title', localize(verdict), undefined),
     drills.length > 2 &&
       el(
         'label',
@@ -71,26 +75,26 @@ export function comparisonSection(
         t('Compare with'),
         el('select', { on: { change: onChange } }, ...drills.filter(({ at }) => at !== drill.at).map(option)),
       ),
-    results,
+    resultsTable,
     note && el('p', { class: 'dim' }, localize(note)),
-    testClients,
+    testClientsTable,
   );
 }
 
-const comparisonTables = memo(
+const comparisonTables = memoizeLast(
   (earlier: DrillReport, later: DrillReport, currentDrill: DrillReport): VNode[] => {
     const { results, testClients, differences } = compareDrills(earlier, later);
-    const row = (name: string, cells: readonly Child[], kind?: string): VNode =>
+    const row = (name: string, cells: readonly VNodeChild[], kind?: string): VNode =>
       el('tr', { class: kind }, el('th', { scope: 'row' }, name), ...cells.map((cell) => el('td', {}, cell)));
-    const rows = (drills: readonly ComparedRow[], kind?: string): VNode[] =>
-      drills.map(([name, ...values]) =>
+    const rows = (comparedRows: readonly DrillComparisonRow[], kind?: string): VNode[] =>
+      comparedRows.map(([name, ...values]) =>
         row(
           localize(name),
           values.map((value) => localize(value)),
           kind,
         ),
       );
-    const title = (report: DrillReport): VNode =>
+    const columnHeader = (report: DrillReport): VNode =>
       el(
         'th',
         { scope: 'col' },
@@ -100,14 +104,14 @@ const comparisonTables = memo(
       el(
         'table',
         { key: 'table' },
-        el('thead', {}, el('tr', {}, el('td', {}), title(earlier), title(later))),
+        el('thead', {}, el('tr', {}, el('td', {}), columnHeader(earlier), columnHeader(later))),
         el('tbody', {}, ...body),
       );
     const mainRows = [...rows(differences, 'differs'), ...rows(results)];
-    const writesRow = row(t('Writes per 100 ms'), writesToCompare([earlier, later]));
+    const writesRow = row(t('Writes per 100 ms'), comparableWriteCharts([earlier, later]));
     if (testClients.length === 0) return [table(...mainRows, writesRow)];
     return [
-      table(...mainRows, row(t('Longest interruption'), programsToCompare([earlier, later]))),
+      table(...mainRows, row(t('Longest interruption'), comparableProgramTracks([earlier, later]))),
       el(
         'details',
         { key: 'test clients' },

@@ -1,34 +1,34 @@
 import type { ProgramImpact, ProgramsReport } from '../../src/core/model/observed/program-impact';
-import type { Shape } from '../../src/core/model/spec';
+import type { TopologyShape } from '../../src/core/model/spec';
 import { joinTexts, type Text } from '../../src/core/model/text';
 import { adviceForPrograms, type ProgramAdvice } from '../../src/drills/programs/advice/program-advice';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import {
   describeProgramIdentity,
   NO_PROGRAMS_MESSAGE,
-  programName,
-  programTable,
+  programDisplayName,
+  programImpactTable,
   programVerdict,
-  wasObserved,
+  wasProgramActive,
 } from '../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../src/drills/programs/programs-outcome';
-import { formatNumber, formatTimeOfDay, joinNames, localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
+import { formatLocalNumber, formatTimeOfDay, joinNames, localize, t } from '../l10n';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { runningActionNote } from '../side-panel/side-panel';
-import type { PageActions, PageScene } from '../state/scene';
-import { heading } from '../widgets/controls';
+import type { PageActions, RenderContext } from '../state/scene';
+import { sectionHeading } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import { statusIcon } from '../widgets/marks';
 import { reportBar } from './report-bar';
 
-const LEVELS = { failed: 'error', unknown: 'warning', survived: 'ok' } as const;
+const LEVEL_BY_VERDICT = { failed: 'error', unknown: 'warning', survived: 'ok' } as const;
 
 /** What to change in the user's programs, with the lines to copy. */
 export function programFixesSection(
   programs: readonly ProgramImpact[],
-  shape: Shape,
+  shape: TopologyShape,
   { redraw }: PageActions,
-): Child {
+): VNodeChild {
   const advice = adviceForPrograms(programs, shape);
   const paragraphs = ({ what, code }: ProgramAdvice, i: number): VNode[] => [
     el('p', {}, localize(what)),
@@ -47,14 +47,14 @@ export function programFixesSection(
     el(
       'section',
       { key: 'fixes', class: 'fixes', 'aria-labelledby': 'fixes-title' },
-      heading('fixes-title', t('What to change in your programs'), undefined),
+      sectionHeading('fixes-title', t('What to change in your programs'), undefined),
       ...advice.flatMap(paragraphs),
     )
   );
 }
 
 /** The report on how an event affected the user's programs; shown instead of the diagram. */
-export function programsReport(report: ProgramsReport, scene: PageScene): VNode {
+export function programImpactReportView(report: ProgramsReport, context: RenderContext): VNode {
   const { at, cause, shape, programs } = report;
   return el(
     'article',
@@ -63,32 +63,33 @@ export function programsReport(report: ProgramsReport, scene: PageScene): VNode 
       class: 'report',
       'aria-labelledby': 'verdict',
       on: {
-        keydown: (event: KeyboardEvent) => event.key === 'Escape' && scene.pageActions.showDrill(undefined),
+        keydown: (event: KeyboardEvent) =>
+          event.key === 'Escape' && context.pageActions.showReport(undefined),
       },
     },
-    reportBar(t('Your programs'), at, scene),
-    runningActionNote(scene.runningAction('report')),
+    reportBar(t('Your programs'), at, context),
+    runningActionNote(context.runningActionOf('report')),
     el('h2', { id: 'verdict', class: 'verdict' }, localize(summarizePrograms(programs))),
     el('p', { class: 'dim' }, localize(cause)),
-    programFixesSection(programs, shape, scene.pageActions),
-    programsTable(programs),
+    programFixesSection(programs, shape, context.pageActions),
+    programImpactSection(programs),
   );
 }
 
 /** A table of how a failure, a failover or a migration affected the user's programs. */
-export function programsTable(programs: readonly ProgramImpact[], note?: Text): VNode {
-  const { head, rows } = programTable(programs);
+export function programImpactSection(programs: readonly ProgramImpact[], note?: Text): VNode {
+  const { head, rows } = programImpactTable(programs);
   return el(
     'section',
     { key: 'programs', class: 'programs', 'aria-labelledby': 'programs-title' },
-    heading('programs-title', t('Your programs'), undefined),
+    sectionHeading('programs-title', t('Your programs'), undefined),
     programs.length === 0
       ? el('p', { class: 'dim' }, localize(NO_PROGRAMS_MESSAGE))
       : table(
           t('Your programs'),
           head.map(localize),
           programs.map((program, i) => ({
-            level: wasObserved(program) ? LEVELS[programVerdict(program)] : undefined,
+            level: wasProgramActive(program) ? LEVEL_BY_VERDICT[programVerdict(program)] : undefined,
             cells: rows[i] ?? [],
           })),
         ),
@@ -97,22 +98,26 @@ export function programsTable(programs: readonly ProgramImpact[], note?: Text): 
 }
 
 /** Some clients give each connection a name of its own, which would make the list endless. */
-const MAX_CONNECTED = 20;
+const MAX_LISTED_PROGRAMS = 20;
 
 /** A program that uses more nodes than this is shown with their number instead of their names. */
 const MAX_NAMED_NODES = 3;
 
 /** The programs that use the topology now, and those that a failure has driven away. Absent if there are none. */
-export function connectedProgramsSection({ connectedPrograms, outage, runningDrill }: PageScene): Child {
+export function connectedProgramsSection({
+  connectedPrograms,
+  outage,
+  runningDrill,
+}: RenderContext): VNodeChild {
   // The diagram shows the programs of a drill.
   if (connectedPrograms.length === 0 || runningDrill?.programs?.length) return undefined;
   const missingPrograms = connectedPrograms.filter(({ goneAt, hasQuit }) => goneAt !== undefined && !hasQuit);
   const otherPrograms = connectedPrograms.filter(({ goneAt, hasQuit }) => goneAt === undefined || hasQuit);
   // If not all fit, each kind gets half of the rows.
   const visiblePrograms = new Set(
-    [...missingPrograms.slice(0, MAX_CONNECTED / 2), ...otherPrograms, ...missingPrograms].slice(
+    [...missingPrograms.slice(0, MAX_LISTED_PROGRAMS / 2), ...otherPrograms, ...missingPrograms].slice(
       0,
-      MAX_CONNECTED,
+      MAX_LISTED_PROGRAMS,
     ),
   );
   const rows = connectedPrograms
@@ -126,7 +131,7 @@ export function connectedProgramsSection({ connectedPrograms, outage, runningDri
   return el(
     'section',
     { key: 'programs', class: 'programs connected', 'aria-labelledby': 'programs-title' },
-    heading(
+    sectionHeading(
       'programs-title',
       t('Your programs'),
       el('span', { key: 'aside', class: 'dim plain' }, aside.join(' · ')),
@@ -138,17 +143,25 @@ export function connectedProgramsSection({ connectedPrograms, outage, runningDri
 /** During an outage, a program that is still connected gets errors. */
 function connectedRow(program: ConnectedProgram, isOutage: boolean): ProgramRow {
   const { connections, goneAt } = program;
-  const identityCells = [programName(program), joinTexts(describeProgramIdentity(program), ' · ') ?? ''];
-  if (program.hasQuit) return { level: 'off', cells: [...identityCells, t('disconnected'), formatNumber(0)] };
+  const identityCells = [
+    programDisplayName(program),
+    joinTexts(describeProgramIdentity(program), ' · ') ?? '',
+  ];
+  if (program.hasQuit)
+    return { level: 'off', cells: [...identityCells, t('disconnected'), formatLocalNumber(0)] };
   if (goneAt !== undefined)
     return {
       level: 'error',
-      cells: [...identityCells, t('not seen since {0}', formatTimeOfDay(goneAt)), formatNumber(0)],
+      cells: [...identityCells, t('not seen since {0}', formatTimeOfDay(goneAt)), formatLocalNumber(0)],
     };
-  const nodes = Object.keys(connections);
-  const nodesLabel = nodes.length > MAX_NAMED_NODES ? t('{0} nodes', nodes.length) : joinNames(nodes);
-  const count = Object.values(connections).reduce((sum, one) => sum + one, 0);
-  return { level: isOutage ? 'warning' : 'ok', cells: [...identityCells, nodesLabel, formatNumber(count)] };
+  const nodeNames = Object.keys(connections);
+  const nodesLabel =
+    nodeNames.length > MAX_NAMED_NODES ? t('{0} nodes', nodeNames.length) : joinNames(nodeNames);
+  const connectionCount = Object.values(connections).reduce((sum, one) => sum + one, 0);
+  return {
+    level: isOutage ? 'warning' : 'ok',
+    cells: [...identityCells, nodesLabel, formatLocalNumber(connectionCount)],
+  };
 }
 
 interface ProgramRow {

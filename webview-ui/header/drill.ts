@@ -2,20 +2,23 @@ import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-dr
 import { faultTextsOf } from '../../src/drills/faults/faults';
 import { localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { type HeaderContent, textCells } from './parts';
+import { type HeaderContent, labeledTextCells } from './parts';
 
 /** The header during a drill, which must not look like a real outage. */
-export function drillHeader(drill: RunningDrill, { asOf, pageActions }: PageScene): HeaderContent {
+export function drillHeader(
+  drill: RunningDrill,
+  { snapshotTime, pageActions }: RenderContext,
+): HeaderContent {
   const { stage, faultAt, activity, isCanceling = false, victim = '' } = drill;
   const style = { tone: 'busy', iconName: 'beaker' } as const;
   if (!stage)
     return {
       ...style,
       sentence: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
-      cells: textCells(
+      cells: labeledTextCells(
         [t('Fault'), localize(faultTextsOf(drill).name)],
         [
           t('What happens'),
@@ -25,16 +28,16 @@ export function drillHeader(drill: RunningDrill, { asOf, pageActions }: PageScen
         ],
       ),
     };
-  const cancel = (): void => void pageActions.ask({ name: 'cancelDrill' });
+  const cancel = (): void => void pageActions.request({ name: 'cancelDrill' });
   return {
     ...style,
     sentence: t('Failure drill: {0}', isCanceling ? t('canceling') : describeStage(stage, drill)),
-    aside: [
+    trailingControls: [
       faultAt !== undefined &&
         el(
           'span',
           { key: 'count', class: 'count' },
-          t('{0} s', Math.max(0, Math.round((asOf - faultAt) / 1000))),
+          t('{0} s', Math.max(0, Math.round((snapshotTime - faultAt) / 1000))),
         ),
       textButton(t('Cancel'), cancel, { key: 'cancel drill', kind: 'second', disabled: isCanceling }),
     ],

@@ -1,17 +1,17 @@
-import { formatTimeOfDay, localize, localizeAll, t } from '../l10n';
+import { formatTimeOfDay, localize, localizeAndJoin, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 import { textButton } from '../widgets/controls';
-import { lossActions } from '../widgets/loss-actions';
+import { dataLossActions } from '../widgets/loss-actions';
 import { withUnbreakableNames } from '../widgets/whole-names';
 
 /** The losses of data that the user has not dismissed. A certain one comes before later ones that are in doubt. */
-export function lossLine({ events, pageActions }: PageScene): VNode | undefined {
+export function dataLossBanner({ events, pageActions }: RenderContext): VNode | undefined {
   const newLosses = events.filter(({ loss }) => loss === 'new');
   const firstLoss = newLosses.find(({ severity }) => severity === 'error') ?? newLosses[0];
   if (!firstLoss) return undefined;
   const { id, at, severity, what, details = [] } = firstLoss;
-  const dismiss = (): void => void pageActions.ask({ name: 'dismissLosses', entries: [id] });
+  const dismiss = (): void => void pageActions.request({ name: 'dismissLosses', entries: [id] });
   return el(
     'div',
     { key: 'loss', class: `loss ${severity}` },
@@ -19,12 +19,12 @@ export function lossLine({ events, pageActions }: PageScene): VNode | undefined 
       'div',
       { role: 'alert' },
       el('p', {}, el('strong', {}, ...withUnbreakableNames(localize(what))), ` · ${formatTimeOfDay(at)}`),
-      el('p', {}, ...withUnbreakableNames(localizeAll(details, ' '))),
+      el('p', {}, ...withUnbreakableNames(localizeAndJoin(details, ' '))),
     ),
     el(
       'div',
       { class: 'loss-actions' },
-      ...lossActions(firstLoss, pageActions).map(({ label, run }) =>
+      ...dataLossActions(firstLoss, pageActions).map(({ label, run }) =>
         textButton(label, run, { kind: 'second' }),
       ),
       textButton(newLosses.length > 1 ? t('Dismiss (1 of {0})', newLosses.length) : t('Dismiss'), dismiss, {

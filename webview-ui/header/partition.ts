@@ -1,34 +1,41 @@
 import {
   describePartitionImpact,
-  describeSides,
+  describePartitionSides,
   partitionHeadline,
 } from '../../src/core/model/health/describe-split';
 import type { ObservedPartition } from '../../src/core/model/health/sides';
 import { formatTimeOfDay, localize, localizeDuration, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';
-import type { PageScene } from '../state/scene';
-import { type HeaderContent, textCells } from './parts';
+import type { RenderContext } from '../state/scene';
+import { type HeaderContent, labeledTextCells } from './parts';
 
 /** @param healButton the button that ends the partition */
 export function partitionHeader(
-  split: ObservedPartition,
+  partition: ObservedPartition,
   healButton: VNode,
-  scene: PageScene,
+  context: RenderContext,
 ): HeaderContent {
-  const { snapshot, health, asOf } = scene;
+  const { snapshot, health, snapshotTime } = context;
   return {
     tone: health.level === 'error' ? 'outage' : 'warning',
-    sentence: localize(partitionHeadline(split)),
+    sentence: localize(partitionHeadline(partition)),
     title: localize(health.sentence),
-    aside: [
-      el('span', { key: 'count', class: 'count' }, localizeDuration(Math.max(0, asOf - split.since))),
-      findingsButton(scene),
+    trailingControls: [
+      el(
+        'span',
+        { key: 'count', class: 'count' },
+        localizeDuration(Math.max(0, snapshotTime - partition.since)),
+      ),
+      findingsButton(context),
       healButton,
     ],
-    cells: textCells(
-      [t('What happened at {0}', formatTimeOfDay(split.since)), localize(describeSides(split))],
-      [t('What clients see'), localize(describePartitionImpact(split, snapshot))],
+    cells: labeledTextCells(
+      [
+        t('What happened at {0}', formatTimeOfDay(partition.since)),
+        localize(describePartitionSides(partition)),
+      ],
+      [t('What clients see'), localize(describePartitionImpact(partition, snapshot))],
     ),
   };
 }

@@ -1,4 +1,4 @@
-import { type Child, el, type VNode } from '../rendering/elements';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import type { IconName } from '../widgets/icons';
 import { withUnbreakableNames } from '../widgets/whole-names';
 
@@ -12,12 +12,12 @@ export interface HeaderContent {
   readonly sentence: string;
   /** The full text if `sentence` is shortened. */
   readonly title?: string;
-  readonly aside?: readonly Child[];
+  readonly trailingControls?: readonly VNodeChild[];
   readonly cells: VNode;
 }
 
 /** Labels with text, each a third of the row wide. */
-export const textCells = (...pairs: readonly (readonly [label: string, words: string])[]): VNode =>
+export const labeledTextCells = (...pairs: readonly (readonly [label: string, words: string])[]): VNode =>
   el(
     'dl',
     { key: 'told', class: 'cells told' },
@@ -32,7 +32,7 @@ export const textCells = (...pairs: readonly (readonly [label: string, words: st
   );
 
 /** A label with a figure. */
-export const figureCell = (label: string, value: string, unit = '', ...children: Child[]): VNode =>
+export const labeledValueCell = (label: string, value: string, unit = '', ...children: VNodeChild[]): VNode =>
   el(
     'div',
     { key: label, class: 'cell' },

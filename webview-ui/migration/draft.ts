@@ -1,22 +1,22 @@
 import { countSlots, parseSlotRanges, SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
-import type { MoveForm } from '../../src/protocol';
-import { type MasterSlots, type MovePlan, slotsByMaster } from '../../src/topologies/slots/plans/moves';
+import type { SlotMoveForm } from '../../src/protocol';
+import { type MasterSlots, type SlotMovePlan, slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import {
   DEFAULT_REBALANCE_THRESHOLD,
   type MigrationRequest,
-  planMoves,
+  planSlotMoves,
 } from '../../src/topologies/slots/plans/plan-migration';
-import { formatNumber, t } from '../l10n';
-import type { PageScene } from '../state/scene';
+import { formatLocalNumber, t } from '../l10n';
+import type { RenderContext } from '../state/scene';
 
 /**
  * The user's input, exactly as typed. For fields that are undefined, the functions below pick a value. VS Code keeps it
  * as JSON while the page is hidden.
  */
-export interface FormDraft {
-  readonly form: MoveForm;
+export interface SlotMoveDraft {
+  readonly form: SlotMoveForm;
   /** Increases each time a form is opened. */
   readonly serial: number;
   /** Masters that keep their slots. */
@@ -37,35 +37,35 @@ export interface FormDraft {
   refused: string | undefined;
 }
 
-let draft: FormDraft | undefined;
-let serial = 0;
-let opener: Element | null = null;
+let draft: SlotMoveDraft | undefined;
+let lastFormSerial = 0;
+let openerElement: Element | null = null;
 
 /** The open form, if any. */
-export const currentDraft = (): FormDraft | undefined => draft;
+export const currentSlotMoveDraft = (): SlotMoveDraft | undefined => draft;
 
 /** Opens a form. @param node the master on which it was opened @param key the key whose slot is to move */
-export function openForm(form: MoveForm, node?: string, key = ''): void {
-  opener = document.activeElement;
+export function openSlotMoveForm(form: SlotMoveForm, node?: string, key = ''): void {
+  openerElement = document.activeElement;
   draft = newDraft(form, node, key);
 }
 
 /** Opens the form again that a page had when it was hidden, if any. */
-export function reopenForm(persistedDraft: FormDraft | undefined): void {
+export function reopenSlotMoveForm(persistedDraft: SlotMoveDraft | undefined): void {
   if (persistedDraft)
     draft = {
       ...newDraft(persistedDraft.form),
       ...persistedDraft,
-      serial: ++serial,
+      serial: ++lastFormSerial,
       starting: false,
       refused: undefined,
     };
 }
 
-function newDraft(form: MoveForm, node?: string, key = ''): FormDraft {
+function newDraft(form: SlotMoveForm, node?: string, key = ''): SlotMoveDraft {
   return {
     form,
-    serial: ++serial,
+    serial: ++lastFormSerial,
     spared: [],
     weights: {},
     source: node,
@@ -85,21 +85,25 @@ function newDraft(form: MoveForm, node?: string, key = ''): FormDraft {
 }
 
 /** Closes the form and returns the focus to where it was opened. */
-export function closeForm(redraw: () => void): void {
+export function closeSlotMoveForm(redraw: () => void): void {
   draft = undefined;
   redraw();
-  if (opener?.isConnected && opener instanceof HTMLElement) opener.focus({ preventScroll: true });
+  if (openerElement?.isConnected && openerElement instanceof HTMLElement)
+    openerElement.focus({ preventScroll: true });
 }
 
 /** Proposed number of slots if nothing suggests another: enough for a first try. */
 const DEFAULT_SLOT_COUNT = 1000;
 
-export type Masters = readonly MasterSlots[];
+export type MasterSlotsList = readonly MasterSlots[];
 
 export const hasNoSlots = (master: MasterSlots): boolean => master.slots.length === 0;
 
 /** The master that receives slots: the chosen one, or else the one with the fewest. */
-export function selectedTarget({ form, target, key }: FormDraft, masters: Masters): MasterSlots | undefined {
+export function selectedTargetMaster(
+  { form, target, key }: SlotMoveDraft,
+  masters: MasterSlotsList,
+): MasterSlots | undefined {
   const chosen = masters.find((m) => m.id === target);
   if (chosen) return chosen;
   const owner = form === 'moveSlot' && key !== '' ? findSlotOwner(keySlot(key), masters) : undefined;
@@ -108,34 +112,44 @@ export function selectedTarget({ form, target, key }: FormDraft, masters: Master
 }
 
 /** The master to drain: the chosen one, or else the first that has slots. */
-export function selectedSource({ source }: FormDraft, masters: Masters): MasterSlots | undefined {
+export function selectedSourceMaster(
+  { source }: SlotMoveDraft,
+  masters: MasterSlotsList,
+): MasterSlots | undefined {
   return masters.find((m) => m.id === source) ?? masters.find((m) => !hasNoSlots(m));
 }
 
-export const findSlotOwner = (slot: number, masters: Masters): MasterSlots | undefined =>
+export const findSlotOwner = (slot: number, masters: MasterSlotsList): MasterSlots | undefined =>
   masters.find((m) => m.slots.some(([first, last]) => first <= slot && slot <= last));
 
 /** How many slots to move: the number entered, or else what the target needs for an equal share. */
-export function slotCountOf({ count }: FormDraft, target: MasterSlots | undefined, masters: Masters): string {
+export function slotCountInputOf(
+  { count }: SlotMoveDraft,
+  target: MasterSlots | undefined,
+  masters: MasterSlotsList,
+): string {
   if (count !== undefined) return count;
   const missingCount = Math.floor(SLOT_COUNT / masters.length) - (target ? countSlots(target.slots) : 0);
   return String(missingCount > 0 ? missingCount : DEFAULT_SLOT_COUNT);
 }
 
-export const thresholdOf = ({ threshold }: FormDraft): string =>
+export const thresholdInputOf = ({ threshold }: SlotMoveDraft): string =>
   threshold ?? String(DEFAULT_REBALANCE_THRESHOLD);
-export const weightOf = ({ weights }: FormDraft, id: string): string => weights[id] ?? '1';
+export const weightInputOf = ({ weights }: SlotMoveDraft, id: string): string => weights[id] ?? '1';
 
 /** The request that the form describes, or a sentence that says what is missing. */
-export function migrationRequestOf(draft: FormDraft, masters: Masters): MigrationRequest | string {
-  const target = selectedTarget(draft, masters);
+export function migrationRequestOf(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+): MigrationRequest | string {
+  const target = selectedTargetMaster(draft, masters);
   switch (draft.form) {
     case 'reshard':
       return target ? reshardRequest(draft, target, masters) : t('There is no master yet.');
     case 'rebalance':
       return rebalanceRequest(draft, masters);
     case 'drain': {
-      const source = selectedSource(draft, masters);
+      const source = selectedSourceMaster(draft, masters);
       const { includeEmpty } = draft;
       return source ? { kind: 'drain', from: source.id, includeEmpty } : t('No master has slots.');
     }
@@ -150,16 +164,20 @@ function parseCount(input: string): number | undefined {
   const digits = input.replace(/\D/g, '');
   if (!/^\d{1,5}$/.test(digits)) return undefined;
   const count = Number(digits);
-  const printed = formatNumber(count).normalize('NFKC');
-  return [digits, printed].includes(input.normalize('NFKC')) ? count : undefined;
+  const formattedCount = formatLocalNumber(count).normalize('NFKC');
+  return [digits, formattedCount].includes(input.normalize('NFKC')) ? count : undefined;
 }
 
-function reshardRequest(draft: FormDraft, target: MasterSlots, masters: Masters): MigrationRequest | string {
+function reshardRequest(
+  draft: SlotMoveDraft,
+  target: MasterSlots,
+  masters: MasterSlotsList,
+): MigrationRequest | string {
   const sources = masters.filter((m) => m !== target && !hasNoSlots(m) && !draft.spared.includes(m.id));
   if (sources.length === 0) return t('Choose at least one master to take slots from.');
   const request = { kind: 'reshard', from: sources.map((m) => m.id), to: target.id } as const;
   if (draft.by === 'count') {
-    const count = parseCount(slotCountOf(draft, target, masters).trim());
+    const count = parseCount(slotCountInputOf(draft, target, masters).trim());
     if (count === undefined) return t('Enter a number of slots, such as 1000.');
     return { ...request, slots: { count } };
   }
@@ -167,28 +185,32 @@ function reshardRequest(draft: FormDraft, target: MasterSlots, masters: Masters)
   return ranges ? { ...request, slots: { ranges } } : t('Enter slots, such as 0-99, 7000.');
 }
 
-function rebalanceRequest(draft: FormDraft, masters: Masters): MigrationRequest | string {
+function rebalanceRequest(draft: SlotMoveDraft, masters: MasterSlotsList): MigrationRequest | string {
   const parseDecimal = (input: string) =>
     /^\d+([.,]\d+)?$/.test(input) ? Number(input.replace(',', '.')) : Number.NaN;
-  const weights = Object.fromEntries(masters.map(({ id }) => [id, parseDecimal(weightOf(draft, id).trim())]));
-  const thresholdPercent = parseDecimal(thresholdOf(draft).trim());
+  const weights = Object.fromEntries(
+    masters.map(({ id }) => [id, parseDecimal(weightInputOf(draft, id).trim())]),
+  );
+  const thresholdPercent = parseDecimal(thresholdInputOf(draft).trim());
   return { kind: 'rebalance', weights, thresholdPercent, includeEmpty: draft.includeEmpty };
 }
 
 let cachedPlan:
-  | { readonly snapshot: TopologySnapshot; readonly key: string; readonly plan: MovePlan }
+  | { readonly snapshot: TopologySnapshot; readonly key: string; readonly plan: SlotMovePlan }
   | undefined;
 
 /** The plan for the open form, used by the form and the diagram; a sentence if the form is incomplete. */
-export function currentPlan({ snapshot }: Pick<PageScene, 'snapshot'>): MovePlan | string | undefined {
-  const draft = currentDraft();
+export function currentSlotMovePlan({
+  snapshot,
+}: Pick<RenderContext, 'snapshot'>): SlotMovePlan | string | undefined {
+  const draft = currentSlotMoveDraft();
   if (!draft) return undefined;
   const request = migrationRequestOf(draft, slotsByMaster(snapshot));
   if (typeof request === 'string') return request;
   // NaN stands for a number that could not be parsed; JSON would turn it into null.
   const key = JSON.stringify(request, (_, value) => (Number.isNaN(value) ? 'NaN' : value));
   if (cachedPlan?.snapshot !== snapshot || cachedPlan.key !== key) {
-    cachedPlan = { snapshot, key, plan: planMoves(snapshot, request) };
+    cachedPlan = { snapshot, key, plan: planSlotMoves(snapshot, request) };
   }
   return cachedPlan.plan;
 }

@@ -4,42 +4,42 @@ import type {
   MigrationMethod,
   SlotMove,
 } from '../../src/core/model/slots/migration-progress';
-import type { CallResult } from '../../src/protocol';
-import { formatNumber, localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
+import type { PageCallResult } from '../../src/protocol';
+import { formatLocalNumber, localize, t } from '../l10n';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import type { PageActions } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { statusIcon } from '../widgets/marks';
-import type { FormDraft } from './draft';
+import type { SlotMoveDraft } from './draft';
 import { radioGroup } from './fields';
 
 /** Typing changes the plan with every keystroke, so the estimate is only requested after a pause, ms. */
 const ESTIMATE_DELAY_MS = 350;
 
-export type EstimateState =
+export type MigrationEstimateState =
   | { readonly kind: 'asking' }
   | { readonly kind: 'known'; readonly value: MigrationEstimate }
   | { readonly kind: 'failed'; readonly message: string };
 
-let requestedKey = '';
-let estimate: EstimateState = { kind: 'asking' };
-let timer: ReturnType<typeof setTimeout> | undefined;
+let requestedMovesKey = '';
+let estimate: MigrationEstimateState = { kind: 'asking' };
+let requestTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** The estimate for these moves as far as it is known; requests a new one if the moves changed or the form is new. */
-export function estimateOf(
+export function getOrRequestEstimate(
   moves: readonly SlotMove[],
-  { serial }: FormDraft,
-  { ask, redraw }: PageActions,
-): EstimateState {
+  { serial }: SlotMoveDraft,
+  { request, redraw }: PageActions,
+): MigrationEstimateState {
   const key = JSON.stringify([serial, moves]);
-  if (key !== requestedKey) {
-    requestedKey = key;
+  if (key !== requestedMovesKey) {
+    requestedMovesKey = key;
     estimate = { kind: 'asking' };
-    clearTimeout(timer);
-    timer = setTimeout(() => {
-      ask({ name: 'estimateMigration', moves }).then((result) => {
+    clearTimeout(requestTimer);
+    requestTimer = setTimeout(() => {
+      request({ name: 'estimateMigration', moves }).then((result) => {
         // The moves have changed meanwhile.
-        if (requestedKey !== key) return;
+        if (requestedMovesKey !== key) return;
         estimate = toEstimateState(result);
         redraw();
       });
@@ -48,7 +48,7 @@ export function estimateOf(
   return estimate;
 }
 
-function toEstimateState(result: CallResult): EstimateState {
+function toEstimateState(result: PageCallResult): MigrationEstimateState {
   if (!result.ok) return { kind: 'failed', message: result.message };
   const { value } = result;
   return isEstimate(value)
@@ -66,12 +66,16 @@ function isEstimate(value: unknown): value is MigrationEstimate {
   );
 }
 
-export function methodLabel(method: MigrationMethod): string {
+export function migrationMethodLabel(method: MigrationMethod): string {
   return method === 'atomic' ? t('atomic') : t('key by key');
 }
 
 /** Keys, bytes and method with its reason; also the alternative method if there is a choice. */
-export function estimateLines(estimate: EstimateState, draft: FormDraft, redraw: () => void): Child {
+export function migrationEstimateBox(
+  estimate: MigrationEstimateState,
+  draft: SlotMoveDraft,
+  redraw: () => void,
+): VNodeChild {
   switch (estimate.kind) {
     case 'asking':
       return estimateBox(el('b', { key: 'counting' }, t('Counting keys…')));
@@ -84,7 +88,7 @@ export function estimateLines(estimate: EstimateState, draft: FormDraft, redraw:
           t('Keys could not be counted: {0}', estimate.message),
         ),
         textButton(t('Try Again'), () => {
-          requestedKey = '';
+          requestedMovesKey = '';
           redraw();
         }),
       );
@@ -92,7 +96,7 @@ export function estimateLines(estimate: EstimateState, draft: FormDraft, redraw:
       break;
   }
   const { keys, bytes, method, why } = estimate.value;
-  const size = keys === 1 ? t('1 key') : t('{0} keys', formatNumber(keys));
+  const size = keys === 1 ? t('1 key') : t('{0} keys', formatLocalNumber(keys));
   return estimateBox(
     el('b', { key: 'size' }, size),
     el('p', { key: 'why', class: 'dim' }, `${formatBytes(bytes)} · ${localize(why)}`),
@@ -116,5 +120,5 @@ export function estimateLines(estimate: EstimateState, draft: FormDraft, redraw:
   );
 }
 
-const estimateBox = (...children: Child[]): VNode =>
+const estimateBox = (...children: VNodeChild[]): VNode =>
   el('div', { class: 'sum', role: 'status', key: 'estimate' }, ...children);

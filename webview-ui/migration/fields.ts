@@ -1,17 +1,17 @@
 import { countSlots } from '../../src/core/model/slot-ranges';
-import { formatNumber, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { Masters } from './draft';
+import { formatLocalNumber, t } from '../l10n';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { MasterSlotsList } from './draft';
 
 // The toolkit's controls take their name from `aria-label`. The visible label only makes clicks on it focus the
 // control.
 
 /** A label with its control below. */
-export const labeledField = (id: string, label: string, control: VNode, ...children: Child[]): VNode =>
+export const labeledField = (id: string, label: string, control: VNode, ...children: VNodeChild[]): VNode =>
   el('div', { class: 'field', key: id }, el('label', { for: id }, label), control, ...children);
 
 /** Several controls with a common label. */
-export const fieldGroup = (key: string, label: string, ...controls: Child[]): VNode =>
+export const fieldGroup = (key: string, label: string, ...controls: VNodeChild[]): VNode =>
   el('fieldset', { class: 'field', key }, el('legend', {}, label), ...controls);
 
 interface TextFieldOptions {
@@ -37,7 +37,7 @@ export const textField = ({ id, label, value, placeholder, onInput }: TextFieldO
 export const masterSelect = (
   id: string,
   label: string,
-  masters: Masters,
+  masters: MasterSlotsList,
   selectedValue: string | undefined,
   onChange: (id: string) => void,
 ): VNode =>
@@ -55,7 +55,7 @@ export const masterSelect = (
         { key: m.id, value: m.id, selected: m.id === selectedValue },
         m.slots.length === 0
           ? t('{0} (no slots)', m.name)
-          : t('{0} ({1} slots)', m.name, formatNumber(countSlots(m.slots))),
+          : t('{0} ({1} slots)', m.name, formatLocalNumber(countSlots(m.slots))),
       ),
     ),
   );
@@ -80,7 +80,7 @@ export const checkbox = (
 export const radioGroup = <Value extends string>(
   id: string,
   label: string,
-  options: readonly (readonly [value: Value, label: Child])[],
+  options: readonly (readonly [value: Value, label: VNodeChild])[],
   selectedValue: Value,
   onChange: (value: Value) => void,
 ): VNode =>

@@ -1,21 +1,25 @@
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import { joinNames, t } from '../l10n';
-import { type Child, el } from '../rendering/elements';
+import { el, type VNodeChild } from '../rendering/elements';
 import {
-  type FormDraft,
   findSlotOwner,
   hasNoSlots,
-  type Masters,
-  selectedSource,
-  selectedTarget,
-  slotCountOf,
-  thresholdOf,
-  weightOf,
+  type MasterSlotsList,
+  type SlotMoveDraft,
+  selectedSourceMaster,
+  selectedTargetMaster,
+  slotCountInputOf,
+  thresholdInputOf,
+  weightInputOf,
 } from './draft';
 import { checkbox, fieldGroup, labeledField, masterSelect, radioGroup, textField } from './fields';
 
 /** The controls of a form. `onChange` is called after each change of the draft. */
-export function formFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+export function slotMoveFormFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
   switch (draft.form) {
     case 'reshard':
       return reshardFields(draft, masters, onChange);
@@ -29,8 +33,12 @@ export function formFields(draft: FormDraft, masters: Masters, onChange: () => v
 }
 
 /** The target, the sources, and how many slots or which ones. */
-function reshardFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
-  const target = selectedTarget(draft, masters);
+function reshardFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
+  const target = selectedTargetMaster(draft, masters);
   const sources = masters.filter((m) => m !== target && !hasNoSlots(m));
   return [
     targetField(draft, masters, onChange),
@@ -39,8 +47,8 @@ function reshardFields(draft: FormDraft, masters: Masters, onChange: () => void)
       t('From'),
       ...sources.map((m) =>
         checkbox(`from-${m.name}`, m.name, !draft.spared.includes(m.id), (checked) => {
-          const others = draft.spared.filter((id) => id !== m.id);
-          draft.spared = checked ? others : [...others, m.id];
+          const otherSparedIds = draft.spared.filter((id) => id !== m.id);
+          draft.spared = checked ? otherSparedIds : [...otherSparedIds, m.id];
           onChange();
         }),
       ),
@@ -49,7 +57,11 @@ function reshardFields(draft: FormDraft, masters: Masters, onChange: () => void)
   ];
 }
 
-function amountFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+function amountFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
   const modeRadios = radioGroup(
     'move-by',
     t('Slots'),
@@ -66,7 +78,7 @@ function amountFields(draft: FormDraft, masters: Masters, onChange: () => void):
   const countField = textField({
     id: 'move-count',
     label: t('Number of slots'),
-    value: slotCountOf(draft, selectedTarget(draft, masters), masters),
+    value: slotCountInputOf(draft, selectedTargetMaster(draft, masters), masters),
     onInput: (value) => {
       draft.count = value;
       onChange();
@@ -86,7 +98,11 @@ function amountFields(draft: FormDraft, masters: Masters, onChange: () => void):
 }
 
 /** A weight for each master, and the tolerance. */
-function rebalanceFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+function rebalanceFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
   return [
     fieldGroup(
       'move-weights',
@@ -97,7 +113,7 @@ function rebalanceFields(draft: FormDraft, masters: Masters, onChange: () => voi
           draft.weights[m.id] = value;
           onChange();
         };
-        const control = textField({ id, label: m.name, value: weightOf(draft, m.id), onInput });
+        const control = textField({ id, label: m.name, value: weightInputOf(draft, m.id), onInput });
         return el('div', { class: 'weight', key: id }, el('label', { for: id }, m.name), control);
       }),
     ),
@@ -107,7 +123,7 @@ function rebalanceFields(draft: FormDraft, masters: Masters, onChange: () => voi
       textField({
         id: 'move-threshold',
         label: t('Tolerance (%)'),
-        value: thresholdOf(draft),
+        value: thresholdInputOf(draft),
         onInput: (value) => {
           draft.threshold = value;
           onChange();
@@ -118,8 +134,12 @@ function rebalanceFields(draft: FormDraft, masters: Masters, onChange: () => voi
   ];
 }
 
-function drainFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
-  const source = selectedSource(draft, masters);
+function drainFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
+  const source = selectedSourceMaster(draft, masters);
   const label = t('Master to drain');
   const onSelect = (id: string) => {
     draft.source = id;
@@ -133,7 +153,11 @@ function drainFields(draft: FormDraft, masters: Masters, onChange: () => void): 
 }
 
 /** The key and the target. */
-function keyFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+function keyFields(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  onChange: () => void,
+): readonly VNodeChild[] {
   const slot = draft.key === '' ? undefined : keySlot(draft.key);
   const owner = slot === undefined ? undefined : findSlotOwner(slot, masters);
   const control = textField({
@@ -158,17 +182,17 @@ function keyFields(draft: FormDraft, masters: Masters, onChange: () => void): re
   ];
 }
 
-function targetField(draft: FormDraft, masters: Masters, onChange: () => void): Child {
+function targetField(draft: SlotMoveDraft, masters: MasterSlotsList, onChange: () => void): VNodeChild {
   const onSelect = (id: string) => {
     draft.target = id;
     onChange();
   };
-  const target = selectedTarget(draft, masters)?.id;
+  const target = selectedTargetMaster(draft, masters)?.id;
   return labeledField('move-to', t('To'), masterSelect('move-to', t('To'), masters, target, onSelect));
 }
 
 /** Whether masters without slots receive some; omitted if there are none. */
-function includeEmptyField(draft: FormDraft, masters: Masters, onChange: () => void): Child {
+function includeEmptyField(draft: SlotMoveDraft, masters: MasterSlotsList, onChange: () => void): VNodeChild {
   const emptyMasterNames = masters.filter(hasNoSlots).map((m) => m.name);
   if (emptyMasterNames.length === 0) return undefined;
   const label = t('Also give slots to masters without slots: {0}', joinNames(emptyMasterNames));

@@ -1,19 +1,19 @@
 import { shortNodeName } from '../../src/core/model/node-names';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
 import type { SlotMove } from '../../src/core/model/slots/migration-progress';
-import type { MoveForm } from '../../src/protocol';
+import type { SlotMoveForm } from '../../src/protocol';
 import { slotsByMaster } from '../../src/topologies/slots/plans/moves';
-import { formatNumber, localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
-import { heading, iconButton, textButton } from '../widgets/controls';
+import { formatLocalNumber, localize, t } from '../l10n';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
+import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { statusIcon } from '../widgets/marks';
-import { closeForm, currentPlan, type FormDraft, type Masters } from './draft';
-import { estimateLines, estimateOf } from './estimate';
-import { formFields } from './form-fields';
-import { startMigration } from './progress';
+import { closeSlotMoveForm, currentSlotMovePlan, type MasterSlotsList, type SlotMoveDraft } from './draft';
+import { getOrRequestEstimate, migrationEstimateBox } from './estimate';
+import { slotMoveFormFields } from './form-fields';
+import { requestMigrationStart } from './progress';
 
-function formTitle(form: MoveForm): string {
+function formTitle(form: SlotMoveForm): string {
   switch (form) {
     case 'reshard':
       return t('Move slots to one master');
@@ -27,12 +27,12 @@ function formTitle(form: MoveForm): string {
 }
 
 /** The form and the resulting plan; the diagram beside it previews where the slots will be. */
-export function migrationForm(draft: FormDraft, scene: PageScene): VNode {
-  const masters = slotsByMaster(scene.snapshot).map((master) => ({
+export function migrationForm(draft: SlotMoveDraft, context: RenderContext): VNode {
+  const masters = slotsByMaster(context.snapshot).map((master) => ({
     ...master,
-    name: shortNodeName(master, scene.snapshot),
+    name: shortNodeName(master, context.snapshot),
   }));
-  const { redraw } = scene.pageActions;
+  const { redraw } = context.pageActions;
   const onChange = () => {
     draft.refused = undefined;
     redraw();
@@ -43,48 +43,52 @@ export function migrationForm(draft: FormDraft, scene: PageScene): VNode {
       class: 'migration',
       key: `form ${draft.serial}`,
       'aria-labelledby': 'migration-title',
-      on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && closeForm(redraw) },
+      on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && closeSlotMoveForm(redraw) },
       after: (section) => focusNewForm(section, draft),
     },
-    heading(
+    sectionHeading(
       'migration-title',
       formTitle(draft.form),
       undefined,
-      iconButton('close', t('Close'), () => closeForm(redraw), { kind: 'small' }),
+      iconButton('close', t('Close'), () => closeSlotMoveForm(redraw), { kind: 'small' }),
     ),
-    el('div', { class: 'form', key: 'fields' }, ...formFields(draft, masters, onChange)),
-    ...planSection(draft, masters, scene),
+    el('div', { class: 'form', key: 'fields' }, ...slotMoveFormFields(draft, masters, onChange)),
+    ...planSection(draft, masters, context),
   );
 }
 
-let focusedSerial = 0;
+let lastFocusedFormSerial = 0;
 
 /**
  * Moves the focus to a form that was just opened. Waits for the next frame, because the form is not in the document
  * yet.
  */
-function focusNewForm(section: Element, { serial }: FormDraft): void {
-  if (focusedSerial === serial) return;
-  focusedSerial = serial;
+function focusNewForm(section: Element, { serial }: SlotMoveDraft): void {
+  if (lastFocusedFormSerial === serial) return;
+  lastFocusedFormSerial = serial;
   requestAnimationFrame(() => {
     section.scrollIntoView({ block: 'nearest' });
     section.querySelector<HTMLElement>('vscode-dropdown, vscode-text-field')?.focus({ preventScroll: true });
   });
 }
 
-function planSection(draft: FormDraft, masters: Masters, scene: PageScene): readonly Child[] {
-  const planned = currentPlan(scene);
-  if (planned === undefined || typeof planned === 'string')
-    return [statusLine('pending', planned ?? ''), formButtons(draft, [], scene)];
-  if (planned.kind !== 'move')
+function planSection(
+  draft: SlotMoveDraft,
+  masters: MasterSlotsList,
+  context: RenderContext,
+): readonly VNodeChild[] {
+  const plan = currentSlotMovePlan(context);
+  if (plan === undefined || typeof plan === 'string')
+    return [statusLine('pending', plan ?? ''), formButtons(draft, [], context)];
+  if (plan.kind !== 'move')
     return [
-      statusLine(planned.kind === 'nothing' ? 'ok' : 'warning', localize(planned.why)),
-      formButtons(draft, [], scene),
+      statusLine(plan.kind === 'nothing' ? 'ok' : 'warning', localize(plan.why)),
+      formButtons(draft, [], context),
     ];
-  const { redraw } = scene.pageActions;
-  const drainedMasters = planned.shares.filter(({ before, after }) => before > 0 && after === 0);
+  const { redraw } = context.pageActions;
+  const drainedMasters = plan.shares.filter(({ before, after }) => before > 0 && after === 0);
   return [
-    estimateLines(estimateOf(planned.moves, draft, scene.pageActions), draft, redraw),
+    migrationEstimateBox(getOrRequestEstimate(plan.moves, draft, context.pageActions), draft, redraw),
     // Servers do this to a master that loses its last slot (`cluster-allow-replica-migration`).
     ...drainedMasters.map(({ id, name }) =>
       el(
@@ -97,18 +101,18 @@ function planSection(draft: FormDraft, masters: Masters, scene: PageScene): read
         ),
       ),
     ),
-    moveList(planned.moves, masters),
-    formButtons(draft, planned.moves, scene),
+    moveList(plan.moves, masters),
+    formButtons(draft, plan.moves, context),
   ];
 }
 
 const statusLine = (level: 'ok' | 'warning' | 'pending', message: string): VNode =>
   el('p', { class: 'verdict', role: 'status', key: 'verdict' }, statusIcon(level), message);
 
-const MAX_RANGES = 12;
+const MAX_LISTED_SLOT_RANGES = 12;
 
 /** Which slots move from where to where. */
-function moveList(moves: readonly SlotMove[], masters: Masters): VNode {
+function moveList(moves: readonly SlotMove[], masters: MasterSlotsList): VNode {
   const nameOf = (id: string) => masters.find((m) => m.id === id)?.name ?? id;
   return el(
     'details',
@@ -121,27 +125,35 @@ function moveList(moves: readonly SlotMove[], masters: Masters): VNode {
         el(
           'li',
           { key: `${from} ${to}` },
-          t('{0} → {1}: {2} slots', nameOf(from), nameOf(to), formatNumber(countSlots(slots))),
-          el('span', { class: 'dim' }, ` ${formatSlots(slots, MAX_RANGES)}`),
+          t('{0} → {1}: {2} slots', nameOf(from), nameOf(to), formatLocalNumber(countSlots(slots))),
+          el('span', { class: 'dim' }, ` ${formatSlots(slots, MAX_LISTED_SLOT_RANGES)}`),
         ),
       ),
     ),
   );
 }
 
-function formButtons(draft: FormDraft, moves: readonly SlotMove[], { pageActions }: PageScene): VNode {
-  const count = moves.reduce((sum, { slots }) => sum + countSlots(slots), 0);
+function formButtons(
+  draft: SlotMoveDraft,
+  moves: readonly SlotMove[],
+  { pageActions }: RenderContext,
+): VNode {
+  const slotCount = moves.reduce((sum, { slots }) => sum + countSlots(slots), 0);
   const label =
-    count === 0 ? t('Move Slots') : count === 1 ? t('Move 1 Slot') : t('Move {0} Slots', formatNumber(count));
+    slotCount === 0
+      ? t('Move Slots')
+      : slotCount === 1
+        ? t('Move 1 Slot')
+        : t('Move {0} Slots', formatLocalNumber(slotCount));
   return el(
     'div',
     { class: 'strip', key: 'buttons' },
-    textButton(label, () => startMigration(draft, moves, pageActions), {
+    textButton(label, () => requestMigrationStart(draft, moves, pageActions), {
       key: 'start',
       kind: 'primary',
-      disabled: count === 0 || draft.starting,
+      disabled: slotCount === 0 || draft.starting,
     }),
-    textButton(t('Cancel'), () => closeForm(pageActions.redraw), { key: 'cancel' }),
+    textButton(t('Cancel'), () => closeSlotMoveForm(pageActions.redraw), { key: 'cancel' }),
     draft.refused !== undefined &&
       el('p', { class: 'failed', role: 'alert', key: 'refused' }, statusIcon('error'), draft.refused),
   );

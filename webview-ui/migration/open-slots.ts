@@ -24,13 +24,13 @@ interface OpenSlotsObservation {
 let observation: OpenSlotsObservation | undefined;
 
 /** Interprets the open slots; must be called on every render. @param now time of the snapshot, ms */
-export function openSlotsState(
+export function observeOpenSlots(
   topologyId: string,
   openSlots: readonly number[],
-  isOwnMigration: boolean,
+  isMigratingInThisWindow: boolean,
   now: number,
 ): OpenSlotsState {
-  if (openSlots.length === 0 || isOwnMigration) {
+  if (openSlots.length === 0 || isMigratingInThisWindow) {
     observation = undefined;
     return 'none';
   }

@@ -1,56 +1,68 @@
 import { formatSlots, toSlotRanges } from '../../src/core/model/slot-ranges';
 import type { MigrationProgress, SlotMove } from '../../src/core/model/slots/migration-progress';
 import { isReadOnly } from '../../src/core/model/sources';
-import type { MigrationAction, MigrationStatus } from '../../src/protocol';
-import { figureCell, type HeaderContent, textCells } from '../header/parts';
-import { formatNumber, localize, localizeDuration, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageActions, PageScene } from '../state/scene';
+import type { MigrationStatus, PageMigrationAction } from '../../src/protocol';
+import { type HeaderContent, labeledTextCells, labeledValueCell } from '../header/parts';
+import { formatLocalNumber, localize, localizeDuration, t } from '../l10n';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { PageActions, RenderContext } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { closeForm, type FormDraft } from './draft';
-import { methodLabel } from './estimate';
-import { hasOpenSlotsError, type OpenSlotsState, openSlotsState } from './open-slots';
+import { closeSlotMoveForm, type SlotMoveDraft } from './draft';
+import { migrationMethodLabel } from './estimate';
+import { hasOpenSlotsError, type OpenSlotsState, observeOpenSlots } from './open-slots';
 
 let actionError: string | undefined;
 
 /** Sends an action on the migration. Its effect shows in the migration's progress. */
-function sendMigrationAction(action: MigrationAction, { ask, redraw }: PageActions): void {
+function sendMigrationAction(action: PageMigrationAction, { request, redraw }: PageActions): void {
   actionError = undefined;
-  ask({ name: 'migration', action }).then((result) => {
+  request({ name: 'migration', action }).then((result) => {
     if (!result.ok) actionError = result.message;
     redraw();
   });
 }
 
 /** The header while this window moves slots, or if slots were left half moved; undefined otherwise. */
-export function migrationHeader(openSlots: readonly number[], scene: PageScene): HeaderContent | undefined {
-  const { snapshot, migration, asOf, findings } = scene;
+export function migrationHeader(
+  openSlots: readonly number[],
+  context: RenderContext,
+): HeaderContent | undefined {
+  const { snapshot, migration, snapshotTime, findings } = context;
   if (snapshot.shape !== 'cluster' || isReadOnly(snapshot)) return undefined;
   const { progress } = migration;
   const isStarting = isMigrationStarting(migration);
-  const slotsState = openSlotsState(snapshot.id, openSlots, progress !== undefined || isStarting, asOf);
-  if (progress) return runningMigrationHeader(progress, scene);
+  const slotsState = observeOpenSlots(
+    snapshot.id,
+    openSlots,
+    progress !== undefined || isStarting,
+    snapshotTime,
+  );
+  if (progress) return runningMigrationHeader(progress, context);
   if (isStarting)
-    return { tone: 'busy', sentence: t('Moving slots'), cells: textCells([t('State'), t('Preparing…')]) };
+    return {
+      tone: 'busy',
+      sentence: t('Moving slots'),
+      cells: labeledTextCells([t('State'), t('Preparing…')]),
+    };
   if (slotsState === 'none' || hasOpenSlotsError(findings)) return undefined;
-  return openSlotsHeader(openSlots, slotsState, scene);
+  return openSlotsHeader(openSlots, slotsState, context);
 }
 
-function runningMigrationHeader(progress: MigrationProgress, { pageActions }: PageScene): HeaderContent {
+function runningMigrationHeader(progress: MigrationProgress, { pageActions }: RenderContext): HeaderContent {
   const { state, method, slotsDone, slotsTotal, keysDone, keysTotal, keysPerSecond, remainingMs } = progress;
-  const controlButton = (label: string, action: MigrationAction, disabled = false) =>
+  const controlButton = (label: string, action: PageMigrationAction, disabled = false) =>
     textButton(label, () => sendMigrationAction(action, pageActions), {
       key: action,
       kind: 'small',
       disabled,
     });
-  const share = slotsTotal === 0 ? 0 : slotsDone / slotsTotal;
+  const doneFraction = slotsTotal === 0 ? 0 : slotsDone / slotsTotal;
   return {
     tone: 'busy',
-    sentence: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', formatNumber(slotsTotal)),
-    title: `${migrationStateLabel(progress)} · ${methodLabel(method)}`,
-    aside: [
+    sentence: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', formatLocalNumber(slotsTotal)),
+    title: `${migrationStateLabel(progress)} · ${migrationMethodLabel(method)}`,
+    trailingControls: [
       actionError !== undefined &&
         el('span', { key: 'refused', class: 'failed', role: 'alert' }, actionError),
       state === 'paused'
@@ -68,8 +80,8 @@ function runningMigrationHeader(progress: MigrationProgress, { pageActions }: Pa
         el(
           'dd',
           {},
-          formatNumber(slotsDone),
-          el('small', {}, `/ ${formatNumber(slotsTotal)}`),
+          formatLocalNumber(slotsDone),
+          el('small', {}, `/ ${formatLocalNumber(slotsTotal)}`),
           el(
             'span',
             {
@@ -80,17 +92,17 @@ function runningMigrationHeader(progress: MigrationProgress, { pageActions }: Pa
               'aria-valuemax': slotsTotal,
               'aria-valuenow': slotsDone,
             },
-            el('i', { css: { transform: `scaleX(${share.toFixed(4)})` } }),
+            el('i', { css: { transform: `scaleX(${doneFraction.toFixed(4)})` } }),
           ),
         ),
       ),
-      figureCell(t('Keys'), formatNumber(keysDone), `/ ${formatNumber(keysTotal)}`),
+      labeledValueCell(t('Keys'), formatLocalNumber(keysDone), `/ ${formatLocalNumber(keysTotal)}`),
       state === 'running'
-        ? figureCell(t('Speed'), t('{0} keys/s', formatNumber(Math.round(keysPerSecond))))
-        : figureCell(t('State'), migrationStateLabel(progress)),
+        ? labeledValueCell(t('Speed'), t('{0} keys/s', formatLocalNumber(Math.round(keysPerSecond))))
+        : labeledValueCell(t('State'), migrationStateLabel(progress)),
       state === 'running' &&
         remainingMs !== undefined &&
-        figureCell(t('Time left'), localizeDuration(remainingMs)),
+        labeledValueCell(t('Time left'), localizeDuration(remainingMs)),
     ),
   };
 }
@@ -107,10 +119,10 @@ function migrationStateLabel({ state, current }: MigrationProgress): string {
   }
 }
 
-const MAX_MOVES = 6;
+const MAX_LISTED_MOVES = 6;
 
 /** The activity's item for the moves in progress, with their remarks. */
-export function runningMigrationItem({ migration, snapshot }: PageScene): Child {
+export function runningMigrationItem({ migration, snapshot }: RenderContext): VNodeChild {
   const { progress } = migration;
   if (!progress) return undefined;
   const nameOf = (id: string) => snapshot.nodes.find((n) => n.id === id)?.name ?? id;
@@ -126,7 +138,7 @@ export function runningMigrationItem({ migration, snapshot }: PageScene): Child 
       { class: 'steps' },
       ...progress.remarks.map((remark, i) => step(`remark ${i}`, localize(remark))),
       ...progress.current
-        .slice(0, MAX_MOVES)
+        .slice(0, MAX_LISTED_MOVES)
         .map(({ from, to, slots }) =>
           step(`${from} ${to}`, `${nameOf(from)} → ${nameOf(to)}: ${formatSlots(slots)}`),
         ),
@@ -141,16 +153,16 @@ export function runningMigrationItem({ migration, snapshot }: PageScene): Child 
 function openSlotsHeader(
   openSlots: readonly number[],
   slotsState: OpenSlotsState,
-  { pageActions }: PageScene,
+  { pageActions }: RenderContext,
 ): HeaderContent {
-  const actionButton = (label: string, action: MigrationAction) =>
+  const actionButton = (label: string, action: PageMigrationAction) =>
     textButton(label, () => sendMigrationAction(action, pageActions), { key: action, kind: 'second' });
   const isMoving = slotsState === 'moving';
   return {
     tone: isMoving ? 'busy' : 'warning',
     sentence: describeOpenSlots(openSlots.length, slotsState),
-    aside: [actionButton(t('Finish'), 'finish'), actionButton(t('Undo'), 'undo')],
-    cells: textCells(
+    trailingControls: [actionButton(t('Finish'), 'finish'), actionButton(t('Undo'), 'undo')],
+    cells: labeledTextCells(
       [t('Slots'), formatSlots(toSlotRanges(openSlots), 4)],
       [
         t('What to do'),
@@ -166,39 +178,40 @@ function openSlotsHeader(
 }
 
 function describeOpenSlots(count: number, slotsState: OpenSlotsState): string {
-  if (slotsState === 'moving') return t('Another client is moving slots ({0} open)', formatNumber(count));
+  if (slotsState === 'moving')
+    return t('Another client is moving slots ({0} open)', formatLocalNumber(count));
   if (count === 1) {
     return slotsState === 'left'
       ? t('Unfinished migration: 1 slot is open')
       : t('1 slot is open: a migration is running or was interrupted');
   }
   return slotsState === 'left'
-    ? t('Unfinished migration: {0} slots are open', formatNumber(count))
-    : t('{0} slots are open: a migration is running or was interrupted', formatNumber(count));
+    ? t('Unfinished migration: {0} slots are open', formatLocalNumber(count))
+    : t('{0} slots are open: a migration is running or was interrupted', formatLocalNumber(count));
 }
 
 /**
  * Set from the extension's confirmation that the migration has started until its first status arrives; holds the last
  * outcome known before.
  */
-let pendingStart: { readonly previousEnd: MigrationStatus['ended'] } | undefined;
-let latestEnd: MigrationStatus['ended'];
+let pendingStart: { readonly previousResult: MigrationStatus['ended'] } | undefined;
+let latestResult: MigrationStatus['ended'];
 
 /** Asks the extension to start the migration. The form stays open until it has started, or shows why it did not. */
-export function startMigration(
-  draft: FormDraft,
+export function requestMigrationStart(
+  draft: SlotMoveDraft,
   moves: readonly SlotMove[],
-  { ask, redraw }: PageActions,
+  { request, redraw }: PageActions,
 ): void {
   draft.starting = true;
   draft.refused = undefined;
   redraw();
   const { method } = draft;
-  ask({ name: 'startMigration', moves, ...(method && { method }) }).then((result) => {
+  request({ name: 'startMigration', moves, ...(method && { method }) }).then((result) => {
     draft.starting = false;
     if (result.ok) {
-      pendingStart = { previousEnd: latestEnd };
-      closeForm(redraw);
+      pendingStart = { previousResult: latestResult };
+      closeSlotMoveForm(redraw);
       return;
     }
     draft.refused = result.message;
@@ -208,7 +221,7 @@ export function startMigration(
 
 /** Whether a migration has started but has not reported any status yet. */
 export function isMigrationStarting({ progress, ended }: MigrationStatus): boolean {
-  latestEnd = ended;
-  if (progress || (ended && ended !== pendingStart?.previousEnd)) pendingStart = undefined;
+  latestResult = ended;
+  if (progress || (ended && ended !== pendingStart?.previousResult)) pendingStart = undefined;
   return pendingStart !== undefined;
 }

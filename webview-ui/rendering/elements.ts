@@ -6,17 +6,17 @@ export interface VNode {
   readonly svg: boolean;
   /** Identifies an element among its siblings across renders; without a key, its position does. */
   readonly key: string | undefined;
-  readonly attributes: Readonly<Record<string, Attribute>>;
+  readonly attributes: Readonly<Record<string, AttributeValue>>;
   /** Set through the CSSOM, never as an attribute: the page's CSP forbids inline styles. */
   readonly css: Readonly<Record<string, string>>;
   readonly on: Readonly<Record<string, Listener>>;
   /** Called with the element after it was created or patched, for what only code can do (draw on a canvas, measure). */
   readonly after: ((element: Element) => void) | undefined;
-  readonly children: readonly Child[];
+  readonly children: readonly VNodeChild[];
 }
 
-export type Child = VNode | string | undefined | false;
-export type Attribute = string | number | boolean | undefined;
+export type VNodeChild = VNode | string | undefined | false;
+export type AttributeValue = string | number | boolean | undefined;
 type Listener = (event: never) => void;
 
 interface SpecialOptions {
@@ -26,18 +26,23 @@ interface SpecialOptions {
   readonly after?: (element: Element) => void;
 }
 type ElementOptions = SpecialOptions & {
-  readonly [attribute: string]: Attribute | SpecialOptions[keyof SpecialOptions];
+  readonly [attribute: string]: AttributeValue | SpecialOptions[keyof SpecialOptions];
 };
 
-function createVNode(svg: boolean, tag: string, options: ElementOptions, children: readonly Child[]): VNode {
-  const attributes: Record<string, Attribute> = {};
+function createVNode(
+  isSvg: boolean,
+  tag: string,
+  options: ElementOptions,
+  children: readonly VNodeChild[],
+): VNode {
+  const attributes: Record<string, AttributeValue> = {};
   for (const name in options) {
     if (SPECIAL_OPTION_NAMES.has(name)) continue;
     if (!allowedAttributes.has(name)) assertAllowedAttribute(name);
-    attributes[name] = options[name] as Attribute;
+    attributes[name] = options[name] as AttributeValue;
   }
   const { key, css = EMPTY, on = EMPTY, after } = options;
-  return { tag, svg, key, attributes, css, on, after, children };
+  return { tag, svg: isSvg, key, attributes, css, on, after, children };
 }
 
 const SPECIAL_OPTION_NAMES = new Set(['key', 'css', 'on', 'after']);
@@ -51,11 +56,11 @@ function assertAllowedAttribute(name: string): void {
 }
 
 /** An HTML element. Strings among the children become text nodes; nothing is ever parsed as HTML. */
-export const el = (tag: string, options: ElementOptions = {}, ...children: Child[]): VNode =>
+export const el = (tag: string, options: ElementOptions = {}, ...children: VNodeChild[]): VNode =>
   createVNode(false, tag, options, children);
 
 /** An SVG element. */
-export const svg = (tag: string, options: ElementOptions = {}, ...children: Child[]): VNode =>
+export const svg = (tag: string, options: ElementOptions = {}, ...children: VNodeChild[]): VNode =>
   createVNode(true, tag, options, children);
 
 /** Text for screen readers only. */

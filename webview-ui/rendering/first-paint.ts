@@ -1,4 +1,4 @@
-let isMarked = false;
+let hasMarkedFirstPaint = false;
 performance.mark('script-began');
 
 /**
@@ -6,9 +6,9 @@ performance.mark('script-began');
  * quiet machine, the first dashboard of a window was painted 283 ms after the click (median of five windows), and later
  * ones after 157 to 215 ms. An empty page takes VS Code 238 to 272 ms and 143 to 175 ms.
  */
-export function onFirstPaint(): void {
-  if (isMarked) return;
-  isMarked = true;
+export function markFirstPaint(): void {
+  if (hasMarkedFirstPaint) return;
+  hasMarkedFirstPaint = true;
   performance.mark('topology-drawn');
   // The second frame begins after the first has been painted.
   requestAnimationFrame(() => requestAnimationFrame(() => performance.mark('topology-painted')));

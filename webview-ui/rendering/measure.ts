@@ -19,7 +19,7 @@ export function renderOnResize(render: () => void): void {
 }
 
 /** The width of an element, observed from now on; undefined while it has none (not laid out yet, or hidden). */
-export function widthOf(element: Element | null): number | undefined {
+export function observedWidthOf(element: Element | null): number | undefined {
   if (!element) return undefined;
   if (!widths.has(element)) {
     widths.set(element, Math.floor(element.getBoundingClientRect().width));
@@ -36,7 +36,7 @@ const heightObserver = new ResizeObserver((entries) => {
 });
 
 /** The height of an element, observed from now on; undefined until it has been laid out. */
-export function heightOf(element: Element | null): number | undefined {
+export function observedHeightOf(element: Element | null): number | undefined {
   if (!element) return undefined;
   if (!heights.has(element)) {
     heights.set(element, undefined);

@@ -2,7 +2,7 @@
  * Caches the last result until an argument changes, compared by identity. patch.ts skips a description that is the same
  * object. The arguments must include everything that the result depends on.
  */
-export function memo<Args extends readonly unknown[], Result>(
+export function memoizeLast<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result {
   let last: { readonly args: Args; readonly result: Result } | undefined;
@@ -17,8 +17,8 @@ export function memo<Args extends readonly unknown[], Result>(
 /** More than a page ever shows at once. */
 const MAX_ENTRIES = 4096;
 
-/** Like {@link memo}, with one cached result per key. */
-export function memoEach<Args extends readonly unknown[], Result>(
+/** Like {@link memoizeLast}, with one cached result per key. */
+export function memoizeLastByKey<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (key: string, ...args: Args) => Result {
   const memosByKey = new Map<string, (...args: Args) => Result>();
@@ -26,7 +26,7 @@ export function memoEach<Args extends readonly unknown[], Result>(
     let memoized = memosByKey.get(key);
     if (!memoized) {
       if (memosByKey.size >= MAX_ENTRIES) memosByKey.clear();
-      memoized = memo(compute);
+      memoized = memoizeLast(compute);
       memosByKey.set(key, memoized);
     }
     return memoized(...args);

@@ -3,16 +3,16 @@
  * focus back only to the page as a whole.
  */
 export function returnFocusAfterMenus(): void {
-  let owner: HTMLElement | null = null;
+  let menuOpener: HTMLElement | null = null;
   addEventListener('contextmenu', ({ target }) => {
     const element = target as Element;
     // The buttons of a node are hidden while it does not have the focus.
-    owner =
+    menuOpener =
       element.closest('[data-vscode-context]')?.querySelector('[data-node]') ?? element.closest('button');
-    owner?.focus({ preventScroll: true });
+    menuOpener?.focus({ preventScroll: true });
   });
   addEventListener('focus', () => {
-    if (document.activeElement === document.body) owner?.focus({ preventScroll: true });
-    owner = null;
+    if (document.activeElement === document.body) menuOpener?.focus({ preventScroll: true });
+    menuOpener = null;
   });
 }

@@ -1,11 +1,11 @@
-import type { Child, VNode } from './elements';
+import type { VNode, VNodeChild } from './elements';
 
 /** The latest description of each element. */
 const vnodes = new WeakMap<Node, VNode>();
 const SVG_NAMESPACE = 'http://www.w3.org/2000/svg';
 
 /** Makes the children of an element match their descriptions, changing only what differs. */
-export function patch(parent: Element, children: readonly Child[]): void {
+export function patchChildren(parent: Element, children: readonly VNodeChild[]): void {
   const presentChildren = children.filter((child) => child !== undefined && child !== false);
   let cursor = parent.firstChild;
   let matchedCount = 0;
@@ -74,7 +74,7 @@ function updateElement(node: Element, vnode: VNode): void {
   vnodes.set(node, vnode);
   setAttributes(node, previous?.attributes ?? {}, vnode.attributes);
   setCss(node as HTMLElement, previous?.css ?? {}, vnode.css);
-  patch(node, vnode.children);
+  patchChildren(node, vnode.children);
   vnode.after?.(node);
 }
 

@@ -2,7 +2,7 @@
 const MIN_VISIBLE_HEIGHT = 120;
 
 /** Scrolls to a part of the side panel if it is out of sight, as it is below the diagram in a narrow window. */
-export function reveal(element: Element | null): void {
+export function scrollIntoViewIfHidden(element: Element | null): void {
   if (!element) return;
   const { top } = element.getBoundingClientRect();
   if (top < 0 || top + MIN_VISIBLE_HEIGHT > innerHeight) element.scrollIntoView({ block: 'center' });

@@ -1,27 +1,27 @@
-import { mainSteps } from '../../src/core/activity/main-steps';
+import { mainFailoverSteps } from '../../src/core/activity/main-steps';
 import {
   type ActivityEntry,
   type ActivityKind,
   type ActivitySeverity,
   type ActivityStep,
-  sortTimeOf,
+  activitySortTimeOf,
 } from '../../src/core/model/activity-entry';
 import { type FailoverProgress, failoversInProgress } from '../../src/core/model/health/failover-progress';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { reverseMoves } from '../../src/topologies/slots/plans/move-back';
-import { formatNumber, localize, t } from '../l10n';
+import { formatLocalNumber, localize, t } from '../l10n';
 import { runningMigrationItem } from '../migration/progress';
-import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
-import { memo } from '../rendering/memo';
-import { recentTakeover } from '../state/events';
-import type { PageActions, PageScene } from '../state/scene';
-import { heading, iconButton } from '../widgets/controls';
-import { copyButton, copyState } from '../widgets/copy';
-import { entryIcon } from '../widgets/entry-icon';
+import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
+import { memoizeLast } from '../rendering/memo';
+import { findRecentFailover } from '../state/events';
+import type { PageActions, RenderContext } from '../state/scene';
+import { iconButton, sectionHeading } from '../widgets/controls';
+import { copyButton, copyButtonState } from '../widgets/copy';
+import { activityEntryIcon } from '../widgets/entry-icon';
 import { icon } from '../widgets/icons';
-import { lossActions } from '../widgets/loss-actions';
+import { dataLossActions } from '../widgets/loss-actions';
 import { withUnbreakableNames } from '../widgets/whole-names';
-import { belowDiagram, hasRoomBelow } from './below';
+import { hasRoomBelowDiagram, placeBelowDiagram } from './below';
 
 const FILTERS = ['all', 'failovers', 'engine', 'sentinels', 'roles', 'mine'] as const;
 type ActivityFilter = (typeof FILTERS)[number];
@@ -37,21 +37,21 @@ const KINDS_BY_FILTER: Readonly<Record<ActivityFilter, readonly ActivityKind[]>>
 
 /** The most entries shown: more would slow the page down, and nobody reads that far. */
 const MAX_SHOWN_ENTRIES = 100;
-let filter: ActivityFilter = 'all';
+let currentFilter: ActivityFilter = 'all';
 let isFilterBarOpen = false;
 let expandedIds: ReadonlySet<string> = new Set();
 /** The failover that was expanded without a click. That happens once, so that it can be collapsed. */
 let autoExpandedId: string | undefined;
 
 /** Expands an entry, and resets the filter so that it is visible. */
-export function expandEntry(id: string): void {
-  filter = 'all';
+export function expandActivityEntry(id: string): void {
+  currentFilter = 'all';
   expandedIds = new Set([...expandedIds, id]);
 }
 
 /** Expands a recent failover once. */
-export function expandRecentTakeover({ events, asOf }: PageScene): void {
-  const takeover = recentTakeover(events, asOf);
+export function autoExpandRecentFailover({ events, snapshotTime }: RenderContext): void {
+  const takeover = findRecentFailover(events, snapshotTime);
   if (!takeover || takeover.id === autoExpandedId) return;
   expandedIds = new Set([...expandedIds].filter((id) => id !== autoExpandedId)).add(takeover.id);
   autoExpandedId = takeover.id;
@@ -61,27 +61,27 @@ export function expandRecentTakeover({ events, asOf }: PageScene): void {
  * The activity, newest first, after any failovers and migration in progress.
  * @param hasSpaceBelow whether the steps of the current or latest failover go below the diagram
  */
-export function activityPanel(scene: PageScene, hasSpaceBelow: boolean): readonly Child[] {
-  const { events, asOf, snapshot, pageActions } = scene;
+export function activityPanel(context: RenderContext, hasSpaceBelow: boolean): readonly VNodeChild[] {
+  const { events, snapshotTime, snapshot, pageActions } = context;
   const failovers = failoversInProgress(snapshot);
   const runningPart =
-    (failovers.length > 0 || scene.migration.progress) &&
-    runningSection(failovers, runningMigrationItem(scene));
+    (failovers.length > 0 || context.migration.progress) &&
+    runningSection(failovers, runningMigrationItem(context));
   const isRunningPartBelow = hasSpaceBelow && failovers.length > 0;
-  const entryBelow = hasSpaceBelow && !isRunningPartBelow ? latestExpandedFailover(events) : undefined;
+  const entryBelowDiagram = hasSpaceBelow && !isRunningPartBelow ? latestExpandedFailover(events) : undefined;
   return [
-    isRunningPartBelow ? belowDiagram(runningPart) : runningPart,
-    entryBelow && stepsBelow(entryBelow),
+    isRunningPartBelow ? placeBelowDiagram(runningPart) : runningPart,
+    entryBelowDiagram && stepsBelowDiagram(entryBelowDiagram),
     activitySection(
       events,
-      dayOf(asOf),
+      formatLocalDate(snapshotTime),
       snapshot.shape,
-      filter,
+      currentFilter,
       isFilterBarOpen,
       expandedIds,
-      entryBelow?.id,
-      reversibleEntryIds(scene).join('\n'),
-      copyState(),
+      entryBelowDiagram?.id,
+      reversibleEntryIds(context).join('\n'),
+      copyButtonState(),
       pageActions,
     ),
   ];
@@ -92,49 +92,57 @@ const latestExpandedFailover = (events: readonly ActivityEntry[]): ActivityEntry
     (entry) =>
       entry.kind === 'failover' &&
       expandedIds.has(entry.id) &&
-      matchesFilter(entry, filter) &&
-      mainSteps(entry).length > 0,
+      matchesFilter(entry, currentFilter) &&
+      mainFailoverSteps(entry).length > 0,
   );
 
 /** The current or recent failover below the diagram, while the side panel shows a node instead of the activity. */
-export function failoverBelow({ snapshot, events }: PageScene): Child {
+export function failoverBelowDiagram({ snapshot, events }: RenderContext): VNodeChild {
   const failovers = failoversInProgress(snapshot);
-  if (failovers.length > 0) return belowDiagram(runningSection(failovers, undefined));
-  const entryBelow = latestExpandedFailover(events);
-  return entryBelow && stepsBelow(entryBelow);
+  if (failovers.length > 0) return placeBelowDiagram(runningSection(failovers, undefined));
+  const entryBelowDiagram = latestExpandedFailover(events);
+  return entryBelowDiagram && stepsBelowDiagram(entryBelowDiagram);
 }
 
-const stepsBelow = (entry: ActivityEntry): VNode =>
-  belowDiagram(heading('steps-title', localize(entry.what), undefined), stepList(entry));
+const stepsBelowDiagram = (entry: ActivityEntry): VNode =>
+  placeBelowDiagram(sectionHeading('steps-title', localize(entry.what), undefined), stepList(entry));
 
 /** The ids of the entries whose slots can still be moved back. */
-const reversibleEntryIds = ({ events, structure }: PageScene): string[] =>
+const reversibleEntryIds = ({ events, structure }: RenderContext): string[] =>
   events
     .filter(({ moves }) => moves && Array.isArray(reverseMoves(structure.shards, moves)))
     .map(({ id }) => id);
 
 /** The newest entries about one node. */
-export function nodeActivitySection(node: NodeSnapshot, scene: PageScene): Child {
-  const { events, asOf, pageActions } = scene;
+export function nodeActivitySection(node: NodeSnapshot, context: RenderContext): VNodeChild {
+  const { events, snapshotTime, pageActions } = context;
   const nodeEntries = events
     .filter((entry) => [entry, ...(entry.steps ?? [])].some(({ nodes }) => nodes.includes(node.id)))
     .slice(0, 8);
   if (nodeEntries.length === 0) return undefined;
-  const isFailoverOver = failoversInProgress(scene.snapshot).length === 0;
-  const entryBelow = isFailoverOver && hasRoomBelow(scene) ? latestExpandedFailover(events) : undefined;
+  const isFailoverOver = failoversInProgress(context.snapshot).length === 0;
+  const entryBelowDiagram =
+    isFailoverOver && hasRoomBelowDiagram(context) ? latestExpandedFailover(events) : undefined;
   return el(
     'section',
     { key: 'its activity', 'aria-labelledby': 'its-activity' },
-    heading('its-activity', t('Activity of {0}', node.name), undefined),
-    entryList(nodeEntries, dayOf(asOf), expandedIds, entryBelow?.id, reversibleEntryIds(scene), pageActions),
+    sectionHeading('its-activity', t('Activity of {0}', node.name), undefined),
+    entryList(
+      nodeEntries,
+      formatLocalDate(snapshotTime),
+      expandedIds,
+      entryBelowDiagram?.id,
+      reversibleEntryIds(context),
+      pageActions,
+    ),
   );
 }
 
-const runningSection = (failovers: readonly FailoverProgress[], migration: Child): VNode =>
+const runningSection = (failovers: readonly FailoverProgress[], migration: VNodeChild): VNode =>
   el(
     'section',
     { key: 'now', 'aria-labelledby': 'now-title' },
-    heading('now-title', t('Now'), undefined),
+    sectionHeading('now-title', t('Now'), undefined),
     el(
       'ol',
       { class: 'log' },
@@ -166,7 +174,7 @@ const runningSection = (failovers: readonly FailoverProgress[], migration: Child
     ),
   );
 
-const activitySection = memo(
+const activitySection = memoizeLast(
   (
     events: readonly ActivityEntry[],
     today: string,
@@ -177,12 +185,12 @@ const activitySection = memo(
     entryBelowId: string | undefined,
     // One string, because arguments are compared by identity.
     reversibleIds: string,
-    _copied: unknown,
+    _copyState: unknown,
     pageActions: PageActions,
   ): VNode => {
     const { redraw } = pageActions;
-    const matching = events.filter((entry) => matchesFilter(entry, activeFilter));
-    const visibleEntries = matching.slice(0, MAX_SHOWN_ENTRIES);
+    const matchingEntries = events.filter((entry) => matchesFilter(entry, activeFilter));
+    const visibleEntries = matchingEntries.slice(0, MAX_SHOWN_ENTRIES);
     const toggleFilterBar = () => {
       isFilterBarOpen = !showsFilterBar;
       redraw();
@@ -190,13 +198,13 @@ const activitySection = memo(
     return el(
       'section',
       { key: 'activity', class: 'activity', 'aria-labelledby': 'activity-title' },
-      heading(
+      sectionHeading(
         'activity-title',
         t('Activity'),
         activeFilter !== 'all' && el('span', { key: 'aside', class: 'dim plain' }, filterLabel(activeFilter)),
         iconButton('filter', t('Filter'), toggleFilterBar, { kind: 'small', pressed: showsFilterBar }),
-        matching.length > 0 &&
-          copyButton('activity', t('Copy as Text'), () => asText(matching), redraw, true),
+        matchingEntries.length > 0 &&
+          copyButton('activity', t('Copy as Text'), () => entriesAsText(matchingEntries), redraw, true),
       ),
       showsFilterBar && filterBar(shape, activeFilter, redraw),
       visibleEntries.length > 0
@@ -206,13 +214,13 @@ const activitySection = memo(
             { class: 'dim', key: 'none' },
             activeFilter === 'all' ? t('No events since monitoring started.') : t('No events of this kind.'),
           ),
-      matching.length > visibleEntries.length &&
+      matchingEntries.length > visibleEntries.length &&
         el(
           'p',
           { class: 'dim', key: 'older' },
           t(
             '{0} older entries are hidden; the copied text includes them.',
-            formatNumber(matching.length - visibleEntries.length),
+            formatLocalNumber(matchingEntries.length - visibleEntries.length),
           ),
         ),
     );
@@ -242,7 +250,7 @@ const filterBar = (shape: string, activeFilter: ActivityFilter, redraw: () => vo
           'aria-pressed': option === activeFilter ? 'true' : 'false',
           on: {
             click: () => {
-              filter = option;
+              currentFilter = option;
               redraw();
             },
           },
@@ -281,14 +289,14 @@ function entryList(
   let day = '';
   const items: VNode[] = [];
   for (const entry of entries) {
-    const entryDay = dayOf(sortTimeOf(entry));
+    const entryDay = formatLocalDate(activitySortTimeOf(entry));
     if (entryDay !== day)
       items.push(el('li', { key: entryDay, class: 'day' }, entryDay === today ? t('Today') : entryDay));
     day = entryDay;
     const toggle = () => {
-      const next = new Set(expandedIds);
-      if (!next.delete(entry.id)) next.add(entry.id);
-      expandedIds = next;
+      const nextExpandedIds = new Set(expandedIds);
+      if (!nextExpandedIds.delete(entry.id)) nextExpandedIds.add(entry.id);
+      expandedIds = nextExpandedIds;
       pageActions.redraw();
     };
     items.push(
@@ -346,10 +354,10 @@ function entryItem(
   toggle: () => void,
   pageActions: PageActions,
 ): VNode {
-  const { showDrill, ask } = pageActions;
+  const { showReport, request } = pageActions;
   const { id, severity, what, details, drill, programs, moves } = entry;
-  const at = sortTimeOf(entry);
-  const steps = mainSteps(entry);
+  const at = activitySortTimeOf(entry);
+  const steps = mainFailoverSteps(entry);
   const report = drill ?? programs;
   const fullText = localize(what);
   const shortText = collapseText(fullText);
@@ -360,7 +368,7 @@ function entryItem(
   return el(
     'li',
     { key: id, class: `entry ${SEVERITY_CLASSES[severity]}`, 'data-entry': id },
-    icon(entryIcon(entry)),
+    icon(activityEntryIcon(entry)),
     steps.length === 0 && !details && shortText === fullText
       ? el('p', { class: 'what' }, ...content)
       : el(
@@ -377,8 +385,8 @@ function entryItem(
         ),
     el(
       'time',
-      { datetime: new Date(at).toISOString(), title: formatFullTime(at) },
-      formatFullTime(at).slice(11, 16),
+      { datetime: new Date(at).toISOString(), title: formatLocalDateTime(at) },
+      formatLocalDateTime(at).slice(11, 16),
     ),
     ...(isOpen ? detailLines(entry) : []),
     report &&
@@ -389,11 +397,11 @@ function entryItem(
           class: 'link',
           type: 'button',
           'data-drill': report.at,
-          on: { click: () => showDrill(report.at) },
+          on: { click: () => showReport(report.at) },
         },
         t('Open Report'),
       ),
-    ...lossActions(entry, pageActions).map(({ label, run }) =>
+    ...dataLossActions(entry, pageActions).map(({ label, run }) =>
       el('button', { key: label, class: 'link', type: 'button', on: { click: run } }, label),
     ),
     moves &&
@@ -404,7 +412,7 @@ function entryItem(
           key: 'back',
           class: 'link',
           type: 'button',
-          on: { click: () => void ask({ name: 'moveBack', moves }) },
+          on: { click: () => void request({ name: 'moveBack', moves }) },
         },
         t('Move Back…'),
       ),
@@ -415,7 +423,7 @@ function entryItem(
 const stepsId = ({ id }: ActivityEntry): string => `steps ${id}`.replace(/\s/g, '-');
 
 const stepList = (entry: ActivityEntry): VNode =>
-  el('ol', { key: 'steps', class: 'steps', id: stepsId(entry) }, ...mainSteps(entry).map(stepItem));
+  el('ol', { key: 'steps', class: 'steps', id: stepsId(entry) }, ...mainFailoverSteps(entry).map(stepItem));
 
 const detailLines = ({ details = [] }: Pick<ActivityEntry, 'details'>): VNode[] =>
   details.map((detail, i) =>
@@ -428,19 +436,19 @@ const stepItem = ({ id, offsetMs, severity, what, details }: ActivityStep): VNod
     { key: id, class: SEVERITY_CLASSES[severity] },
     el('i', { class: 'b' }),
     el('span', {}, ...withUnbreakableNames(localize(what))),
-    el('span', { class: 'n' }, formatOffset(offsetMs)),
+    el('span', { class: 'n' }, formatTimeOffset(offsetMs)),
     ...detailLines({ details }),
   );
 
 /** Entries as plain text in the order shown, each followed by its details and steps. */
-function asText(entries: readonly ActivityEntry[]): string {
+function entriesAsText(entries: readonly ActivityEntry[]): string {
   const indented = (indent: number, { details = [] }: Pick<ActivityEntry, 'details'>): string[] =>
     details.map((detail) => `${' '.repeat(indent)}${localize(detail)}`);
   const lines = entries.flatMap((entry) => [
-    `${formatFullTime(sortTimeOf(entry))}  ${localize(entry.what)}`,
+    `${formatLocalDateTime(activitySortTimeOf(entry))}  ${localize(entry.what)}`,
     ...indented(4, entry),
     ...(entry.steps ?? []).flatMap((step) => [
-      `    ${formatOffset(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
+      `    ${formatTimeOffset(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
       ...indented(20, step),
     ]),
   ]);
@@ -450,20 +458,20 @@ function asText(entries: readonly ActivityEntry[]): string {
 const padZeros = (n: number, digits = 2) => `${n}`.padStart(digits, '0');
 
 /** The local date, for example 2026-11-22. */
-export function dayOf(at: number): string {
+export function formatLocalDate(at: number): string {
   const date = new Date(at);
   return `${date.getFullYear()}-${padZeros(date.getMonth() + 1)}-${padZeros(date.getDate())}`;
 }
 
 /** Local date and time to the millisecond, the same in every language. */
-export function formatFullTime(at: number): string {
+export function formatLocalDateTime(at: number): string {
   const date = new Date(at);
   const time = `${padZeros(date.getHours())}:${padZeros(date.getMinutes())}:${padZeros(date.getSeconds())}`;
-  return `${dayOf(at)} ${time}.${padZeros(date.getMilliseconds(), 3)}`;
+  return `${formatLocalDate(at)} ${time}.${padZeros(date.getMilliseconds(), 3)}`;
 }
 
 /** "+4 ms", "+5.04 s", "+2 min 5 s" */
-export function formatOffset(ms: number): string {
+export function formatTimeOffset(ms: number): string {
   if (ms < 1000) return `+${t('{0} ms', Math.round(ms))}`;
   if (ms < 60_000) return `+${t('{0} s', (ms / 1000).toFixed(2))}`;
   const seconds = Math.round(ms / 1000);

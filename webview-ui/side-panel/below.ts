@@ -1,6 +1,6 @@
-import { type Child, el, type VNode } from '../rendering/elements';
-import { heightOf } from '../rendering/measure';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import { observedHeightOf } from '../rendering/measure';
+import type { RenderContext } from '../state/scene';
 
 /** In a narrower page, there is hardly more room below the diagram than beside it, px. */
 const MIN_PAGE_WIDTH = 920;
@@ -9,10 +9,10 @@ const MIN_PAGE_WIDTH = 920;
 const HEADER_HEIGHT = 160;
 const MIN_FREE_HEIGHT = 220;
 
-const stageHeight = (): number | undefined => heightOf(document.querySelector('.stage'));
+const stageHeight = (): number | undefined => observedHeightOf(document.querySelector('.stage'));
 
 /** Whether the window has room left below the diagram, where long texts need not wrap as they do in the side panel. */
-export function hasRoomBelow({ consoleNode, asTable, snapshot }: PageScene): boolean {
+export function hasRoomBelowDiagram({ consoleNode, asTable, snapshot }: RenderContext): boolean {
   if (consoleNode || asTable || snapshot.exercise || innerWidth < MIN_PAGE_WIDTH) return false;
   const height = stageHeight();
   return height !== undefined && HEADER_HEIGHT + height + MIN_FREE_HEIGHT <= innerHeight;
@@ -22,5 +22,5 @@ export function hasRoomBelow({ consoleNode, asTable, snapshot }: PageScene): boo
  * A part of the side panel that is drawn below the diagram; there is room for one. For the keyboard and for screen
  * readers, it keeps its place.
  */
-export const belowDiagram = (...children: Child[]): VNode =>
+export const placeBelowDiagram = (...children: VNodeChild[]): VNode =>
   el('div', { key: 'below', class: 'below-stage', css: { top: `${stageHeight() ?? 0}px` } }, ...children);

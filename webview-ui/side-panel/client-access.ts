@@ -3,35 +3,35 @@ import {
   accessFixSections,
   describeAccessVerdict,
   describeClientAccess,
-  findFailingLocation,
-  findLocationToWarnAbout,
+  findClientLocationToWarnAbout,
+  findFailingClientLocation,
 } from '../../src/diagnosis/client-access/client-access';
 import { localize, t } from '../l10n';
 import { radioGroup } from '../migration/fields';
-import { type Child, el } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { statusIcon } from '../widgets/marks';
 
 /** Where the user has said that their client runs. */
 let chosenLocation: ClientOrigin | undefined;
 
 /** One line on whether a client can connect, which expands to the three places and the cure for one of them. */
-export function accessDetails({ access, pageActions }: PageScene): Child {
+export function clientAccessDetails({ access, pageActions }: RenderContext): VNodeChild {
   if (!access) return undefined;
-  const location = chosenLocation ?? findFailingLocation(access) ?? 'host';
-  const { cure } = access[location];
-  const isBlocked = findLocationToWarnAbout(access, chosenLocation) !== undefined;
+  const location = chosenLocation ?? findFailingClientLocation(access) ?? 'host';
+  const { cure: accessFix } = access[location];
+  const isBlocked = findClientLocationToWarnAbout(access, chosenLocation) !== undefined;
   const question = t('Where does your client run?');
-  const names = {
+  const labelsByLocation = {
     host: t('On this machine'),
     container: t('In a container'),
     remote: t('On another machine'),
   };
-  const label = (one: ClientOrigin): Child =>
+  const label = (one: ClientOrigin): VNodeChild =>
     el(
       'span',
       {},
-      names[one],
+      labelsByLocation[one],
       ' ',
       el('span', { class: 'reason dim' }, localize(describeAccessVerdict(access, one))),
     );
@@ -50,7 +50,7 @@ export function accessDetails({ access, pageActions }: PageScene): Child {
         pageActions.redraw();
       },
     ),
-    ...(cure ? accessFixSections(cure) : []).flatMap(({ what, lines }) => [
+    ...(accessFix ? accessFixSections(accessFix) : []).flatMap(({ what, lines }) => [
       el('p', {}, localize(what)),
       lines.length > 0 && el('pre', { class: 'mono' }, lines.join('\n')),
     ]),

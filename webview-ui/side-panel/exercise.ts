@@ -1,81 +1,82 @@
-import { isBeingWired } from '../../src/core/model/manual-mode';
+import { awaitsManualWiring } from '../../src/core/model/manual-mode';
 import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
 import type { ExerciseProgress } from '../../src/core/stored/exercise-progress';
-import { awaitedPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
-import { builtInSteps, currentBuiltInStep, currentStepIndex } from '../../src/learn/goals/exercise-steps';
+import { currentStepPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
+import { builtInStepsOf, currentBuiltInStep, currentStepIndex } from '../../src/learn/goals/exercise-steps';
 import { t } from '../l10n';
-import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
-import { heading, iconButton, textButton } from '../widgets/controls';
+import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { planStepContent, stepResult } from './plan-step';
-import { exerciseActionButton, isTopologyBusy, stepHelp } from './step-help';
-import { localizePlanText, planParagraph } from './step-text';
-import { findingNotices, wiringStep } from './wiring-step';
+import { completedStepResult, planStepContent } from './plan-step';
+import { exerciseActionButton, exerciseStepHelp, isTopologyBusy } from './step-help';
+import { exerciseParagraph, localizeExerciseText } from './step-text';
+import { builtInStepContent, findingNotices } from './wiring-step';
 
 /** How many steps were done when the panel was last drawn, and the steps whose results are open. */
-let panelState = { done: -1, expanded: new Set<number>() };
+let panelState = { done: -1, expandedSteps: new Set<number>() };
 
 /** The steps of an exercise; nothing for other topologies. */
-export function exercisePanel(scene: PageScene): readonly VNode[] {
-  const { snapshot, pageActions } = scene;
+export function exercisePanel(context: RenderContext): readonly VNode[] {
+  const { snapshot, pageActions } = context;
   const { exercise: progress } = snapshot;
   if (!progress || snapshot.state !== 'complete') return [];
   const { title, topology, steps } = exercisePlanOf(progress);
-  const { done } = progress;
-  const isBuiltIn = builtInSteps(progress).length > 0;
-  if (done !== panelState.done && !isBuiltIn) revealStepResult(done);
+  const { done: doneStepCount } = progress;
+  const isBuiltIn = builtInStepsOf(progress).length > 0;
+  if (doneStepCount !== panelState.done && !isBuiltIn) revealStepResult(doneStepCount);
   const endExercise = () => pageActions.call({ name: 'topology', action: 'endExercise' });
-  const beginAgain = () => void pageActions.ask({ name: 'step', action: 'beginAgain', step: done });
+  const beginAgain = () =>
+    void pageActions.request({ name: 'step', action: 'beginAgain', step: doneStepCount });
   return [
     el(
       'section',
       {
         key: 'exercise',
-        class: `exercise${isBuiltIn ? ' built-in' : ''}${isBeingWired(snapshot) ? ' wiring' : ''}`,
+        class: `exercise${isBuiltIn ? ' built-in' : ''}${awaitsManualWiring(snapshot) ? ' wiring' : ''}`,
         'aria-labelledby': 'exercise-title',
       },
-      heading(
+      sectionHeading(
         'exercise-title',
-        t('Exercise: {0}', localizePlanText(scene, title)),
+        t('Exercise: {0}', localizeExerciseText(context, title)),
         undefined,
         iconButton('close', actionLabel('endExercise'), endExercise, { kind: 'small' }),
       ),
-      awaitedPhaseOf(progress) === 'preparation'
+      currentStepPhaseOf(progress) === 'preparation'
         ? el(
             'p',
             { key: 'preparing', role: 'status' },
             t('The exercise is being prepared. If that was interrupted, begin it again.'),
           )
-        : el('ol', { key: 'steps' }, ...steps.map((step, i) => stepItem(scene, progress, step, i))),
-      ...(currentStepIndex(snapshot) === undefined ? conclusion(scene, isBuiltIn) : []),
+        : el('ol', { key: 'steps' }, ...steps.map((step, i) => stepItem(context, progress, step, i))),
+      ...(currentStepIndex(snapshot) === undefined ? completionMessage(context, isBuiltIn) : []),
       el(
         'div',
         { key: 'always', class: 'strip always' },
-        (topology.auth ?? 'none') !== 'none' && exerciseActionButton(scene, 'copyPassword', 'small'),
-        textButton(t('Begin Again'), beginAgain, { kind: 'small', disabled: isTopologyBusy(scene) }),
+        (topology.auth ?? 'none') !== 'none' && exerciseActionButton(context, 'copyPassword', 'small'),
+        textButton(t('Begin Again'), beginAgain, { kind: 'small', disabled: isTopologyBusy(context) }),
       ),
     ),
   ];
 }
 
 /** Opens the step that has just been done, and brings it into sight once it is drawn. */
-function revealStepResult(done: number): void {
+function revealStepResult(doneStepCount: number): void {
   const hadFocus = document.querySelector('.exercise:focus-within') !== null;
   const wasDrawnBefore = panelState.done >= 0;
-  panelState = { done, expanded: new Set([done - 1]) };
+  panelState = { done: doneStepCount, expandedSteps: new Set([doneStepCount - 1]) };
   if (!wasDrawnBefore) return;
   queueMicrotask(() => {
-    const item = document.querySelectorAll('.exercise > ol > li')[done - 1];
+    const item = document.querySelectorAll('.exercise > ol > li')[doneStepCount - 1];
     item?.scrollIntoView({ block: 'nearest' });
     if (hadFocus) item?.querySelector('button')?.focus({ preventScroll: true });
   });
 }
 
 /** Steps stay ticked, so what has gone wrong with the wiring since is said beside them. An experiment breaks things on purpose. */
-function conclusion(scene: PageScene, isBuiltIn: boolean): Child[] {
-  const problems = isBuiltIn ? findingNotices(scene) : [];
+function completionMessage(context: RenderContext, isBuiltIn: boolean): VNodeChild[] {
+  const problems = isBuiltIn ? findingNotices(context) : [];
   const message =
     problems.length > 0
       ? t('You have completed all steps, but the topology now has a problem:')
@@ -86,24 +87,30 @@ function conclusion(scene: PageScene, isBuiltIn: boolean): Child[] {
     el(
       'div',
       { key: 'then', class: 'then' },
-      exerciseActionButton(scene, 'saveTopologyReport', 'second'),
-      exerciseActionButton(scene, 'nextExercise', 'second'),
+      exerciseActionButton(context, 'saveTopologyReport', 'second'),
+      exerciseActionButton(context, 'nextExercise', 'second'),
     ),
   ];
 }
 
-function stepItem(scene: PageScene, progress: ExerciseProgress, step: ExerciseStep, index: number): VNode {
+function stepItem(
+  context: RenderContext,
+  progress: ExerciseProgress,
+  step: ExerciseStep,
+  index: number,
+): VNode {
   const stepsAhead = index - progress.done;
-  const isBuiltIn = builtInSteps(progress).length > 0;
+  const isBuiltIn = builtInStepsOf(progress).length > 0;
   const title = [
     stepsAhead < 0 && screenReaderOnly(t('{0}: ', t('Done'))),
-    localizePlanText(scene, step.title),
+    localizeExerciseText(context, step.title),
   ];
-  const result = stepsAhead < 0 && !isBuiltIn ? stepResult(scene, progress, step, index).filter(Boolean) : [];
-  const isExpanded = panelState.expanded.has(index);
+  const result =
+    stepsAhead < 0 && !isBuiltIn ? completedStepResult(context, progress, step, index).filter(Boolean) : [];
+  const isExpanded = panelState.expandedSteps.has(index);
   const click = (): void => {
-    if (!panelState.expanded.delete(index)) panelState.expanded.add(index);
-    scene.pageActions.redraw();
+    if (!panelState.expandedSteps.delete(index)) panelState.expandedSteps.add(index);
+    context.pageActions.redraw();
   };
   return el(
     'li',
@@ -128,20 +135,24 @@ function stepItem(scene: PageScene, progress: ExerciseProgress, step: ExerciseSt
         )
       : el('p', { key: 'title', class: 'goal' }, ...title),
     ...(isExpanded ? result : []),
-    isBuiltIn && stepsAhead === -1 && planParagraph(scene, 'verify', step.explanation ?? '', 'dim'),
-    ...(stepsAhead === 0 ? instructions(scene, progress, step) : []),
+    isBuiltIn && stepsAhead === -1 && exerciseParagraph(context, 'verify', step.explanation ?? '', 'dim'),
+    ...(stepsAhead === 0 ? instructions(context, progress, step) : []),
   );
 }
 
-function instructions(scene: PageScene, progress: ExerciseProgress, step: ExerciseStep): Child[] {
-  const { snapshot, stepStatus } = scene;
-  const builtIn = currentBuiltInStep(snapshot);
+function instructions(context: RenderContext, progress: ExerciseProgress, step: ExerciseStep): VNodeChild[] {
+  const { snapshot, stepStatus } = context;
+  const builtInStep = currentBuiltInStep(snapshot);
   const { kind, help } = exercisePlanOf(progress);
   const failure = stepStatus?.step === progress.done && stepStatus.failure;
   return [
-    ...(builtIn ? wiringStep(scene, step, builtIn) : planStepContent(scene, progress, step)),
-    ...(kind === 'repair' ? findingNotices(scene) : []),
+    ...(builtInStep
+      ? builtInStepContent(context, step, builtInStep)
+      : planStepContent(context, progress, step)),
+    ...(kind === 'repair' ? findingNotices(context) : []),
     failure ? el('p', { key: 'failure', class: 'mistake error', role: 'alert' }, failure) : undefined,
-    ...(help === false ? [] : stepHelp(scene, step, progress.done, awaitedPhaseOf(progress) !== 'answer')),
+    ...(help === false
+      ? []
+      : exerciseStepHelp(context, step, progress.done, currentStepPhaseOf(progress) !== 'answer')),
   ];
 }

@@ -1,10 +1,10 @@
 import type { FailoverCondition } from '../../src/core/model/rules/examination';
 import {
   describeConditionOutcome,
-  failoverOutlook,
+  describeFailoverOutlook,
 } from '../../src/diagnosis/findings/outlook/failover-outlook';
 import { localize, t } from '../l10n';
-import { type Child, el, screenReaderOnly } from '../rendering/elements';
+import { el, screenReaderOnly, type VNodeChild } from '../rendering/elements';
 import { type IconName, icon } from '../widgets/icons';
 
 const ICONS: Readonly<Record<FailoverCondition['outcome'], IconName>> = {
@@ -14,12 +14,12 @@ const ICONS: Readonly<Record<FailoverCondition['outcome'], IconName>> = {
 };
 
 /** One line on whether the topology could fail over, which expands to each condition. */
-export function failoverDetails(conditions: readonly FailoverCondition[]): Child {
+export function failoverConditionsDetails(conditions: readonly FailoverCondition[]): VNodeChild {
   if (conditions.length === 0) return undefined;
   return el(
     'details',
     { key: 'conditions', class: 'conditions' },
-    el('summary', {}, localize(failoverOutlook(conditions))),
+    el('summary', {}, localize(describeFailoverOutlook(conditions))),
     el(
       'ul',
       {},

@@ -9,12 +9,12 @@ import {
 } from '../../src/core/model/rules/rule';
 import { isReadOnly } from '../../src/core/model/sources';
 import { getOrCreate, groupBy } from '../../src/core/model/util/collections';
-import { formatNumber, localize, t } from '../l10n';
+import { formatLocalNumber, localize, t } from '../l10n';
 import { withoutMigrationFindings } from '../migration/open-slots';
-import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
-import { ACTIVITY_VIEW } from '../state/view-state';
-import { heading, iconButton, textButton } from '../widgets/controls';
+import { el, screenReaderOnly, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
+import { ACTIVITY_SIDE_PANEL } from '../state/view-state';
+import { iconButton, sectionHeading, textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import { type IconName, icon } from '../widgets/icons';
 import { sourceLineButtons } from './next-start';
@@ -29,44 +29,44 @@ const ICONS: Readonly<Record<FindingSeverity, IconName>> = {
 const isExpandedById = new Map<string, boolean>();
 
 /** A button with the number of findings that opens the list; omitted if there are none. */
-export function findingsButton({ findings, snapshot, sidePanel, pageActions }: PageScene): Child {
-  const causes = rootCausesIn(withoutMigrationFindings(findings, snapshot));
-  if (causes.length === 0) return undefined;
+export function findingsButton({ findings, snapshot, sidePanel, pageActions }: RenderContext): VNodeChild {
+  const rootCauses = rootCausesIn(withoutMigrationFindings(findings, snapshot));
+  if (rootCauses.length === 0) return undefined;
   const isOpen = sidePanel.kind === 'findings';
-  const worst = causes[0]?.severity ?? 'info';
+  const worstSeverity = rootCauses[0]?.severity ?? 'info';
   // As in the tree, suggestions do not count as findings.
-  const seriousCount = seriousFindings(causes).length;
+  const seriousCount = seriousFindings(rootCauses).length;
   const label =
     seriousCount === 0
-      ? causes.length === 1
+      ? rootCauses.length === 1
         ? t('1 suggestion')
-        : t('{0} suggestions', formatNumber(causes.length))
+        : t('{0} suggestions', formatLocalNumber(rootCauses.length))
       : seriousCount === 1
         ? t('1 finding')
-        : t('{0} findings', formatNumber(seriousCount));
+        : t('{0} findings', formatLocalNumber(seriousCount));
   return el(
     'button',
     {
       key: 'findings',
-      class: `btn small ${worst}${isOpen ? ' on' : ''}`,
+      class: `btn small ${worstSeverity}${isOpen ? ' on' : ''}`,
       type: 'button',
       'aria-pressed': isOpen ? 'true' : 'false',
-      on: { click: () => pageActions.showInSidePanel(isOpen ? ACTIVITY_VIEW : { kind: 'findings' }) },
+      on: { click: () => pageActions.showInSidePanel(isOpen ? ACTIVITY_SIDE_PANEL : { kind: 'findings' }) },
     },
-    icon(ICONS[worst]),
+    icon(ICONS[worstSeverity]),
     el('span', {}, label),
   );
 }
 
 /** The findings, worst first. */
-export function findingsPanel(scene: PageScene): readonly VNode[] {
-  const { pageActions } = scene;
-  const causes = rootCausesIn(withoutMigrationFindings(scene.findings, scene.snapshot));
-  const ids = new Set(causes.flatMap((finding) => [finding.id, groupKeyOf(finding)]));
+export function findingsPanel(context: RenderContext): readonly VNode[] {
+  const { pageActions } = context;
+  const rootCauses = rootCausesIn(withoutMigrationFindings(context.findings, context.snapshot));
+  const ids = new Set(rootCauses.flatMap((finding) => [finding.id, groupKeyOf(finding)]));
   // A finding that disappears and comes back starts in its initial state.
   for (const id of isExpandedById.keys()) if (!ids.has(id)) isExpandedById.delete(id);
   return [
-    heading(
+    sectionHeading(
       'findings-title',
       t('Findings'),
       undefined,
@@ -76,27 +76,27 @@ export function findingsPanel(scene: PageScene): readonly VNode[] {
         () => pageActions.call({ name: 'topology', action: 'copyDiagnosis' }),
         { kind: 'small' },
       ),
-      iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_VIEW), {
+      iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_SIDE_PANEL), {
         kind: 'small',
       }),
     ),
-    causes.length === 0
+    rootCauses.length === 0
       ? el(
           'p',
           { key: 'none', class: 'dim' },
-          hidesFindings(scene.snapshot)
+          hidesFindings(context.snapshot)
             ? t('Findings are hidden in this exercise')
-            : scene.notChecked || isReadOnly(scene.snapshot)
+            : context.notChecked || isReadOnly(context.snapshot)
               ? t('The checks that could be run found no problems.')
               : t('Nothing is wrong. Verify also checks that writes reach every replica.'),
         )
       : el(
           'ul',
           { key: 'list', class: 'findings' },
-          ...groupBy(causes, groupKeyOf).flatMap((similar, i) =>
-            similar.length < MIN_GROUP_SIZE
-              ? similar.map((finding, j) => findingItem(scene, finding, i + j))
-              : [groupItem(scene, similar)],
+          ...groupBy(rootCauses, groupKeyOf).flatMap((similarFindings, i) =>
+            similarFindings.length < MIN_GROUP_SIZE
+              ? similarFindings.map((finding, j) => findingItem(context, finding, i + j))
+              : [groupItem(context, similarFindings)],
           ),
         ),
   ];
@@ -108,34 +108,34 @@ const MIN_GROUP_SIZE = 3;
 const groupKeyOf = ({ severity, rule }: Finding): string => `all ${severity} ${rule}`;
 
 /** Many findings of the same kind: one row that expands to list them, each with its own repair. */
-function groupItem(scene: PageScene, similar: readonly Finding[]): VNode | undefined {
-  const [first] = similar;
+function groupItem(context: RenderContext, similarFindings: readonly Finding[]): VNode | undefined {
+  const [first] = similarFindings;
   if (!first) return undefined;
-  return findingRow(scene, {
+  return findingRow(context, {
     id: groupKeyOf(first),
     severity: first.severity,
-    words: t('{0} (and {1} more)', localize(first.what), formatNumber(similar.length - 1)),
+    words: t('{0} (and {1} more)', localize(first.what), formatLocalNumber(similarFindings.length - 1)),
     // The user may be reading one of them while others appear.
-    startsOpen: similar.some(({ id }) => isExpandedById.get(id)),
-    body: (id) =>
+    startsOpen: similarFindings.some(({ id }) => isExpandedById.get(id)),
+    renderBody: (id) =>
       el(
         'ul',
         { key: 'body', class: 'alike', id },
-        ...similar.map((finding, i) => findingItem(scene, finding, i)),
+        ...similarFindings.map((finding, i) => findingItem(context, finding, i)),
       ),
   });
 }
 
 /** A finding: one sentence that expands to show why it matters, the evidence, and what to do. */
-const findingItem = (scene: PageScene, finding: Finding, index: number): VNode =>
-  findingRow(scene, {
+const findingItem = (context: RenderContext, finding: Finding, index: number): VNode =>
+  findingRow(context, {
     id: finding.id,
     severity: finding.severity,
     words: localize(finding.what),
     // It stays expanded if a worse one appears above it, because the user may be reading it.
     startsOpen: index === 0,
-    body: (id) => findingBody(scene, finding, id),
-    symptoms: symptomsOf(finding, scene.findings),
+    renderBody: (id) => findingBody(context, finding, id),
+    symptoms: symptomsOf(finding, context.findings),
   });
 
 interface FindingRow {
@@ -144,13 +144,13 @@ interface FindingRow {
   readonly words: string;
   /** Whether it is expanded until the user chooses. */
   readonly startsOpen: boolean;
-  readonly body: (id: string) => VNode;
+  readonly renderBody: (id: string) => VNode;
   readonly symptoms?: readonly Finding[];
 }
 
 function findingRow(
-  { pageActions }: PageScene,
-  { id, severity, words, startsOpen, body, symptoms = [] }: FindingRow,
+  { pageActions }: RenderContext,
+  { id, severity, words, startsOpen, renderBody, symptoms = [] }: FindingRow,
 ): VNode {
   const isOpen = getOrCreate(isExpandedById, id, () => startsOpen);
   const bodyId = `finding ${id}`.replace(/[^\w-]/g, '-');
@@ -175,7 +175,7 @@ function findingRow(
       screenReaderOnly(t('{0}: ', severityLabel(severity))),
       el('span', {}, words),
     ),
-    isOpen && body(bodyId),
+    isOpen && renderBody(bodyId),
     symptoms.length > 0 &&
       el(
         'dl',
@@ -200,13 +200,13 @@ function severityLabel(severity: FindingSeverity): string {
 }
 
 function findingBody(
-  scene: PageScene,
+  context: RenderContext,
   { id, why, evidence, remedy, commands = [] }: Finding,
   bodyId: string,
 ): VNode {
-  const { snapshot, pageActions, runningAction, nextStart } = scene;
+  const { snapshot, pageActions, runningActionOf, nextStart } = context;
   const links = sourceLineButtons(
-    scene,
+    context,
     nextStart?.problems.filter(({ findingIds }) => findingIds.includes(id)) ?? [],
   );
   const advice = remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, snapshot.nodes);
@@ -218,13 +218,13 @@ function findingBody(
       el(
         'dl',
         { key: 'evidence', class: 'proof', 'aria-label': t('Evidence') },
-        ...evidence.map(({ node, words }, i) =>
+        ...evidence.map(({ node, words: evidenceText }, i) =>
           // Words in parentheses are our own observation.
           el(
             'div',
             { key: `${i}` },
-            el('dt', {}, words.startsWith('(') ? node : t('{0} reports', node)),
-            el('dd', {}, words),
+            el('dt', {}, evidenceText.startsWith('(') ? node : t('{0} reports', node)),
+            el('dd', {}, evidenceText),
           ),
         ),
       ),
@@ -243,7 +243,7 @@ function findingBody(
         key: 'fix',
         kind: 'second',
         title: t('Shows every command before it is sent'),
-        disabled: runningAction()?.kind === 'running',
+        disabled: runningActionOf()?.kind === 'running',
       }),
   );
 }

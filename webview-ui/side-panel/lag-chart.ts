@@ -1,9 +1,9 @@
-import type { RingBuffer, SeriesPoint } from '../../src/core/monitor/history/ring-buffer';
+import type { SeriesPoint, TimeSeriesBuffer } from '../../src/core/monitor/history/ring-buffer';
 import { t } from '../l10n';
 import { drawWhenVisible } from '../rendering/draw-when-visible';
 import { el, type VNode } from '../rendering/elements';
-import { widthOf } from '../rendering/measure';
-import { readPalette, themeRevision } from '../slots/tints';
+import { observedWidthOf } from '../rendering/measure';
+import { readCanvasPalette, themeRevision } from '../slots/tints';
 
 /** Time span of a curve, ms. */
 export const LAG_CHART_SPAN_MS = 300_000;
@@ -24,13 +24,13 @@ interface CanvasPoint {
 export function lagAxisMax(points: readonly SeriesPoint[], bytesPerSecond: number | undefined): number {
   // Without a master's write rate there is no reference, so the highest point is placed halfway up.
   const headroom = bytesPerSecond ? 1.1 : 2;
-  let top = Math.max(MIN_AXIS_BYTES, 3 * (bytesPerSecond ?? 0));
-  for (const { value } of points) if (value * headroom > top) top = value * headroom;
-  return top;
+  let axisMax = Math.max(MIN_AXIS_BYTES, 3 * (bytesPerSecond ?? 0));
+  for (const { value } of points) if (value * headroom > axisMax) axisMax = value * headroom;
+  return axisMax;
 }
 
 /** Splits a curve into lines, with gaps where nothing was measured. */
-export function splitIntoLines(
+export function splitCurveAtGaps(
   points: readonly SeriesPoint[],
   toCanvasPoint: (point: SeriesPoint) => CanvasPoint,
 ): readonly CanvasPoint[][] {
@@ -47,8 +47,8 @@ export function splitIntoLines(
   return lines;
 }
 
-const HEIGHT = 28;
-const BASELINE_Y = HEIGHT - 2;
+const CHART_HEIGHT_PX = 28;
+const BASELINE_Y = CHART_HEIGHT_PX - 2;
 /** Interval between redraws if the user prefers reduced motion, ms. */
 const REDUCED_MOTION_INTERVAL_MS = 10_000;
 const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
@@ -57,7 +57,7 @@ const lastDrawInputs = new WeakMap<Element, readonly unknown[]>();
 interface LagChartOptions {
   /** The replica's name, for screen readers. */
   readonly name: string;
-  readonly lagSamples: RingBuffer | undefined;
+  readonly lagSamples: TimeSeriesBuffer | undefined;
   /** Bytes that its master writes per second. */
   readonly bytesPerSecond: number | undefined;
   /** Time at the right edge, ms since 1970. */
@@ -68,7 +68,7 @@ interface LagChartOptions {
 export function lagChart(options: LagChartOptions): VNode {
   return el(
     'div',
-    { class: 'curve', after: (frame) => void widthOf(frame) },
+    { class: 'curve', after: (frame) => void observedWidthOf(frame) },
     el('canvas', {
       role: 'img',
       'aria-label': t('How many bytes {0} lagged behind in the last five minutes', options.name),
@@ -78,19 +78,19 @@ export function lagChart(options: LagChartOptions): VNode {
 }
 
 function paint(canvas: HTMLCanvasElement, { lagSamples, bytesPerSecond, until }: LagChartOptions): void {
-  const width = widthOf(canvas.parentElement) ?? 0;
+  const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = window.devicePixelRatio || 1;
-  const moment = reducedMotion.matches ? Math.floor(until / REDUCED_MOTION_INTERVAL_MS) : until;
-  const inputs = [lagSamples, moment, width, scale, themeRevision()];
+  const redrawTimeKey = reducedMotion.matches ? Math.floor(until / REDUCED_MOTION_INTERVAL_MS) : until;
+  const inputs = [lagSamples, redrawTimeKey, width, scale, themeRevision()];
   const previousInputs = lastDrawInputs.get(canvas);
   if (width === 0 || (previousInputs && inputs.every((part, i) => part === previousInputs[i]))) return;
   lastDrawInputs.set(canvas, inputs);
   const context = prepareCanvas(canvas, width, scale);
   if (!context) return;
-  const colors = readPalette(canvas);
+  const colors = readCanvasPalette(canvas);
   const points = lagSamples ? lagSamples.pointsAfter(until - LAG_CHART_SPAN_MS) : [];
-  const top = lagAxisMax(points, bytesPerSecond);
-  const y = (bytes: number) => BASELINE_Y - (bytes / top) * (BASELINE_Y - 2);
+  const axisMax = lagAxisMax(points, bytesPerSecond);
+  const y = (bytes: number) => BASELINE_Y - (bytes / axisMax) * (BASELINE_Y - 2);
   context.lineWidth = 1;
   context.strokeStyle = colors.dim;
   context.globalAlpha = 0.35;
@@ -100,18 +100,18 @@ function paint(canvas: HTMLCanvasElement, { lagSamples, bytesPerSecond, until }:
   ]);
   context.globalAlpha = 1;
   if (bytesPerSecond) {
-    const line = Math.round(y(bytesPerSecond)) + 0.5;
+    const writeRateY = Math.round(y(bytesPerSecond)) + 0.5;
     context.setLineDash([1, 3]);
     stroke(context, [
-      { x: 0, y: line },
-      { x: width, y: line },
+      { x: 0, y: writeRateY },
+      { x: width, y: writeRateY },
     ]);
     context.setLineDash([]);
   }
-  context.strokeStyle = colors.tint(0);
+  context.strokeStyle = colors.shardColor(0);
   context.lineWidth = 1.25;
   const x = (at: number) => width - ((until - at) / LAG_CHART_SPAN_MS) * width;
-  for (const line of splitIntoLines(points, (p) => ({ x: x(p.at), y: y(p.value) }))) stroke(context, line);
+  for (const line of splitCurveAtGaps(points, (p) => ({ x: x(p.at), y: y(p.value) }))) stroke(context, line);
 }
 
 /** Resizes and clears the canvas. */
@@ -121,12 +121,12 @@ function prepareCanvas(
   scale: number,
 ): CanvasRenderingContext2D | null {
   const pixelWidth = Math.round(width * scale);
-  const pixelHeight = Math.round(HEIGHT * scale);
+  const pixelHeight = Math.round(CHART_HEIGHT_PX * scale);
   if (canvas.width !== pixelWidth) canvas.width = pixelWidth;
   if (canvas.height !== pixelHeight) canvas.height = pixelHeight;
   const context = canvas.getContext('2d');
   context?.setTransform(scale, 0, 0, scale, 0, 0);
-  context?.clearRect(0, 0, width, HEIGHT);
+  context?.clearRect(0, 0, width, CHART_HEIGHT_PX);
   return context;
 }
 

@@ -1,35 +1,39 @@
-import type { CallResult, NodeDetails } from '../../src/protocol';
+import type { PageCallResult, PageNodeDetails } from '../../src/protocol';
 import { t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import type { PageActions } from '../state/scene';
 import type { NodeFact } from './sentinel-views';
 
 /** The reply for the node whose details were unfolded last; without one while it is on its way. */
-let latestRequest: { readonly node: string; result?: CallResult } | undefined;
+let latestRequest: { readonly node: string; result?: PageCallResult } | undefined;
 
 /** Facts that are rarely needed, and what only a query of the server and its container tells. Unfolding reads that anew. */
-export function moreDetails(nodeId: string, rareFacts: readonly NodeFact[], pageActions: PageActions): VNode {
+export function moreNodeDetails(
+  nodeId: string,
+  rareFacts: readonly NodeFact[],
+  pageActions: PageActions,
+): VNode {
   const toggle = async ({ target }: Event): Promise<void> => {
     if (!(target as HTMLDetailsElement).open) return;
     const request: typeof latestRequest = { node: nodeId };
     latestRequest = request;
     pageActions.redraw();
-    request.result = await pageActions.ask({ name: 'nodeDetails', node: nodeId });
+    request.result = await pageActions.request({ name: 'nodeDetails', node: nodeId });
     pageActions.redraw();
   };
   return el(
     'details',
     { key: `more ${nodeId}`, class: 'more-details', on: { toggle } },
     el('summary', {}, t('More details')),
-    factList('seldom', rareFacts),
+    nodeFactList('seldom', rareFacts),
     ...(latestRequest?.node === nodeId ? detailsContent(latestRequest.result) : []),
   );
 }
 
-function detailsContent(result: CallResult | undefined): Child[] {
+function detailsContent(result: PageCallResult | undefined): VNodeChild[] {
   const note = (message: string): VNode => el('p', { class: 'dim' }, message);
   if (!result?.ok) return [note(result?.message ?? t('Loading…'))];
-  const { notes = [], sections = [] } = (result.value ?? {}) as Partial<NodeDetails>;
+  const { notes = [], sections = [] } = (result.value ?? {}) as Partial<PageNodeDetails>;
   return [
     ...sections.map(({ title, parts }) =>
       el(
@@ -38,7 +42,7 @@ function detailsContent(result: CallResult | undefined): Child[] {
         el('summary', {}, title),
         ...parts.map((part, i) =>
           'rows' in part
-            ? factList(
+            ? nodeFactList(
                 `${i}`,
                 part.rows.map(([what, value]) => ({ what, value })),
               )
@@ -52,7 +56,7 @@ function detailsContent(result: CallResult | undefined): Child[] {
   ];
 }
 
-export const factList = (key: string, facts: readonly NodeFact[]): VNode =>
+export const nodeFactList = (key: string, facts: readonly NodeFact[]): VNode =>
   el(
     'dl',
     { key, class: 'facts-list' },

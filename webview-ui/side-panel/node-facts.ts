@@ -1,36 +1,40 @@
-import { type PublishedAddress, publishedAt, remoteHostOf } from '../../src/core/model/addresses/addresses';
-import { selfPeer } from '../../src/core/model/cluster-facts';
+import {
+  findPublishedAddress,
+  type PublishedAddress,
+  remoteHostOf,
+} from '../../src/core/model/addresses/addresses';
+import { myselfEntryOf } from '../../src/core/model/cluster-facts';
 import { formatBytes, formatDuration, shortId } from '../../src/core/model/format';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
 import type { NodeAnswer, NodeSnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import { lagBytes, masterOf, nodeAddressOf, replicaEntryOnMaster } from '../../src/core/model/topology';
-import { formatNumber, formatTimeOfDay, localizeAll, t } from '../l10n';
-import { roleLabel, stateLabel } from '../node-table';
-import type { PageScene } from '../state/scene';
-import { serverVersion } from '../versions';
-import { masterFigures, replicaFigures } from './replication-figures';
-import { describeFormerId, shortReplicationId } from './replication-ids';
+import { formatLocalNumber, formatTimeOfDay, localizeAndJoin, t } from '../l10n';
+import { nodeRoleLabel, nodeStateLabel } from '../node-table';
+import type { RenderContext } from '../state/scene';
+import { serverVersionLabel } from '../versions';
+import { masterReplicationStats, replicaLagStats } from './replication-figures';
+import { describeFormerReplicationId, shortReplicationId } from './replication-ids';
 import { type NodeFact, sentinelFacts } from './sentinel-views';
 
 type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;
 
 /** Everything known about a node, most frequently needed facts first. */
-export function nodeFacts(node: NodeSnapshot, scene: PageScene): readonly NodeFact[] {
+export function nodeFacts(node: NodeSnapshot, context: RenderContext): readonly NodeFact[] {
   const { answer } = node;
   return [
-    { what: t('Role'), value: roleLabel(node, scene), detail: masterDetail(node, scene) },
-    { what: t('State'), value: stateLabel(node, scene) },
-    ...addressFacts(node, scene),
+    { what: t('Role'), value: nodeRoleLabel(node, context), detail: masterDetail(node, context) },
+    { what: t('State'), value: nodeStateLabel(node, context) },
+    ...addressFacts(node, context),
     ...containerFacts(node),
     ...serverFacts(node),
-    ...(answer.kind === 'data' ? [...replicationFacts(node, answer, scene), ...loadFacts(answer)] : []),
+    ...(answer.kind === 'data' ? [...replicationFacts(node, answer, context), ...loadFacts(answer)] : []),
     ...clusterFacts(node),
-    ...sentinelFacts(node, scene),
+    ...sentinelFacts(node, context),
   ];
 }
 
-function masterDetail(node: NodeSnapshot, { snapshot }: PageScene): string | undefined {
+function masterDetail(node: NodeSnapshot, { snapshot }: RenderContext): string | undefined {
   const master = masterOf(node, snapshot);
   if (master) return t('of {0}', master.name);
   const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
@@ -39,9 +43,9 @@ function masterDetail(node: NodeSnapshot, { snapshot }: PageScene): string | und
     : undefined;
 }
 
-function addressFacts(node: NodeSnapshot, { snapshot }: PageScene): NodeFact[] {
+function addressFacts(node: NodeSnapshot, { snapshot }: RenderContext): NodeFact[] {
   const { container, port } = node;
-  const published = publishedAt(snapshot.engine, container);
+  const published = findPublishedAddress(snapshot.engine, container);
   const hostNetworkAddress = container?.networkName === 'host' ? t('port {0} on its host', port) : undefined;
   return [
     ...(container?.machine === undefined ? [] : [{ what: t('Machine'), value: container?.machine }]),
@@ -71,23 +75,23 @@ function publishedFact(
 ): NodeFact {
   if (onlyOn !== undefined)
     return { what: t('Published as'), value: address, detail: t('(reachable only from {0})', onlyOn) };
-  const isHere = (machine ?? remoteHostOf(engine)) === undefined;
-  return { what: isHere ? t('On this machine') : t('Published as'), value: address };
+  const isOnThisMachine = (machine ?? remoteHostOf(engine)) === undefined;
+  return { what: isOnThisMachine ? t('On this machine') : t('Published as'), value: address };
 }
 
 function containerFacts({ container, pod }: NodeSnapshot): NodeFact[] {
   if (pod)
     return [
       { what: t('Pod'), value: pod.name, detail: t('{0}, restarts: {1}', pod.status, pod.restartCount) },
-      { what: t('Container'), value: pod.container, isRare: true },
-      { what: t('Machine'), value: pod.machine ?? t('none'), isRare: true },
-      { what: t('Image'), value: pod.image, isRare: true },
+      { what: t('Container'), value: pod.container, isRarelyNeeded: true },
+      { what: t('Machine'), value: pod.machine ?? t('none'), isRarelyNeeded: true },
+      { what: t('Image'), value: pod.image, isRarelyNeeded: true },
     ];
   if (!container) return [];
   return [
-    { what: t('Container'), value: container.name, detail: shortId(container.id), isRare: true },
-    { what: t('Docker status'), value: statusWithoutAge(container.status), isRare: true },
-    { what: t('Image'), value: container.image, isRare: true },
+    { what: t('Container'), value: container.name, detail: shortId(container.id), isRarelyNeeded: true },
+    { what: t('Docker status'), value: statusWithoutAge(container.status), isRarelyNeeded: true },
+    { what: t('Image'), value: container.image, isRarelyNeeded: true },
   ];
 }
 
@@ -97,39 +101,48 @@ function statusWithoutAge(status: string): string {
 }
 
 function serverFacts(node: NodeSnapshot): NodeFact[] {
-  const version = serverVersion(node);
+  const version = serverVersionLabel(node);
   if (version === undefined || (node.answer.kind !== 'data' && node.answer.kind !== 'sentinel')) return [];
   const { uptimeSeconds } = node.answer.server;
   const uptime = uptimeSeconds === undefined ? undefined : t('up {0}', formatDuration(uptimeSeconds * 1000));
-  return [{ what: t('Server'), value: version, detail: uptime, isRare: true }];
+  return [{ what: t('Server'), value: version, detail: uptime, isRarelyNeeded: true }];
 }
 
-function replicationFacts(node: NodeSnapshot, { replication }: DataNodeAnswer, scene: PageScene): NodeFact[] {
-  const { snapshot } = scene;
-  const historyStart = scene.history.of(node.id, 'historyBegan')?.last;
-  const since = historyStart && t('since {0}', formatTimeOfDay(historyStart.at));
-  const history: NodeFact = {
+function replicationFacts(
+  node: NodeSnapshot,
+  { replication }: DataNodeAnswer,
+  context: RenderContext,
+): NodeFact[] {
+  const { snapshot } = context;
+  const historyStart = context.history.of(node.id, 'historyBegan')?.last;
+  const sinceLabel = historyStart && t('since {0}', formatTimeOfDay(historyStart.at));
+  const replicationIdFact: NodeFact = {
     what: t('Replication id'),
     value: shortReplicationId(replication.replicationId),
-    detail: localizeAll(
-      [since, describeFormerId(replication)].flatMap((phrase) => (phrase ? text('{0}', phrase) : [])),
+    detail: localizeAndJoin(
+      [sinceLabel, describeFormerReplicationId(replication)].flatMap((phrase) =>
+        phrase ? text('{0}', phrase) : [],
+      ),
       ', ',
     ),
-    isRare: true,
+    isRarelyNeeded: true,
   };
-  const offset = { what: t('Offset'), value: formatNumber(replication.offset) };
+  const offsetFact = { what: t('Offset'), value: formatLocalNumber(replication.offset) };
   if (replication.role === 'master') {
     const capacity = t('out of {0}', formatBytes(replication.backlogSize));
     return [
-      offset,
-      { what: t('Backlog'), value: describeOfflineTolerance(masterFigures(node, scene)?.maxOfflineSeconds) },
+      offsetFact,
+      {
+        what: t('Backlog'),
+        value: describeOfflineTolerance(masterReplicationStats(node, context)?.maxOfflineSeconds),
+      },
       {
         what: t('Backlog in use'),
         value: formatBytes(replication.backlogHeld),
         detail: capacity,
-        isRare: true,
+        isRarelyNeeded: true,
       },
-      history,
+      replicationIdFact,
     ];
   }
   const lag = lagBytes(node, snapshot);
@@ -144,8 +157,8 @@ function replicationFacts(node: NodeSnapshot, { replication }: DataNodeAnswer, s
       value: replication.link === 'up' ? t('up') : t('down'),
       detail: lastContact && `(${lastContact})`,
     },
-    resyncFact(node, scene),
-    offset,
+    resyncFact(node, context),
+    offsetFact,
     lag === undefined || !masterView
       ? { what: t('Lag'), value: t('not reported by its master') }
       : {
@@ -153,7 +166,7 @@ function replicationFacts(node: NodeSnapshot, { replication }: DataNodeAnswer, s
           value: formatBytes(lag),
           detail: t('(acknowledged {0} s ago)', masterView.lagSeconds),
         },
-    history,
+    replicationIdFact,
   ];
 }
 
@@ -168,37 +181,41 @@ function describeOfflineTolerance(seconds: number | undefined): string {
     : t('a replica can be offline for up to {0} without a full sync', formatDuration(seconds * 1000));
 }
 
-function resyncFact(node: NodeSnapshot, scene: PageScene): NodeFact {
-  const shard = scene.structure.shards.find((one) => one.replicas.includes(node));
-  const { resumption } = replicaFigures(node, masterFigures(shard?.master, scene), scene);
+function resyncFact(node: NodeSnapshot, context: RenderContext): NodeFact {
+  const shard = context.structure.shards.find((one) => one.replicas.includes(node));
+  const { predictedResync } = replicaLagStats(node, masterReplicationStats(shard?.master, context), context);
   const label =
-    resumption === 'partial'
+    predictedResync === 'partial'
       ? t('partial synchronization')
-      : resumption
+      : predictedResync
         ? t('full synchronization')
         : t('unknown');
-  return { what: t('If it reconnects now'), value: label, isRare: true };
+  return { what: t('If it reconnects now'), value: label, isRarelyNeeded: true };
 }
 
 function loadFacts({ server }: DataNodeAnswer): NodeFact[] {
-  const used = server.usedMemory === undefined ? t('unknown') : formatBytes(server.usedMemory);
+  const usedMemoryLabel = server.usedMemory === undefined ? t('unknown') : formatBytes(server.usedMemory);
   const limit = server.maxMemory > 0 ? t('out of {0}', formatBytes(server.maxMemory)) : `(${t('no limit')})`;
   return [
-    { what: t('Memory'), value: used, detail: limit },
-    { what: t('Keys'), value: formatNumber(server.keys) },
-    { what: t('Operations'), value: t('{0} per second', formatNumber(server.opsPerSecond)), isRare: true },
-    { what: t('Clients'), value: formatNumber(server.connectedClients), isRare: true },
+    { what: t('Memory'), value: usedMemoryLabel, detail: limit },
+    { what: t('Keys'), value: formatLocalNumber(server.keys) },
+    {
+      what: t('Operations'),
+      value: t('{0} per second', formatLocalNumber(server.opsPerSecond)),
+      isRarelyNeeded: true,
+    },
+    { what: t('Clients'), value: formatLocalNumber(server.connectedClients), isRarelyNeeded: true },
   ];
 }
 
 function clusterFacts(node: NodeSnapshot): NodeFact[] {
-  const self = selfPeer(node);
+  const self = myselfEntryOf(node);
   if (!self) return [];
   const slots = self.slots.length === 0 ? t('none') : formatSlots(self.slots, 8);
-  const count = self.slots.length === 0 ? undefined : `(${formatNumber(countSlots(self.slots))})`;
+  const count = self.slots.length === 0 ? undefined : `(${formatLocalNumber(countSlots(self.slots))})`;
   return [
     { what: t('Slots'), value: slots, detail: count },
-    { what: t('Config epoch'), value: formatNumber(self.configEpoch), isRare: true },
-    { what: t('Node id'), value: self.id.slice(0, 12), isRare: true },
+    { what: t('Config epoch'), value: formatLocalNumber(self.configEpoch), isRarelyNeeded: true },
+    { what: t('Node id'), value: self.id.slice(0, 12), isRarelyNeeded: true },
   ];
 }

@@ -6,26 +6,26 @@ import {
 } from '../../src/core/model/capabilities';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { nodeAddressOf, observedRole, shardNodesOf } from '../../src/core/model/topology';
-import type { NodeAction } from '../../src/protocol';
-import { nameParts } from '../diagram/node-card';
-import { shardRows } from '../diagram/shard';
+import type { PageNodeAction } from '../../src/protocol';
+import { nodeNameParts } from '../diagram/node-card';
+import { shardNodeCards } from '../diagram/shard';
 import { t } from '../l10n';
-import { roleLabel } from '../node-table';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
-import { ACTIVITY_VIEW } from '../state/view-state';
+import { nodeRoleLabel } from '../node-table';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
+import { ACTIVITY_SIDE_PANEL } from '../state/view-state';
 import { actionLabel } from '../widgets/action-labels';
-import { heading, iconButton, openMenu, textButton } from '../widgets/controls';
+import { iconButton, openContextMenu, sectionHeading, textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import type { IconName } from '../widgets/icons';
 import { statusIcon } from '../widgets/marks';
 import { nodeActivitySection } from './activity';
 import { lagChart } from './lag-chart';
-import { factList, moreDetails } from './node-details';
+import { moreNodeDetails, nodeFactList } from './node-details';
 import { nodeFacts } from './node-facts';
-import { masterFigures } from './replication-figures';
+import { masterReplicationStats } from './replication-figures';
 
-const ICONS = {
+const ICON_BY_ACTION = {
   openCli: 'terminal',
   showLogs: 'output',
   copyAddress: 'copy',
@@ -34,78 +34,78 @@ const ICONS = {
   restart: 'debug-restart',
   pause: 'debug-pause',
   unpause: 'debug-start',
-} satisfies Partial<Record<NodeAction, IconName>>;
+} satisfies Partial<Record<PageNodeAction, IconName>>;
 
-type ToolbarAction = keyof typeof ICONS;
+type ToolbarAction = keyof typeof ICON_BY_ACTION;
 
 /** A node's actions, facts and activity. */
-export function nodePanel(node: NodeSnapshot, scene: PageScene): readonly Child[] {
-  const { pageActions, healthOf } = scene;
-  const facts = nodeFacts(node, scene);
+export function nodePanel(node: NodeSnapshot, context: RenderContext): readonly VNodeChild[] {
+  const { pageActions, healthOf } = context;
+  const facts = nodeFacts(node, context);
   return [
-    heading(
+    sectionHeading(
       'node-title',
       '',
       el(
         'span',
         { key: 'name', class: 'node-name' },
         statusIcon(healthOf(node).level),
-        ...nameParts(node, scene.snapshot),
-        el('span', { class: 'dim plain' }, ` ${roleLabel(node, scene)}`),
+        ...nodeNameParts(node, context.snapshot),
+        el('span', { class: 'dim plain' }, ` ${nodeRoleLabel(node, context)}`),
       ),
-      iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_VIEW), {
+      iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_SIDE_PANEL), {
         kind: 'small',
       }),
     ),
-    nodeToolbar(node, scene),
-    shardCards(node, scene),
-    factList(
+    nodeToolbar(node, context),
+    shardCards(node, context),
+    nodeFactList(
       'facts',
-      facts.filter((fact) => !fact.isRare),
+      facts.filter((fact) => !fact.isRarelyNeeded),
     ),
-    lagSection(node, scene),
-    moreDetails(
+    lagSection(node, context),
+    moreNodeDetails(
       node.id,
-      facts.filter((fact) => fact.isRare),
+      facts.filter((fact) => fact.isRarelyNeeded),
       pageActions,
     ),
-    nodeActivitySection(node, scene),
+    nodeActivitySection(node, context),
   ];
 }
 
 /** The most frequent actions, as icons except for Start and Stop; the others are in the same menu as in the tree. */
-function nodeToolbar(node: NodeSnapshot, { pageActions, runningAction, snapshot }: PageScene): VNode {
+function nodeToolbar(node: NodeSnapshot, { pageActions, runningActionOf, snapshot }: RenderContext): VNode {
   if (!node.container)
     return copyButton(node.id, t('Copy Address'), () => nodeAddressOf(node) ?? node.name, pageActions.redraw);
-  const available = new Set(containerCapabilities(node));
-  const isBusy = runningAction(node.id)?.kind === 'running';
-  const isLocked = discoveredCapabilities(node, snapshot).includes('locked');
-  const actionHandler = (action: NodeAction) => () =>
+  const capabilities = new Set(containerCapabilities(node));
+  const isBusy = runningActionOf(node.id)?.kind === 'running';
+  const needsPassword = discoveredCapabilities(node, snapshot).includes('locked');
+  const actionHandler = (action: PageNodeAction) => () =>
     pageActions.call({ name: 'node', node: node.id, action });
   const toolButton = (action: ToolbarAction) =>
     action === 'start' || action === 'stop'
       ? textButton(actionLabel(action), actionHandler(action), {
           key: action,
-          icon: ICONS[action],
+          icon: ICON_BY_ACTION[action],
           disabled: isBusy,
         })
-      : iconButton(ICONS[action], actionLabel(action), actionHandler(action), {
+      : iconButton(ICON_BY_ACTION[action], actionLabel(action), actionHandler(action), {
           key: action,
           disabled: isBusy,
         });
   const readActions: readonly (ToolbarAction | false)[] = [
-    available.has('reachable') && 'openCli',
-    available.has('logs') && 'showLogs',
-    available.has('reachable') && 'copyAddress',
+    capabilities.has('reachable') && 'openCli',
+    capabilities.has('logs') && 'showLogs',
+    capabilities.has('reachable') && 'copyAddress',
   ];
   const lifecycleActions: readonly (ToolbarAction | false)[] = [
-    available.has('startable') && 'start',
-    available.has('unpausable') && 'unpause',
-    available.has('stoppable') && 'stop',
-    available.has('stoppable') && 'restart',
-    available.has('pausable') && 'pause',
+    capabilities.has('startable') && 'start',
+    capabilities.has('unpausable') && 'unpause',
+    capabilities.has('stoppable') && 'stop',
+    capabilities.has('stoppable') && 'restart',
+    capabilities.has('pausable') && 'pause',
   ];
-  const menu = JSON.stringify({
+  const menuContext = JSON.stringify({
     webviewSection: 'node',
     redisNode: node.id,
     redisCan: nodeCapabilities(displayRoleOf(node), node, snapshot).join(' '),
@@ -114,7 +114,7 @@ function nodeToolbar(node: NodeSnapshot, { pageActions, runningAction, snapshot 
   return el(
     'div',
     { key: 'actions', class: 'strip', role: 'toolbar', 'aria-label': t('Actions on {0}', node.name) },
-    isLocked &&
+    needsPassword &&
       textButton(actionLabel('enterPassword'), actionHandler('enterPassword'), {
         kind: 'second',
         key: 'enterPassword',
@@ -122,31 +122,35 @@ function nodeToolbar(node: NodeSnapshot, { pageActions, runningAction, snapshot 
     ...readActions.filter((action) => action !== false).map(toolButton),
     el('i', { key: 'sep', class: 'sep' }),
     ...lifecycleActions.filter((action) => action !== false).map(toolButton),
-    iconButton('ellipsis', t('More actions'), openMenu, { key: 'menu', menu }),
+    iconButton('ellipsis', t('More actions'), openContextMenu, { key: 'menu', menuContext }),
   );
 }
 
 /** The nodes of this node's shard, if the diagram only shows shards as tiles. */
-function shardCards(node: NodeSnapshot, scene: PageScene): Child {
-  const { shards } = scene.structure;
+function shardCards(node: NodeSnapshot, context: RenderContext): VNodeChild {
+  const { shards } = context.structure;
   const shard = shards.find((one) => shardNodesOf(one).includes(node));
   if (!shard || document.querySelector('.wall') === null) return undefined;
-  return el('div', { key: 'family', class: 'shard o0' }, shardRows([shard], scene));
+  return el('div', { key: 'family', class: 'shard o0' }, shardNodeCards([shard], context));
 }
 
 /** A replica's lag over the last five minutes. */
-function lagSection(node: NodeSnapshot, scene: PageScene): Child {
+function lagSection(node: NodeSnapshot, context: RenderContext): VNodeChild {
   if (observedRole(node) !== 'replica') return undefined;
-  const shard = scene.structure.shards.find((one) => one.replicas.includes(node));
+  const shard = context.structure.shards.find((one) => one.replicas.includes(node));
   return el(
     'section',
     { key: 'lag', 'aria-labelledby': 'lag-title' },
-    heading('lag-title', t('Lag'), el('span', { key: 'aside', class: 'dim plain' }, t('last 5 minutes'))),
+    sectionHeading(
+      'lag-title',
+      t('Lag'),
+      el('span', { key: 'aside', class: 'dim plain' }, t('last 5 minutes')),
+    ),
     lagChart({
       name: node.name,
-      lagSamples: scene.history.of(node.id, 'lagBytes'),
-      bytesPerSecond: masterFigures(shard?.master, scene)?.rate,
-      until: scene.asOf,
+      lagSamples: context.history.of(node.id, 'lagBytes'),
+      bytesPerSecond: masterReplicationStats(shard?.master, context)?.rate,
+      until: context.snapshotTime,
     }),
   );
 }

@@ -1,44 +1,53 @@
 import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
-import { type ExerciseProgress, notesOf, type RecordedReply } from '../../src/core/stored/exercise-progress';
-import { awaitedPhaseOf, stepRepliesOf } from '../../src/learn/exercises/plan-of';
+import {
+  type ExerciseProgress,
+  exerciseNotesOfKind,
+  type RecordedReply,
+} from '../../src/core/stored/exercise-progress';
+import { currentStepPhaseOf, recordedRepliesOfStep } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { withUnbreakableNames } from '../widgets/whole-names';
 import { isTopologyBusy } from './step-help';
-import { actionItem, localizePlanText, planParagraph } from './step-text';
+import { exerciseActionItem, exerciseParagraph, localizeExerciseText } from './step-text';
 
 type StepQuestion = NonNullable<ExerciseStep['question']>;
 
 /** The open step of a plan, as far as the learner has got with it. */
 export function planStepContent(
-  scene: PageScene,
+  context: RenderContext,
   progress: ExerciseProgress,
   { text, question, actions }: ExerciseStep,
-): Child[] {
-  const awaited = awaitedPhaseOf(progress);
-  const { missing, doing } = scene.stepStatus?.step === progress.done ? scene.stepStatus : {};
+): VNodeChild[] {
+  const awaitedPhase = currentStepPhaseOf(progress);
+  const { missing: unmetCheckMessage, doing: progressMessage } =
+    context.stepStatus?.step === progress.done ? context.stepStatus : {};
   return [
-    planParagraph(scene, 'task', text),
-    question && questionChoices(scene, progress, question),
-    ...(actions && awaited !== 'answer'
+    exerciseParagraph(context, 'task', text),
+    question && questionChoices(context, progress, question),
+    ...(actions && awaitedPhase !== 'answer'
       ? [
-          el('ol', { key: 'actions', class: 'planned' }, ...actions.map((one) => actionItem(scene, one))),
-          runButtons(scene, progress.done, awaited === 'checks', doing !== undefined),
+          el(
+            'ol',
+            { key: 'actions', class: 'planned' },
+            ...actions.map((one) => exerciseActionItem(context, one)),
+          ),
+          runButtons(context, progress.done, awaitedPhase === 'checks', progressMessage !== undefined),
         ]
       : []),
     el(
       'p',
       { key: 'state', class: 'dim state', role: 'status' },
       ...withUnbreakableNames(
-        doing
-          ? localize(doing)
-          : awaited !== 'checks'
+        progressMessage
+          ? localize(progressMessage)
+          : awaitedPhase !== 'checks'
             ? ''
-            : missing
-              ? t('Not done yet: {0}', localize(missing))
+            : unmetCheckMessage
+              ? t('Not done yet: {0}', localize(unmetCheckMessage))
               : t('Checking…'),
       ).filter(Boolean),
     ),
@@ -47,20 +56,25 @@ export function planStepContent(
 
 /** Buttons, because the arrow keys would choose among radio buttons, and the first answer stands. */
 function questionChoices(
-  scene: PageScene,
+  context: RenderContext,
   progress: ExerciseProgress,
   { text, choices }: StepQuestion,
 ): VNode {
-  const step = progress.done;
-  const chosenAnswer = notesOf(progress, 'answer', step)[0]?.choice;
+  const stepIndex = progress.done;
+  const chosenAnswer = exerciseNotesOfKind(progress, 'answer', stepIndex)[0]?.choice;
   return el(
     'fieldset',
     { key: 'question', class: 'question' },
-    el('legend', { class: 'said' }, ...withUnbreakableNames(localizePlanText(scene, text))),
+    el('legend', { class: 'said' }, ...withUnbreakableNames(localizeExerciseText(context, text))),
     ...choices.map((choiceText, i) => {
       const click = (): void => {
         if (!chosenAnswer)
-          void scene.pageActions.ask({ name: 'step', action: 'answer', step, choice: i + 1 });
+          void context.pageActions.request({
+            name: 'step',
+            action: 'answer',
+            step: stepIndex,
+            choice: i + 1,
+          });
       };
       return el(
         'button',
@@ -71,7 +85,7 @@ function questionChoices(
           'aria-disabled': chosenAnswer ? 'true' : undefined,
           on: { click },
         },
-        ...withUnbreakableNames(localizePlanText(scene, choiceText)),
+        ...withUnbreakableNames(localizeExerciseText(context, choiceText)),
       );
     }),
   );
@@ -87,10 +101,10 @@ function scrollIntoViewOnce(buttons: Element): void {
     queueMicrotask(() => buttons.scrollIntoView({ block: 'nearest' }));
 }
 
-function runButtons(scene: PageScene, step: number, hasRun: boolean, isRunning: boolean): VNode {
+function runButtons(context: RenderContext, stepIndex: number, hasRun: boolean, isRunning: boolean): VNode {
   const call = (action: 'run' | 'cancel') => (): void => {
     document.querySelector<HTMLElement>('.step-buttons .btn')?.focus();
-    void scene.pageActions.ask({ name: 'step', action, step });
+    void context.pageActions.request({ name: 'step', action, step: stepIndex });
   };
   return el(
     'div',
@@ -99,44 +113,45 @@ function runButtons(scene: PageScene, step: number, hasRun: boolean, isRunning: 
       key: 'run',
       icon: 'debug-start',
       kind: hasRun ? 'second' : 'primary',
-      disabled: isTopologyBusy(scene),
+      disabled: isTopologyBusy(context),
     }),
     isRunning && textButton(t('Cancel'), call('cancel'), { kind: 'second' }),
   );
 }
 
 /** A step that is done: what the learner expected, what the servers replied, and why. */
-export function stepResult(
-  scene: PageScene,
+export function completedStepResult(
+  context: RenderContext,
   progress: ExerciseProgress,
   { question, explanation }: ExerciseStep,
-  step: number,
-): Child[] {
-  const evidence = stepRepliesOf(progress, step);
+  stepIndex: number,
+): VNodeChild[] {
+  const recordedReplies = recordedRepliesOfStep(progress, stepIndex);
   return [
-    question && answerVerdict(scene, question, notesOf(progress, 'answer', step)[0]?.choice ?? 0),
-    evidence.length > 0 &&
+    question &&
+      answerVerdict(context, question, exerciseNotesOfKind(progress, 'answer', stepIndex)[0]?.choice ?? 0),
+    recordedReplies.length > 0 &&
       el(
         'ol',
         { key: 'evidence', class: 'evidence', 'aria-label': t('Commands and replies') },
-        ...evidence.map(evidenceItem),
+        ...recordedReplies.map(recordedReplyItem),
       ),
-    explanation !== undefined && planParagraph(scene, 'explanation', explanation),
+    explanation !== undefined && exerciseParagraph(context, 'explanation', explanation),
   ];
 }
 
 function answerVerdict(
-  scene: PageScene,
+  context: RenderContext,
   { text, choices, answer }: StepQuestion,
   chosenAnswer: number,
 ): VNode {
-  const choiceText = (n: number): string => localizePlanText(scene, choices[n - 1] ?? '');
+  const choiceText = (n: number): string => localizeExerciseText(context, choices[n - 1] ?? '');
   const line = (kind: string, sentence: string, sign?: VNode): VNode =>
     el('p', { class: `said ${kind}` }, sign, ...withUnbreakableNames(sentence));
   return el(
     'div',
     { key: 'verdict', class: 'prediction' },
-    planParagraph(scene, 'asked', text, 'dim'),
+    exerciseParagraph(context, 'asked', text, 'dim'),
     chosenAnswer !== answer &&
       line('other', t('Your answer: {0}', choiceText(chosenAnswer)), answer ? icon('close') : undefined),
     answer !== undefined &&
@@ -150,7 +165,7 @@ function answerVerdict(
   );
 }
 
-const evidenceItem = ({ node, line, reply, isCut, what }: RecordedReply): VNode =>
+const recordedReplyItem = ({ node, line, reply, isCut, what }: RecordedReply): VNode =>
   what
     ? el('li', {}, localize(what))
     : el(

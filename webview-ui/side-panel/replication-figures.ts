@@ -1,18 +1,18 @@
 import type { MasterFacts, NodeSnapshot, ReplicaFacts } from '../../src/core/model/snapshot';
 import {
   backlogCoverageSeconds,
-  behindBytes,
+  bytesBehindMaster,
   predictResync,
   type ResyncKind,
-  secondsSinceContact,
+  secondsSinceMasterContact,
 } from '../../src/core/monitor/history/replication-history';
-import type { RingBuffer } from '../../src/core/monitor/history/ring-buffer';
-import type { PageScene } from '../state/scene';
+import type { TimeSeriesBuffer } from '../../src/core/monitor/history/ring-buffer';
+import type { RenderContext } from '../state/scene';
 
 /** Rates are averaged over this time, because writes come in bursts, ms. */
 const RATE_WINDOW_MS = 10_000;
 
-export interface MasterFigures {
+export interface MasterReplicationStats {
   readonly replication: MasterFacts;
   /** Bytes written to its replication stream per second; undefined if unknown. */
   readonly rate: number | undefined;
@@ -22,49 +22,51 @@ export interface MasterFigures {
   readonly maxOfflineSeconds: number | undefined;
 }
 
-export interface ReplicaFigures {
+export interface ReplicaLagStats {
   readonly lagBytes: number | undefined;
   /** The lag in seconds of its master's writes. */
   readonly lagSeconds: number | undefined;
   /** The highest lag of the last five minutes, bytes. */
   readonly maxLagBytes: number | undefined;
   /** Seconds since it was last heard from. */
-  readonly silentSeconds: number | undefined;
+  readonly secondsSinceLastContact: number | undefined;
   /** The kind of synchronization that the replica would get if it reconnected now. */
-  readonly resumption: ResyncKind | undefined;
+  readonly predictedResync: ResyncKind | undefined;
 }
 
 const replicationOf = (node: NodeSnapshot | undefined): MasterFacts | ReplicaFacts | undefined =>
   node?.answer.kind === 'data' ? node.answer.replication : undefined;
 const undefinedIfNaN = (n: number): number | undefined => (Number.isNaN(n) ? undefined : n);
 
-export function masterFigures(
+export function masterReplicationStats(
   master: NodeSnapshot | undefined,
-  { history }: PageScene,
-): MasterFigures | undefined {
+  { history }: RenderContext,
+): MasterReplicationStats | undefined {
   const replication = replicationOf(master);
   if (!master || replication?.role !== 'master') return undefined;
   const rate = meanRate(history.of(master.id, 'bytesPerSecond'));
   return { replication, rate, maxOfflineSeconds: backlogCoverageSeconds(replication, rate ?? Number.NaN) };
 }
 
-export function replicaFigures(
+export function replicaLagStats(
   replica: NodeSnapshot,
-  master: MasterFigures | undefined,
-  { snapshot, history }: PageScene,
-): ReplicaFigures {
+  masterStats: MasterReplicationStats | undefined,
+  { snapshot, history }: RenderContext,
+): ReplicaLagStats {
   const replication = replicationOf(replica);
   // During a full copy, offsets do not tell how much is missing.
   const isSyncing = replication?.role === 'replica' && replication.syncInProgress;
-  const lag = isSyncing ? undefined : undefinedIfNaN(behindBytes(replica, snapshot));
-  const rate = master?.rate;
+  const lag = isSyncing ? undefined : undefinedIfNaN(bytesBehindMaster(replica, snapshot));
+  const rate = masterStats?.rate;
   return {
     lagBytes: lag,
     lagSeconds: lag === undefined || !rate ? undefined : lag / rate,
-    maxLagBytes: history.of(replica.id, 'lagBytes')?.highest(),
-    silentSeconds: undefinedIfNaN(secondsSinceContact(replica, snapshot)),
-    resumption:
-      replication?.role === 'replica' && master ? resumptionNow(replication, master.replication) : undefined,
+    maxLagBytes: history.of(replica.id, 'lagBytes')?.maxValue(),
+    secondsSinceLastContact: undefinedIfNaN(secondsSinceMasterContact(replica, snapshot)),
+    predictedResync:
+      replication?.role === 'replica' && masterStats
+        ? predictResyncNow(replication, masterStats.replication)
+        : undefined,
   };
 }
 
@@ -72,12 +74,12 @@ export function replicaFigures(
  * Master and replica are queried one after the other, so under writes a connected replica's offset may appear to be
  * ahead of its master's. It is not, so it is capped.
  */
-function resumptionNow(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
+function predictResyncNow(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
   const offset = replica.link === 'up' ? Math.min(replica.offset, master.offset) : replica.offset;
   return predictResync({ ...replica, offset }, master);
 }
 
-function meanRate(ring: RingBuffer | undefined): number | undefined {
+function meanRate(ring: TimeSeriesBuffer | undefined): number | undefined {
   const newest = ring?.last;
   if (!ring || !newest) return undefined;
   const rates = ring.pointsAfter(newest.at - RATE_WINDOW_MS).filter((p) => !Number.isNaN(p.value));

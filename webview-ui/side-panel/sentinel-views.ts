@@ -1,7 +1,7 @@
 import type { NodeSnapshot, SentinelView } from '../../src/core/model/snapshot';
 import { findNodeAt } from '../../src/core/model/topology';
-import { formatNumber, t } from '../l10n';
-import type { PageScene } from '../state/scene';
+import { formatLocalNumber, t } from '../l10n';
+import type { RenderContext } from '../state/scene';
 
 /** A fact about a node, as the side panel lists them. */
 export interface NodeFact {
@@ -9,7 +9,7 @@ export interface NodeFact {
   readonly value: string;
   readonly detail?: string | undefined;
   /** Rarely needed, so only shown under "More details". */
-  readonly isRare?: true;
+  readonly isRarelyNeeded?: true;
 }
 
 /** One sentinel's view of a master, as text that can be compared with the views of other sentinels. */
@@ -25,10 +25,10 @@ interface SentinelColumns {
   readonly quorum: string;
   readonly epoch: string;
   /** The peer that it has not heard from for the longest time. */
-  readonly hello: Hello | undefined;
+  readonly oldestHello: SentinelHello | undefined;
 }
 
-interface Hello {
+interface SentinelHello {
   readonly from: string;
   readonly agoMs: number;
 }
@@ -36,7 +36,7 @@ interface Hello {
 type ComparedColumn = 'master' | 'flags' | 'replicas' | 'sentinels' | 'quorum' | 'epoch';
 
 /** The views of all responding sentinels, one for each master that a sentinel monitors. */
-function collectSentinelViews({ structure, snapshot }: PageScene): readonly SentinelColumns[] {
+function collectSentinelViews({ structure, snapshot }: RenderContext): readonly SentinelColumns[] {
   return structure.sentinels.flatMap((sentinel) => {
     if (sentinel.answer.kind !== 'sentinel') return [];
     return sentinel.answer.views.map((view) => ({
@@ -48,9 +48,9 @@ function collectSentinelViews({ structure, snapshot }: PageScene): readonly Sent
       replicas: formatPeerCount(view.replicas),
       // A sentinel's list does not include itself.
       sentinels: formatPeerCount([{ flags: [] }, ...view.otherSentinels]),
-      quorum: formatNumber(view.quorum),
-      epoch: formatNumber(view.configEpoch),
-      hello: oldestHello(view, structure.sentinels),
+      quorum: formatLocalNumber(view.quorum),
+      epoch: formatLocalNumber(view.configEpoch),
+      oldestHello: oldestHello(view, structure.sentinels),
     }));
   });
 }
@@ -58,7 +58,7 @@ function collectSentinelViews({ structure, snapshot }: PageScene): readonly Sent
 function oldestHello(
   { otherSentinels }: SentinelView,
   sentinels: readonly NodeSnapshot[],
-): Hello | undefined {
+): SentinelHello | undefined {
   const [oldest] = [...otherSentinels].sort((a, b) => b.lastHelloMs - a.lastHelloMs);
   if (!oldest) return undefined;
   const node = sentinels.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === oldest.runId);
@@ -75,25 +75,25 @@ function formatPeerCount(peers: readonly { readonly flags: readonly string[] }[]
   const isDown = (flags: readonly string[]) => flags.some((f) => /^(s_down|o_down|disconnected)$/.test(f));
   const downCount = peers.filter((p) => isDown(p.flags)).length;
   return downCount === 0
-    ? formatNumber(peers.length)
-    : t('{0} ({1} down)', formatNumber(peers.length), formatNumber(downCount));
+    ? formatLocalNumber(peers.length)
+    : t('{0} ({1} down)', formatLocalNumber(peers.length), formatLocalNumber(downCount));
 }
 
 /** The value that more than half of the sentinels agree on; undefined if there is none. */
 function majorityValue(views: readonly SentinelColumns[], column: ComparedColumn): string | undefined {
   const votes = new Map<string, number>();
   for (const view of views) votes.set(view[column], (votes.get(view[column]) ?? 0) + 1);
-  const [top] = [...votes].sort((a, b) => b[1] - a[1]);
-  return top && top[1] * 2 > views.length ? top[0] : undefined;
+  const [mostCommon] = [...votes].sort((a, b) => b[1] - a[1]);
+  return mostCommon && mostCommon[1] * 2 > views.length ? mostCommon[0] : undefined;
 }
 
 /** Sentinels send a hello message every two seconds; three missed ones are worth pointing out, ms. */
 const MAX_HELLO_AGE_MS = 6000;
 
 /** What a sentinel monitors, and where it differs from the majority. */
-export function sentinelFacts(node: NodeSnapshot, scene: PageScene): readonly NodeFact[] {
+export function sentinelFacts(node: NodeSnapshot, context: RenderContext): readonly NodeFact[] {
   if (node.answer.kind !== 'sentinel') return [];
-  const views = collectSentinelViews(scene);
+  const views = collectSentinelViews(context);
   return views
     .filter(({ sentinel }) => sentinel === node)
     .flatMap((nodeView) => {
@@ -106,9 +106,9 @@ export function sentinelFacts(node: NodeSnapshot, scene: PageScene): readonly No
           detail: differs ? t('others report {0}', majority) : detail,
         };
       };
-      const { hello, view } = nodeView;
-      const ago = hello && t('{0} s ago', (hello.agoMs / 1000).toFixed(1));
-      const isLate = hello !== undefined && hello.agoMs >= MAX_HELLO_AGE_MS;
+      const { oldestHello, view } = nodeView;
+      const helloAgeLabel = oldestHello && t('{0} s ago', (oldestHello.agoMs / 1000).toFixed(1));
+      const isLate = oldestHello !== undefined && oldestHello.agoMs >= MAX_HELLO_AGE_MS;
       return [
         fact(t('Master'), 'master', nodeView.masterName),
         fact(t('Flags'), 'flags'),
@@ -116,10 +116,16 @@ export function sentinelFacts(node: NodeSnapshot, scene: PageScene): readonly No
         fact(t('Sentinels'), 'sentinels'),
         fact(t('Quorum'), 'quorum'),
         { what: t('Quorum check'), value: view.quorumVerdict },
-        ...(ago
-          ? [{ what: t('Last hello'), value: ago, detail: isLate ? t('from {0}', hello.from) : undefined }]
+        ...(helloAgeLabel
+          ? [
+              {
+                what: t('Last hello'),
+                value: helloAgeLabel,
+                detail: isLate ? t('from {0}', oldestHello.from) : undefined,
+              },
+            ]
           : []),
-        { ...fact(t('Config epoch'), 'epoch'), isRare: true as const },
+        { ...fact(t('Config epoch'), 'epoch'), isRarelyNeeded: true as const },
       ];
     });
 }

@@ -3,99 +3,110 @@ import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { groupBy } from '../../src/core/model/util/collections';
 import type { ExerciseAction, ExerciseStep } from '../../src/core/stored/exercise-plan';
 import { joinCommandLine } from '../../src/learn/console/command-line';
-import { planExerciseStep, type StepAction } from '../../src/learn/console/exercise-step';
-import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
-import { currentBuiltInStep, offersSolution } from '../../src/learn/goals/exercise-steps';
-import type { TopologyAction } from '../../src/protocol';
+import { type ExerciseStepAction, planExerciseStep } from '../../src/learn/console/exercise-step';
+import { fillExercisePlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
+import { currentBuiltInStep, currentStepOffersSolution } from '../../src/learn/goals/exercise-steps';
+import type { PageTopologyAction } from '../../src/protocol';
 import { t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
-import { actionItem, planParagraph } from './step-text';
+import { exerciseActionItem, exerciseParagraph } from './step-text';
 
 /** The hints and commands that the learner has asked for. Each step begins without them. */
-const revealed = new Set<string>();
+const revealedHelpKeys = new Set<string>();
 
 /** The help of one exercise must not show, unrecorded, in the next. */
-const keyOf = ({ snapshot }: PageScene, step: number, help: string): string =>
-  `${snapshot.id} ${step} ${help}`;
+const helpKeyOf = ({ snapshot }: RenderContext, stepIndex: number, help: string): string =>
+  `${snapshot.id} ${stepIndex} ${help}`;
 
 /** The help that the open step has. @param isAnswered the solution would give the answer to a question away */
-export function stepHelp(
-  scene: PageScene,
+export function exerciseStepHelp(
+  context: RenderContext,
   { hint, solution = [] }: ExerciseStep,
-  step: number,
+  stepIndex: number,
   isAnswered: boolean,
-): Child[] {
-  const { snapshot, pageActions } = scene;
-  const builtIn = currentBuiltInStep(snapshot);
-  const isSolvable = isAnswered && offersSolution(snapshot);
+): VNodeChild[] {
+  const { snapshot, pageActions } = context;
+  const builtInStep = currentBuiltInStep(snapshot);
+  const canShowSolution = isAnswered && currentStepOffersSolution(snapshot);
   const showFindings = (): void =>
-    void pageActions.ask({ name: 'step', action: 'help', step, help: 'findings' });
+    void pageActions.request({ name: 'step', action: 'help', step: stepIndex, help: 'findings' });
   const buttons = [
-    hint !== undefined && revealButton(scene, step, 'hint', t('Hint')),
+    hint !== undefined && revealButton(context, stepIndex, 'hint', t('Hint')),
     hidesFindings(snapshot) && textButton(t('Show Findings'), showFindings, { kind: 'small' }),
-    isSolvable && revealButton(scene, step, 'solution', t('Show Commands')),
-    isSolvable && exerciseActionButton(scene, 'doExerciseStep', 'small'),
+    canShowSolution && revealButton(context, stepIndex, 'solution', t('Show Commands')),
+    canShowSolution && exerciseActionButton(context, 'doExerciseStep', 'small'),
   ];
   return [
     buttons.some(Boolean) && el('div', { key: 'help', class: 'strip' }, ...buttons),
-    revealed.has(keyOf(scene, step, 'hint')) && planParagraph(scene, 'hint', hint ?? '', 'clue'),
-    revealed.has(keyOf(scene, step, 'solution')) &&
-      (builtIn
-        ? commandList(scene, planExerciseStep(builtIn, snapshot))
+    revealedHelpKeys.has(helpKeyOf(context, stepIndex, 'hint')) &&
+      exerciseParagraph(context, 'hint', hint ?? '', 'clue'),
+    revealedHelpKeys.has(helpKeyOf(context, stepIndex, 'solution')) &&
+      (builtInStep
+        ? commandList(context, planExerciseStep(builtInStep, snapshot))
         : el(
             'ul',
             { key: 'commands', class: 'commands' },
-            ...solution.flatMap((one) => solutionItems(scene, one)),
+            ...solution.flatMap((one) => solutionItems(context, one)),
           )),
   ];
 }
 
-function revealButton(scene: PageScene, step: number, help: 'hint' | 'solution', label: string): VNode {
-  const { pageActions } = scene;
-  const key = keyOf(scene, step, help);
+function revealButton(
+  context: RenderContext,
+  stepIndex: number,
+  help: 'hint' | 'solution',
+  label: string,
+): VNode {
+  const { pageActions } = context;
+  const key = helpKeyOf(context, stepIndex, help);
   const click = async (): Promise<void> => {
-    if (!revealed.delete(key) && (await pageActions.ask({ name: 'step', action: 'help', step, help })).ok)
-      revealed.add(key);
+    if (
+      !revealedHelpKeys.delete(key) &&
+      (await pageActions.request({ name: 'step', action: 'help', step: stepIndex, help })).ok
+    )
+      revealedHelpKeys.add(key);
     pageActions.redraw();
     document.querySelector(help === 'hint' ? '.clue' : '.commands')?.scrollIntoView({ block: 'nearest' });
   };
-  return textButton(label, () => void click(), { key, kind: 'small', expanded: revealed.has(key) });
+  return textButton(label, () => void click(), { key, kind: 'small', expanded: revealedHelpKeys.has(key) });
 }
 
 /** Whether the topology takes no operation now. */
-export const isTopologyBusy = ({ runningAction, engineProblem, stepStatus }: PageScene): boolean =>
-  engineProblem !== undefined || runningAction()?.kind === 'running' || stepStatus?.doing !== undefined;
+export const isTopologyBusy = ({ runningActionOf, engineProblem, stepStatus }: RenderContext): boolean =>
+  engineProblem !== undefined || runningActionOf()?.kind === 'running' || stepStatus?.doing !== undefined;
 
 export const exerciseActionButton = (
-  scene: PageScene,
-  action: TopologyAction,
+  context: RenderContext,
+  action: PageTopologyAction,
   kind: 'second' | 'small',
 ): VNode =>
-  textButton(actionLabel(action), () => scene.pageActions.call({ name: 'topology', action }), {
+  textButton(actionLabel(action), () => context.pageActions.call({ name: 'topology', action }), {
     kind,
-    disabled: isTopologyBusy(scene) && action !== 'copyPassword',
+    disabled: isTopologyBusy(context) && action !== 'copyPassword',
   });
 
-function solutionItems(scene: PageScene, action: ExerciseAction): Child[] {
-  if (!('run' in action)) return [actionItem(scene, action)];
-  const { snapshot } = scene;
+function solutionItems(context: RenderContext, action: ExerciseAction): VNodeChild[] {
+  if (!('run' in action)) return [exerciseActionItem(context, action)];
+  const { snapshot } = context;
   const nodes = [action.on].flat().flatMap((name) => findNodesByPlanName(name, snapshot));
-  if (nodes.length === 0) return [actionItem(scene, action)];
+  if (nodes.length === 0) return [exerciseActionItem(context, action)];
   return nodes.map((node) =>
     el(
       'li',
       {},
       el('p', { class: 'dim' }, t('On {0}:', node.name)),
-      ...[action.run].flat().map((line) => commandLineButton(scene, node, fillPlaceholders(line, snapshot))),
+      ...[action.run]
+        .flat()
+        .map((line) => commandLineButton(context, node, fillExercisePlaceholders(line, snapshot))),
     ),
   );
 }
 
-function commandList(scene: PageScene, actions: readonly StepAction[]): VNode {
+function commandList(context: RenderContext, actions: readonly ExerciseStepAction[]): VNode {
   if (actions.length === 0)
     return el('p', { key: 'no commands', class: 'dim' }, t('This step needs no command right now.'));
   return el(
@@ -107,18 +118,19 @@ function commandList(scene: PageScene, actions: readonly StepAction[]): VNode {
         { key: nodeActions[0].node.id },
         nodeActions[0].kind === 'command' &&
           el('p', { class: 'dim' }, t('On {0}:', nodeActions[0].node.name)),
-        ...nodeActions.map((action) => actionLine(scene, action)),
+        ...nodeActions.map((action) => actionLine(context, action)),
       ),
     ),
   );
 }
 
-function actionLine(scene: PageScene, action: StepAction): VNode {
-  if (action.kind !== 'start') return commandLineButton(scene, action.node, joinCommandLine(action.command));
+function actionLine(context: RenderContext, action: ExerciseStepAction): VNode {
+  if (action.kind !== 'start')
+    return commandLineButton(context, action.node, joinCommandLine(action.command));
   const { id, name } = action.node;
   return textButton(
     t('Start {0}', name),
-    () => scene.pageActions.call({ name: 'node', node: id, action: 'start' }),
+    () => context.pageActions.call({ name: 'node', node: id, action: 'start' }),
     {
       icon: 'debug-start',
       kind: 'small',
@@ -126,7 +138,7 @@ function actionLine(scene: PageScene, action: StepAction): VNode {
   );
 }
 
-function commandLineButton({ pageActions }: PageScene, { id, name }: NodeSnapshot, line: string): VNode {
+function commandLineButton({ pageActions }: RenderContext, { id, name }: NodeSnapshot, line: string): VNode {
   return el(
     'div',
     { class: 'typed' },

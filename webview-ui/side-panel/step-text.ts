@@ -4,28 +4,32 @@ import {
   localizedStringToText,
   type NodeSelector,
 } from '../../src/core/stored/exercise-plan';
-import { notesOf } from '../../src/core/stored/exercise-progress';
-import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
+import { exerciseNotesOfKind } from '../../src/core/stored/exercise-progress';
+import { fillExercisePlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
 import { joinNames, localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 import { withUnbreakableNames } from '../widgets/whole-names';
 
 /** A text of the plan, in the user's language and with the names of the nodes. */
-export const localizePlanText = ({ snapshot }: PageScene, planText: LocalizedString): string =>
-  localize(localizedStringToText(planText, notesOf(snapshot.exercise ?? {}, 'start')[0]?.names));
+export const localizeExerciseText = ({ snapshot }: RenderContext, planText: LocalizedString): string =>
+  localize(localizedStringToText(planText, exerciseNotesOfKind(snapshot.exercise ?? {}, 'start')[0]?.names));
 
 /** A text of the plan as a paragraph, which keeps its line breaks. */
-export const planParagraph = (
-  scene: PageScene,
+export const exerciseParagraph = (
+  context: RenderContext,
   key: string,
   planText: LocalizedString,
   className = '',
 ): VNode =>
-  el('p', { key, class: `said ${className}` }, ...withUnbreakableNames(localizePlanText(scene, planText)));
+  el(
+    'p',
+    { key, class: `said ${className}` },
+    ...withUnbreakableNames(localizeExerciseText(context, planText)),
+  );
 
 /** Roles are not named, because they may have changed by the time that an action runs. */
-const describeNodes = ({ snapshot }: PageScene, targets: NodeSelector): string =>
+const describeNodes = ({ snapshot }: RenderContext, targets: NodeSelector): string =>
   joinNames(
     [targets].flat().flatMap((name) => {
       if (name === 'current-master') return t('the current master');
@@ -35,10 +39,10 @@ const describeNodes = ({ snapshot }: PageScene, targets: NodeSelector): string =
   );
 
 /** A list item that says what an action will do; nothing for an action that only waits. */
-export function actionItem(scene: PageScene, action: ExerciseAction): VNode | undefined {
+export function exerciseActionItem(context: RenderContext, action: ExerciseAction): VNode | undefined {
   if ('wait' in action) return undefined;
   if (!('on' in action)) return el('li', {}, t('Heal the partition'));
-  const names = describeNodes(scene, action.on);
+  const names = describeNodes(context, action.on);
   if ('do' in action) {
     const sentences = {
       start: t('Start {0}', names),
@@ -53,7 +57,7 @@ export function actionItem(scene: PageScene, action: ExerciseAction): VNode | un
   }
   const lines =
     'run' in action
-      ? [action.run].flat().map((line) => fillPlaceholders(line, scene.snapshot))
+      ? [action.run].flat().map((line) => fillExercisePlaceholders(line, context.snapshot))
       : [[...new Set([1, action.traffic])].map((n) => `SET ${action.prefix ?? 'key:'}${n}`).join(' … ')];
   return el(
     'li',

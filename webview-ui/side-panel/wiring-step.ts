@@ -1,39 +1,40 @@
 import { seriousFindings } from '../../src/core/model/health/topology-health';
 import type { Text } from '../../src/core/model/text';
-import { BUILT_IN_STEPS, type BuiltInStepId } from '../../src/core/stored/built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS, type BuiltInExerciseStepId } from '../../src/core/stored/built-in-steps';
 import type { ExerciseStep } from '../../src/core/stored/exercise-plan';
 import { findFailedMeets } from '../../src/learn/console/addresses';
-import { findShortcomings } from '../../src/learn/goals/progress';
-import { mistakeShortcoming, type Shortcoming } from '../../src/learn/goals/shortcoming';
-import { taskInHeader } from '../header/exercise';
+import { findStepShortcomings } from '../../src/learn/goals/progress';
+import { mistakeShortcoming, type StepShortcoming } from '../../src/learn/goals/shortcoming';
+import { exerciseTaskText } from '../header/exercise';
 import { localize, t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageScene } from '../state/scene';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
+import type { RenderContext } from '../state/scene';
 import { withUnbreakableNames } from '../widgets/whole-names';
-import { planParagraph } from './step-text';
+import { exerciseParagraph } from './step-text';
 
 /** An open step whose checks are code. */
-export function wiringStep(
-  scene: PageScene,
+export function builtInStepContent(
+  context: RenderContext,
   { text: task, explanation = '' }: ExerciseStep,
-  step: BuiltInStepId,
-): Child[] {
-  const { snapshot } = scene;
+  stepId: BuiltInExerciseStepId,
+): VNodeChild[] {
+  const { snapshot } = context;
   return [
-    !taskInHeader(scene) && planParagraph(scene, 'task', task),
+    !exerciseTaskText(context) && exerciseParagraph(context, 'task', task),
     // The last step is about verifying, and a write already ticks it.
-    step === BUILT_IN_STEPS[snapshot.shape].at(-1) && planParagraph(scene, 'verify', explanation),
-    ...feedback(scene, step),
+    stepId === BUILT_IN_EXERCISE_STEPS[snapshot.shape].at(-1) &&
+      exerciseParagraph(context, 'verify', explanation),
+    ...stepFeedback(context, stepId),
     ...findingNotices(
-      scene,
-      findShortcomings(step, snapshot).flatMap(({ nodes = [] }) => nodes),
+      context,
+      findStepShortcomings(stepId, snapshot).flatMap(({ nodes = [] }) => nodes),
     ),
   ];
 }
 
 /** @param explainedIds the ids of nodes whose mistake the step has explained already */
 export const findingNotices = (
-  { findings, pageActions }: PageScene,
+  { findings, pageActions }: RenderContext,
   explainedIds: readonly string[] = [],
 ): VNode[] =>
   seriousFindings(findings)
@@ -58,9 +59,12 @@ export const findingNotices = (
     );
 
 /** The paragraphs that say why the step is not ticked, and what to try. */
-function feedback(scene: PageScene, step: BuiltInStepId): VNode[] {
-  const missing = [...futileMeetShortcomings(scene, step), ...findShortcomings(step, scene.snapshot)];
-  if (missing.length === 0)
+function stepFeedback(context: RenderContext, step: BuiltInExerciseStepId): VNode[] {
+  const shortcomings = [
+    ...failedMeetShortcomings(context, step),
+    ...findStepShortcomings(step, context.snapshot),
+  ];
+  if (shortcomings.length === 0)
     return [
       el(
         'p',
@@ -68,7 +72,7 @@ function feedback(scene: PageScene, step: BuiltInStepId): VNode[] {
         t('The last step is marked as done once all findings are resolved.'),
       ),
     ];
-  return missing
+  return shortcomings
     .slice(0, 2)
     .map(({ what, isMistake }, i) =>
       el(
@@ -80,18 +84,23 @@ function feedback(scene: PageScene, step: BuiltInStepId): VNode[] {
 }
 
 /** The last CLUSTER MEET that led nowhere. Its node forgets it too soon for anybody to read about it. */
-let lastFutileMeet: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
+let lastFailedMeet: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
 
-const FUTILE_MEET_DURATION_MS = 30_000;
+const FAILED_MEET_DISPLAY_DURATION_MS = 30_000;
 
-function futileMeetShortcomings(
-  { snapshot, asOf, console: model, consoleNode }: PageScene,
-  step: BuiltInStepId,
-): Shortcoming[] {
-  const [meeting] = findFailedMeets(snapshot);
-  if (meeting) lastFutileMeet = { ...meeting, seenAt: asOf };
-  if (step !== 'meet' || !lastFutileMeet || asOf - lastFutileMeet.seenAt > FUTILE_MEET_DURATION_MS) return [];
-  const { address, what } = lastFutileMeet;
+function failedMeetShortcomings(
+  { snapshot, snapshotTime, consoleModel: model, consoleNode }: RenderContext,
+  step: BuiltInExerciseStepId,
+): StepShortcoming[] {
+  const [failedMeet] = findFailedMeets(snapshot);
+  if (failedMeet) lastFailedMeet = { ...failedMeet, seenAt: snapshotTime };
+  if (
+    step !== 'meet' ||
+    !lastFailedMeet ||
+    snapshotTime - lastFailedMeet.seenAt > FAILED_MEET_DISPLAY_DURATION_MS
+  )
+    return [];
+  const { address, what } = lastFailedMeet;
   const isInConsole = consoleNode && model.entries.some(({ line }) => line.includes(address));
   return isInConsole ? [] : mistakeShortcoming(what);
 }

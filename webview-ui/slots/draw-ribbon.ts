@@ -1,8 +1,8 @@
 import { intersectSlots, SLOT_COUNT, type SlotRange, subtractSlots } from '../../src/core/model/slot-ranges';
-import { widthOf } from '../rendering/measure';
-import { runLabel } from './labels';
+import { observedWidthOf } from '../rendering/measure';
+import { slotRunLabel } from './labels';
 import type { SlotRun } from './owners';
-import { type Palette, readPalette, themeRevision } from './tints';
+import { type CanvasPalette, readCanvasPalette, themeRevision } from './tints';
 import { ribbonView } from './view';
 import type { SlotWindow } from './window';
 
@@ -14,7 +14,7 @@ const MIN_VISIBLE_WIDTH = 3;
 interface RibbonCanvas {
   readonly context: CanvasRenderingContext2D;
   readonly width: number;
-  readonly colors: Palette;
+  readonly colors: CanvasPalette;
   readonly window: SlotWindow;
   readonly xOfSlot: (slot: number) => number;
 }
@@ -22,23 +22,23 @@ interface RibbonCanvas {
 const lastDrawInputs = new WeakMap<Element, readonly unknown[]>();
 
 /** Draws the ribbon of all slots, unless nothing has changed. */
-export function drawRibbon(
+export function drawSlotRibbon(
   canvas: HTMLCanvasElement,
   runs: readonly SlotRun[],
   plannedSlots: readonly SlotRange[],
 ): void {
-  const width = widthOf(canvas.parentElement) ?? 0;
+  const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
-  const { window, cursor } = ribbonView;
+  const { visibleSlots, cursorSlot } = ribbonView;
   const inputs = [
     runs,
     plannedSlots.join(),
     width,
     scale,
     themeRevision(),
-    window.first,
-    window.count,
-    cursor,
+    visibleSlots.first,
+    visibleSlots.count,
+    cursorSlot,
   ];
   const previousInputs = lastDrawInputs.get(canvas);
   if (width === 0 || (previousInputs && inputs.every((part, i) => part === previousInputs[i]))) return;
@@ -50,21 +50,21 @@ export function drawRibbon(
   const context = canvas.getContext('2d');
   if (!context) return;
   context.scale(scale, scale);
-  const xOfSlot = (slot: number) => ((slot - window.first) / window.count) * width;
-  const ribbon = { context, width, colors: readPalette(canvas), window, xOfSlot };
+  const xOfSlot = (slot: number) => ((slot - visibleSlots.first) / visibleSlots.count) * width;
+  const ribbon = { context, width, colors: readCanvasPalette(canvas), window: visibleSlots, xOfSlot };
   const isVisible = ([first, last]: SlotRange): boolean =>
-    last >= window.first && first < window.first + window.count;
+    last >= visibleSlots.first && first < visibleSlots.first + visibleSlots.count;
   const visibleRuns = runs.filter(({ range }) => isVisible(range));
-  const served = visibleRuns.filter(({ state }) => state === 'served');
-  for (const run of served)
+  const servedRuns = visibleRuns.filter(({ state }) => state === 'served');
+  for (const run of servedRuns)
     for (const range of subtractSlots([run.range], plannedSlots).filter(isVisible))
       drawServed(ribbon, { ...run, range });
-  for (const run of served)
+  for (const run of servedRuns)
     for (const range of intersectSlots([run.range], plannedSlots).filter(isVisible))
-      drawUnusual(ribbon, { ...run, range });
-  for (const run of visibleRuns) if (run.state !== 'served') drawUnusual(ribbon, run);
-  if (window.count < SLOT_COUNT) drawOverview(ribbon);
-  if (cursor !== undefined) drawCursor(ribbon, cursor);
+      drawHatchedRun(ribbon, { ...run, range });
+  for (const run of visibleRuns) if (run.state !== 'served') drawHatchedRun(ribbon, run);
+  if (visibleSlots.count < SLOT_COUNT) drawOverview(ribbon);
+  if (cursorSlot !== undefined) drawCursor(ribbon, cursorSlot);
 }
 
 /** The visible part of a run in pixels, leaving a gap of one pixel before the next. */
@@ -88,9 +88,14 @@ function drawServed(ribbon: RibbonCanvas, run: SlotRun): void {
   drawLabel(ribbon, first === last ? `${first}` : `${first}–${last}`, from, runWidth);
 }
 
-function fillRun({ context, colors }: RibbonCanvas, { tint }: SlotRun, from: number, runWidth: number): void {
+function fillRun(
+  { context, colors }: RibbonCanvas,
+  { shardIndex }: SlotRun,
+  from: number,
+  runWidth: number,
+): void {
   context.globalAlpha = colors.outline ? 0.1 : 0.34;
-  context.fillStyle = colors.tint(tint);
+  context.fillStyle = colors.shardColor(shardIndex);
   context.fillRect(from, 0, runWidth, RIBBON_HEIGHT);
   context.globalAlpha = 1;
 }
@@ -99,7 +104,7 @@ function fillRun({ context, colors }: RibbonCanvas, { tint }: SlotRun, from: num
  * Draws hatching: rising in the error or warning color for slots that are not served or disputed, falling in the text
  * color for slots that are moving or planned to.
  */
-function drawUnusual(ribbon: RibbonCanvas, run: SlotRun): void {
+function drawHatchedRun(ribbon: RibbonCanvas, run: SlotRun): void {
   const { context, colors } = ribbon;
   const { from, runWidth: exactWidth } = pixelExtent(ribbon, run);
   const runWidth = Math.max(exactWidth, MIN_VISIBLE_WIDTH);
@@ -124,7 +129,7 @@ function drawUnusual(ribbon: RibbonCanvas, run: SlotRun): void {
   context.globalAlpha = 1;
   context.strokeRect(from + 0.5, 0.5, Math.max(runWidth - 1, 1), RIBBON_HEIGHT - 1);
   context.restore();
-  if (!isPlanned) drawLabel(ribbon, runLabel(run), from, runWidth, true);
+  if (!isPlanned) drawLabel(ribbon, slotRunLabel(run), from, runWidth, true);
 }
 
 function drawLabel(

@@ -2,7 +2,7 @@ import { t } from '../l10n';
 import type { SlotRun } from './owners';
 
 /** The state of slots in words. */
-export function runStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>): string {
+export function slotRunStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>): string {
   switch (state) {
     case 'served':
       return t('served');
@@ -19,7 +19,7 @@ export function runStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>
 }
 
 /** The text on the ribbon itself. Symbols mark unusual states, so that they do not depend on color alone. */
-export function runLabel({ state, owner, to }: SlotRun): string {
+export function slotRunLabel({ state, owner, to }: SlotRun): string {
   if (state === 'unassigned') return t('unassigned');
   if (state === 'unserved') return `✖ ${t('not served')}`;
   if (state === 'disputed') return `▲ ${t('disputed')}`;
@@ -27,13 +27,13 @@ export function runLabel({ state, owner, to }: SlotRun): string {
   return `${owner?.name ?? ''} → ${to ?? '?'}`;
 }
 
-export const findRunAt = (runs: readonly SlotRun[], slot: number): SlotRun | undefined =>
+export const findSlotRunAt = (runs: readonly SlotRun[], slot: number): SlotRun | undefined =>
   runs.find(({ range }) => range[0] <= slot && slot <= range[1]);
 
 /** "orders-7002 · served" */
 export function describeSlotOwner(runs: readonly SlotRun[], slot: number): string {
-  const run = findRunAt(runs, slot);
-  return run ? `${run.owner?.name ?? t('unassigned')} · ${runStateLabel(run)}` : '';
+  const run = findSlotRunAt(runs, slot);
+  return run ? `${run.owner?.name ?? t('unassigned')} · ${slotRunStateLabel(run)}` : '';
 }
 
 /** "slot 5461 · orders-7002 · served" */

@@ -1,11 +1,11 @@
 import { slotsReportedByPeer } from '../../src/core/model/cluster-facts';
-import { hidesFindings, isBeingWired } from '../../src/core/model/manual-mode';
+import { awaitsManualWiring, hidesFindings } from '../../src/core/model/manual-mode';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { shardMasterOf } from '../../src/core/model/topology';
-import type { PageScene } from '../state/scene';
+import type { RenderContext } from '../state/scene';
 
 /** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */
 export type SlotRunState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
@@ -15,7 +15,7 @@ export interface SlotRun {
   readonly range: SlotRange;
   readonly owner: NodeSnapshot | undefined;
   /** Index of the owner's shard, which decides the color; -1 if there is none. */
-  readonly tint: number;
+  readonly shardIndex: number;
   readonly state: SlotRunState;
   /** The name of the node to which the slots are moving, if they are. */
   readonly to: string | undefined;
@@ -30,8 +30,13 @@ interface OpenSlotMove {
 let cache: { readonly inputs: readonly unknown[]; readonly runs: readonly SlotRun[] } | undefined;
 
 /** Divides the 16,384 slots into runs. Only computed again if what a node reports about slots has changed. */
-export function slotRunsOf({ snapshot, structure, health, isInTransition }: PageScene): readonly SlotRun[] {
-  const ownerlessState = (isBeingWired(snapshot) ? health.level === 'pending' : isInTransition)
+export function slotRunsOf({
+  snapshot,
+  structure,
+  health,
+  isInTransition,
+}: RenderContext): readonly SlotRun[] {
+  const ownerlessState = (awaitsManualWiring(snapshot) ? health.level === 'pending' : isInTransition)
     ? 'unassigned'
     : 'unserved';
   // An unchanged view of the cluster stays the same object (state.ts), so comparing identities is enough.
@@ -75,28 +80,32 @@ function computeSlotRuns(
   if (!isInTransition) for (const [from, to] of disputed) isDisputedBySlot.fill(1, from, to + 1);
   const moves = hidesFindings(snapshot) ? new Map<number, OpenSlotMove>() : openSlotMoves(snapshot);
   const runs: SlotRun[] = [];
-  let first = 0;
+  let runStart = 0;
   for (let slot = 1; slot <= SLOT_COUNT; slot++) {
     const continuesRun =
       slot < SLOT_COUNT &&
-      ownerBySlot[slot] === ownerBySlot[first] &&
-      isDisputedBySlot[slot] === isDisputedBySlot[first] &&
-      isSameMove(moves.get(slot), moves.get(first));
+      ownerBySlot[slot] === ownerBySlot[runStart] &&
+      isDisputedBySlot[slot] === isDisputedBySlot[runStart] &&
+      isSameMove(moves.get(slot), moves.get(runStart));
     if (continuesRun) continue;
-    const tint =
-      ownerBySlot[first] === undefined ? -1 : masters.findIndex((m) => m?.id === ownerBySlot[first]);
-    const move = moves.get(first);
+    const shardIndex =
+      ownerBySlot[runStart] === undefined ? -1 : masters.findIndex((m) => m?.id === ownerBySlot[runStart]);
+    const move = moves.get(runStart);
     const state =
-      ownerBySlot[first] === undefined ? ownerlessState : isDisputedBySlot[first] ? 'disputed' : 'served';
+      ownerBySlot[runStart] === undefined
+        ? ownerlessState
+        : isDisputedBySlot[runStart]
+          ? 'disputed'
+          : 'served';
     runs.push({
-      range: [first, slot - 1],
-      owner: masters[tint],
-      tint,
+      range: [runStart, slot - 1],
+      owner: masters[shardIndex],
+      shardIndex,
       // A problem with the slots takes precedence over their being moved.
       state: state === 'served' ? (move?.state ?? state) : state,
       to: move?.to,
     });
-    first = slot;
+    runStart = slot;
   }
   return runs;
 }
@@ -106,16 +115,17 @@ const isSameMove = (a: OpenSlotMove | undefined, b: OpenSlotMove | undefined) =>
 
 /** Open slots by number. Source and target both report a move; the source's report takes precedence. */
 function openSlotMoves({ nodes }: TopologySnapshot): ReadonlyMap<number, OpenSlotMove> {
-  const names = new Map<string, string>();
-  const open: (OpenSlot & { readonly name: string })[] = [];
+  const nodeNamesByClusterId = new Map<string, string>();
+  const openSlots: (OpenSlot & { readonly name: string })[] = [];
   for (const { name, answer } of nodes) {
     if (answer.kind !== 'data' || !answer.cluster) continue;
-    names.set(answer.cluster.myId, name);
-    open.push(...answer.cluster.open.map((slot) => ({ ...slot, name })));
+    nodeNamesByClusterId.set(answer.cluster.myId, name);
+    openSlots.push(...answer.cluster.open.map((slot) => ({ ...slot, name })));
   }
   const moves = new Map<number, OpenSlotMove>();
-  for (const { slot, kind, peerId, name } of open) {
-    if (kind === 'migrating') moves.set(slot, { state: kind, to: names.get(peerId) ?? peerId.slice(0, 8) });
+  for (const { slot, kind, peerId, name } of openSlots) {
+    if (kind === 'migrating')
+      moves.set(slot, { state: kind, to: nodeNamesByClusterId.get(peerId) ?? peerId.slice(0, 8) });
     else if (!moves.has(slot)) moves.set(slot, { state: kind, to: name });
   }
   return moves;

@@ -3,15 +3,15 @@ import { SLOT_COUNT, type SlotRange } from '../../src/core/model/slot-ranges';
 import { UNKNOWN_SLOT_VALUE } from '../../src/core/model/slots/slot-stats';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import { widthOf } from '../rendering/measure';
-import type { PageScene } from '../state/scene';
+import { observedWidthOf } from '../rendering/measure';
+import type { RenderContext } from '../state/scene';
 import { announceSlot } from './announcement';
-import { onRibbonDrag, onRibbonPress, onRibbonRelease, slotUnder } from './drag';
-import { drawRibbon } from './draw-ribbon';
-import { paintBars } from './heat/bars';
-import type { HeatView } from './heat/heat';
-import { formatMetricValue, heatScaleOf } from './heat/metric';
-import { describeSlotOwner, findRunAt, slotLabel } from './labels';
+import { onRibbonDrag, onRibbonPress, onRibbonRelease, slotUnderPointer } from './drag';
+import { drawSlotRibbon } from './draw-ribbon';
+import { drawSlotMetricBars } from './heat/bars';
+import type { SlotHeatmapView } from './heat/heat';
+import { formatMetricValue, fullBarValueOf } from './heat/metric';
+import { describeSlotOwner, findSlotRunAt, slotLabel } from './labels';
 import type { SlotRun } from './owners';
 import { onRibbonKey, onRibbonWheel } from './ribbon-input';
 import { ribbonView } from './view';
@@ -20,19 +20,19 @@ import { ribbonView } from './view';
  * The ribbon of all slots: owners by position and name, unusual states hatched. For the keyboard and screen readers it
  * is a slider over slots: the number is announced immediately, and the owner once no more keys are pressed. Bars for
  * the chosen metric appear above it.
- * @param planned the slots that the open form would move
+ * @param plannedSlots the slots that the open form would move
  */
-export function ribbon(
+export function slotRibbon(
   runs: readonly SlotRun[],
-  planned: readonly SlotRange[],
-  metricView: HeatView['metricView'],
-  { snapshot, pageActions: { redraw } }: PageScene,
+  plannedSlots: readonly SlotRange[],
+  metricView: SlotHeatmapView['metricView'],
+  { snapshot, pageActions: { redraw } }: RenderContext,
 ): VNode {
-  const cursor = ribbonView.cursor ?? ribbonView.window.first;
+  const cursor = ribbonView.cursorSlot ?? ribbonView.visibleSlots.first;
   const onCursorMoved = () => {
-    if (ribbonView.cursor !== undefined)
+    if (ribbonView.cursorSlot !== undefined)
       announceSlot(
-        `${describeSlotOwner(runs, ribbonView.cursor)}${heatSuffixAt(metricView, ribbonView.cursor)}`,
+        `${describeSlotOwner(runs, ribbonView.cursorSlot)}${heatSuffixAt(metricView, ribbonView.cursorSlot)}`,
         redraw,
       );
     redraw();
@@ -50,7 +50,7 @@ export function ribbon(
       'aria-valuemax': SLOT_COUNT - 1,
       'aria-valuenow': cursor,
       'aria-valuetext': t('slot {0}', cursor),
-      after: (frame) => void widthOf(frame),
+      after: (frame) => void observedWidthOf(frame),
       on: {
         keydown: (event: KeyboardEvent) => {
           if (event.ctrlKey || event.metaKey || event.altKey || !onRibbonKey(event, runs)) return;
@@ -58,19 +58,19 @@ export function ribbon(
           onCursorMoved();
         },
         wheel: (event: WheelEvent) => {
-          if (!onRibbonWheel(event, slotUnder(event))) return;
+          if (!onRibbonWheel(event, slotUnderPointer(event))) return;
           event.preventDefault();
           redraw();
         },
         pointerdown: onRibbonPress,
         pointermove: (event: PointerEvent) => {
           if (onRibbonDrag(event)) redraw();
-          updateReadout(event.currentTarget as Element, slotReadout(runs, metricView, snapshot));
+          updateReadout(event.currentTarget as Element, describePointedSlot(runs, metricView, snapshot));
         },
         pointerup: (event: PointerEvent) => onRibbonRelease(event) && onCursorMoved(),
         pointerleave: (event: PointerEvent) => {
-          ribbonView.hovered = undefined;
-          updateReadout(event.currentTarget as Element, slotReadout(runs, metricView, snapshot));
+          ribbonView.hoveredSlot = undefined;
+          updateReadout(event.currentTarget as Element, describePointedSlot(runs, metricView, snapshot));
         },
       },
     },
@@ -78,44 +78,47 @@ export function ribbon(
       el(
         'p',
         { key: 'scale', class: 'heat-scale' },
-        metricView.heat &&
-          t('Scale: 0 to {0} per slot', formatMetricValue(metricView.metric, heatScaleOf(metricView.heat))),
+        metricView.metricValues &&
+          t(
+            'Scale: 0 to {0} per slot',
+            formatMetricValue(metricView.metric, fullBarValueOf(metricView.metricValues)),
+          ),
       ),
     metricView &&
       el('canvas', {
         key: 'heat',
         class: 'heat-bars',
         'aria-hidden': 'true',
-        after: (canvas) => paintBars(canvas as HTMLCanvasElement, metricView.heat, runs),
+        after: (canvas) => drawSlotMetricBars(canvas as HTMLCanvasElement, metricView.metricValues, runs),
       }),
     el('canvas', {
       key: 'owners',
       'aria-hidden': 'true',
-      after: (canvas) => drawRibbon(canvas as HTMLCanvasElement, runs, planned),
+      after: (canvas) => drawSlotRibbon(canvas as HTMLCanvasElement, runs, plannedSlots),
     }),
   );
 }
 
 /** Describes the slot under the pointer or, if there is none, at the cursor. */
-export function slotReadout(
+export function describePointedSlot(
   runs: readonly SlotRun[],
-  metricView: HeatView['metricView'],
-  topology: PageScene['snapshot'],
+  metricView: SlotHeatmapView['metricView'],
+  topology: RenderContext['snapshot'],
 ): string {
-  const slot = ribbonView.hovered ?? ribbonView.cursor;
+  const slot = ribbonView.hoveredSlot ?? ribbonView.cursorSlot;
   if (slot === undefined && metricView?.stats.kind === 'refused')
     return t('Slot statistics could not be read: {0}', metricView.stats.why);
   if (slot === undefined) return t('Hover over a slot, or press an arrow key');
   const label = slotLabel(runs, slot);
-  const owner = findRunAt(runs, slot)?.owner;
+  const owner = findSlotRunAt(runs, slot)?.owner;
   return `${owner ? label.replace(owner.name, shortNodeName(owner, topology)) : label}${heatSuffixAt(metricView, slot)}`;
 }
 
 /** " · 12 keys" */
-function heatSuffixAt(metricView: HeatView['metricView'], slot: number): string {
-  const { heat, isOutdated } = metricView ?? {};
-  return heat && !isOutdated
-    ? ` · ${formatMetricValue(heat.metric, heat.valuesBySlot[slot] ?? UNKNOWN_SLOT_VALUE)}`
+function heatSuffixAt(metricView: SlotHeatmapView['metricView'], slot: number): string {
+  const { metricValues, isOutdated } = metricView ?? {};
+  return metricValues && !isOutdated
+    ? ` · ${formatMetricValue(metricValues.metric, metricValues.valuesBySlot[slot] ?? UNKNOWN_SLOT_VALUE)}`
     : '';
 }
 

@@ -2,7 +2,7 @@ import type { ObservedPartition } from '../../src/core/model/health/sides';
 import type { Shard } from '../../src/core/model/topology';
 
 /** Colors of slot owners. None is green, yellow or red, which indicate a state. */
-export const OWNER_COLORS = [
+export const SHARD_COLORS = [
   'var(--o0)',
   'var(--o1)',
   'var(--o2)',
@@ -12,19 +12,22 @@ export const OWNER_COLORS = [
 ] as const;
 
 /** The class that sets `--o` to a shard's color. A shard keeps its color when its master changes. */
-export const tintClass = (shard: number): string => `o${shard % OWNER_COLORS.length}`;
+export const shardColorClass = (shardIndex: number): string => `o${shardIndex % SHARD_COLORS.length}`;
 
 /** The number of each shard's color. The two halves of a shard with two masters share one, so that the later shards keep theirs. */
-export function shardTints(shards: readonly Shard[], split: ObservedPartition | undefined): number[] {
+export function shardColorIndexes(
+  shards: readonly Shard[],
+  partition: ObservedPartition | undefined,
+): number[] {
   const rivalsOf = (shard: Shard): object =>
-    split?.rivals.find(({ masters }) => masters.some(({ id }) => id === shard.master?.id)) ?? shard;
+    partition?.rivalMasters.find(({ masters }) => masters.some(({ id }) => id === shard.master?.id)) ?? shard;
   const groups = shards.map(rivalsOf);
   const distinct = [...new Set(groups)];
   return groups.map((group) => distinct.indexOf(group));
 }
 
-export interface Palette {
-  readonly tint: (shard: number) => string;
+export interface CanvasPalette {
+  readonly shardColor: (shard: number) => string;
   readonly text: string;
   readonly dim: string;
   readonly background: string;
@@ -36,12 +39,12 @@ export interface Palette {
 }
 
 /** The theme's colors for a canvas, which cannot use CSS variables. */
-export function readPalette(element: Element): Palette {
+export function readCanvasPalette(element: Element): CanvasPalette {
   const style = getComputedStyle(element);
   const read = (name: string) => style.getPropertyValue(name).trim() || 'currentColor';
   const outline = style.getPropertyValue('--vscode-contrastBorder').trim() || undefined;
   return {
-    tint: (shard) => read(`--${tintClass(shard)}`),
+    shardColor: (shard) => read(`--${shardColorClass(shard)}`),
     text: read('--fg'),
     dim: read('--dim'),
     background: read('--bg'),

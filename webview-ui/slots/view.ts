@@ -1,26 +1,31 @@
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
-import { ALL_SLOTS, type SlotWindow, scrollWindowTo, windowAround } from './window';
+import { FULL_SLOT_WINDOW, type SlotWindow, scrollSlotWindowTo, slotWindowAround } from './window';
 
 /** The ribbon's view state. It is not saved. */
 interface RibbonView {
-  window: SlotWindow;
+  visibleSlots: SlotWindow;
   /** The slot from which arrow keys move; also set by a search. */
-  cursor: number | undefined;
+  cursorSlot: number | undefined;
   /** The slot under the pointer. */
-  hovered: number | undefined;
+  hoveredSlot: number | undefined;
   /** The key whose slot the user is looking up. */
   key: string;
 }
 
-export const ribbonView: RibbonView = { window: ALL_SLOTS, cursor: undefined, hovered: undefined, key: '' };
+export const ribbonView: RibbonView = {
+  visibleSlots: FULL_SLOT_WINDOW,
+  cursorSlot: undefined,
+  hoveredSlot: undefined,
+  key: '',
+};
 
-export function moveCursorTo(slot: number): void {
-  ribbonView.cursor = Math.min(Math.max(slot, 0), SLOT_COUNT - 1);
-  ribbonView.window = scrollWindowTo(ribbonView.window, ribbonView.cursor);
+export function moveRibbonCursorTo(slot: number): void {
+  ribbonView.cursorSlot = Math.min(Math.max(slot, 0), SLOT_COUNT - 1);
+  ribbonView.visibleSlots = scrollSlotWindowTo(ribbonView.visibleSlots, ribbonView.cursorSlot);
 }
 
 /** Moves to a range and zooms in on it. */
-export function showSlots(from: number, to = from): void {
-  ribbonView.window = windowAround(from, to);
-  ribbonView.cursor = from;
+export function zoomRibbonToSlots(from: number, to = from): void {
+  ribbonView.visibleSlots = slotWindowAround(from, to);
+  ribbonView.cursorSlot = from;
 }

@@ -6,7 +6,7 @@ export interface SlotWindow {
   readonly count: number;
 }
 
-export const ALL_SLOTS: SlotWindow = { first: 0, count: SLOT_COUNT };
+export const FULL_SLOT_WINDOW: SlotWindow = { first: 0, count: SLOT_COUNT };
 const MIN_SLOTS = 32;
 
 const clamp = (n: number, min: number, max: number) => Math.min(Math.max(n, min), max);
@@ -17,22 +17,22 @@ function clampWindow(first: number, count: number): SlotWindow {
 }
 
 /** Zooms in (factor below 1) or out while keeping one slot in place. */
-export function zoomWindow({ first, count }: SlotWindow, factor: number, anchorSlot: number): SlotWindow {
+export function zoomSlotWindow({ first, count }: SlotWindow, factor: number, anchorSlot: number): SlotWindow {
   const slotCount = clamp(count * factor, MIN_SLOTS, SLOT_COUNT);
   return clampWindow(anchorSlot - ((anchorSlot - first) * slotCount) / count, slotCount);
 }
 
-export const panWindow = ({ first, count }: SlotWindow, slots: number): SlotWindow =>
+export const panSlotWindow = ({ first, count }: SlotWindow, slots: number): SlotWindow =>
   clampWindow(first + slots, count);
 
 /** Pans just far enough to make a slot visible. */
-export function scrollWindowTo({ first, count }: SlotWindow, slot: number): SlotWindow {
+export function scrollSlotWindowTo({ first, count }: SlotWindow, slot: number): SlotWindow {
   if (slot < first) return clampWindow(slot, count);
   return slot >= first + count ? clampWindow(slot - count + 1, count) : { first, count };
 }
 
 /** Centers on a range, including some of its neighbors. */
-export const windowAround = (from: number, to: number): SlotWindow => {
+export const slotWindowAround = (from: number, to: number): SlotWindow => {
   const count = Math.max((to - from + 1) * 2, MIN_SLOTS * 8);
   return clampWindow((from + to + 1 - count) / 2, count);
 };

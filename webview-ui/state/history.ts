@@ -1,45 +1,45 @@
 import { getOrCreate } from '../../src/core/model/util/collections';
 import {
-  type HistoryData,
-  SERIES_NAMES,
-  type SeriesName,
+  HISTORY_SERIES_NAMES,
+  type HistorySeriesByNode,
+  type HistorySeriesName,
 } from '../../src/core/monitor/history/replication-history';
-import { RingBuffer } from '../../src/core/monitor/history/ring-buffer';
+import { TimeSeriesBuffer } from '../../src/core/monitor/history/ring-buffer';
 
 /** The last five minutes of every node. Modified in place, because copying it every second would be wasteful. */
-export class NodeHistory {
-  readonly #rings = new Map<string, Partial<Record<SeriesName, RingBuffer>>>();
+export class NodeMetricsHistory {
+  readonly #seriesByNodeId = new Map<string, Partial<Record<HistorySeriesName, TimeSeriesBuffer>>>();
   /**
    * Commands per second of each node while it was a master. Replicas repeat their master's commands, which must not be
    * counted twice.
    */
-  readonly #commands = new Map<string, RingBuffer>();
+  readonly #masterCommandRatesByNodeId = new Map<string, TimeSeriesBuffer>();
 
-  static from(data: HistoryData): NodeHistory {
-    const history = new NodeHistory();
+  static from(data: HistorySeriesByNode): NodeMetricsHistory {
+    const history = new NodeMetricsHistory();
     history.append(data);
     return history;
   }
 
-  append(data: HistoryData): void {
-    for (const [node, series] of Object.entries(data)) {
-      const rings = this.#rings.get(node) ?? {};
-      for (const name of SERIES_NAMES) {
+  append(data: HistorySeriesByNode): void {
+    for (const [nodeId, series] of Object.entries(data)) {
+      const rings = this.#seriesByNodeId.get(nodeId) ?? {};
+      for (const name of HISTORY_SERIES_NAMES) {
         const points = series[name];
         if (!points) continue;
-        const ring = rings[name] ?? new RingBuffer();
+        const ring = rings[name] ?? new TimeSeriesBuffer();
         ring.append(points);
         rings[name] = ring;
       }
-      this.#rings.set(node, rings);
-      this.#appendCommands(node, series);
+      this.#seriesByNodeId.set(nodeId, rings);
+      this.#appendCommands(nodeId, series);
     }
   }
 
   /** Only masters report a rate for their replication stream, so its samples tell when the node was a master. */
-  #appendCommands(node: string, { bytesPerSecond, opsPerSecond }: HistoryData[string]): void {
+  #appendCommands(nodeId: string, { bytesPerSecond, opsPerSecond }: HistorySeriesByNode[string]): void {
     if (!bytesPerSecond || !opsPerSecond) return;
-    const ring = getOrCreate(this.#commands, node, () => new RingBuffer());
+    const ring = getOrCreate(this.#masterCommandRatesByNodeId, nodeId, () => new TimeSeriesBuffer());
     let i = 0;
     for (const [k, at] of opsPerSecond.at.entries()) {
       while ((bytesPerSecond.at[i] ?? Number.POSITIVE_INFINITY) < at) i++;
@@ -49,21 +49,21 @@ export class NodeHistory {
   }
 
   /** Drops nodes that no longer exist. */
-  keepOnly(nodes: readonly string[]): void {
-    if (this.#rings.size <= nodes.length) return;
-    const existingIds = new Set(nodes);
-    for (const id of this.#rings.keys()) {
+  keepOnlyNodes(nodeIds: readonly string[]): void {
+    if (this.#seriesByNodeId.size <= nodeIds.length) return;
+    const existingIds = new Set(nodeIds);
+    for (const id of this.#seriesByNodeId.keys()) {
       if (existingIds.has(id)) continue;
-      this.#rings.delete(id);
-      this.#commands.delete(id);
+      this.#seriesByNodeId.delete(id);
+      this.#masterCommandRatesByNodeId.delete(id);
     }
   }
 
-  of(node: string, name: SeriesName): RingBuffer | undefined {
-    return this.#rings.get(node)?.[name];
+  of(nodeId: string, name: HistorySeriesName): TimeSeriesBuffer | undefined {
+    return this.#seriesByNodeId.get(nodeId)?.[name];
   }
 
-  commands(node: string): RingBuffer | undefined {
-    return this.#commands.get(node);
+  commands(nodeId: string): TimeSeriesBuffer | undefined {
+    return this.#masterCommandRatesByNodeId.get(nodeId);
   }
 }

@@ -1,53 +1,59 @@
-import { type CallResult, type MessageToHost, type PageCall, WORKING_INTERVAL_MS } from '../../src/protocol';
+import {
+  CALL_HEARTBEAT_INTERVAL_MS,
+  type MessageToExtension,
+  type PageCall,
+  type PageCallResult,
+} from '../../src/protocol';
 
 /** How many reports of a call's progress may be missed in a row before the page says so. */
-const MAX_MISSED_REPORTS = 3;
+const MAX_MISSED_HEARTBEATS = 3;
 
-export type OnSilence = (isSilent: boolean) => void;
+export type SilenceListener = (isSilent: boolean) => void;
 
-interface WaitingCall {
-  readonly resolve: (result: CallResult) => void;
+interface PendingCall {
+  readonly resolve: (result: PageCallResult) => void;
   readonly timer: ReturnType<typeof setInterval>;
-  readonly onSilence: OnSilence | undefined;
-  missedReports: number;
+  readonly onSilence: SilenceListener | undefined;
+  missedHeartbeats: number;
 }
 
 /** Calls to the extension. Silence is no failure: a stalled editor may still be doing the work. */
-export class HostCalls {
-  private readonly waiting = new Map<number, WaitingCall>();
+export class ExtensionCalls {
+  private readonly pendingCalls = new Map<number, PendingCall>();
   private lastId = 0;
 
-  constructor(private readonly post: (message: MessageToHost) => void) {}
+  constructor(private readonly post: (message: MessageToExtension) => void) {}
 
-  ask(call: PageCall, onSilence?: OnSilence): Promise<CallResult> {
+  request(call: PageCall, onSilence?: SilenceListener): Promise<PageCallResult> {
     const id = ++this.lastId;
     return new Promise((resolve) => {
       // Counts missed reports instead of measuring time: after an hour of sleep, the machine has missed only one.
-      const timer = setInterval(() => this.countSilence(id), WORKING_INTERVAL_MS);
-      this.waiting.set(id, { resolve, timer, onSilence, missedReports: 0 });
+      const timer = setInterval(() => this.countMissedHeartbeat(id), CALL_HEARTBEAT_INTERVAL_MS);
+      this.pendingCalls.set(id, { resolve, timer, onSilence, missedHeartbeats: 0 });
       this.post({ kind: 'call', id, call });
     });
   }
 
   /** The extension is still working on a call. */
-  keepWaiting(id: number): void {
-    const waiting = this.waiting.get(id);
-    if (!waiting) return;
-    if (waiting.missedReports >= MAX_MISSED_REPORTS) waiting.onSilence?.(false);
-    waiting.missedReports = 0;
+  onHeartbeat(id: number): void {
+    const pendingCall = this.pendingCalls.get(id);
+    if (!pendingCall) return;
+    if (pendingCall.missedHeartbeats >= MAX_MISSED_HEARTBEATS) pendingCall.onSilence?.(false);
+    pendingCall.missedHeartbeats = 0;
   }
 
   /** Resolves a call with the extension's reply; ignored if the call is unknown. */
-  resolveCall(id: number, result: CallResult): void {
-    const waiting = this.waiting.get(id);
-    if (!waiting) return;
-    clearInterval(waiting.timer);
-    this.waiting.delete(id);
-    waiting.resolve(result);
+  resolveCall(id: number, result: PageCallResult): void {
+    const pendingCall = this.pendingCalls.get(id);
+    if (!pendingCall) return;
+    clearInterval(pendingCall.timer);
+    this.pendingCalls.delete(id);
+    pendingCall.resolve(result);
   }
 
-  private countSilence(id: number): void {
-    const waiting = this.waiting.get(id);
-    if (waiting && ++waiting.missedReports === MAX_MISSED_REPORTS) waiting.onSilence?.(true);
+  private countMissedHeartbeat(id: number): void {
+    const pendingCall = this.pendingCalls.get(id);
+    if (pendingCall && ++pendingCall.missedHeartbeats === MAX_MISSED_HEARTBEATS)
+      pendingCall.onSilence?.(true);
   }
 }

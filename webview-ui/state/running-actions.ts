@@ -1,19 +1,23 @@
-import type { CallResult, CommandCall, PageCall } from '../../src/protocol';
-import type { OnSilence } from './messages';
+import type { PageCall, PageCallResult, PageCommandCall } from '../../src/protocol';
+import type { SilenceListener } from './messages';
 
 /** The latest action on a node, the topology or a report, while it is running or if it failed. */
 export type RunningAction =
-  | { readonly kind: 'running'; readonly action: CommandCall['action']; readonly isSilent?: boolean }
+  | {
+      readonly kind: 'running';
+      readonly action: PageCommandCall['action'];
+      readonly isExtensionSilent?: boolean;
+    }
   | {
       readonly kind: 'failed';
-      readonly action: CommandCall['action'];
+      readonly action: PageCommandCall['action'];
       readonly message: string;
       readonly close: () => void;
       readonly remedies: readonly { readonly title: string; readonly run: () => void }[];
     };
 
 /** Actions that take no lock, so they need not wait for others. */
-const LOCK_FREE_ACTIONS: ReadonlySet<CommandCall['action']> = new Set([
+const LOCK_FREE_ACTIONS: ReadonlySet<PageCommandCall['action']> = new Set([
   'copyDiagnosis',
   'copyConnectionCode',
   'copyAddress',
@@ -31,26 +35,27 @@ const FAILURE_DISPLAY_DURATION_MS = 120_000;
 
 /** Tracks one action for each node, one for the topology and one for reports. */
 export class RunningActions {
-  private readonly actions = new Map<string, RunningAction>();
+  private readonly actionsByOwner = new Map<string, RunningAction>();
 
   constructor(
-    private readonly callHost: (call: PageCall, onSilence?: OnSilence) => Promise<CallResult>,
+    private readonly callHost: (call: PageCall, onSilence?: SilenceListener) => Promise<PageCallResult>,
     private readonly onChange: () => void,
   ) {}
 
   /** @param owner a node's id, 'report' for reports, or empty for the topology */
   of(owner = ''): RunningAction | undefined {
-    return this.actions.get(owner);
+    return this.actionsByOwner.get(owner);
   }
 
-  async start(call: CommandCall): Promise<void> {
+  async start(call: PageCommandCall): Promise<void> {
     const key = call.name === 'node' ? call.node : call.name === 'report' ? 'report' : '';
-    const isFree = this.actions.get(key)?.kind !== 'running';
-    if (!isFree && !LOCK_FREE_ACTIONS.has(call.action)) return;
-    if (isFree) this.actions.set(key, { kind: 'running', action: call.action });
+    const isOwnerIdle = this.actionsByOwner.get(key)?.kind !== 'running';
+    if (!isOwnerIdle && !LOCK_FREE_ACTIONS.has(call.action)) return;
+    if (isOwnerIdle) this.actionsByOwner.set(key, { kind: 'running', action: call.action });
     this.onChange();
     const result = await this.callHost(call, (isSilent) => {
-      if (isFree) this.actions.set(key, { kind: 'running', action: call.action, isSilent });
+      if (isOwnerIdle)
+        this.actionsByOwner.set(key, { kind: 'running', action: call.action, isExtensionSilent: isSilent });
       this.onChange();
     });
     if (!result.ok) {
@@ -60,14 +65,14 @@ export class RunningActions {
       }));
       const message = String(result.message);
       const close = (): void => {
-        if (this.actions.get(key) === failedAction) this.actions.delete(key);
+        if (this.actionsByOwner.get(key) === failedAction) this.actionsByOwner.delete(key);
         this.onChange();
       };
       const failedAction: RunningAction = { kind: 'failed', action: call.action, message, remedies, close };
-      this.actions.set(key, failedAction);
+      this.actionsByOwner.set(key, failedAction);
       setTimeout(close, FAILURE_DISPLAY_DURATION_MS);
     } else {
-      if (isFree) this.actions.delete(key);
+      if (isOwnerIdle) this.actionsByOwner.delete(key);
       this.forgetFailures();
     }
     this.onChange();
@@ -75,12 +80,12 @@ export class RunningActions {
 
   /** Call when something has succeeded, here or elsewhere. */
   forgetFailures(): void {
-    for (const [key, { kind }] of this.actions) if (kind === 'failed') this.actions.delete(key);
+    for (const [key, { kind }] of this.actionsByOwner) if (kind === 'failed') this.actionsByOwner.delete(key);
   }
 
   /** Runs a remedy of a failed action, which is then no longer shown. */
   private runRemedy(key: string, id: number): void {
-    this.actions.delete(key);
+    this.actionsByOwner.delete(key);
     this.onChange();
     void this.callHost({ name: 'remedy', id });
   }

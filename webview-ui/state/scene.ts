@@ -1,18 +1,18 @@
-import { explainNodeSymptom } from '../../src/core/model/health/explained';
+import { explainNodeSymptomByOperations } from '../../src/core/model/health/explained';
 import { nodeHealth } from '../../src/core/model/health/node-health';
 import type { Outage } from '../../src/core/model/health/outage';
-import { displayStructure } from '../../src/core/model/health/replica-chains';
+import { structureToDisplay } from '../../src/core/model/health/replica-chains';
 import {
-  awaitsMaster,
-  displayNodeHealth,
-  displayOutage,
   displayStateOf,
-  isAlarm,
-  isInTransition,
+  isInOperationTransition,
+  isMissingMasterExpected,
+  isWarningOrError,
+  nodeHealthToDisplay,
+  outageToDisplay,
   toDisplaySnapshot,
 } from '../../src/core/model/health/shown-state';
-import { healthWithFindings } from '../../src/core/model/health/topology-health';
-import { hidesFindings, isBeingWired } from '../../src/core/model/manual-mode';
+import { nodeHealthWithFindings } from '../../src/core/model/health/topology-health';
+import { awaitsManualWiring, hidesFindings } from '../../src/core/model/manual-mode';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { NextStartSummary } from '../../src/core/model/observed/next-start';
@@ -32,36 +32,36 @@ import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import type {
-  CallResult,
   CancelDrillCall,
-  CommandCall,
-  DismissCall,
+  DismissLossesCall,
+  ExerciseStepCall,
+  ExerciseStepStatus,
   MigrationCall,
   MigrationStatus,
-  QueryCall,
-  StepCall,
-  StepStatus,
+  PageCallResult,
+  PageCommandCall,
+  PageQueryCall,
 } from '../../src/protocol';
 import { consoleNodeOf } from '../console/follow';
 import type { ConsoleModel } from '../console/model';
-import { type ActivityEntries, withoutCauses } from './events';
-import type { NodeHistory } from './history';
+import { type ActivityEntries, activityWithoutCauses } from './events';
+import type { NodeMetricsHistory } from './history';
 import type { RunningActions } from './running-actions';
 import type { PageState } from './state';
-import { ACTIVITY_VIEW, type SidePanelView, type ViewState } from './view-state';
+import { ACTIVITY_SIDE_PANEL, type SidePanelView, type ViewState } from './view-state';
 
 /**
  * Everything the parts of the page need to draw themselves: the snapshot and what is derived from it, computed once per
  * render.
  */
-export interface PageScene {
+export interface RenderContext {
   readonly snapshot: TopologySnapshot;
   readonly structure: TopologyStructure;
   readonly health: Health;
   /** The operation that is shown in place of the health. */
-  readonly doing?: Text | undefined;
+  readonly operationTitle?: Text | undefined;
   /** Whether the health leaves out symptoms that an operation explains. */
-  readonly isExplained: boolean;
+  readonly isExplainedByOperations: boolean;
   /** Whether an operation or a slow node explains the slots that have no owner, or several. */
   readonly isInTransition: boolean;
   /** Whether a shard lacks its master, and no operation is the reason. */
@@ -74,10 +74,10 @@ export interface PageScene {
   readonly engineName: string;
   /** Whether the servers use TLS. */
   readonly tls: boolean;
-  readonly asOf: number;
+  readonly snapshotTime: number;
   /** Why the engine is not responding, which means that all of this is stale; undefined while it responds. */
   readonly engineProblem: Text | undefined;
-  readonly history: NodeHistory;
+  readonly history: NodeMetricsHistory;
   readonly events: ActivityEntries;
   readonly migration: MigrationStatus;
   /** Worst first. */
@@ -86,7 +86,7 @@ export interface PageScene {
   readonly conditions?: readonly FailoverCondition[];
   readonly access?: ClientAccess | undefined;
   readonly nextStart?: NextStartSummary | undefined;
-  readonly stepStatus?: StepStatus | undefined;
+  readonly stepStatus?: ExerciseStepStatus | undefined;
   /** The user's programs, including those that a failure has driven away. */
   readonly connectedPrograms: readonly ConnectedProgram[];
   /** The drill that is under way. */
@@ -98,11 +98,11 @@ export interface PageScene {
   /** The report on the user's programs that is shown instead of everything else. */
   readonly programs: ProgramsReport | undefined;
   /** The node whose details the side panel shows. */
-  readonly selected: NodeSnapshot | undefined;
+  readonly selectedNode: NodeSnapshot | undefined;
   /** The running or failed action of a node, of the topology or of reports. */
-  readonly runningAction: RunningActions['of'];
+  readonly runningActionOf: RunningActions['of'];
   readonly hasConsole: boolean;
-  readonly console: ConsoleModel;
+  readonly consoleModel: ConsoleModel;
   /** The node that the console sends to; undefined while it is folded away. */
   readonly consoleNode: NodeSnapshot | undefined;
   readonly pageActions: PageActions;
@@ -112,21 +112,21 @@ export interface PageScene {
 export interface PageActions {
   readonly showInSidePanel: (sidePanel: SidePanelView) => void;
   /** Opens the activity at an entry. */
-  readonly showEntry: (id: string) => void;
+  readonly showActivityEntry: (id: string) => void;
   readonly showTable: (asTable: boolean) => void;
   /** Shows the report of the drill or event that began at this time, or the diagram if undefined. */
-  readonly showDrill: (at: number | undefined) => void;
+  readonly showReport: (at: number | undefined) => void;
   readonly showConsole: (isOpen: boolean) => void;
   /** Chooses the console's node. */
   readonly setConsoleNode: (nodeId: string) => void;
   /** Puts a line into the console without running it. */
   readonly proposeCommand: (nodeName: string, line: string) => void;
   readonly openInTerminal: (nodeName: string, line?: string) => void;
-  readonly call: (call: CommandCall) => void;
+  readonly call: (runCommand: PageCommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
-  readonly ask: (
-    question: QueryCall | MigrationCall | CancelDrillCall | DismissCall | StepCall,
-  ) => Promise<CallResult>;
+  readonly request: (
+    call: PageQueryCall | MigrationCall | CancelDrillCall | DismissLossesCall | ExerciseStepCall,
+  ) => Promise<PageCallResult>;
   /** Renders again after a change of state that only the page has, such as a filter or the zoom. */
   readonly redraw: () => void;
 }
@@ -136,7 +136,7 @@ type LoadedPageState = Extract<PageState, { kind: 'shown' }>;
 const UNKNOWN_HEALTH: Health = { level: 'off', sentence: text('unknown') };
 
 /** Without an engine nothing is confirmed, and the errors of the nodes are only that one error again. */
-const withoutVerdicts = (pageState: LoadedPageState): LoadedPageState => ({
+const withoutUnconfirmedResults = (pageState: LoadedPageState): LoadedPageState => ({
   ...pageState,
   snapshot: {
     ...pageState.snapshot,
@@ -157,7 +157,7 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
   if (!snapshot.runningOperations) return snapshot;
   const nodes = snapshot.nodes.map(
     (node): NodeSnapshot =>
-      node.answer.kind === 'unreachable' && explainNodeSymptom(node, snapshot)
+      node.answer.kind === 'unreachable' && explainNodeSymptomByOperations(node, snapshot)
         ? { ...node, answer: { kind: 'pending' } }
         : node,
   );
@@ -166,9 +166,10 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
 
 /** While a learner connects a cluster, only a node that says so is the replica of another. */
 function structureOf(snapshot: TopologySnapshot): TopologyStructure {
-  const structure = displayStructure(snapshot);
-  const isUnpaired = snapshot.exercise && (snapshot.state === 'creating' || isBeingWired(snapshot));
-  if (snapshot.shape !== 'cluster' || !isUnpaired) return structure;
+  const structure = structureToDisplay(snapshot);
+  const isStillBeingConnected =
+    snapshot.exercise && (snapshot.state === 'creating' || awaitsManualWiring(snapshot));
+  if (snapshot.shape !== 'cluster' || !isStillBeingConnected) return structure;
   const shards = structure.shards.flatMap((shard): Shard[] => [
     { ...shard, replicas: shard.replicas.filter(({ answer }) => answer.kind === 'data') },
     ...shard.replicas
@@ -178,61 +179,65 @@ function structureOf(snapshot: TopologySnapshot): TopologyStructure {
   return { ...structure, shards: shards.filter((shard) => shardNodesOf(shard).length > 0) };
 }
 
-export function createScene(
+export function createRenderContext(
   state: LoadedPageState,
   view: ViewState,
-  model: ConsoleModel,
-  runningAction: PageScene['runningAction'],
+  consoleModel: ConsoleModel,
+  runningAction: RenderContext['runningActionOf'],
   pageActions: PageActions,
-): PageScene {
+): RenderContext {
   const { sidePanel, asTable, drill, isConsoleOpen } = view;
-  const pageState = state.engineProblem ? withoutVerdicts(state) : state;
+  const pageState = state.engineProblem ? withoutUnconfirmedResults(state) : state;
   const { events, engineProblem, conditions = [] } = pageState;
-  const observed = toDisplaySnapshot(pageState.snapshot);
-  const assessment = displayStateOf(observed, pageState.findings);
-  const { findings } = assessment;
-  const snapshot = withoutExpectedErrors(observed);
+  const displaySnapshot = toDisplaySnapshot(pageState.snapshot);
+  const displayState = displayStateOf(displaySnapshot, pageState.findings);
+  const { findings } = displayState;
+  const snapshot = withoutExpectedErrors(displaySnapshot);
   const structure = structureOf(snapshot);
   // A failover is held off on purpose during some operations.
   const isOutlookTemporary =
-    isInTransition(observed) &&
-    !isAlarm(assessment.health.level) &&
+    isInOperationTransition(displaySnapshot) &&
+    !isWarningOrError(displayState.health.level) &&
     conditions.some(({ outcome }) => outcome !== 'confirmed');
-  const outage = engineProblem ? undefined : displayOutage(observed);
+  const outage = engineProblem ? undefined : outageToDisplay(displaySnapshot);
   const healthOf = (node: NodeSnapshot): Health =>
-    engineProblem ? UNKNOWN_HEALTH : healthWithFindings(node.id, displayNodeHealth(node, observed), findings);
-  const healthById = new Map(observed.nodes.map((n) => [n.id, healthOf(n)]));
-  const selected = sidePanel.kind === 'node' ? snapshot.nodes.find((n) => n.id === sidePanel.id) : undefined;
-  model.dropOutdatedKeyMarks(snapshot);
+    engineProblem
+      ? UNKNOWN_HEALTH
+      : nodeHealthWithFindings(node.id, nodeHealthToDisplay(node, displaySnapshot), findings);
+  const healthById = new Map(displaySnapshot.nodes.map((n) => [n.id, healthOf(n)]));
+  const selectedNode =
+    sidePanel.kind === 'node' ? snapshot.nodes.find((n) => n.id === sidePanel.id) : undefined;
+  consoleModel.dropOutdatedKeyPath(snapshot);
   const hasConsole = !isReadOnly(snapshot) && snapshot.state === 'complete';
   const showsConsole = hasConsole && (isConsoleOpen ?? snapshot.exercise);
   return {
     ...pageState,
     hasConsole,
-    console: model,
-    consoleNode: showsConsole ? consoleNodeOf(view, snapshot, structure, model) : undefined,
+    consoleModel,
+    consoleNode: showsConsole ? consoleNodeOf(view, snapshot, structure, consoleModel) : undefined,
     structure,
     snapshot,
-    ...assessment,
-    events: hidesFindings(snapshot) ? withoutCauses(events) : events,
+    ...displayState,
+    events: hidesFindings(snapshot) ? activityWithoutCauses(events) : events,
     conditions: isOutlookTemporary ? [] : conditions,
     // Where a fault leaves the question open, the header says what clients see.
     access:
-      assessment.health.level === 'ok' || pageState.access?.host.answer !== 'unknown'
+      displayState.health.level === 'ok' || pageState.access?.host.answer !== 'unknown'
         ? pageState.access
         : undefined,
     isInTransition:
-      isInTransition(observed) || (!isAlarm(assessment.health.level) && observed !== pageState.snapshot),
-    isBroken: (shard) => !shardMasterOf(shard, snapshot) && !awaitsMaster(shard, observed),
+      isInOperationTransition(displaySnapshot) ||
+      (!isWarningOrError(displayState.health.level) && displaySnapshot !== pageState.snapshot),
+    isBroken: (shard) => !shardMasterOf(shard, snapshot) && !isMissingMasterExpected(shard, displaySnapshot),
     healthOf: (node) => healthById.get(node.id) ?? nodeHealth(node, snapshot),
     outage,
     // If the selected node was removed, the side panel shows the activity.
-    sidePanel: sidePanel.kind === 'node' && !selected ? ACTIVITY_VIEW : sidePanel,
+    sidePanel: sidePanel.kind === 'node' && !selectedNode ? ACTIVITY_SIDE_PANEL : sidePanel,
     asTable,
     drill: drill === undefined ? undefined : events.find((entry) => entry.drill?.at === drill)?.drill,
     programs: drill === undefined ? undefined : events.find((e) => e.programs?.at === drill)?.programs,
-    selected,
-    runningAction,
+    selectedNode,
+    runningActionOf: runningAction,
     pageActions,
   };
 }

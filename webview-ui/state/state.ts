@@ -7,10 +7,16 @@ import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
-import { withManualMode } from '../../src/learn/exercises/manual-mode';
-import type { MessageToPage, MigrationStatus, PageUpdate, StepStatus, UpdatedNode } from '../../src/protocol';
-import { type ActivityEntries, applyActivityChange, sortEntries } from './events';
-import { NodeHistory } from './history';
+import { withExerciseManualMode } from '../../src/learn/exercises/manual-mode';
+import type {
+  ExerciseStepStatus,
+  MessageToPage,
+  MigrationStatus,
+  PageUpdate,
+  UpdatedNode,
+} from '../../src/protocol';
+import { type ActivityEntries, applyActivityChange, sortActivityNewestFirst } from './events';
+import { NodeMetricsHistory } from './history';
 
 /** The page's data. Together with the view state and the running actions, it determines everything shown. */
 export type PageState =
@@ -25,9 +31,9 @@ export type PageState =
       readonly engineName: string;
       readonly tls: boolean;
       /** Time of the data shown, on the extension's clock. */
-      readonly asOf: number;
+      readonly snapshotTime: number;
       readonly engineProblem: Text | undefined;
-      readonly history: NodeHistory;
+      readonly history: NodeMetricsHistory;
       readonly outages: readonly OutagePeriod[];
       readonly events: ActivityEntries;
       readonly migration: MigrationStatus;
@@ -36,7 +42,7 @@ export type PageState =
       readonly conditions?: readonly FailoverCondition[];
       readonly access?: ClientAccess | undefined;
       readonly nextStart?: NextStartSummary | undefined;
-      readonly stepStatus?: StepStatus | undefined;
+      readonly stepStatus?: ExerciseStepStatus | undefined;
       readonly connectedPrograms: readonly ConnectedProgram[];
       readonly runningDrill?: RunningDrill | undefined;
     }
@@ -48,21 +54,21 @@ export const LOADING_STATE: PageState = { kind: 'loading', engineProblem: undefi
  * The state after a message. Undefined if the message does not fit the current data; the page must then request all
  * data again.
  */
-export function applyMessage(state: PageState, message: MessageToPage): PageState | undefined {
+export function applyMessageToState(state: PageState, message: MessageToPage): PageState | undefined {
   switch (message.kind) {
     case 'hydrate': {
       const { snapshot, engineName, tls = false, now, history, activity } = message;
       return {
         kind: 'shown',
-        snapshot: withManualMode({ ...snapshot, spec: undefined }),
+        snapshot: withExerciseManualMode({ ...snapshot, spec: undefined }),
         engineName,
         tls,
-        asOf: now,
+        snapshotTime: now,
         // After a request for all data, the extension reports trouble again; when it sends everything unasked, it does
         // not.
         engineProblem: state.kind === 'loading' ? state.engineProblem : undefined,
-        history: NodeHistory.from(history),
-        events: sortEntries(activity),
+        history: NodeMetricsHistory.from(history),
+        events: sortActivityNewestFirst(activity),
         // Sent in separate messages after this one, if there are any.
         migration: {},
         findings: [],
@@ -74,8 +80,8 @@ export function applyMessage(state: PageState, message: MessageToPage): PageStat
       if (state.kind !== 'shown') return undefined;
       const snapshot = applyUpdate(state.snapshot, message.update);
       state.history.append(message.history);
-      state.history.keepOnly(message.update.order);
-      return snapshot && { ...state, snapshot, asOf: message.now };
+      state.history.keepOnlyNodes(message.update.order);
+      return snapshot && { ...state, snapshot, snapshotTime: message.now };
     }
     case 'activity':
       return state.kind === 'shown'
@@ -123,10 +129,10 @@ function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySn
     if (!node) return undefined;
     nodes.set(node.id, node);
   }
-  const ordered = update.order.map((id) => nodes.get(id));
-  const knownNodes = ordered.filter((n) => n !== undefined);
-  if (knownNodes.length < ordered.length) return undefined;
-  return withManualMode({
+  const orderedNodes = update.order.map((id) => nodes.get(id));
+  const knownNodes = orderedNodes.filter((n) => n !== undefined);
+  if (knownNodes.length < orderedNodes.length) return undefined;
+  return withExerciseManualMode({
     ...snapshot,
     name: update.name,
     shape: update.shape,

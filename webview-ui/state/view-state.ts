@@ -4,7 +4,7 @@ export type SidePanelView =
   | { readonly kind: 'findings' }
   | { readonly kind: 'node'; readonly id: string };
 
-export const ACTIVITY_VIEW: SidePanelView = { kind: 'activity' };
+export const ACTIVITY_SIDE_PANEL: SidePanelView = { kind: 'activity' };
 
 /** The user's view of the page. VS Code keeps it when the window is reloaded. */
 export interface ViewState {
@@ -27,13 +27,13 @@ export interface ViewState {
  */
 export function readViewState(persisted: unknown, prefersTable: boolean): ViewState {
   if (typeof persisted !== 'object' || persisted === null)
-    return { sidePanel: ACTIVITY_VIEW, asTable: prefersTable, drill: undefined };
+    return { sidePanel: ACTIVITY_SIDE_PANEL, asTable: prefersTable, drill: undefined };
   const { selected, asTable, drill, isConsoleOpen, consoleNode, isConsoleNodePicked } = persisted as Record<
     string,
     unknown
   >;
   return {
-    sidePanel: typeof selected === 'string' ? { kind: 'node', id: selected } : ACTIVITY_VIEW,
+    sidePanel: typeof selected === 'string' ? { kind: 'node', id: selected } : ACTIVITY_SIDE_PANEL,
     asTable: asTable === true,
     drill: typeof drill === 'number' ? drill : undefined,
     isConsoleOpen: typeof isConsoleOpen === 'boolean' ? isConsoleOpen : undefined,

@@ -1,8 +1,8 @@
-import type { CommandCall } from '../../src/protocol';
+import type { PageCommandCall } from '../../src/protocol';
 import { t } from '../l10n';
 
 /** The button label for an action. */
-export function actionLabel(action: CommandCall['action']): string {
+export function actionLabel(action: PageCommandCall['action']): string {
   switch (action) {
     case 'start':
       return t('Start');

@@ -1,4 +1,4 @@
-import { type Child, el, type VNode } from '../rendering/elements';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { type IconName, icon } from './icons';
 
 interface ButtonOptions {
@@ -7,13 +7,13 @@ interface ButtonOptions {
   /** `primary`: at most one on the page. `quiet`: shrinks to its icon if space is short. */
   readonly kind?: 'primary' | 'second' | 'quiet' | 'small' | 'small quiet';
   /** When it shrinks to its icon in the bar, if later than the quiet ones. */
-  readonly shrinks?: 'late' | 'last';
+  readonly collapsesToIcon?: 'late' | 'last';
   readonly disabled?: boolean;
   readonly title?: string;
   /** Set on a button that shows and hides something. */
   readonly expanded?: boolean;
   /** Context passed to VS Code for the menu that the button opens. */
-  readonly menu?: string;
+  readonly menuContext?: string;
 }
 
 /** A button with a label and optionally an icon. */
@@ -28,9 +28,9 @@ export function textButton(
     kind = '',
     disabled = false,
     title = label,
-    menu,
+    menuContext,
     expanded,
-    shrinks,
+    collapsesToIcon,
   } = options;
   return el(
     'button',
@@ -39,10 +39,10 @@ export function textButton(
       class: `btn ${kind}`,
       type: 'button',
       title,
-      'data-shrinks': shrinks,
+      'data-shrinks': collapsesToIcon,
       'aria-expanded': expanded === undefined ? undefined : String(expanded),
       ...clickAttributes(disabled, onClick),
-      'data-vscode-context': menu,
+      'data-vscode-context': menuContext,
     },
     iconName && icon(iconName),
     el('span', {}, label),
@@ -56,7 +56,7 @@ export function iconButton(
   onClick: (event: MouseEvent) => void,
   options: Omit<ButtonOptions, 'icon' | 'title'> & { readonly pressed?: boolean } = {},
 ): VNode {
-  const { key = label, kind = '', disabled = false, pressed, menu } = options;
+  const { key = label, kind = '', disabled = false, pressed, menuContext } = options;
   return el(
     'button',
     {
@@ -66,7 +66,7 @@ export function iconButton(
       title: label,
       'aria-label': label,
       'aria-pressed': pressed === undefined ? undefined : String(pressed),
-      'data-vscode-context': menu,
+      'data-vscode-context': menuContext,
       ...clickAttributes(disabled, onClick),
     },
     icon(name),
@@ -83,7 +83,7 @@ const clickAttributes = (disabled: boolean, onClick: (event: MouseEvent) => void
  * Opens VS Code's own context menu below a button. VS Code listens for this event, and takes the menu's context from
  * `data-vscode-context` on the button and its ancestors.
  */
-export function openMenu(event: MouseEvent): void {
+export function openContextMenu(event: MouseEvent): void {
   event.stopPropagation();
   const button = event.currentTarget as Element;
   const { left, bottom } = button.getBoundingClientRect();
@@ -93,7 +93,12 @@ export function openMenu(event: MouseEvent): void {
 }
 
 /** A heading with its section's controls at the end of the line. */
-export const heading = (id: string, title: string, aside: Child, ...controls: Child[]): VNode =>
+export const sectionHeading = (
+  id: string,
+  title: string,
+  aside: VNodeChild,
+  ...controls: VNodeChild[]
+): VNode =>
   el(
     'h2',
     { id, key: 'heading' },

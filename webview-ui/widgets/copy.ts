@@ -1,5 +1,5 @@
 import { t } from '../l10n';
-import { type Child, el, type VNode } from '../rendering/elements';
+import { el, type VNode, type VNodeChild } from '../rendering/elements';
 import { iconButton, textButton } from './controls';
 
 /**
@@ -13,10 +13,10 @@ type CopyOutcome = { readonly buttonId: string } & (
 
 const CONFIRMATION_DURATION_MS = 4000;
 let lastCopy: CopyOutcome | undefined;
-let timer: ReturnType<typeof setTimeout> | undefined;
+let confirmationTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** Changes whenever a copy button looks different; an input for memoized parts of the page that contain one. */
-export const copyState = (): unknown => lastCopy;
+export const copyButtonState = (): unknown => lastCopy;
 
 /** A button that copies a text and confirms it. @param buttonId distinguishes this button from others on the page */
 export function copyButton(
@@ -31,12 +31,12 @@ export function copyButton(
     redraw();
   };
   const copy = async () => {
-    clearTimeout(timer);
+    clearTimeout(confirmationTimer);
     const text = getText();
     try {
       await navigator.clipboard.writeText(text);
       setOutcome({ buttonId, kind: 'done' });
-      timer = setTimeout(() => setOutcome(undefined), CONFIRMATION_DURATION_MS);
+      confirmationTimer = setTimeout(() => setOutcome(undefined), CONFIRMATION_DURATION_MS);
     } catch {
       setOutcome({ buttonId, kind: 'byHand', text });
     }
@@ -62,7 +62,7 @@ export function copyButton(
 
 const selectedAreas = new WeakSet<Element>();
 
-const manualCopyBox = (text: string, close: () => void): Child =>
+const manualCopyBox = (text: string, close: () => void): VNodeChild =>
   el(
     'div',
     { key: 'by hand', class: 'by-hand' },

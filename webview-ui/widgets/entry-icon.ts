@@ -22,7 +22,14 @@ const ICONS_BY_TOPIC: Readonly<Record<ActivityTopic, IconName>> = {
 };
 
 /** The icon of an entry, in the activity and on the chart. */
-export function entryIcon({ kind, severity, topic, drill, moves, programs }: ActivityEntry): IconName {
+export function activityEntryIcon({
+  kind,
+  severity,
+  topic,
+  drill,
+  moves,
+  programs,
+}: ActivityEntry): IconName {
   if (severity === 'error') return 'error';
   if (drill) return 'beaker';
   if (severity === 'warning' && kind !== 'failover' && topic !== 'stop' && topic !== 'pause')

@@ -9,10 +9,15 @@ interface LossAction {
 }
 
 /** The actions that lead from a loss to its writes and its keys. Without a backup, those no longer exist anywhere. */
-export function lossActions({ id: loss, lostData }: ActivityEntry, pageActions: PageActions): LossAction[] {
+export function dataLossActions(
+  { id: loss, lostData }: ActivityEntry,
+  pageActions: PageActions,
+): LossAction[] {
   if (!lostData || backupNameOf(lostData) === undefined) return [];
-  const isListed = lostData.kind === 'discarded' && lostData.listedAfter !== undefined;
-  const actions = isListed ? (['showLostWrites', 'compareBackup'] as const) : (['compareBackup'] as const);
+  const hasListedWrites = lostData.kind === 'discarded' && lostData.listedAfter !== undefined;
+  const actions = hasListedWrites
+    ? (['showLostWrites', 'compareBackup'] as const)
+    : (['compareBackup'] as const);
   return actions.map((action) => ({
     label: actionLabel(action),
     run: () => pageActions.call({ name: 'topology', action, loss }),

@@ -3,7 +3,7 @@ import { t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 
 /** Each state has its own shape, so that nothing depends on color alone. */
-export const LEVEL_SYMBOLS: Readonly<Record<HealthLevel, string>> = {
+export const HEALTH_LEVEL_SYMBOLS: Readonly<Record<HealthLevel, string>> = {
   ok: '●',
   warning: '▲',
   error: '✖',
@@ -11,7 +11,7 @@ export const LEVEL_SYMBOLS: Readonly<Record<HealthLevel, string>> = {
   pending: '◌',
 };
 
-export function levelLabel(level: HealthLevel): string {
+export function healthLevelName(level: HealthLevel): string {
   switch (level) {
     case 'ok':
       return t('ok');
@@ -31,6 +31,6 @@ export const statusIcon = (level: HealthLevel): VNode =>
   el(
     'span',
     { class: `mark ${level}` },
-    el('span', { 'aria-hidden': 'true' }, LEVEL_SYMBOLS[level]),
-    screenReaderOnly(levelLabel(level)),
+    el('span', { 'aria-hidden': 'true' }, HEALTH_LEVEL_SYMBOLS[level]),
+    screenReaderOnly(healthLevelName(level)),
   );

@@ -1,10 +1,10 @@
-import { type Child, el } from '../rendering/elements';
+import { el, type VNodeChild } from '../rendering/elements';
 
 /** A name such as shop-7005 or shop-sentinel-1, if it is short enough for a line of the side panel. */
 const NODE_NAME_PATTERN = /((?<![\w-])[\w-]{1,24}-\d+\b)/;
 
 /** A sentence in which lines do not break at the hyphen of a node's name. */
-export const withUnbreakableNames = (sentence: string): Child[] =>
+export const withUnbreakableNames = (sentence: string): VNodeChild[] =>
   sentence
     .split(NODE_NAME_PATTERN)
     .map((part, i) => (i % 2 === 1 ? el('span', { class: 'whole' }, part) : part));

@@ -1,8 +1,8 @@
-import { needsBackup } from '../../compose/projects/keep-data';
+import { patchNeedsBackup } from '../../compose/projects/keep-data';
 import { nextStartMarkdown } from '../../compose/projects/next-start-json';
 import type { Application } from '../../core/application';
-import { MASK } from '../../core/model/mask';
-import type { NextStart } from '../../core/model/observed/next-start';
+import { SECRET_MASK } from '../../core/model/mask';
+import type { NextStartPrediction } from '../../core/model/observed/next-start';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { ToolCallContext } from '../core/tool';
 
@@ -15,19 +15,19 @@ export const withheldPatchNote = (args: readonly string[]): string =>
 
 /** An assistant would otherwise write the mask into the files. @param args of the command that applies the patch */
 export const maskedPatchNote = (diff: string, args: readonly string[]): string | undefined =>
-  diff.includes(MASK)
-    ? `This patch cannot be applied as it is, because ${MASK} stands for passwords. To apply it: ${cliCommandLine(args)}`
+  diff.includes(SECRET_MASK)
+    ? `This patch cannot be applied as it is, because ${SECRET_MASK} stands for passwords. To apply it: ${cliCommandLine(args)}`
     : undefined;
 
 /** @throws Cancelled */
-export async function nextStartToolLines(
+export async function describeNextStartForAssistant(
   app: Application,
-  nextStart: NextStart,
-  topology: string,
-  { operation, translate }: Omit<ToolCallContext, 'decide'>,
+  nextStart: NextStartPrediction,
+  topologyName: string,
+  { operation, translate }: Omit<ToolCallContext, 'resolveKeyConflict'>,
 ): Promise<string[]> {
-  const args = ['repair', topology, '--write'];
-  if (await needsBackup(app, nextStart.patch?.atStake ?? [], operation))
+  const args = ['repair', topologyName, '--write'];
+  if (await patchNeedsBackup(app, nextStart.patch?.atStake ?? [], operation))
     return [...nextStartMarkdown({ ...nextStart, patch: undefined }, translate), withheldPatchNote(args), ''];
   const note = nextStart.patch && maskedPatchNote(nextStart.patch.diff, args);
   return [...nextStartMarkdown(nextStart, translate), ...(note ? [note, ''] : [])];

@@ -3,7 +3,7 @@ import type { ActivityEntry } from '../../core/model/activity-entry';
 import { backupNameOf, isCertainLoss } from '../../core/model/losses/data-loss';
 import { render, type Translate } from '../../core/model/text';
 
-export interface PlainLoss {
+export interface PublicDataLoss {
   /** The master that had acknowledged the data. */
   readonly node: string;
   /** In ISO 8601. */
@@ -17,10 +17,10 @@ export interface PlainLoss {
   readonly dismissed: boolean;
 }
 
-export function plainLoss(
+export function toPublicDataLoss(
   { nodes, at, what, severity, loss, lostData }: ActivityEntry,
   translate?: Translate,
-): PlainLoss {
+): PublicDataLoss {
   const writes = lostData && 'writes' in lostData ? lostData.writes : undefined;
   return {
     node: nodeNameFromId(nodes[0] ?? ''),

@@ -1,15 +1,15 @@
 import { nextStartToJson } from '../../compose/projects/next-start-json';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { type ObservedPartition, observedPartitionOf } from '../../core/model/health/sides';
 import { topologyHealth } from '../../core/model/health/topology-health';
 import {
-  type AccessVerdict,
   CLIENT_ORIGINS,
   type ClientAccess,
+  type ClientAccessVerdict,
 } from '../../core/model/observed/client-access';
-import type { CheckGap, FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition, UncheckedInput } from '../../core/model/rules/examination';
 import { describeRepair } from '../../core/model/rules/repair-text';
-import { type Finding, idsOf } from '../../core/model/rules/rule';
+import { type Finding, nodeIdsOf } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { hostOf, lagBytes, masterOf, observedRole } from '../../core/model/topology';
@@ -22,9 +22,9 @@ import type { ReshardOutcome } from '../../topologies/slots/migration';
 // Converts our model to the plain data that other programs get through the extension's API and the command line's JSON.
 // It stays stable when our own types change.
 
-export function plainTopology(
+export function toPublicTopology(
   topology: TopologySnapshot,
-  engine: string,
+  engineName: string,
   { level, sentence }: Health = topologyHealth(topology),
   translate?: Translate,
 ) {
@@ -32,26 +32,26 @@ export function plainTopology(
   return {
     id: topology.id,
     name: topology.name,
-    engine,
+    engine: engineName,
     shape: topology.shape,
-    ...plainOrigin(topology),
+    ...toPublicManagedFlag(topology),
     health: { level, sentence: render(sentence, translate) },
-    nodes: topology.nodes.map((node) => plainNode(node, topology)),
-    ...(partition && { partition: plainPartition(partition) }),
+    nodes: topology.nodes.map((node) => toPublicNode(node, topology)),
+    ...(partition && { partition: toPublicPartition(partition) }),
   };
 }
 
-function plainPartition(partition: ObservedPartition) {
+function toPublicPartition(partition: ObservedPartition) {
   const smallerFirst = partition.sides.toSorted((a, b) => a.nodes.length - b.nodes.length);
   const sides = smallerFirst.map(({ nodes, masters, down }) => ({
-    nodeIds: idsOf(nodes),
-    masterIds: idsOf(masters),
-    downIds: idsOf(down),
+    nodeIds: nodeIdsOf(nodes),
+    masterIds: nodeIdsOf(masters),
+    downIds: nodeIdsOf(down),
   }));
   return { since: new Date(partition.since).toISOString(), sides };
 }
 
-function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
+function toPublicNode(node: NodeSnapshot, topology: TopologySnapshot) {
   const { id, name, container, pod, port, answer } = node;
   return {
     id,
@@ -59,7 +59,7 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
     role: observedRole(node),
     masterId: masterOf(node, topology)?.id,
     lagBytes: lagBytes(node, topology),
-    slots: observedRole(node) === 'master' ? ownSlots(node) : [],
+    slots: observedRole(node) === 'master' ? claimedSlotsOf(node) : [],
     unreachable: answer.kind === 'unreachable' ? answer.cause : undefined,
     ...(answer.kind === 'notAsked' && { notAsked: { reason: answer.reason, cause: answer.cause } }),
     // Programs may read this field of every node.
@@ -80,9 +80,9 @@ function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
   };
 }
 
-export const plainOrigin = ({ origin }: TopologySnapshot) => ({ managed: origin === 'created' });
+export const toPublicManagedFlag = ({ origin }: TopologySnapshot) => ({ managed: origin === 'created' });
 
-export function plainFinding(
+export function toPublicFinding(
   { id, severity, what, why, remedy, evidence, nodes, causedBy, commands }: Finding,
   allNodes: readonly NodeSnapshot[],
   translate?: Translate,
@@ -106,7 +106,7 @@ export function plainFinding(
   };
 }
 
-export const plainGaps = (gaps: readonly CheckGap[], translate?: Translate) =>
+export const toPublicCheckGaps = (gaps: readonly UncheckedInput[], translate?: Translate) =>
   gaps.map(({ input, reason, nodes, rules }) => ({
     input,
     reason: render(reason, translate),
@@ -114,7 +114,7 @@ export const plainGaps = (gaps: readonly CheckGap[], translate?: Translate) =>
     rules,
   }));
 
-export const plainConditions = (conditions: readonly FailoverCondition[], translate?: Translate) =>
+export const toPublicFailoverConditions = (conditions: readonly FailoverCondition[], translate?: Translate) =>
   conditions.map(({ id, what, outcome, reason, findings }) => ({
     id,
     what: render(what, translate),
@@ -123,7 +123,10 @@ export const plainConditions = (conditions: readonly FailoverCondition[], transl
     findingIds: findings,
   }));
 
-const plainVerdict = ({ answer, reason, cure }: AccessVerdict, translate: Translate | undefined) => ({
+const toPublicAccessVerdict = (
+  { answer, reason, cure }: ClientAccessVerdict,
+  translate: Translate | undefined,
+) => ({
   answer,
   reason: reason && render(reason, translate),
   cure: cure && {
@@ -133,19 +136,23 @@ const plainVerdict = ({ answer, reason, cure }: AccessVerdict, translate: Transl
   },
 });
 
-export function plainAccess(access: ClientAccess, translate?: Translate) {
+export function toPublicClientAccess(access: ClientAccess, translate?: Translate) {
   const { machine, host, remote } = access;
   // If this machine can connect but other machines, to which the ports are published, are sent astray, that is reported
   // as the limit of the yes.
-  const isLimited = host.answer === 'yes' && !host.reason && remote.answer === 'no' && !remote.isIntended;
-  const limit = isLimited && { reason: describeClientAccess(access, 'remote'), cure: remote.cure };
+  const failsOnlyForRemoteClients =
+    host.answer === 'yes' && !host.reason && remote.answer === 'no' && !remote.isIntended;
+  const remoteLimitation = failsOnlyForRemoteClients && {
+    reason: describeClientAccess(access, 'remote'),
+    cure: remote.cure,
+  };
   return {
     machine,
-    ...plainVerdict({ ...host, ...limit }, translate),
+    ...toPublicAccessVerdict({ ...host, ...remoteLimitation }, translate),
     places: Object.fromEntries(
-      CLIENT_ORIGINS.map((place) => [
-        place,
-        { ...plainVerdict(access[place], translate), tried: access[place].isTried },
+      CLIENT_ORIGINS.map((clientOrigin) => [
+        clientOrigin,
+        { ...toPublicAccessVerdict(access[clientOrigin], translate), tried: access[clientOrigin].isTried },
       ]),
     ),
   };
@@ -154,27 +161,27 @@ export function plainAccess(access: ClientAccess, translate?: Translate) {
 const renderAll = (texts: readonly Text[], translate: Translate | undefined): string[] =>
   texts.map((one) => render(one, translate));
 
-export function plainFailover(
-  { from, to, heldMs, lostBytes, remarks = [] }: FailoverOutcome,
+export function toPublicFailoverResult(
+  { from, to, writesPausedMs, lostBytes, remarks = [] }: FailoverOutcome,
   translate?: Translate,
 ) {
-  return { from, to, pausedMs: heldMs, lostBytes, notes: renderAll(remarks, translate) };
+  return { from, to, pausedMs: writesPausedMs, lostBytes, notes: renderAll(remarks, translate) };
 }
 
-export function plainReshard(
+export function toPublicReshardResult(
   { outcome, slotsMoved, keysMoved, tookMs, remarks }: ReshardOutcome,
   translate?: Translate,
 ) {
   return { outcome, slotsMoved, keysMoved, tookMs, notes: renderAll(remarks, translate) };
 }
 
-export function plainRepair(result: RepairOutcome, translate?: Translate) {
+export function toPublicRepairResult(result: RepairOutcome, translate?: Translate) {
   return {
     resolved: result.resolved,
     summary: render(result.summary, translate),
     repaired: result.repaired.map(({ finding }) => render(finding.what, translate)),
     remaining: result.remaining.map((finding) =>
-      plainFinding(finding, result.examinedTopology.nodes, translate),
+      toPublicFinding(finding, result.examinedTopology.nodes, translate),
     ),
     unchecked: renderAll(result.unchecked, translate),
     edits: renderAll([...(result.nextStart?.edits ?? []), ...result.edits], translate),

@@ -4,156 +4,168 @@ import { CLIENT_ORIGINS } from '../../core/model/observed/client-access';
 import type { Text } from '../../core/model/text';
 import { FAULT_DESCRIPTIONS, FAULT_NAMES } from '../../drills/faults/fault-names';
 import { DEFAULT_HOLD_DURATION_MS, MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
-import { normalizeFields, truncateAtMaxProblems } from '../../topologies/topology-file/topology-fields';
+import {
+  normalizeTopologyFields,
+  truncateAtMaxProblems,
+} from '../../topologies/topology-file/topology-fields';
 import { SHAPE_NAMES, topologySchema } from '../../topologies/topology-file/topology-schema';
-import { invalidInputFailure, quoteNames, readUnknownArguments } from './unknown-arguments';
+import { interpretUnknownToolArguments, invalidToolInputFailure, quoteNames } from './unknown-arguments';
 
-const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
+const withDescription = <T extends z.ZodMiniType>(type: T, description: string): T =>
   type.check(z.describe(description));
 
-const optional = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
-  z.optional(described(type, description));
+const optionalField = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
+  z.optional(withDescription(type, description));
 
-const topology = described(z.string(), 'Name or id of the topology, as returned by redisTopology_list.');
+const topologyField = withDescription(
+  z.string(),
+  'Name or id of the topology, as returned by redisTopology_list.',
+);
 
-const acceptLoss = optional(
+const acceptLossField = optionalField(
   z.boolean(),
   'Only if an earlier call was refused because data would be lost, and the user has accepted that loss.',
 );
 
 const podFields = {
-  namespace: optional(
+  namespace: optionalField(
     z.string(),
     'A Kubernetes namespace, to look at its pods instead of Docker. They are only read.',
   ),
-  selector: optional(z.string(), 'With a namespace: a label selector, such as app=redis.'),
-  kubeContext: optional(z.string(), 'With a namespace: the Kubernetes context; default: the current one.'),
-  readSecrets: optional(
+  selector: optionalField(z.string(), 'With a namespace: a label selector, such as app=redis.'),
+  kubeContext: optionalField(
+    z.string(),
+    'With a namespace: the Kubernetes context; default: the current one.',
+  ),
+  readSecrets: optionalField(
     z.boolean(),
     'With a namespace, and only if the user has agreed: log in with the Secrets that the pods refer to. They are never returned.',
   ),
 };
 
 /** The input of each tool. The schemas in package.json are generated from these. */
-export const TOOL_INPUTS = {
+export const TOOL_INPUT_SCHEMAS = {
   list: z.object(podFields),
   read: z.object({
-    topology,
-    library: optional(
+    topology: topologyField,
+    library: optionalField(
       z.string(),
       'To also get the environment variables and code with which a program on this machine connects: a client library, such as ioredis, node-redis, redis-py, go-redis, jedis or lettuce. Not for pods.',
     ),
-    client: optional(
+    client: optionalField(
       z.enum(CLIENT_ORIGINS),
       "Where the user's program runs, to get the cure for that place: on this machine (host), in a container beside the servers, or on another machine (remote). Default: the first place that fails.",
     ),
     ...podFields,
   }),
   lint: z.object({
-    path: described(z.string(), 'Absolute path of a Compose file, or of a folder to search for them.'),
-    files: optional(
+    path: withDescription(z.string(), 'Absolute path of a Compose file, or of a folder to search for them.'),
+    files: optionalField(
       z.array(z.string()),
       'Instead of a search: the files of one project, as for “docker compose -f”, from the folder in path.',
     ),
-    envFiles: optional(z.array(z.string()), 'Absolute paths of files with variables, instead of .env.'),
-    profiles: optional(z.array(z.string()), 'The Compose profiles to enable.'),
-    ignore: optional(z.array(z.string()), 'Ids of rules whose problems the user has accepted.'),
+    envFiles: optionalField(z.array(z.string()), 'Absolute paths of files with variables, instead of .env.'),
+    profiles: optionalField(z.array(z.string()), 'The Compose profiles to enable.'),
+    ignore: optionalField(z.array(z.string()), 'Ids of rules whose problems the user has accepted.'),
   }),
   create: z.strictObject({
     ...topologySchema.shape,
-    name: described(z.string(), 'Lowercase letters, digits and hyphens; must not be in use.'),
-    image: optional(z.string(), `A Redis or Valkey image; default ${DEFAULT_IMAGE}.`),
-    seed: optional(
+    name: withDescription(z.string(), 'Lowercase letters, digits and hyphens; must not be in use.'),
+    image: optionalField(z.string(), `A Redis or Valkey image; default ${DEFAULT_IMAGE}.`),
+    seed: optionalField(
       z.array(z.string()),
       'Absolute paths of RDB or append-only files, or of folders with them, whose data it starts with.',
     ),
-    engine: optional(
+    engine: optionalField(
       z.string(),
       'Name of the Docker engine, as returned by redisTopology_list; default: the current one.',
     ),
   }),
   apply: z.strictObject({
-    topology,
+    topology: topologyField,
     ...z.omit(topologySchema, { name: true, firstPort: true, firstSentinelPort: true, seed: true }).shape,
-    shape: optional(
+    shape: optionalField(
       z.enum(SHAPE_NAMES),
       'Only replication can become sentinel in place; other changes need copyTo.',
     ),
-    maxmemoryMb: optional(z.int().check(z.gte(0)), 'Memory limit of each data node, in MB; 0 for no limit.'),
-    extraConfig: optional(
+    maxmemoryMb: optionalField(
+      z.int().check(z.gte(0)),
+      'Memory limit of each data node, in MB; 0 for no limit.',
+    ),
+    extraConfig: optionalField(
       z.array(z.string()),
       'All extra configuration lines of the data nodes; they replace the current ones. No secrets.',
     ),
-    copyTo: optional(
+    copyTo: optionalField(
       z.string(),
       'Leaves the topology as it is, and creates a changed one of this name with a copy of its data. Needed for auth, appRights, tls and masterName.',
     ),
-    acceptLoss,
+    acceptLoss: acceptLossField,
   }),
   failOver: z.object({
-    topology,
-    node: optional(
+    topology: topologyField,
+    node: optionalField(
       z.string(),
       'Name of the replica to promote, or of the master to fail over to its most up-to-date replica. Required for a cluster, where it selects the shard.',
     ),
-    acceptLoss,
+    acceptLoss: acceptLossField,
   }),
   drill: z.object({
-    topology,
-    node: optional(z.string(), 'Name of the node; by default the first master.'),
-    fault: optional(z.enum(FAULT_NAMES), FAULT_DESCRIPTIONS),
-    holdSeconds: optional(
+    topology: topologyField,
+    node: optionalField(z.string(), 'Name of the node; by default the first master.'),
+    fault: optionalField(z.enum(FAULT_NAMES), FAULT_DESCRIPTIONS),
+    holdSeconds: optionalField(
       z.number().check(z.gte(0), z.lte(MAX_HOLD_DURATION_MS / 1000)),
       `How long the user's connected programs get to move to the new master before the fault is undone; default ${DEFAULT_HOLD_DURATION_MS / 1000}.`,
     ),
   }),
   reshard: z.object({
-    topology,
-    how: described(
+    topology: topologyField,
+    how: withDescription(
       z.enum(['move', 'drain', 'rebalance']),
       'move: a number of slots to one master (needs to and slots). drain: all slots of one master (from) to the others. rebalance: an even share for every master, including new ones.',
     ),
-    from: optional(
+    from: optionalField(
       z.array(z.string()),
       'Names of masters. move: the masters to take slots from, default all others. drain: exactly the one to drain.',
     ),
-    to: optional(z.string(), 'move: name of the master that receives the slots.'),
-    slots: optional(z.int().check(z.gte(1), z.lte(16_384)), 'move: how many slots.'),
-    acceptLoss,
+    to: optionalField(z.string(), 'move: name of the master that receives the slots.'),
+    slots: optionalField(z.int().check(z.gte(1), z.lte(16_384)), 'move: how many slots.'),
+    acceptLoss: acceptLossField,
   }),
   repair: z.object({
-    topology,
-    finding: optional(
+    topology: topologyField,
+    finding: optionalField(
       z.string(),
       'Id of the finding, exactly as redisTopology_read lists it. Omit it to repair all.',
     ),
-    strategy: optional(
+    strategy: optionalField(
       z.string(),
       'Only if an earlier call returned several strategies: the name of one. Ask the user which.',
     ),
-    acceptLoss,
+    acceptLoss: acceptLossField,
   }),
-  remove: z.object({ topology }),
+  remove: z.object({ topology: topologyField }),
 };
 
-export type ToolName = keyof typeof TOOL_INPUTS;
+export type ToolName = keyof typeof TOOL_INPUT_SCHEMAS;
 
-export type ToolInput<Name extends ToolName> = z.output<(typeof TOOL_INPUTS)[Name]>;
+export type ToolInput<Name extends ToolName> = z.output<(typeof TOOL_INPUT_SCHEMAS)[Name]>;
 
-export interface InputSchema {
+export interface ToolJsonSchema {
   readonly type: 'object';
   readonly properties: Record<string, object>;
   readonly required: string[];
 }
 
 /** A tool's input as JSON Schema, with only the keywords that every model provider accepts. */
-export function inputSchemaOf(name: ToolName): InputSchema {
-  const { properties = {}, required = [] } = z.toJSONSchema(TOOL_INPUTS[name], {
+export function toolJsonSchemaOf(name: ToolName): ToolJsonSchema {
+  const { properties = {}, required = [] } = z.toJSONSchema(TOOL_INPUT_SCHEMAS[name], {
     override({ jsonSchema }) {
       if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
     },
   });
-  return { type: 'object', properties: properties as InputSchema['properties'], required };
+  return { type: 'object', properties: properties as ToolJsonSchema['properties'], required };
 }
 
 /**
@@ -161,7 +173,7 @@ export function inputSchemaOf(name: ToolName): InputSchema {
  * @returns the input, and notes on the arguments that the tool does not know
  * @throws Failure that names every wrong field
  */
-export function readToolInput<Name extends ToolName>(
+export function parseToolInputWithNotes<Name extends ToolName>(
   name: Name,
   rawInput: object | undefined,
 ): { readonly input: ToolInput<Name>; readonly notes: readonly Text[] } {
@@ -173,18 +185,18 @@ export function readToolInput<Name extends ToolName>(
   );
   const { input, notes } =
     name === 'create' || name === 'apply'
-      ? { input: normalizeFields(withoutNulls), notes: [] }
-      : readUnknownArguments(withoutNulls, Object.keys(TOOL_INPUTS[name].shape));
-  const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
+      ? { input: normalizeTopologyFields(withoutNulls), notes: [] }
+      : interpretUnknownToolArguments(withoutNulls, Object.keys(TOOL_INPUT_SCHEMAS[name].shape));
+  const { data, error } = TOOL_INPUT_SCHEMAS[name].safeParse(input, { reportInput: true });
   if (!error) return { input: data as ToolInput<Name>, notes };
-  throw invalidInputFailure(error.issues.map(describeIssue).join('; '));
+  throw invalidToolInputFailure(error.issues.map(describeIssue).join('; '));
 }
 
-/** Like {@link readToolInput}, without the notes. */
+/** Like {@link parseToolInputWithNotes}, without the notes. */
 export const parseToolInput = <Name extends ToolName>(
   name: Name,
   rawInput: object | undefined,
-): ToolInput<Name> => readToolInput(name, rawInput).input;
+): ToolInput<Name> => parseToolInputWithNotes(name, rawInput).input;
 
 /** Describes an issue for the assistant, and so in English. */
 function describeIssue(issue: z.core.$ZodIssue): string {

@@ -4,9 +4,9 @@ import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import type { KeyConflictResolver } from '../../diagnosis/repair-plans/repair-plan';
-import { openTopology } from '../../topologies/find-topologies';
+import { prepareTopologyForChange } from '../../topologies/find-topologies';
 import type { Confirmation } from '../../topologies/proposal';
-import { parseToolInput, readToolInput, type ToolInput, type ToolName } from './tool-inputs';
+import { parseToolInput, parseToolInputWithNotes, type ToolInput, type ToolName } from './tool-inputs';
 
 /** A tool for assistants. Every method validates the input. Errors are Failures, as for users. */
 export interface AssistantTool {
@@ -18,7 +18,7 @@ export interface AssistantTool {
    */
   confirm?(app: Application, input: object): Promise<Confirmation | undefined>;
   /** Whether `confirm` has returned a plan for this input that has not been carried out. */
-  hasPlan?(input: object): boolean;
+  hasPendingPlan?(input: object): boolean;
   /** @returns the result for the assistant, in English */
   invoke(app: Application, input: object, call: ToolCallContext): Promise<string>;
 }
@@ -27,12 +27,12 @@ export interface AssistantTool {
 export interface ToolCallContext {
   readonly operation: OperationContext;
   /** Asks the user which of two values of a key to keep. */
-  readonly decide: KeyConflictResolver;
+  readonly resolveKeyConflict: KeyConflictResolver;
   /** Names the actions that the result refers to. */
   readonly translate?: Translate | undefined;
 }
 
-export function defineReadingTool<Name extends ToolName>(
+export function defineReadOnlyTool<Name extends ToolName>(
   name: Name,
   progressMessage: (input: ToolInput<Name>) => Text,
   read: (app: Application, input: ToolInput<Name>, call: ToolCallContext) => Promise<string>,
@@ -51,35 +51,37 @@ interface ToolPlan {
 
 /**
  * Defines a tool that does what it showed for confirmation, and nothing else.
- * @param plan its `open` finds a topology, and adds a remark to the question for each interrupted drill that opening
+ * @param createPlan its `open` finds a topology, and adds a remark to the question for each interrupted drill that opening
  * has undone
  */
-export function defineChangingTool<Name extends ToolName>(
+export function defineToolWithConfirmation<Name extends ToolName>(
   name: Name,
   progressMessage: (input: ToolInput<Name>) => Text,
-  plan: (
+  createPlan: (
     app: Application,
     input: ToolInput<Name>,
-    open: (topology: string) => Promise<TopologySnapshot>,
+    openToolTopology: (topology: string) => Promise<TopologySnapshot>,
   ) => Promise<ToolPlan>,
 ): AssistantTool {
-  const plans = new PendingPlans<ToolPlan>();
+  const plans = new PendingToolPlans<ToolPlan>();
   return {
     progressMessage: (input) => progressMessage(parseToolInput(name, input)),
-    hasPlan: (input) => plans.has(parseToolInput(name, input)),
+    hasPendingPlan: (input) => plans.has(parseToolInput(name, input)),
     async confirm(app, rawInput) {
-      const { input, notes: inputNotes } = readToolInput(name, rawInput);
+      const { input, notes: inputNotes } = parseToolInputWithNotes(name, rawInput);
       const notes = [...inputNotes];
       if (acceptsLoss(input)) notes.push(text('This operation continues even if it loses data.'));
-      const toolPlan = await plan(app, input, (topology) =>
-        openTopology(app, topology, { signal: NEVER_ABORTED, step() {} }, (note) => notes.push(note)),
+      const toolPlan = await createPlan(app, input, (topology) =>
+        prepareTopologyForChange(app, topology, { signal: NEVER_ABORTED, step() {} }, (note) =>
+          notes.push(note),
+        ),
       );
       plans.store(input, toolPlan);
       const { question } = toolPlan;
       return question && { ...question, remarks: [...notes, ...question.remarks] };
     },
-    async invoke(app, rawInput, { operation, decide, translate }) {
-      const { input, notes } = readToolInput(name, rawInput);
+    async invoke(app, rawInput, { operation, resolveKeyConflict, translate }) {
+      const { input, notes } = parseToolInputWithNotes(name, rawInput);
       const remarks: Text[] = [];
       const toolOperation = {
         ...operation,
@@ -88,7 +90,7 @@ export function defineChangingTool<Name extends ToolName>(
       };
       const resultLines = await plans
         .take(input)
-        .run({ operation: toolOperation, decide, translate })
+        .run({ operation: toolOperation, resolveKeyConflict, translate })
         .catch((error: unknown) => {
           for (const remark of remarks) app.notify(remark);
           throw error;
@@ -102,7 +104,7 @@ export function defineChangingTool<Name extends ToolName>(
 const acceptsLoss = (input: object): boolean => 'acceptLoss' in input && input.acceptLoss === true;
 
 /** The most plans kept. Questions that the user declined or left open would otherwise accumulate. */
-const MAX_PLANS = 16;
+const MAX_PENDING_PLANS = 16;
 
 /** Identifies a tool's input, whose fields an assistant may give in another order when it repeats the call. */
 const inputKey = (input: object): string => JSON.stringify(Object.entries(input).sort());
@@ -112,7 +114,7 @@ const inputKey = (input: object): string => JSON.stringify(Object.entries(input)
  * would plan a minute later. The tool's input, which is the same for the confirmation and the call, identifies the
  * plan.
  */
-export class PendingPlans<Plan> {
+export class PendingToolPlans<Plan> {
   readonly #plansByInput = new Map<string, Plan>();
 
   store(input: object, plan: Plan): void {
@@ -120,7 +122,8 @@ export class PendingPlans<Plan> {
     this.#plansByInput.delete(key);
     this.#plansByInput.set(key, plan);
     const [oldest] = this.#plansByInput.keys();
-    if (this.#plansByInput.size > MAX_PLANS && oldest !== undefined) this.#plansByInput.delete(oldest);
+    if (this.#plansByInput.size > MAX_PENDING_PLANS && oldest !== undefined)
+      this.#plansByInput.delete(oldest);
   }
 
   has(input: object): boolean {

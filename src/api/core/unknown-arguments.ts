@@ -7,13 +7,13 @@ import { MAX_FIELD_PROBLEMS } from '../../topologies/topology-file/topology-fiel
 // the repair of one finding into that of all.
 
 /** Without these, a tool works on more or on something else. `acceptLoss` is not one of them: it is never guessed. */
-const SELECTING_FIELDS = ['finding', 'strategy', 'node', 'fault', 'from'];
+const SCOPE_LIMITING_FIELDS = ['finding', 'strategy', 'node', 'fault', 'from'];
 
 /** The front ends choose the engine by this argument, for every tool. */
 const ENGINE_ARGUMENT = 'engine';
 
 /** Whether a name is that of a field in another spelling, such as `finding_ids`, `targetNode` or `fnding`. */
-function isSpellingOf(name: string, field: string): boolean {
+function isVariantSpellingOf(name: string, field: string): boolean {
   const letters = name.toLowerCase().replace(/[^a-z]/g, '');
   const stem = letters.replace(/^(target|only)/, '').replace(/(?<=.)(id|name|type|node|master)?s?$/, '');
   // One letter turns a short name into another word, as “node” into “note”.
@@ -22,7 +22,7 @@ function isSpellingOf(name: string, field: string): boolean {
 }
 
 /** The names in a value; none if it is blank or of another type. */
-const namesIn = (value: unknown): string[] =>
+const nonEmptyStringsIn = (value: unknown): string[] =>
   [value].flat().filter((one): one is string => typeof one === 'string' && one !== '');
 
 export const quoteNames = (names: readonly string[]): string =>
@@ -32,7 +32,7 @@ export const quoteNames = (names: readonly string[]): string =>
     .join(', ');
 
 /** @param why for the assistant, and so in English */
-export const invalidInputFailure = (why: string): Failure =>
+export const invalidToolInputFailure = (why: string): Failure =>
   new Failure(text('The input of the tool is not valid'), { why });
 
 interface InterpretedInput {
@@ -46,7 +46,7 @@ interface InterpretedInput {
  * @param fields those of the tool
  * @throws Failure if they give several values for a field that takes one
  */
-export function readUnknownArguments(
+export function interpretUnknownToolArguments(
   rawInput: Readonly<Record<string, unknown>>,
   fields: readonly string[],
 ): InterpretedInput {
@@ -55,15 +55,17 @@ export function readUnknownArguments(
   let unknownNames = Object.keys(rawInput).filter(
     (name) => !fields.includes(name) && name !== ENGINE_ARGUMENT,
   );
-  for (const field of SELECTING_FIELDS.filter((one) => fields.includes(one) && rawInput[one] === undefined)) {
+  for (const field of SCOPE_LIMITING_FIELDS.filter(
+    (one) => fields.includes(one) && rawInput[one] === undefined,
+  )) {
     const names = unknownNames.filter(
-      (name) => isSpellingOf(name, field) && namesIn(rawInput[name]).length > 0,
+      (name) => isVariantSpellingOf(name, field) && nonEmptyStringsIn(rawInput[name]).length > 0,
     );
-    const values = [...new Set(names.flatMap((name) => namesIn(rawInput[name])))];
+    const values = [...new Set(names.flatMap((name) => nonEmptyStringsIn(rawInput[name])))];
     if (values.length === 0) continue;
     const isList = field === 'from';
     if (!isList && values.length > 1)
-      throw invalidInputFailure(
+      throw invalidToolInputFailure(
         `there is no field ${quoteNames(names)}; use “${field}”, which takes one value`,
       );
     input[field] = isList ? values : values[0];

@@ -1,17 +1,17 @@
-import { nextStartOf } from '../../compose/projects/next-start';
-import { describeShape } from '../../core/model/health/describe';
+import { predictNextStart } from '../../compose/projects/next-start';
+import { describeShapeCompactly } from '../../core/model/health/describe';
 import { repairableFindings } from '../../core/model/rules/rule';
 import { render, type Translate, text } from '../../core/model/text';
-import { diagnoseForClients, diagnoseTopology } from '../../diagnosis/findings/diagnose';
+import { diagnoseTopology, diagnoseWithClientAccess } from '../../diagnosis/findings/diagnose';
 import { diagnoseAllTopologies } from '../../diagnosis/findings/diagnose-all';
 import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
 import { type PodQuery, PodTopologies } from '../../diagnosis/watch/watch-pods';
 import { interruptedDrillRemarks, readTopology } from '../../topologies/find-topologies';
-import { nextStartToolLines } from '../compose/masked-patch';
-import { plainOrigin } from '../core/plain-topology';
-import { type AssistantTool, defineReadingTool } from '../core/tool';
+import { describeNextStartForAssistant } from '../compose/masked-patch';
+import { toPublicManagedFlag } from '../core/plain-topology';
+import { type AssistantTool, defineReadOnlyTool } from '../core/tool';
 import type { ToolInput } from '../core/tool-inputs';
-import { connectionLines } from '../topologies/connection-lines';
+import { connectionGuideMarkdown } from '../topologies/connection-lines';
 
 function podQueryIn({
   namespace,
@@ -33,13 +33,13 @@ const translateForAssistants =
       : (translate?.(template, action) ?? template);
 
 /** All topologies, as JSON. */
-export const listTool: AssistantTool = defineReadingTool(
+export const listTool: AssistantTool = defineReadOnlyTool(
   'list',
   () => text('Listing Redis topologies'),
   async (app, input, { operation, translate }) => {
     const query = podQueryIn(input);
     const topologies = await (query
-      ? PodTopologies.use(app, query, operation, (podTopologies) =>
+      ? PodTopologies.withSurvey(app, query, operation, (podTopologies) =>
           podTopologies.diagnoseAll(operation.signal),
         )
       : diagnoseAllTopologies(app, operation.signal));
@@ -47,9 +47,9 @@ export const listTool: AssistantTool = defineReadingTool(
       name: topology.name,
       id: topology.id,
       engine,
-      shape: render(describeShape(topology)),
+      shape: render(describeShapeCompactly(topology)),
       health: render(health.sentence, translate),
-      ...plainOrigin(topology),
+      ...toPublicManagedFlag(topology),
       ...(notes.length > 0 && { notes: notes.map((note) => render(note, translate)) }),
     }));
     return JSON.stringify(rows);
@@ -57,15 +57,15 @@ export const listTool: AssistantTool = defineReadingTool(
 );
 
 /** One topology with its findings, as Markdown. */
-export const readTopologyTool: AssistantTool = defineReadingTool(
+export const readTopologyTool: AssistantTool = defineReadOnlyTool(
   'read',
   ({ topology }) => text('Reading {0}', topology),
   async (app, input, { operation, translate }) => {
     const { topology } = input;
     const query = podQueryIn(input);
     if (query)
-      return PodTopologies.use(app, query, operation, async (podTopologies) => {
-        const { id } = await podTopologies.select(topology);
+      return PodTopologies.withSurvey(app, query, operation, async (podTopologies) => {
+        const { id } = await podTopologies.selectTopology(topology);
         return buildDiagnosisReport(
           app,
           await diagnoseTopology(podTopologies.app, id, operation.signal),
@@ -73,18 +73,22 @@ export const readTopologyTool: AssistantTool = defineReadingTool(
         );
       });
     const { id } = await readTopology(app, topology);
-    const diagnosis = await diagnoseForClients(app, id, operation.signal);
-    const repairable = repairableFindings(diagnosis.findings).map(
+    const diagnosis = await diagnoseWithClientAccess(app, id, operation.signal);
+    const repairableLines = repairableFindings(diagnosis.findings).map(
       (finding) => `- \`${finding.id}\`: ${render(finding.what, translate)}`,
     );
-    const nextStart = await nextStartOf(app, diagnosis);
+    const nextStart = await predictNextStart(app, diagnosis);
     return [
       buildDiagnosisReport(app, diagnosis, translate, input.client),
-      ...(input.library ? await connectionLines(app, diagnosis.topology, input.library, translate) : []),
-      ...(nextStart ? await nextStartToolLines(app, nextStart, topology, { operation, translate }) : []),
+      ...(input.library
+        ? await connectionGuideMarkdown(app, diagnosis.topology, input.library, translate)
+        : []),
+      ...(nextStart
+        ? await describeNextStartForAssistant(app, nextStart, topology, { operation, translate })
+        : []),
       ...interruptedDrillRemarks(app, id).map((note) => `${render(note, translate)}\n`),
-      ...(repairable.length > 0
-        ? ['## Repairable with redisTopology_repair, by id', '', ...repairable, '']
+      ...(repairableLines.length > 0
+        ? ['## Repairable with redisTopology_repair, by id', '', ...repairableLines, '']
         : []),
     ].join('\n');
   },

@@ -1,35 +1,36 @@
-import { publishedAt } from '../../core/model/addresses/addresses';
+import { findPublishedAddress } from '../../core/model/addresses/addresses';
 import { Failure } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { render, type Translate, text } from '../../core/model/text';
-import { type UserAction, userAction } from '../../core/model/user-actions';
+import { type UserAction, userActionTitle } from '../../core/model/user-actions';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import { proposeApply } from '../../topologies/apply/apply';
-import { CannotChangeInPlace } from '../../topologies/apply/apply-plan';
-import { changeRequest } from '../../topologies/apply/requested-changes';
-import { wantedSpec } from '../../topologies/apply/wanted-spec';
-import { seedOf } from '../../topologies/backup/seed';
+import { CannotChangeInPlaceFailure } from '../../topologies/apply/apply-plan';
+import { applyRequestForFields } from '../../topologies/apply/requested-changes';
+import { specForApplyRequest } from '../../topologies/apply/wanted-spec';
+import { seedDataFromFields } from '../../topologies/backup/seed';
 import { proposeClone } from '../../topologies/clone/propose-clone';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology, readTopology } from '../../topologies/find-topologies';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
-import { type AssistantTool, defineChangingTool } from '../core/tool';
+import { proposeTopologyCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
+import { type AssistantTool, defineToolWithConfirmation } from '../core/tool';
 
 /** Passwords are generated here and never returned to the assistant; the user copies them. */
-export const createTool: AssistantTool = defineChangingTool(
+export const createTool: AssistantTool = defineToolWithConfirmation(
   'create',
   ({ name }) => text('Creating {0}', name),
   async (app, { engine: _, ...fields }) => {
     const spec = specFromFields(fields, fields.name);
-    const proposal = await proposeCreation(app, spec, undefined, seedOf(fields));
+    const proposal = await proposeTopologyCreation(app, spec, undefined, seedDataFromFields(fields));
     return {
       question: proposal,
       async run({ operation, translate }) {
         const { engine, nodes } = await queryTopology(app, await proposal.run(operation));
         const addresses = nodes.map(
-          ({ name, container }) => `${name} on ${publishedAt(engine, container)?.address ?? 'no port'}`,
+          ({ name, container }) =>
+            `${name} on ${findPublishedAddress(engine, container)?.address ?? 'no port'}`,
         );
         return [
           [`${spec.name} is ready: ${addresses.join(', ')}.`, ...connectionHints(spec, translate)].join(' '),
@@ -40,12 +41,12 @@ export const createTool: AssistantTool = defineChangingTool(
 );
 
 function connectionHints({ auth, tls }: Spec, translate: Translate | undefined): string[] {
-  const actionName = (action: UserAction): string => render(userAction(action), translate);
-  const password = `The password is not returned here; the user can get it with ${actionName('getPassword')}.`;
+  const actionName = (action: UserAction): string => render(userActionTitle(action), translate);
+  const passwordHint = `The password is not returned here; the user can get it with ${actionName('getPassword')}.`;
   return [
     'For its variables and connection code, call redisTopology_read with a library.',
-    ...(auth === 'users' ? [`Applications log in as the user app. ${password}`] : []),
-    ...(auth === 'password' ? [`It requires a password. ${password}`] : []),
+    ...(auth === 'users' ? [`Applications log in as the user app. ${passwordHint}`] : []),
+    ...(auth === 'password' ? [`It requires a password. ${passwordHint}`] : []),
     ...(tls
       ? [
           `It accepts TLS connections only; ${actionName('getCaCertificate')} gives the certificate that clients need.`,
@@ -54,7 +55,7 @@ function connectionHints({ auth, tls }: Spec, translate: Translate | undefined):
   ];
 }
 
-export const removeTool: AssistantTool = defineChangingTool(
+export const removeTool: AssistantTool = defineToolWithConfirmation(
   'remove',
   ({ topology }) => text('Removing {0}', topology),
   async (app, input) => {
@@ -70,16 +71,19 @@ export const removeTool: AssistantTool = defineChangingTool(
   },
 );
 
-export const applyTool: AssistantTool = defineChangingTool(
+export const applyTool: AssistantTool = defineToolWithConfirmation(
   'apply',
   ({ topology }) => text('Changing {0}', topology),
-  async (app, { topology: name, copyTo, acceptLoss, ...fields }, open) => {
-    const topology = await open(name);
+  async (app, { topology: name, copyTo, acceptLoss, ...fields }, openToolTopology) => {
+    const topology = await openToolTopology(name);
     // Null cannot remove the limit here, because some models send it for what they omit.
-    const request = changeRequest({ ...fields, ...(fields.maxmemoryMb === 0 && { maxmemoryMb: null }) });
+    const request = applyRequestForFields({
+      ...fields,
+      ...(fields.maxmemoryMb === 0 && { maxmemoryMb: null }),
+    });
     if (copyTo !== undefined) {
-      const newSpec = wantedSpec(currentSpecOf(topology), request);
-      const cloneProposal = await proposeClone(app, topology, { wanted: newSpec, name: copyTo });
+      const newSpec = specForApplyRequest(currentSpecOf(topology), request);
+      const cloneProposal = await proposeClone(app, topology, { wantedSpec: newSpec, name: copyTo });
       return {
         question: cloneProposal,
         async run({ operation }) {
@@ -90,7 +94,7 @@ export const applyTool: AssistantTool = defineChangingTool(
     }
     const planningOperation = { signal: NEVER_ABORTED, step() {}, acceptLoss };
     const proposal = await proposeApply(app, topology, request, planningOperation).catch((error: unknown) => {
-      if (!(error instanceof CannotChangeInPlace)) throw error;
+      if (!(error instanceof CannotChangeInPlaceFailure)) throw error;
       throw new Failure(error.what, {
         next: text('Nothing was changed. For a new topology with a copy of the data, set copyTo.'),
       });

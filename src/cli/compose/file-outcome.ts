@@ -1,8 +1,8 @@
-import { projectEngineOf, writeAfterBackups } from '../../compose/projects/keep-data';
+import { projectEngineAccessOf, writeAfterBackups } from '../../compose/projects/keep-data';
 import { nextStartToJson } from '../../compose/projects/next-start-json';
-import { assertFilesUnchanged, writePatch } from '../../compose/projects/write-patch';
+import { assertPatchInputsUnchanged, writeComposePatch } from '../../compose/projects/write-patch';
 import { Cancelled, Failure, formatFailure } from '../../core/model/failure';
-import type { ComposePatch, NextStart } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStartPrediction } from '../../core/model/observed/next-start';
 import { render, type Text, text } from '../../core/model/text';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import { translateForCli } from '../core/advice';
@@ -15,65 +15,66 @@ export interface RepairFileOutcome {
   /** Whether the files were to be changed. */
   readonly shouldWrite: boolean;
   /** The next start, from the files as they were. Undefined unless Compose has started the topology. */
-  readonly nextStart: NextStart | undefined;
+  readonly nextStart: NextStartPrediction | undefined;
   /** The patch, if it has been applied. */
   readonly writtenPatch?: ComposePatch;
   /** Why the patch could not be applied. */
   readonly failure?: Failure;
   /** False if the files were to be changed, and a problem is left in them. */
-  readonly isDone: boolean;
+  readonly areFilesFixed: boolean;
 }
 
 /** Applies the patch for a Compose project if asked to, after a backup of the data that it could cost. */
-export async function applyRepairToFiles(
+export async function applyRepairToComposeFiles(
   { app, command, operation }: CliInvocation,
-  nextStart: NextStart | undefined,
+  nextStart: NextStartPrediction | undefined,
   shouldWrite: boolean,
 ): Promise<RepairFileOutcome> {
-  if (!nextStart) return { data: {}, shouldWrite, nextStart, isDone: true };
+  if (!nextStart) return { data: {}, shouldWrite, nextStart, areFilesFixed: true };
   const { patch } = nextStart;
-  const unchanged = {
+  const outcomeWithoutWrite = {
     data: { nextStart: nextStartToJson(nextStart, translateForCli), written: [] },
     shouldWrite,
     nextStart,
   };
-  if (!shouldWrite) return { ...unchanged, isDone: true };
-  if (!patch) return { ...unchanged, isDone: nextStart.isRead && nextStart.problems.length === 0 };
-  let backups: Text[];
+  if (!shouldWrite) return { ...outcomeWithoutWrite, areFilesFixed: true };
+  if (!patch)
+    return { ...outcomeWithoutWrite, areFilesFixed: nextStart.isRead && nextStart.problems.length === 0 };
+  let backupMessages: Text[];
   try {
-    backups = await writeAfterBackups(
-      projectEngineOf(app),
+    backupMessages = await writeAfterBackups(
+      projectEngineAccessOf(app),
       patch.atStake ?? [],
       operation,
-      () => writePatch(patch),
+      () => writeComposePatch(patch),
       {
         stopsServers: command.opts<StopServersOptions>().stopServers,
-        check: () => assertFilesUnchanged(patch),
+        check: () => assertPatchInputsUnchanged(patch),
       },
     );
   } catch (error) {
     // What was done to the servers must still be reported.
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
     if (!(failure instanceof Failure)) throw failure;
-    const data = { ...unchanged.data, writeFailure: formatFailure(failure, translateForCli) };
-    return { ...unchanged, data, failure, isDone: false };
+    const data = { ...outcomeWithoutWrite.data, writeFailure: formatFailure(failure, translateForCli) };
+    return { ...outcomeWithoutWrite, data, failure, areFilesFixed: false };
   }
   const data = {
     nextStart: nextStartToJson({ ...nextStart, ...patch.result }, translateForCli),
     written: patch.files.map(({ path }) => path),
-    ...(backups.length > 0 && { backups: backups.map((one) => render(one, translateForCli)) }),
+    ...(backupMessages.length > 0 && { backups: backupMessages.map((one) => render(one, translateForCli)) }),
   };
   return {
     data,
     shouldWrite,
     nextStart,
-    writtenPatch: { ...patch, backups },
-    isDone: patch.result.problems.length === 0,
+    writtenPatch: { ...patch, backups: backupMessages },
+    areFilesFixed: patch.result.problems.length === 0,
   };
 }
 
 /** Whether no problem is left, in the files too if they were to be changed. Decides the exit code and the first sign. */
-export const hasSucceeded = (
+export const hasRepairSucceeded = (
   { resolved, needsEdits }: RepairOutcome,
-  { isDone, shouldWrite }: RepairFileOutcome,
-): boolean => resolved && isDone && !(shouldWrite && needsEdits);
+  { areFilesFixed, shouldWrite }: RepairFileOutcome,
+): boolean => resolved && areFilesFixed && !(shouldWrite && needsEdits);

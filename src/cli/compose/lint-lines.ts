@@ -1,19 +1,19 @@
 import { relative, resolve, sep } from 'node:path';
 import {
-  type FixJson,
+  type LintFixJson,
   type LintJson,
-  type ProblemJson,
-  type ProjectJson,
+  type LintProblemJson,
+  type LintProjectJson,
   problemJsonKey,
   type UnreadableFileJson,
 } from '../../compose/lint/lint-json';
 import type { LintRunScope } from '../../compose/lint/lint-run';
-import { MASK } from '../../core/model/mask';
+import { SECRET_MASK } from '../../core/model/mask';
 import { quoteShellArg } from '../../core/model/quoting';
 import { STATUS_SYMBOLS } from '../core/output';
 
 interface LintFormat {
-  problem(problem: ProblemJson): string[];
+  problem(formatProblem: LintProblemJson): string[];
   unreadable(file: UnreadableFileJson): string;
   /** Any other line. */
   plain(line: string): string;
@@ -72,26 +72,26 @@ export const GITHUB_LINT_FORMAT: LintFormat = {
   plain: (line) => TEXT_LINT_FORMAT.plain(line).replaceAll('##[', '## ['),
 };
 
-const FIX_FLAGS: Readonly<Record<LintRunScope, string>> = { safe: '--fix-safe', all: '--fix' };
+const FIX_FLAG_BY_SCOPE: Readonly<Record<LintRunScope, string>> = { safe: '--fix-safe', all: '--fix' };
 
 const formatCountOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-const projectNameOf = ({ files }: Pick<ProjectJson, 'files'>): string => files.join(' + ');
+const projectNameOf = ({ files }: Pick<LintProjectJson, 'files'>): string => files.join(' + ');
 
 /** How `lint` was called, and what is left to fix. */
-interface LintCall {
+interface LintCallInfo {
   readonly args: readonly string[];
   readonly wasFixing: boolean;
-  readonly nextFix: LintRunScope | undefined;
+  readonly suggestedFixScope: LintRunScope | undefined;
   readonly maxWarnings: number | undefined;
 }
 
-export function lintLines(lint: LintJson, format: LintFormat, call: LintCall): string[] {
+export function lintReportLines(lint: LintJson, format: LintFormat, call: LintCallInfo): string[] {
   const { projects } = lint;
   const problems = new Map(projects.flatMap((one) => one.problems).map((one) => [problemJsonKey(one), one]));
   // GitHub shows each annotation alone, at its line in the file, so it cannot leave out what an earlier one has said.
   const printedProblems =
-    format === TEXT_LINT_FORMAT ? withoutRepeatedCures([...problems.values()]) : [...problems.values()];
+    format === TEXT_LINT_FORMAT ? withoutRepeatedFixLines([...problems.values()]) : [...problems.values()];
   const paragraphs = [
     ...projects.map(({ fix, ...project }) => (fix ? fixLines(fix, project).map(format.plain) : [])),
     [...lint.unreadable.map(format.unreadable), ...printedProblems.flatMap(format.problem)],
@@ -105,17 +105,17 @@ export function lintLines(lint: LintJson, format: LintFormat, call: LintCall): s
 }
 
 /** Several problems often need the same edit, such as one subnet. */
-function withoutRepeatedCures(problems: readonly ProblemJson[]): ProblemJson[] {
-  const printedCures = new Set<string>();
+function withoutRepeatedFixLines(problems: readonly LintProblemJson[]): LintProblemJson[] {
+  const printedFixLines = new Set<string>();
   return problems.map((problem) => {
-    const cure = problem.cure.filter((line) => !printedCures.has(line));
-    for (const line of cure) printedCures.add(line);
-    return { ...problem, cure };
+    const newFixLines = problem.cure.filter((line) => !printedFixLines.has(line));
+    for (const line of newFixLines) printedFixLines.add(line);
+    return { ...problem, cure: newFixLines };
   });
 }
 
 /** The notes that accompany a diff, but must not be in it. */
-export function diffNotes(lint: LintJson, scope: LintRunScope): string[] {
+export function notesForLintDiff(lint: LintJson, scope: LintRunScope): string[] {
   const fixes = lint.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix : []));
   const problems = lint.projects.flatMap((one) => one.problems);
   const fixedKeys = new Set(fixes.flatMap((fix) => fix.fixed.map(problemJsonKey)));
@@ -124,15 +124,15 @@ export function diffNotes(lint: LintJson, scope: LintRunScope): string[] {
     fixedKeys.size > fixedCount ? `, and ${fixedKeys.size - fixedCount} more that would show next` : '';
   const outcome =
     fixes.length > 0
-      ? `The patch fixes ${formatCountOf(fixedCount, 'problem')}${furtherFixes}. To apply it, use ${FIX_FLAGS[scope]}.`
+      ? `The patch fixes ${formatCountOf(fixedCount, 'problem')}${furtherFixes}. To apply it, use ${FIX_FLAG_BY_SCOPE[scope]}.`
       : 'There is no patch.';
   return [
     ...lint.unreadable.map(TEXT_LINT_FORMAT.unreadable),
     ...lint.projects.flatMap((project) => (project.fix?.failure ? fixLines(project.fix, project) : [])),
     ...problems.filter(({ withheld }) => withheld).flatMap(TEXT_LINT_FORMAT.problem),
     ...fixes.flatMap(({ cautions }) => cautions).map((caution) => `${STATUS_SYMBOLS.warning} ${caution}`),
-    ...(fixes.some(({ diff }) => diff.includes(MASK))
-      ? [`This patch cannot be applied as it is, because ${MASK} stands for passwords.`]
+    ...(fixes.some(({ diff }) => diff.includes(SECRET_MASK))
+      ? [`This patch cannot be applied as it is, because ${SECRET_MASK} stands for passwords.`]
       : []),
     ...notCheckedLines(lint),
     `${summaryOf(lint)} ${outcome}`,
@@ -156,7 +156,7 @@ function checkCommandLines({ projects }: LintJson): string[] {
   return [lead, ...first.checkCommands.map((command) => `  ${command}`)];
 }
 
-function fixLines(fix: FixJson, project: Pick<ProjectJson, 'files'>): string[] {
+function fixLines(fix: LintFixJson, project: Pick<LintProjectJson, 'files'>): string[] {
   if (fix.failure) return [`${STATUS_SYMBOLS.error} Not fixed: ${projectNameOf(project)}. ${fix.failure}`];
   return [
     `Changed ${fix.files.join(', ')}.`,
@@ -168,11 +168,11 @@ function fixLines(fix: FixJson, project: Pick<ProjectJson, 'files'>): string[] {
 
 /** The summary says what was found, never that a project works. */
 function summaryOf({ projects, unreadable, notChecked, errors, warnings }: LintJson): string {
-  const judgedCount = projects.filter(
+  const checkedProjectCount = projects.filter(
     (one) => one.services.length + one.problems.length + one.notChecked.length > 0,
   ).length;
-  const otherCount = projects.length - judgedCount;
-  const ignored = projects.reduce((sum, project) => sum + project.ignored, 0);
+  const nonRedisProjectCount = projects.length - checkedProjectCount;
+  const ignoredCount = projects.reduce((sum, project) => sum + project.ignored, 0);
   const problemCounts = [
     errors > 0 && formatCountOf(errors, 'error'),
     warnings > 0 && formatCountOf(warnings, 'warning'),
@@ -181,16 +181,16 @@ function summaryOf({ projects, unreadable, notChecked, errors, warnings }: LintJ
     .join(' and ');
   const verb = projects.some(({ fix }) => fix?.written) && problemCounts ? 'left' : 'found';
   return [
-    judgedCount > 0 &&
-      `${problemCounts || 'No problems'} ${verb} in ${formatCountOf(judgedCount, 'project')}${ignored > 0 ? ` (${ignored} ignored)` : ''}.`,
+    checkedProjectCount > 0 &&
+      `${problemCounts || 'No problems'} ${verb} in ${formatCountOf(checkedProjectCount, 'project')}${ignoredCount > 0 ? ` (${ignoredCount} ignored)` : ''}.`,
 
-    otherCount > 0 &&
-      `No replication, Sentinel or Cluster found in ${formatCountOf(otherCount, judgedCount > 0 ? 'other project' : 'project')}${notChecked.length > 0 ? ' of those that were read' : ''}.`,
+    nonRedisProjectCount > 0 &&
+      `No replication, Sentinel or Cluster found in ${formatCountOf(nonRedisProjectCount, checkedProjectCount > 0 ? 'other project' : 'project')}${notChecked.length > 0 ? ' of those that were read' : ''}.`,
     !problemCounts &&
       (notChecked.length > 0 || projects.some((one) => one.notChecked.length > 0)) &&
       'Not everything was checked.',
     errors === 0 &&
-      judgedCount > 0 &&
+      checkedProjectCount > 0 &&
       'Only what concerns the servers was checked; “docker compose config” checks the rest.',
     unreadable.length > 0 && `${formatCountOf(unreadable.length, 'file')} could not be read.`,
     projects.length + unreadable.length + notChecked.length === 0 && 'No Compose project found.',
@@ -201,35 +201,35 @@ function summaryOf({ projects, unreadable, notChecked, errors, warnings }: LintJ
 
 function nextStepSentences(
   { projects, warnings }: LintJson,
-  { args, wasFixing, nextFix, maxWarnings = warnings }: LintCall,
+  { args, wasFixing, suggestedFixScope, maxWarnings = warnings }: LintCallInfo,
 ): string[] {
   const sentences: string[] = [];
   if (warnings > maxWarnings) sentences.push(`--max-warnings allows ${maxWarnings}.`);
   if (wasFixing && !projects.some(({ fix }) => fix?.written)) sentences.push('No file was changed.');
-  if (!nextFix) return sentences;
+  if (!suggestedFixScope) return sentences;
   const keptArgs = args
     .filter((word, i) => !/^--format(=|$)|^--fix-safe$/.test(word) && args[i - 1] !== '--format')
     .map(quoteShellArg);
   const insertIndex = keptArgs.includes('--') ? keptArgs.indexOf('--') : keptArgs.length;
   // The smallest cure comes first. The cure of hostname-lookup is a subnet, also for a name that the fix has just
   // written.
-  const fixable = projects
+  const fixableProblems = projects
     .flatMap(({ problems }) => problems)
     .filter((one) => one.mayBeFixed && !one.withheld);
-  const mayAddSubnet = fixable.some(
+  const mayAddSubnet = fixableProblems.some(
     ({ rule, setting }) =>
       rule === 'hostname-lookup' || (rule === 'master-address' && setting?.startsWith('sentinel')),
   );
   const skipsHostnameLookup =
-    nextFix === 'all' &&
+    suggestedFixScope === 'all' &&
     mayAddSubnet &&
-    fixable.some(({ rule }) => rule !== 'hostname-lookup') &&
+    fixableProblems.some(({ rule }) => rule !== 'hostname-lookup') &&
     !args.join().includes('hostname-lookup');
-  const flags = `${FIX_FLAGS[nextFix]}${skipsHostnameLookup ? ' --ignore hostname-lookup' : ''}`;
+  const flags = `${FIX_FLAG_BY_SCOPE[suggestedFixScope]}${skipsHostnameLookup ? ' --ignore hostname-lookup' : ''}`;
   const command = `redis-topology-lab ${keptArgs.toSpliced(insertIndex, 0, flags).join(' ')}`;
   return [
     ...sentences,
-    nextFix === 'safe'
+    suggestedFixScope === 'safe'
       ? `To fix the files safely: ${command}`
       : `Review the fixes above, or with --diff. To fix the files: ${command}`,
   ];

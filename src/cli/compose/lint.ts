@@ -1,12 +1,18 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import type { ProjectSelection } from '../../compose/lint/find-projects';
+import type { ComposeProjectSelection } from '../../compose/lint/find-projects';
 import { type LintJson, lintToJson } from '../../compose/lint/lint-json';
-import { fixProjects, type LintRun, lintProjects, planFixes, withNextFix } from '../../compose/lint/lint-run';
-import type { ProjectEngine } from '../../compose/projects/keep-data';
+import {
+  type LintRun,
+  lintProjects,
+  planLintFixes,
+  withSuggestedFixScope,
+  writeLintFixes,
+} from '../../compose/lint/lint-run';
+import type { ProjectEngineAccess } from '../../compose/projects/keep-data';
 import type { ClosableApplication } from '../../core/application';
-import { hasEngineAt, resolveEndpoint } from '../../core/docker/endpoint';
+import { mayEngineExistAt, resolveEngineEndpoint } from '../../core/docker/endpoint';
 import type { Engine } from '../../core/docker/engine';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
@@ -14,12 +20,12 @@ import type { Text } from '../../core/model/text';
 import { setTimeoutScaleFromEnvironment } from '../../core/time-limits';
 import { MAX_TIMER_DELAY_MS } from '../../core/wait';
 import { translateForCli } from '../core/advice';
-import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeAfter } from '../core/exit-codes';
+import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeForAbortSignal } from '../core/exit-codes';
 import type { GlobalCliOptions } from '../core/invocation';
 import { ACCEPT_LOSS_OPTION, collectRepeated, exampleHelpText, parseWholeNumber } from '../core/options';
-import { Output } from '../core/output';
-import { diffNotes, GITHUB_LINT_FORMAT, lintLines, TEXT_LINT_FORMAT } from './lint-lines';
-import { ignoreOption } from './rule-option';
+import { CliOutput } from '../core/output';
+import { GITHUB_LINT_FORMAT, lintReportLines, notesForLintDiff, TEXT_LINT_FORMAT } from './lint-lines';
+import { createIgnoreRuleOption } from './rule-option';
 import { STOP_SERVERS_OPTION, type StopServersOptions } from './stop-option';
 
 interface LintOptions extends GlobalCliOptions, StopServersOptions {
@@ -41,7 +47,7 @@ export function addCommands(program: Command): void {
     .option('-f, --file <file>', 'a file of one project, as for Compose; can be repeated', collectRepeated)
     .option('--env-file <file>', 'read variables from it instead of .env; can be repeated', collectRepeated)
     .option('--profile <name>', 'enable a profile; can be repeated', collectRepeated)
-    .addOption(ignoreOption())
+    .addOption(createIgnoreRuleOption())
     .option('--max-warnings <count>', 'exit with 1 if there are more warnings than this', parseWholeNumber)
     .addOption(
       new Option('--fix-safe', 'correct the errors whose fix can change nothing else').conflicts('fix'),
@@ -60,10 +66,10 @@ export function addCommands(program: Command): void {
       if (options.file && paths.length > 0)
         command.error('error: -f cannot be used with other paths. Put -f before each file of the project.');
       if (options.format && options.json) command.error('error: --format cannot be used with --json');
-      const out = new Output({ json: options.json === true, verbose: options.verbose === true });
+      const out = new CliOutput({ json: options.json === true, verbose: options.verbose === true });
       try {
         setTimeoutScaleFromEnvironment();
-        process.exitCode = await runLint(selectionOf(paths, options), options, out);
+        process.exitCode = await runLint(projectSelectionOf(paths, options), options, out);
       } catch (error) {
         out.failure(error, undefined);
         process.exitCode = EXIT_USAGE_ERROR;
@@ -71,60 +77,68 @@ export function addCommands(program: Command): void {
     });
 }
 
-function selectionOf(paths: readonly string[], { file, envFile, profile }: LintOptions): ProjectSelection {
-  const absolute = (relativePaths: readonly string[] = []): string[] =>
+function projectSelectionOf(
+  paths: readonly string[],
+  { file, envFile, profile }: LintOptions,
+): ComposeProjectSelection {
+  const toAbsolutePaths = (relativePaths: readonly string[] = []): string[] =>
     relativePaths.map((path) => resolve(path));
   return {
-    paths: absolute(paths.length > 0 || file ? paths : ['.']),
-    files: absolute(file),
-    envFiles: absolute(envFile),
+    paths: toAbsolutePaths(paths.length > 0 || file ? paths : ['.']),
+    files: toAbsolutePaths(file),
+    envFiles: toAbsolutePaths(envFile),
     profiles: profile,
     shellFolder: process.cwd(),
   };
 }
 
-const isWriting = ({ fix, fixSafe, diff }: LintOptions): boolean => !diff && (fix ?? fixSafe ?? false);
+const willWriteFiles = ({ fix, fixSafe, diff }: LintOptions): boolean => !diff && (fix ?? fixSafe ?? false);
 
 /** @returns the exit code */
-async function runLint(selection: ProjectSelection, options: LintOptions, out: Output): Promise<number> {
+async function runLint(
+  selection: ComposeProjectSelection,
+  options: LintOptions,
+  out: CliOutput,
+): Promise<number> {
   const settings = { ignore: options.ignore, log: out.log };
   const scope = options.fixSafe ? 'safe' : 'all';
-  const signal = isWriting(options) ? createInterruptSignal(options) : undefined;
-  let run: LintRun;
+  const signal = willWriteFiles(options) ? createInterruptSignal(options) : undefined;
+  let lintRun: LintRun;
   if (signal) {
-    const engine = new LintEngine(options, out.log);
+    const engine = new LazyLintEngine(options, out.log);
     const operation = { signal, step: (message: Text) => out.step(message), acceptLoss: options.acceptLoss };
     try {
-      run = await fixProjects(selection, settings, engine, operation, scope, options.stopServers);
+      lintRun = await writeLintFixes(selection, settings, engine, operation, scope, options.stopServers);
     } finally {
       out.clearProgress();
       await engine.close();
     }
-  } else run = options.diff ? planFixes(selection, settings, scope) : lintProjects(selection, settings);
-  const hasFailed = run.projects.some(({ outcome }) => outcome?.kind === 'failed');
-  if (!options.fix && !options.diff && !hasFailed) run = withNextFix(run);
-  const result = lintToJson(run, process.cwd(), translateForCli);
+  } else
+    lintRun = options.diff ? planLintFixes(selection, settings, scope) : lintProjects(selection, settings);
+  const hasFailed = lintRun.projects.some(({ outcome }) => outcome?.kind === 'failed');
+  if (!options.fix && !options.diff && !hasFailed) lintRun = withSuggestedFixScope(lintRun);
+  const result = lintToJson(lintRun, process.cwd(), translateForCli);
   if (options.diff) {
     out.result(
       result,
       result.projects.flatMap(({ fix }) => (fix && !fix.failure ? fix.diff : [])),
     );
-    if (!options.json) out.note(diffNotes(result, scope).join('\n'));
+    if (!options.json) out.note(notesForLintDiff(result, scope).join('\n'));
   } else {
     const format = options.format === 'github' ? GITHUB_LINT_FORMAT : TEXT_LINT_FORMAT;
     out.result(
       result,
-      lintLines(result, format, {
+      lintReportLines(result, format, {
         args: process.argv.slice(2),
-        wasFixing: isWriting(options),
-        nextFix: run.nextFix,
+        wasFixing: willWriteFiles(options),
+        suggestedFixScope: lintRun.suggestedFixScope,
         maxWarnings: options.maxWarnings,
       }),
     );
   }
   if (!signal?.aborted) return exitCodeOf(result, options);
   if (!options.json) out.note('“lint” was canceled before it had finished.');
-  return exitCodeAfter(signal);
+  return exitCodeForAbortSignal(signal);
 }
 
 /** Ctrl-C must leave neither half a patch, nor the copy of the project that Compose checks. */
@@ -143,13 +157,13 @@ function exitCodeOf(
   if (unreadable.length > 0 || projects.length + notChecked.length === 0) return EXIT_USAGE_ERROR;
   return errors > 0 ||
     warnings > (options.maxWarnings ?? warnings) ||
-    (isWriting(options) && projects.some((project) => project.fix?.failure))
+    (willWriteFiles(options) && projects.some((project) => project.fix?.failure))
     ? EXIT_FAILED
     : EXIT_OK;
 }
 
 /** The engine of `lint --fix`. Each part of the code is loaded only when a project turns out to need it. */
-class LintEngine implements ProjectEngine {
+class LazyLintEngine implements ProjectEngineAccess {
   readonly #closeController = new AbortController();
   #engine: Engine | undefined;
   #connecting: Promise<Engine | undefined> | undefined;
@@ -167,9 +181,12 @@ class LintEngine implements ProjectEngine {
     return this.#connecting;
   }
 
-  async application(): Promise<ClosableApplication> {
+  async getApplication(): Promise<ClosableApplication> {
     const { createApplication } = await import('../other-commands');
-    this.#app ??= createApplication({ ...this.options, discovery: true, startsEngine: false }, this.log);
+    this.#app ??= createApplication(
+      { ...this.options, discoversTopologies: true, startsBuiltInEngine: false },
+      this.log,
+    );
     return this.#app;
   }
 
@@ -186,8 +203,8 @@ class LintEngine implements ProjectEngine {
 
   async #open(): Promise<Engine | undefined> {
     const setting = this.options.engine ?? '';
-    const endpoint = await resolveEndpoint({ setting, env: process.env, home: homedir() });
-    if (!(await hasEngineAt(endpoint))) return undefined;
+    const endpoint = await resolveEngineEndpoint({ setting, env: process.env, home: homedir() });
+    if (!(await mayEngineExistAt(endpoint))) return undefined;
     const { openEngine } = await import('../../compose/projects/keep-data');
     this.#engine = await openEngine(endpoint, this.#closeController.signal);
     return this.#engine;

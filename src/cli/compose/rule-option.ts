@@ -9,7 +9,7 @@ function parseRuleIds(value: string, previous: readonly LintRule[] = []): readon
   return [...previous, ...ids.filter(isLintRule)];
 }
 
-export const ignoreOption = (): Option =>
+export const createIgnoreRuleOption = (): Option =>
   new Option(
     '--ignore <rule>',
     'accept what this rule finds in Compose files; can be repeated, or a list with commas',

@@ -1,28 +1,28 @@
 import type { Command } from 'commander';
 import { parseServerUrl } from '../../core/model/addresses/server-url';
-import { Failure, requireExisting } from '../../core/model/failure';
+import { Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { AddressAccess, TlsOptions } from '../../diagnosis/addresses/address-entry';
+import type { AddressEntryWithLogins, AddressTlsOptions } from '../../diagnosis/addresses/address-entry';
 import { Diagnostics } from '../../diagnosis/evidence/diagnostics';
 import { AddressMonitor } from '../../diagnosis/watch/address-monitor';
-import { AccessNeeded, findByAddress } from '../../diagnosis/watch/watch-address';
-import { PASSWORD_SOURCES } from './arguments/password';
+import { AccessInputNeeded, surveyServersByAddress } from '../../diagnosis/watch/watch-address';
+import { PASSWORD_OPTIONS_TEXT } from './arguments/password';
 import { exampleArgsOf, parseCommandLineParts } from './arguments/typed-line';
 import { UsageError } from './arguments/usage-error';
 import type { CliInvocation } from './invocation';
 
-interface AddressOptions extends TlsOptions {
+interface ServerUrlOptions extends AddressTlsOptions {
   readonly trustAnnounced?: true;
   readonly sentinelPasswordEnv?: string;
 }
 
 /** For each need: the options that meet it, and the arguments that an example adds. */
 const OPTIONS_BY_NEED: Readonly<
-  Record<AccessNeeded['need'], { options: string; exampleArgs: readonly string[] }>
+  Record<AccessInputNeeded['missingInput'], { options: string; exampleArgs: readonly string[] }>
 > = {
-  login: { options: `--user, and ${PASSWORD_SOURCES}`, exampleArgs: ['--ask-password'] },
+  login: { options: `--user, and ${PASSWORD_OPTIONS_TEXT}`, exampleArgs: ['--ask-password'] },
   authority: { options: '--cacert', exampleArgs: ['--cacert', 'FILE'] },
   certificate: { options: '--cert and --key', exampleArgs: ['--cert', 'FILE', '--key', 'FILE'] },
   serverName: { options: '--sni', exampleArgs: ['--sni', 'NAME'] },
@@ -31,18 +31,18 @@ const OPTIONS_BY_NEED: Readonly<
 
 const useOptionAdvice = (option: string): Text => text('Use {0}.', option);
 
-function explainNeed(
-  { need, what, why, choices: [master = 'NAME'] }: AccessNeeded,
+function toMissingAccessFailure(
+  { missingInput, what, why, choices: [master = 'NAME'] }: AccessInputNeeded,
   command: Command,
   url: string,
   hasLogin: boolean,
 ): Failure {
-  const { options, exampleArgs } = OPTIONS_BY_NEED[need];
+  const { options, exampleArgs } = OPTIONS_BY_NEED[missingInput];
   const next = useOptionAdvice(options);
   // Only the user knows a better login.
-  if (need === 'login' && hasLogin) return new Failure(what, { why, next });
+  if (missingInput === 'login' && hasLogin) return new Failure(what, { why, next });
   const suggestedUrl =
-    need === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
+    missingInput === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
   const keptParts = parseCommandLineParts(command)
     .filter(({ flag = '' }) => !exampleArgs.includes(flag))
     .map((part) => (part.value === url ? { ...part, value: suggestedUrl } : part));
@@ -62,25 +62,29 @@ export async function runOnServersAtUrl(
   const { command, out, operation, login } = invocation;
   if (invocation.options.complete)
     throw new Failure(text('{0} is only for topologies in containers', '--complete'));
-  const access = addressAccessOf(url, command.opts<AddressOptions>(), login);
+  const access = addressAccessOf(url, command.opts<ServerUrlOptions>(), login);
   const monitor = new AddressMonitor({ log: out.log });
   const diagnostics = new Diagnostics(monitor);
   try {
-    const survey = await findByAddress(monitor, access, operation).catch((error: unknown) => {
-      throw error instanceof AccessNeeded ? explainNeed(error, command, url, login !== undefined) : error;
+    const survey = await surveyServersByAddress(monitor, access, operation).catch((error: unknown) => {
+      throw error instanceof AccessInputNeeded
+        ? toMissingAccessFailure(error, command, url, login !== undefined)
+        : error;
     });
     monitor.watch(survey);
-    const topology = requireExisting(monitor.store.get(survey.id));
-    const reasons = topology.nodes.flatMap(({ answer }) => (answer.kind === 'notAsked' ? answer.reason : []));
-    if (reasons.includes('noConsent'))
+    const topology = requireTopologyExists(monitor.store.get(survey.id));
+    const notQueriedReasons = topology.nodes.flatMap(({ answer }) =>
+      answer.kind === 'notAsked' ? answer.reason : [],
+    );
+    if (notQueriedReasons.includes('noConsent'))
       out.note(
         'The password went only to the servers that you named. To send it to those that they announce, add --trust-announced.',
       );
-    else if (reasons.includes('noLogin') && !login)
+    else if (notQueriedReasons.includes('noLogin') && !login)
       out.note(
-        `Some servers require a password. Give it with ${PASSWORD_SOURCES}, and add --trust-announced.`,
+        `Some servers require a password. Give it with ${PASSWORD_OPTIONS_TEXT}, and add --trust-announced.`,
       );
-    else if (reasons.includes('noLogin') && topology.shape === 'sentinel')
+    else if (notQueriedReasons.includes('noLogin') && topology.shape === 'sentinel')
       out.note('If the sentinels have a password of their own, give it with --sentinel-password-env.');
     if (topology.shape === 'replication' && access.entry.seeds.length === 1)
       out.note(
@@ -93,14 +97,18 @@ export async function runOnServersAtUrl(
   }
 }
 
-function addressAccessOf(urlText: string, options: AddressOptions, login: Login | undefined): AddressAccess {
+function addressAccessOf(
+  urlText: string,
+  options: ServerUrlOptions,
+  login: Login | undefined,
+): AddressEntryWithLogins {
   const { url, password } = parseServerUrl(urlText);
   const { cacert, cert, key, sni, trustAnnounced, sentinelPasswordEnv } = options;
   // redis-cli takes a single word before the @ for a password.
   if (password !== undefined || (url.user !== undefined && !login))
     throw new Failure(
       text('A password in the URL is not accepted, because other users of this machine could see it'),
-      { next: useOptionAdvice(PASSWORD_SOURCES) },
+      { next: useOptionAdvice(PASSWORD_OPTIONS_TEXT) },
     );
   if (!url.tls && (cacert ?? cert ?? key ?? sni) !== undefined)
     throw new Failure(text('Certificates are only used with TLS'), { next: useOptionAdvice('rediss://') });

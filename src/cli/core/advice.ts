@@ -1,13 +1,13 @@
-import { Failure, type FailureAction, formatFailure } from '../../core/model/failure';
-import { UntestedVersion } from '../../core/model/images/untested-version';
+import { Failure, type FailureRemedy, formatFailure } from '../../core/model/failure';
+import { UntestedVersionFailure } from '../../core/model/images/untested-version';
 import { maskSecrets } from '../../core/model/mask';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { Translate } from '../../core/model/text';
 import type { UserAction } from '../../core/model/user-actions';
-import { StrategyNeeded } from '../../diagnosis/repair-plans/strategy';
-import { PASSWORD_SOURCES } from './arguments/password';
+import { StrategyNeededFailure } from '../../diagnosis/repair-plans/strategy';
+import { PASSWORD_OPTIONS_TEXT } from './arguments/password';
 import { UsageError } from './arguments/usage-error';
-import { optionsToRepeat } from './options';
+import { connectionOptionsToRepeat } from './options';
 
 /** The command or option for each action. */
 export const CLI_ACTION_NAMES: Readonly<Record<UserAction, string>> = {
@@ -55,45 +55,48 @@ export const translateForCli: Translate = (template, action) =>
   CLI_ACTION_NAMES[action as UserAction] ?? template;
 
 /** The arguments that name a topology in a suggested command, with the options that lead to it. */
-export const topologyArgs = (name: string): string =>
-  maskSecrets([name, ...optionsToRepeat()].map(quoteShellArg).join(' '));
+export const topologyArgsForSuggestion = (name: string): string =>
+  maskSecrets([name, ...connectionOptionsToRepeat()].map(quoteShellArg).join(' '));
 
 /** Ends a result with the one command that the user will probably want. @param lead says what the command is for */
-export const nextCommandLines = (
+export const suggestedCommandLines = (
   lead: string,
   command: string,
-  topology: string,
+  topologyName: string,
   ...extraArgs: string[]
 ): string[] => [
   '',
-  `${lead}: ${['redis-topology-lab', command, topologyArgs(topology), ...extraArgs].join(' ')}`,
+  `${lead}: ${['redis-topology-lab', command, topologyArgsForSuggestion(topologyName), ...extraArgs].join(' ')}`,
 ];
 
 /** What failed and why, what to do next, and the commands or options that help. */
-export function failureLines(error: unknown, topology: string | undefined): string[] {
+export function failureLines(error: unknown, topologyName: string | undefined): string[] {
   // Anything but a Failure is a defect: whoever reports it needs to know where it arose.
   if (!(error instanceof Failure)) return [maskSecrets(String(error instanceof Error ? error.stack : error))];
-  if (error instanceof UntestedVersion)
+  if (error instanceof UntestedVersionFailure)
     return [
       formatFailure(error, translateForCli),
-      `To use it: ${withTestedImage(process.argv.slice(2), error)}`,
+      `To use it: ${commandLineWithTestedImage(process.argv.slice(2), error)}`,
     ];
   if (error instanceof UsageError) return [formatFailure(error, translateForCli), error.example];
-  const name = topologyArgs(topology ?? 'NAME');
+  const quotedTopologyArgs = topologyArgsForSuggestion(topologyName ?? 'NAME');
   return [
     formatFailure(error, translateForCli),
-    ...(error instanceof StrategyNeeded ? strategyLines(error, name) : []),
-    ...error.remedies.flatMap((action) => REMEDY_HINTS[action]?.(name) ?? []),
+    ...(error instanceof StrategyNeededFailure ? strategyLines(error, quotedTopologyArgs) : []),
+    ...error.remedies.flatMap((action) => REMEDY_HINTS[action]?.(quotedTopologyArgs) ?? []),
   ];
 }
 
-const strategyLines = ({ strategies }: StrategyNeeded, topology: string): string[] => [
+const strategyLines = ({ strategies }: StrategyNeededFailure, topology: string): string[] => [
   'Choose one with --strategy. To see its plan:',
   ...strategies.map(({ name }) => `  redis-topology-lab repair ${topology} --strategy ${name}`),
 ];
 
 /** The user's command, with the newest tested image in place of the one that did not start. */
-export function withTestedImage(args: readonly string[], { image, testedImage }: UntestedVersion): string {
+export function commandLineWithTestedImage(
+  args: readonly string[],
+  { image, testedImage }: UntestedVersionFailure,
+): string {
   const commandIndex = args.findIndex((word) => ['up', 'run', 'apply'].includes(word));
   const namesImage = (arg: string, i: number): boolean =>
     arg === `--image=${image}` ||
@@ -110,7 +113,7 @@ export function withTestedImage(args: readonly string[], { image, testedImage }:
 }
 
 /** The hints that take the place of the editor's buttons. The topology's name is quoted for a shell. */
-const REMEDY_HINTS: Readonly<Partial<Record<FailureAction, (topology: string) => string>>> = {
+const REMEDY_HINTS: Readonly<Partial<Record<FailureRemedy, (topology: string) => string>>> = {
   acceptLoss: () => 'To do it anyway, add --accept-loss.',
   chooseContext: () =>
     'Choose another engine with --engine: a Docker context, an address, or “built-in”, which needs no Docker.',
@@ -121,10 +124,10 @@ const REMEDY_HINTS: Readonly<Partial<Record<FailureAction, (topology: string) =>
   finishMigration: (name) => `To finish it: redis-topology-lab repair ${name} --strategy finish --yes`,
   removeTopology: (name) => `To remove it and delete its data: redis-topology-lab down ${name}`,
   openDashboard: (name) => `To see its state: redis-topology-lab status ${name}`,
-  enterPassword: () => `Give the password with ${PASSWORD_SOURCES}.`,
+  enterPassword: () => `Give the password with ${PASSWORD_OPTIONS_TEXT}.`,
 };
 
 /** A failure for the library and the tools, which have neither buttons nor flags. */
-export const failureMessage = (failure: Failure): string =>
+export const failureMessageForApiCallers = (failure: Failure): string =>
   formatFailure(failure, translateForCli) +
   (failure.remedies.includes('acceptLoss') ? ' To do it anyway, set acceptLoss.' : '');

@@ -2,52 +2,61 @@ import { homedir, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../../../package.json';
 import type { Application, ClosableApplication } from '../../core/application';
-import { builtInFolder, removeBuiltInEngine, startBuiltInEngine } from '../../core/docker/built-in-engine';
+import {
+  builtInEngineFolder,
+  removeBuiltInEngine,
+  startBuiltInEngine,
+} from '../../core/docker/built-in-engine';
 import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
 import {
-  BUILT_IN_SETTING,
+  BUILT_IN_ENGINE_SETTING,
   type EngineEndpoint,
   existingSockets,
-  resolveEndpoint,
+  resolveEngineEndpoint,
 } from '../../core/docker/endpoint';
 import { withLogFile } from '../../core/log-file';
 import type { Log } from '../../core/model/log';
-import { createEngineApplication, createMonitor } from '../../features';
+import { createHeadlessApplication, createMonitor } from '../../features';
 
 export { version };
 
-export interface EngineOptions {
-  /** A Docker context, an engine's address or {@link BUILT_IN_SETTING}; undefined for the engine that `docker` would use. */
+export interface CliApplicationOptions {
+  /** A Docker context, an engine's address or {@link BUILT_IN_ENGINE_SETTING}; undefined for the engine that `docker` would use. */
   readonly engine?: string | undefined;
   /** The address on which ports are published. */
   readonly publishOn?: string | undefined;
   /** Whether the network between the machines of a Swarm is encrypted. */
   readonly encryptNetwork?: boolean | undefined;
   /** Whether to include topologies that Topology Lab did not create. That takes longer. */
-  readonly discovery?: boolean;
+  readonly discoversTopologies?: boolean;
   /** False to leave the built-in engine stopped. */
-  readonly startsEngine?: boolean;
+  readonly startsBuiltInEngine?: boolean;
   /** Called when the built-in engine was started without having been asked for. */
-  readonly onFallback?: () => void;
+  readonly onBuiltInEngineFallback?: () => void;
   readonly notify?: Application['notify'];
 }
 
 /** The application without an editor. The engine is contacted when it is first needed. */
-export function createApplication(options: EngineOptions, outputLog: Log): ClosableApplication {
+export function createApplication(options: CliApplicationOptions, outputLog: Log): ClosableApplication {
   const log = withLogFile(outputLog);
-  const { publishOn = DEFAULT_CONTAINER_SETTINGS.publishOn, encryptNetwork, discovery = false } = options;
+  const {
+    publishOn = DEFAULT_CONTAINER_SETTINGS.publishOn,
+    encryptNetwork,
+    discoversTopologies = false,
+  } = options;
   const monitor = createMonitor({
     endpoint: () => findEndpoint(options, log),
-    chosenEndpoint: () => findEndpoint({ ...options, startsEngine: false }, log),
+    peekEndpoint: () => findEndpoint({ ...options, startsBuiltInEngine: false }, log),
     log,
-    discovery: () => ({ enabled: discovery, ignore: [] }),
+    discovery: () => ({ enabled: discoversTopologies, ignore: [] }),
     containers: () => ({ ...DEFAULT_CONTAINER_SETTINGS, publishOn, encryptNetwork }),
   });
   monitor.store.subscribe(({ kind }) => {
     const { engine } = monitor.store;
-    if (kind === 'engine' && engine.kind === 'connecting' && engine.delay) options.notify?.(engine.delay);
+    if (kind === 'engine' && engine.kind === 'connecting' && engine.delayReason)
+      options.notify?.(engine.delayReason);
   });
-  return createEngineApplication(
+  return createHeadlessApplication(
     monitor,
     `redis-topology-lab (${hostname()}, process ${process.pid})`,
     version,
@@ -56,27 +65,27 @@ export function createApplication(options: EngineOptions, outputLog: Log): Closa
 }
 
 /** A separate program, bundled next to this file. It keeps running, as a Docker engine does. */
-const BUILT_IN_COMMAND = [process.execPath, join(__dirname, 'built-in-engine.js')];
+const BUILT_IN_ENGINE_COMMAND = [process.execPath, join(__dirname, 'built-in-engine.js')];
 
 /** Stops the built-in engine and deletes everything on it. @throws Failure */
-export const removeEngine = (): Promise<void> =>
-  removeBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
+export const removeLocalBuiltInEngine = (): Promise<void> =>
+  removeBuiltInEngine(BUILT_IN_ENGINE_COMMAND, builtInEngineFolder(process.env, homedir()));
 
 /** The engine asked for. On a Linux machine without any engine, the built-in one takes its place. @throws Failure */
 async function findEndpoint(
-  { engine = '', startsEngine = true, onFallback }: EngineOptions,
+  { engine = '', startsBuiltInEngine = true, onBuiltInEngineFallback }: CliApplicationOptions,
   log: Log,
 ): Promise<EngineEndpoint> {
   const env = process.env;
   const home = homedir();
-  const requested = await resolveEndpoint({ setting: engine, env, home });
-  const endpoint = (await isDefaultEngineMissing(requested))
-    ? await resolveEndpoint({ setting: BUILT_IN_SETTING, env, home })
-    : requested;
-  if (endpoint.source !== BUILT_IN_SETTING || !startsEngine) return endpoint;
+  const requestedEndpoint = await resolveEngineEndpoint({ setting: engine, env, home });
+  const endpoint = (await isDefaultEngineMissing(requestedEndpoint))
+    ? await resolveEngineEndpoint({ setting: BUILT_IN_ENGINE_SETTING, env, home })
+    : requestedEndpoint;
+  if (endpoint.source !== BUILT_IN_ENGINE_SETTING || !startsBuiltInEngine) return endpoint;
   log.info('using the built-in engine');
-  const isNew = await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(env, home));
-  if (isNew && engine !== BUILT_IN_SETTING) onFallback?.();
+  const wasJustStarted = await startBuiltInEngine(BUILT_IN_ENGINE_COMMAND, builtInEngineFolder(env, home));
+  if (wasJustStarted && engine !== BUILT_IN_ENGINE_SETTING) onBuiltInEngineFallback?.();
   return endpoint;
 }
 
@@ -87,4 +96,4 @@ async function isDefaultEngineMissing({ source, name, host }: EngineEndpoint): P
 }
 
 /** Where the certificates of authorities, which are public, are kept for programs that take a path. */
-export const certificateFolder = (): string => dirname(builtInFolder(process.env, homedir()));
+export const caCertificateFolder = (): string => dirname(builtInEngineFolder(process.env, homedir()));

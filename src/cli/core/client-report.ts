@@ -1,18 +1,18 @@
 import { type Command, Option } from 'commander';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import type { Text } from '../../core/model/text';
 import {
   adviceCodeLines,
   adviceForPrograms,
   type ProgramAdvice,
 } from '../../drills/programs/advice/program-advice';
-import { programTable } from '../../drills/programs/program-impact';
+import { programImpactTable } from '../../drills/programs/program-impact';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import type { CliInvocation } from './invocation';
 import { renderForCli } from './output';
-import { plainPrograms } from './plain-drill';
+import { toPublicProgramResults } from './plain-drill';
 import { wrapCode, wrapText } from './wrap-lines';
 
 export interface ClientReportOptions {
@@ -39,23 +39,23 @@ export function createClientReporter(
     programs = impacts;
   };
   return {
-    operation: options.watchClients ? { ...operation, onPrograms } : operation,
+    operation: options.watchClients ? { ...operation, onProgramImpacts: onPrograms } : operation,
     print: (data: object, lines: readonly Text[]) =>
-      out.result({ ...data, programs: programs && plainPrograms(programs, shape) }, [
+      out.result({ ...data, programs: programs && toPublicProgramResults(programs, shape) }, [
         ...lines.map(renderForCli),
         ...(programs ? programImpactLines(programs, shape) : []),
       ]),
   };
 }
 
-export function programImpactLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
-  const verdict = verdictLines(summarizePrograms(programs), programs, shape);
+export function programImpactLines(programs: readonly ProgramImpact[], shape: TopologyShape): string[] {
+  const verdict = programVerdictLines(summarizePrograms(programs), programs, shape);
   return programs.length === 0 ? verdict : ['', ...programEvidenceLines(programs), ...verdict];
 }
 
 /** A paragraph for each program: a table of sentences would not fit. */
 export function programEvidenceLines(programs: readonly ProgramImpact[]): string[] {
-  const { head, rows } = programTable(programs);
+  const { head, rows } = programImpactTable(programs);
   const labels = head.slice(1).map(renderForCli);
   const labelWidth = Math.max(0, ...labels.map((label) => label.length));
   return rows.flatMap((row) => {
@@ -68,17 +68,18 @@ export function programEvidenceLines(programs: readonly ProgramImpact[]): string
 }
 
 /** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
-export const verdictLines = (headline: Text, programs: readonly ProgramImpact[], shape: Shape): string[] => [
-  ...wrapText(renderForCli(headline)),
-  ...adviceParagraphs(programs, shape),
-];
+export const programVerdictLines = (
+  headline: Text,
+  programs: readonly ProgramImpact[],
+  shape: TopologyShape,
+): string[] => [...wrapText(renderForCli(headline)), ...programAdviceParagraphs(programs, shape)];
 
 /** A paragraph for each piece of advice. */
-export const adviceParagraphs = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+export const programAdviceParagraphs = (programs: readonly ProgramImpact[], shape: TopologyShape): string[] =>
   adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.what, advice)]);
 
 /** The causes and cures alone, as one paragraph. */
-export function briefAdviceLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+export function briefProgramAdviceLines(programs: readonly ProgramImpact[], shape: TopologyShape): string[] {
   const lines = adviceForPrograms(programs, shape).flatMap((advice) =>
     advice.brief ? adviceWithCode(advice.brief, advice) : [],
   );
@@ -90,7 +91,10 @@ const adviceWithCode = (message: Text, advice: ProgramAdvice): string[] => [
   ...adviceCodeLines(advice).flatMap(wrapCode),
 ];
 
-export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+export const unwrappedProgramAdviceLines = (
+  programs: readonly ProgramImpact[],
+  shape: TopologyShape,
+): string[] =>
   adviceForPrograms(programs, shape).flatMap((advice) => [
     renderForCli(advice.what),
     ...adviceCodeLines(advice).map((line) => `    ${line}`),

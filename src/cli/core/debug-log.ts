@@ -1,4 +1,4 @@
-import { type Log, maskedLog } from '../../core/model/log';
+import { type Log, withSecretsMasked } from '../../core/model/log';
 import { stripControlChars } from '../../core/model/quoting';
 
 const NAMESPACE = 'redis-topology-lab';
@@ -9,24 +9,24 @@ const NAMESPACE = 'redis-topology-lab';
  * @param patterns the value of DEBUG: namespaces separated by commas or spaces, with `*` for any text and `-` to exclude
  */
 export function createDebugLog(patterns = ''): Log {
-  const writer = (namespace: string, level: string): Log['warn'] =>
-    isEnabled(namespace, patterns)
+  const createWriter = (namespace: string, level: string): Log['warn'] =>
+    isNamespaceEnabled(namespace, patterns)
       ? (message) => {
           process.stderr.write(
             `${new Date().toISOString()} ${namespace} [${level}] ${stripControlChars(message)}\n`,
           );
         }
       : () => {};
-  return maskedLog({
+  return withSecretsMasked({
     trace() {},
-    debug: writer(`${NAMESPACE}:debug`, 'DEBUG'),
-    info: writer(`${NAMESPACE}:debug`, 'INFO'),
-    warn: writer(NAMESPACE, 'WARN'),
-    error: writer(NAMESPACE, 'ERROR'),
+    debug: createWriter(`${NAMESPACE}:debug`, 'DEBUG'),
+    info: createWriter(`${NAMESPACE}:debug`, 'INFO'),
+    warn: createWriter(NAMESPACE, 'WARN'),
+    error: createWriter(NAMESPACE, 'ERROR'),
   });
 }
 
-function isEnabled(namespace: string, patterns: string): boolean {
+function isNamespaceEnabled(namespace: string, patterns: string): boolean {
   const matches = (pattern: string): boolean =>
     new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`).test(namespace);
   const patternList = patterns.split(/[\s,]+/);

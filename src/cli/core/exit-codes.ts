@@ -7,5 +7,5 @@ export const EXIT_FAILED = 1;
 export const EXIT_USAGE_ERROR = 2;
 
 /** The exit code of a command that did not finish: as a shell reports a signal, if one interrupted it. */
-export const exitCodeAfter = ({ reason }: AbortSignal): number =>
+export const exitCodeForAbortSignal = ({ reason }: AbortSignal): number =>
   typeof reason === 'string' ? 128 + constants.signals[reason as NodeJS.Signals] : EXIT_FAILED;

@@ -27,10 +27,10 @@ export const openForWriting = (file: string): Promise<FileHandle> => createFile(
 
 /** Writes all files into a new folder, or none. @throws Failure, also if the folder exists */
 export async function writeFilesToNewFolder(folder: string, files: readonly ExportedFile[]): Promise<void> {
-  const created = await mkdir(folder, { recursive: true }).catch((error: unknown) => {
+  const firstCreatedFolder = await mkdir(folder, { recursive: true }).catch((error: unknown) => {
     throw writeFailure(folder, error);
   });
-  if (created === undefined) throw writeFailure(folder, 'it already exists');
+  if (firstCreatedFolder === undefined) throw writeFailure(folder, 'it already exists');
   try {
     for (const { path, content, mode } of files) {
       await writeTextFile(join(folder, path), content, { mode });

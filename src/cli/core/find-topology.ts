@@ -2,21 +2,21 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { Application } from '../../core/application';
 import { isUrl } from '../../core/model/addresses/server-url';
-import { assertActionPossible, warningOf } from '../../core/model/conditions';
+import { assertActionPossible, findActionWarning } from '../../core/model/conditions';
 import { Failure, isFailure, warnOnError } from '../../core/model/failure';
 import { findNodesByName } from '../../core/model/node-names';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { readOnlyFailure } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
-import { unlockTopology } from '../../diagnosis/discovery/enter-password';
-import { groupExplicitly, regroupStoppedTopology } from '../../diagnosis/discovery/explicit-groups';
+import { logInToTopology } from '../../diagnosis/discovery/enter-password';
+import { groupAsOneTopology, regroupStoppedTopology } from '../../diagnosis/discovery/explicit-groups';
 import {
   interruptedDrillRemarks,
-  NodeInsteadOfTopology,
-  openTopology,
+  NodeInsteadOfTopologyFailure,
+  prepareTopologyForChange,
   readTopology,
-  StoppedContainer,
+  StoppedContainerFailure,
 } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
@@ -24,9 +24,9 @@ import { runOnServersAtUrl } from './addresses';
 import { failureLines } from './advice';
 import { exampleArgsOf, isOperand, parseCommandLineParts } from './arguments/typed-line';
 import { UsageError } from './arguments/usage-error';
-import { type CliInvocation, type CommandTraits, runCliCommand } from './invocation';
+import { type CliInvocation, type CommandRunOptions, runCliCommand } from './invocation';
 import { podQueryOf, withKubernetesOptions, withPodTopologies } from './kubernetes';
-import { isReadingCommand } from './options';
+import { isReadOnlyTopologyCommand } from './options';
 import { STATUS_SYMBOLS } from './output';
 
 /** For commands that need containers. @throws Failure */
@@ -51,18 +51,24 @@ export async function topologyNameFromArg(topologyArg: string | undefined): Prom
 }
 
 /** Like {@link topologyNameFromArg}; a list of names becomes one topology. @throws Failure */
-async function resolveName(app: Application, topologyArg: string | undefined): Promise<string | undefined> {
+async function resolveTopologyName(
+  app: Application,
+  topologyArg: string | undefined,
+): Promise<string | undefined> {
   const name = await topologyNameFromArg(topologyArg);
-  if (name?.includes(',')) await groupExplicitly(app, name);
+  if (name?.includes(',')) await groupAsOneTopology(app, name);
   return name;
 }
 
-/** Like {@link resolveName}, and takes the user's word that the topology has no other nodes. @throws Failure */
-async function resolveNameAsComplete(app: Application, topologyArg: string | undefined): Promise<string> {
-  const resolvedName = await resolveName(app, topologyArg);
+/** Like {@link resolveTopologyName}, and takes the user's word that the topology has no other nodes. @throws Failure */
+async function resolveNameAssumingNoOtherNodes(
+  app: Application,
+  topologyArg: string | undefined,
+): Promise<string> {
+  const resolvedName = await resolveTopologyName(app, topologyArg);
   const { name, origin } = await readTopology(app, resolvedName);
   // The labels of our own topologies say what belongs to them.
-  if (origin !== 'created') await groupExplicitly(app, resolvedName ?? name);
+  if (origin !== 'created') await groupAsOneTopology(app, resolvedName ?? name);
   return resolvedName ?? name;
 }
 
@@ -71,7 +77,7 @@ export async function resolveTopology(
   app: Application,
   topologyArg: string | undefined,
 ): Promise<TopologySnapshot> {
-  return readTopology(app, await resolveName(app, topologyArg));
+  return readTopology(app, await resolveTopologyName(app, topologyArg));
 }
 
 /**
@@ -84,18 +90,22 @@ export async function openTopologyForCommand(
   invocation: CliInvocation,
   topologyArg: string | undefined,
 ): Promise<TopologySnapshot> {
-  const recalledName =
-    invocation.topologyAction === 'start' && topologyArg
+  const regroupedName =
+    invocation.actionToPrecheck === 'start' && topologyArg
       ? await regroupStoppedTopology(invocation.app, topologyArg)
       : undefined;
   try {
-    return await prepareTopology(invocation, recalledName ?? topologyArg);
+    return await prepareTopology(invocation, regroupedName ?? topologyArg);
   } catch (error) {
     if (error instanceof Failure && topologyArg && (await rejoinSplitProject(invocation.app, topologyArg)))
       return prepareTopology(invocation, topologyArg);
-    if (!(error instanceof StoppedContainer) || invocation.topologyAction !== 'start' || !topologyArg)
+    if (
+      !(error instanceof StoppedContainerFailure) ||
+      invocation.actionToPrecheck !== 'start' ||
+      !topologyArg
+    )
       throw error;
-    await groupExplicitly(invocation.app, topologyArg);
+    await groupAsOneTopology(invocation.app, topologyArg);
     return prepareTopology(invocation, topologyArg);
   }
 }
@@ -105,26 +115,33 @@ async function rejoinSplitProject(app: Application, name: string): Promise<boole
   const { topologies } = app.monitor.store;
   const [first, ...others] = topologies.filter((one) => one.name.startsWith(`${name} (`));
   if (!first || others.length === 0 || topologies.some((one) => one.name === name)) return false;
-  const { rejoinProject } = await import('../../compose/projects/read-next-start');
+  const { regroupSplitProject } = await import('../../compose/projects/read-next-start');
   // After a failure, the user is told the names of the parts instead.
   const logUnreadFiles = warnOnError(app.log, `the files of ${name}`, isFailure);
-  return (await rejoinProject(app, name, [first, ...others]).catch(logUnreadFiles)) ?? false;
+  return (await regroupSplitProject(app, name, [first, ...others]).catch(logUnreadFiles)) ?? false;
 }
 
 async function prepareTopology(
-  { app, out, operation, options, login, topologyAction = 'inspect' }: CliInvocation,
+  { app, out, operation, options, login, actionToPrecheck = 'inspect' }: CliInvocation,
   topologyArg: string | undefined,
 ): Promise<TopologySnapshot> {
-  let name = await (options.complete ? resolveNameAsComplete : resolveName)(app, topologyArg);
-  if (login) name = (await unlockTopology(app.monitor, await readTopology(app, name), login, operation)).id;
+  let name = await (options.complete ? resolveNameAssumingNoOtherNodes : resolveTopologyName)(
+    app,
+    topologyArg,
+  );
+  if (login) name = (await logInToTopology(app.monitor, await readTopology(app, name), login, operation)).id;
   const warn = (note: Text): void => out.warn(note);
-  const opened = await (options.dryRun ? readTopology(app, name) : openTopology(app, name, operation, warn));
-  if (options.dryRun) interruptedDrillRemarks(app, opened.id).forEach(warn);
-  const topology = await waitForLoadedTopology(app, opened, topologyAction, operation);
-  assertActionPossible(topology, topologyAction);
-  const concern = warningOf(topology, topologyAction);
-  if (concern)
-    out.note(`${STATUS_SYMBOLS.warning} ${failureLines(concern, topologyArg ?? topology.name).join('\n')}`);
+  const openedTopology = await (options.dryRun
+    ? readTopology(app, name)
+    : prepareTopologyForChange(app, name, operation, warn));
+  if (options.dryRun) interruptedDrillRemarks(app, openedTopology.id).forEach(warn);
+  const topology = await waitForLoadedTopology(app, openedTopology, actionToPrecheck, operation);
+  assertActionPossible(topology, actionToPrecheck);
+  const stateWarning = findActionWarning(topology, actionToPrecheck);
+  if (stateWarning)
+    out.note(
+      `${STATUS_SYMBOLS.warning} ${failureLines(stateWarning, topologyArg ?? topology.name).join('\n')}`,
+    );
   return topology;
 }
 
@@ -163,13 +180,13 @@ async function openByTopologyOrNodeName(
   try {
     return [await openTopologyForCommand(invocation, topologyArg), topologyArg];
   } catch (error) {
-    if (!(error instanceof NodeInsteadOfTopology)) throw error;
-    const [{ name, topology }, secondMatch] = error.owners;
+    if (!(error instanceof NodeInsteadOfTopologyFailure)) throw error;
+    const [{ name, topology }, secondMatch] = error.owningTopologies;
     // Without its network, such a container looks like a topology of its own to a user who wants it reconnected.
     const isCutOff = topology.nodes.some((node) => node.name === topologyArg && node.container?.cutOffFrom);
-    if (!isReadingCommand(command) && !(command.name() === 'repair' && isCutOff)) throw error;
+    if (!isReadOnlyTopologyCommand(command) && !(command.name() === 'repair' && isCutOff)) throw error;
     if (secondMatch) throw ambiguousNodeError(error, command, 'instead');
-    invocation.setAdviceTopology(name);
+    invocation.setTopologyNameForErrorHints(name);
     return [await openTopologyForCommand(invocation, name), name];
   }
 }
@@ -182,7 +199,7 @@ export function runCliCommandOnTopology(
   command: Command,
   topologyArg: string | undefined,
   work: (invocation: CliInvocation, topology: TopologySnapshot, name?: string) => Promise<unknown>,
-  traits: CommandTraits = {},
+  runOptions: CommandRunOptions = {},
 ): Promise<void> {
   return runCliCommand(
     command,
@@ -193,7 +210,7 @@ export function runCliCommandOnTopology(
         return withPodTopologies(invocation, query, async (podTopologies) =>
           work(
             { ...invocation, app: podTopologies.app },
-            await podTopologies.select(topologyArg, invocation.login),
+            await podTopologies.selectTopology(topologyArg, invocation.login),
             topologyArg,
           ),
         );
@@ -201,22 +218,22 @@ export function runCliCommandOnTopology(
         ? runOnServersAtUrl(topologyArg, invocation, (...args) => work(...args, topologyArg))
         : work(invocation, ...(await openByTopologyOrNodeName(invocation, topologyArg)));
     },
-    traits,
+    runOptions,
   );
 }
 
 /** The action of a command whose only argument is a topology. */
-export const topologyCommandHandler =
+export const createTopologyCommandAction =
   <Options>(
     work: (invocation: CliInvocation, topology: TopologySnapshot, options: Options) => Promise<unknown>,
-    traits?: CommandTraits,
+    runOptions?: CommandRunOptions,
   ) =>
-  (name: string | undefined, options: Options, command: Command): Promise<void> =>
+  (topologyArg: string | undefined, options: Options, command: Command): Promise<void> =>
     runCliCommandOnTopology(
       command,
-      name,
+      topologyArg,
       (invocation, topology) => work(invocation, topology, options),
-      traits,
+      runOptions,
     );
 
 /**
@@ -224,16 +241,16 @@ export const topologyCommandHandler =
  * @param topologyPosition whether the example names the topology before the node, or in its place
  */
 export function ambiguousNodeError(
-  { what, next, owners }: NodeInsteadOfTopology,
+  { what, next, owningTopologies }: NodeInsteadOfTopologyFailure,
   command: Command,
   topologyPosition: 'before' | 'instead',
 ): UsageError {
   const parts = parseCommandLineParts(command);
   const otherOperands = parts.filter(isOperand).slice(1);
   const bestMatch =
-    owners.find(({ topology }) =>
+    owningTopologies.find(({ topology }) =>
       otherOperands.every(({ value = '' }) => findNodesByName(topology.nodes, value).length > 0),
-    ) ?? owners[0];
+    ) ?? owningTopologies[0];
   const rest = topologyPosition === 'before' ? parts : parts.toSpliced(parts.findIndex(isOperand), 1);
   return new UsageError(what, {
     choices: next,

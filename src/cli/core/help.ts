@@ -86,7 +86,7 @@ export const HELP_CONFIGURATION: HelpConfiguration = {
 };
 
 /** The first page: examples, the commands by task, and then the options of every command. */
-export function formatOverview(program: Command, help: Help): string {
+export function formatRootHelp(program: Command, help: Help): string {
   const formatList = (heading: string, rows: readonly (readonly [string, string])[], width: number): string =>
     [heading, ...rows.map(([term, description]) => help.formatItem(term, width, description, help))].join(
       '\n',
@@ -112,7 +112,7 @@ export function formatOverview(program: Command, help: Help): string {
  * Puts a command's options under headings, in the order of the headings.
  * @param groups the long names of the options; those that are left out come last
  */
-export function groupOptions(command: Command, groups: Readonly<Record<string, string>>): void {
+export function groupOptionsInHelp(command: Command, groups: Readonly<Record<string, string>>): void {
   const headings = Object.keys(groups);
   for (const option of command.options) {
     const heading = headings.find((one) => groups[one]?.split(' ').includes(option.name()));

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { Application } from '../../core/application';
 import { setRegistryPrefixSource } from '../../core/docker/images/registry-prefix';
 import { withLogFile } from '../../core/log-file';
-import type { TopologyAction } from '../../core/model/conditions';
-import { Cancelled, Failure, unlessCancelled } from '../../core/model/failure';
+import type { GuardedTopologyAction } from '../../core/model/conditions';
+import { Cancelled, Failure, raceWithCancellation } from '../../core/model/failure';
 import { silentLog } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
@@ -12,14 +12,14 @@ import { type Text, text } from '../../core/model/text';
 import { setTimeoutScaleFromEnvironment } from '../../core/time-limits';
 import { MAX_TIMER_DELAY_MS } from '../../core/wait';
 import { createApplication, version } from './application';
-import type { IgnoreOptions } from './arguments/ignore-options';
+import type { IgnoredLintRulesOptions } from './arguments/ignore-options';
 import { type PasswordOptions, readLogin } from './arguments/password';
-import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeAfter } from './exit-codes';
+import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeForAbortSignal } from './exit-codes';
 import { commandPathOf } from './options';
-import { Output, renderForCli } from './output';
+import { CliOutput, renderForCli } from './output';
 
 /** The options of every command, and those that mean the same in all that have them. */
-export interface GlobalCliOptions extends PasswordOptions, IgnoreOptions {
+export interface GlobalCliOptions extends PasswordOptions, IgnoredLintRulesOptions {
   readonly engine?: string;
   readonly registryPrefix?: string;
   readonly publishOn?: string;
@@ -38,14 +38,14 @@ export interface GlobalCliOptions extends PasswordOptions, IgnoreOptions {
 export interface CliInvocation {
   readonly command: Command;
   readonly app: Application;
-  readonly out: Output;
+  readonly out: CliOutput;
   readonly operation: OperationContext;
   readonly options: GlobalCliOptions;
   readonly login: Login | undefined;
   /** What the command does with its topology, if that depends on the topology's state. */
-  readonly topologyAction?: TopologyAction;
+  readonly actionToPrecheck?: GuardedTopologyAction;
   /** Names the topology for the advice after a failure, if the user has named only a node. */
-  setAdviceTopology(topology: string): void;
+  setTopologyNameForErrorHints(topologyName: string): void;
   /** Aborted when the command's time is up. */
   readonly timeoutSignal: AbortSignal | undefined;
   /** When the command's time will be up, ms since 1970. */
@@ -56,9 +56,9 @@ export interface CliInvocation {
 export const isConfirmedByYes = ({ options }: CliInvocation): boolean =>
   options.yes === true && !options.dryRun;
 
-export interface CommandTraits {
+export interface CommandRunOptions {
   /** False if topologies that were created elsewhere do not matter: finding them takes time. */
-  readonly discovery?: boolean;
+  readonly discoversTopologies?: boolean;
   /**
    * `exit`: there is nothing to clean up. `wait`: the terminal and Ctrl-C belong to another program. By default, the command
    * cleans up, unless Ctrl-C is pressed again.
@@ -66,7 +66,7 @@ export interface CommandTraits {
   readonly onInterrupt?: 'exit' | 'wait';
 }
 
-export const READ_ONLY_TRAITS: CommandTraits = { onInterrupt: 'exit' };
+export const READ_ONLY_RUN_OPTIONS: CommandRunOptions = { onInterrupt: 'exit' };
 
 /**
  * npm passes on a Ctrl-C that the terminal has already sent to the command. Only a later signal counts as a second
@@ -79,21 +79,21 @@ const FALLBACK_ENGINE_MESSAGE =
 
 /**
  * Runs a command, prints its failure and sets the exit code.
- * @param topology what the command is about, for advice after a failure
+ * @param topologyArg what the command is about, for advice after a failure
  * @param work returns the exit code; nothing and true mean success
  */
 export async function runCliCommand(
   command: Command,
-  topology: string | undefined,
+  topologyArg: string | undefined,
   work: (invocation: CliInvocation) => Promise<unknown>,
-  { discovery = true, onInterrupt }: CommandTraits = {},
+  { discoversTopologies = true, onInterrupt }: CommandRunOptions = {},
 ): Promise<void> {
   const options = command.optsWithGlobals<GlobalCliOptions>();
-  const out = new Output({ json: options.json === true, verbose: options.verbose === true });
+  const out = new CliOutput({ json: options.json === true, verbose: options.verbose === true });
   try {
     setTimeoutScaleFromEnvironment();
   } catch (error) {
-    out.failure(error, topology);
+    out.failure(error, topologyArg);
     process.exitCode = EXIT_USAGE_ERROR;
     return;
   }
@@ -101,8 +101,8 @@ export async function runCliCommand(
   const app = createApplication(
     {
       ...options,
-      discovery,
-      onFallback: () => out.note(FALLBACK_ENGINE_MESSAGE),
+      discoversTopologies,
+      onBuiltInEngineFallback: () => out.note(FALLBACK_ENGINE_MESSAGE),
       notify: (message) => out.note(renderForCli(message)),
     },
     out.log,
@@ -126,7 +126,7 @@ export async function runCliCommand(
     ? AbortSignal.any([interruptController.signal, timeoutSignal])
     : interruptController.signal;
   let lastStep: Text | undefined;
-  let adviceTopology = topology;
+  let topologyNameForErrorHints = topologyArg;
   // The log file's warning that it cannot be written must show without --verbose.
   const logFile = withLogFile({ ...silentLog, warn: (message) => out.note(message) });
   logFile.debug(`version ${version}`);
@@ -136,7 +136,7 @@ export async function runCliCommand(
     out.step(message);
   };
   try {
-    const login = await unlessCancelled(readLogin(options), signal);
+    const login = await raceWithCancellation(readLogin(options), signal);
     if (onInterrupt !== 'wait') out.startHeartbeat();
     const operation = { signal, step, acceptLoss: options.acceptLoss };
     const pendingWork = work({
@@ -148,19 +148,22 @@ export async function runCliCommand(
       login,
       timeoutSignal,
       deadlineAt,
-      topologyAction: topologyActionOf(command),
-      setAdviceTopology: (name) => {
-        adviceTopology = name;
+      actionToPrecheck: topologyActionOf(command),
+      setTopologyNameForErrorHints: (name) => {
+        topologyNameForErrorHints = name;
       },
     });
-    const result = await (onInterrupt === 'exit' ? unlessCancelled(pendingWork, signal) : pendingWork);
+    const result = await (onInterrupt === 'exit' ? raceWithCancellation(pendingWork, signal) : pendingWork);
     process.exitCode = typeof result === 'number' ? result : result === false ? EXIT_FAILED : EXIT_OK;
   } catch (error) {
-    process.exitCode = exitCodeAfter(interruptController.signal);
-    if (!(error instanceof Cancelled)) out.failure(error, adviceTopology);
+    process.exitCode = exitCodeForAbortSignal(interruptController.signal);
+    if (!(error instanceof Cancelled)) out.failure(error, topologyNameForErrorHints);
     else if (timeoutSignal?.aborted) {
       const message = text('“{0}” did not finish in time and was canceled', commandPathOf(command).join(' '));
-      out.failure(new Failure(message, { why: lastStep && renderForCli(lastStep) }), adviceTopology);
+      out.failure(
+        new Failure(message, { why: lastStep && renderForCli(lastStep) }),
+        topologyNameForErrorHints,
+      );
     }
   } finally {
     out.stopHeartbeat();
@@ -170,7 +173,7 @@ export async function runCliCommand(
 }
 
 /** What commands do with their topology. The others show its state, or are possible in any. */
-const ACTION_BY_COMMAND: Readonly<Record<string, TopologyAction>> = {
+const TOPOLOGY_ACTION_BY_COMMAND: Readonly<Record<string, GuardedTopologyAction>> = {
   apply: 'apply',
   verify: 'verify',
   report: 'verify',
@@ -199,9 +202,9 @@ const ACTION_BY_COMMAND: Readonly<Record<string, TopologyAction>> = {
 };
 
 /** What a command is about to do, with the options that it was given. */
-function topologyActionOf(command: Command): TopologyAction {
+function topologyActionOf(command: Command): GuardedTopologyAction {
   const { copyTo, clients, format, dryRun, remove } = command.opts();
-  const topologyAction = ACTION_BY_COMMAND[command.name()] ?? 'inspect';
+  const topologyAction = TOPOLOGY_ACTION_BY_COMMAND[command.name()] ?? 'inspect';
   if (topologyAction === 'apply' && copyTo !== undefined) return 'backUp';
   // Containers reach each other without published ports.
   if (topologyAction === 'connect' && clients === 'containers') return 'inspect';

@@ -37,5 +37,5 @@ export async function withPodTopologies<T>(
   work: (podTopologies: PodTopologies) => Promise<T>,
 ): Promise<T> {
   if (options.complete) throw new Failure(text('{0} is only for topologies in containers', '--complete'));
-  return PodTopologies.use(app, query, operation, work);
+  return PodTopologies.withSurvey(app, query, operation, work);
 }

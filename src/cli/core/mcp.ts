@@ -10,17 +10,17 @@ import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { Command } from 'commander';
 import { contributes } from '../../../package.json';
 import type { AssistantTool } from '../../api/core/tool';
-import { inputSchemaOf, type ToolName } from '../../api/core/tool-inputs';
-import { TOOLS } from '../../api/tools';
+import { type ToolName, toolJsonSchemaOf } from '../../api/core/tool-inputs';
+import { ASSISTANT_TOOLS } from '../../api/tools';
 import type { Application } from '../../core/application';
-import { abridge, errorMessage, Failure } from '../../core/model/failure';
+import { abridgeLongText, errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import { findSession } from '../../core/sessions/lookup';
+import { requireEngineSession } from '../../core/sessions/lookup';
 import type { Confirmation } from '../../topologies/proposal';
-import { failureMessage, translateForCli } from './advice';
+import { failureMessageForApiCallers, translateForCli } from './advice';
 import { runCliCommand } from './invocation';
 import { renderForCli } from './output';
-import { questionLines } from './plans';
+import { confirmationLines } from './plans';
 
 export function addCommands(program: Command): void {
   program
@@ -36,13 +36,13 @@ export function addCommands(program: Command): void {
     );
 }
 
-const isToolName = (name: string): name is ToolName => Object.hasOwn(TOOLS, name);
+const isToolName = (name: string): name is ToolName => Object.hasOwn(ASSISTANT_TOOLS, name);
 
 /** @throws ProtocolError, which the protocol prescribes for an unknown tool */
 function parseToolName(fullName: string): ToolName {
   const name = fullName.replace(/^redisTopology_/, '');
   if (isToolName(name)) return name;
-  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridge(fullName)}`);
+  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridgeLongText(fullName)}`);
 }
 
 /** Whether the user has seen and agreed to the plan. There is no dialog here that could ask. */
@@ -55,9 +55,9 @@ const CONFIRM_FIELD_SCHEMA = {
 /** With the descriptions in the editor's manifest, so that assistants are told the same everywhere. */
 const listTools = (): Tool[] =>
   contributes.languageModelTools.map(({ name, modelDescription }) => {
-    const tool = parseToolName(name);
-    const inputSchema = inputSchemaOf(tool);
-    const needsConfirmation = TOOLS[tool].confirm !== undefined;
+    const toolName = parseToolName(name);
+    const inputSchema = toolJsonSchemaOf(toolName);
+    const needsConfirmation = ASSISTANT_TOOLS[toolName].confirm !== undefined;
     return {
       name,
       description: modelDescription,
@@ -72,7 +72,7 @@ const listTools = (): Tool[] =>
       annotations: {
         readOnlyHint: !needsConfirmation,
         destructiveHint: needsConfirmation,
-        openWorldHint: tool === 'create' || tool === 'apply',
+        openWorldHint: toolName === 'create' || toolName === 'apply',
       },
     };
   });
@@ -105,7 +105,10 @@ function createToolServer(app: Application, runningCalls: Set<Promise<CallToolRe
       // The client may have left; the operation goes on all the same.
       notify({ method: 'notifications/progress', params: progressParams }).catch(() => {});
     };
-    const call = callTool(app, TOOLS[parseToolName(params.name)], params.arguments ?? {}, { signal, step });
+    const call = callTool(app, ASSISTANT_TOOLS[parseToolName(params.name)], params.arguments ?? {}, {
+      signal,
+      step,
+    });
     runningCalls.add(call);
     return call.finally(() => runningCalls.delete(call));
   });
@@ -119,21 +122,24 @@ async function callTool(
   operation: OperationContext,
 ): Promise<CallToolResult> {
   try {
-    if (typeof input.engine === 'string') findSession(app.sessions, input.engine);
-    const isAgreed = confirm === true && tool.hasPlan?.(input);
+    if (typeof input.engine === 'string') requireEngineSession(app.sessions, input.engine);
+    const isPlanConfirmed = confirm === true && tool.hasPendingPlan?.(input);
     // Asking also keeps the plan, so that exactly what was shown is done.
-    const question = isAgreed ? undefined : await tool.confirm?.(app, input);
+    const confirmation = isPlanConfirmed ? undefined : await tool.confirm?.(app, input);
     return textResult(
-      question
-        ? describePlan(question, confirm === true)
+      confirmation
+        ? describePlan(confirmation, confirm === true)
         : await tool.invoke(app, input, {
             operation,
-            decide: async () => 'leave',
+            resolveKeyConflict: async () => 'leave',
             translate: translateForCli,
           }),
     );
   } catch (error) {
-    return textResult(error instanceof Failure ? abridge(failureMessage(error)) : errorMessage(error), true);
+    return textResult(
+      error instanceof Failure ? abridgeLongText(failureMessageForApiCallers(error)) : errorMessage(error),
+      true,
+    );
   }
 }
 
@@ -142,9 +148,9 @@ const textResult = (text: string, isError = false): CallToolResult => ({
   ...(isError && { isError }),
 });
 
-const describePlan = (question: Confirmation, wasConfirmed: boolean): string =>
+const describePlan = (confirmation: Confirmation, wasConfirmed: boolean): string =>
   [
-    ...questionLines(question),
+    ...confirmationLines(confirmation),
     '',
     ...(wasConfirmed
       ? [

@@ -71,17 +71,20 @@ export const addTopologyCommand = (program: Command, example: string, descriptio
   addCommandWithExample(program, example, description).argument('<topology>', 'its name, id, or file');
 
 /** Like {@link addTopologyCommand}, for a command that has a plan. */
-export const addChangingCommand = (program: Command, example: string, description: string): Command =>
-  addTopologyCommand(program, example, description).option(...DRY_RUN_OPTION);
+export const addTopologyCommandWithDryRun = (
+  program: Command,
+  example: string,
+  description: string,
+): Command => addTopologyCommand(program, example, description).option(...DRY_RUN_OPTION);
 
 /** Like {@link addTopologyCommand}, for a command that does no harm to a topology that was not meant. */
-export const addReadingCommand = (program: Command, example: string, description: string): Command =>
+export const addReadOnlyTopologyCommand = (program: Command, example: string, description: string): Command =>
   addCommandWithExample(program, example, description).argument(
     '[topology]',
     'its name, id, or file, or one of its nodes; needed if there are several',
   );
 
-export const isReadingCommand = ({ registeredArguments: [topology] }: Command): boolean =>
+export const isReadOnlyTopologyCommand = ({ registeredArguments: [topology] }: Command): boolean =>
   topology?.required === false;
 
 /** Lets the first argument be a node. Call it before further arguments are added. */
@@ -91,15 +94,19 @@ export function allowNodeAsFirstArgument(command: Command): Command {
   return command;
 }
 
-const preferredChoices = new WeakMap<Option | Argument, readonly string[]>();
+const visibleChoicesByOption = new WeakMap<Option | Argument, readonly string[]>();
 
 /** The choices that the help, errors and completion list. */
 export const visibleChoicesOf = (part: Option | Argument): readonly string[] | undefined =>
-  preferredChoices.get(part) ?? part.argChoices;
+  visibleChoicesByOption.get(part) ?? part.argChoices;
 
 /** Like `choices`, for an option that also accepts older names, without showing them. */
-export function withChoices(option: Option, visible: readonly string[], accepted: readonly string[]): Option {
-  preferredChoices.set(option, visible);
+export function withVisibleAndHiddenChoices(
+  option: Option,
+  visible: readonly string[],
+  accepted: readonly string[],
+): Option {
+  visibleChoicesByOption.set(option, visible);
   return option.choices([...new Set([...accepted, ...visible])]).argParser((input: string) => {
     if (option.argChoices?.includes(input)) return input;
     throw new InvalidArgumentError(`Allowed choices are ${visible.join(', ')}.`);
@@ -118,17 +125,17 @@ export const withStrategyOptions = (command: Command): Command =>
       new Option('--way <n>', 'a strategy by its position').argParser(parseWholeNumber).conflicts('strategy'),
     );
 
-const CARRIED_OPTION_PATTERN =
+const REPEATED_OPTION_PATTERN =
   /^--(?:(complete|ask-password)|(?:engine|user|password-env|password-file)(=.*)?)$/s;
 
 /** The options that are not stored, and without which the next command would not find or reach the same servers. */
-export function optionsToRepeat(args: readonly string[] = process.argv.slice(2)): string[] {
-  const ownArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  return ownArgs.flatMap((arg, i) => {
-    const match = CARRIED_OPTION_PATTERN.exec(arg);
+export function connectionOptionsToRepeat(args: readonly string[] = process.argv.slice(2)): string[] {
+  const argsBeforeSeparator = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  return argsBeforeSeparator.flatMap((arg, i) => {
+    const match = REPEATED_OPTION_PATTERN.exec(arg);
     if (!match) return [];
     const [, flag, value] = match;
-    const optionArgs = ownArgs.slice(i, flag || value ? i + 1 : i + 2);
+    const optionArgs = argsBeforeSeparator.slice(i, flag || value ? i + 1 : i + 2);
     // The next command is pasted without the pipe that supplied the password.
     return optionArgs.join('=') === '--password-file=-' ? ['--ask-password'] : optionArgs;
   });

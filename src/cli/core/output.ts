@@ -1,12 +1,12 @@
 import { alignColumns } from '../../core/document';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { type Log, maskedLog } from '../../core/model/log';
+import { type Log, withSecretsMasked } from '../../core/model/log';
 import { stripControlChars } from '../../core/model/quoting';
 import type { HealthLevel } from '../../core/model/snapshot';
 import { render, type Text } from '../../core/model/text';
 import { failureLines, translateForCli } from './advice';
 import { maskArgumentSecrets } from './without-secrets';
-import { wrapNote } from './wrap-lines';
+import { wrapStderrIfTerminal } from './wrap-lines';
 
 interface OutputOptions {
   /** Whether results are printed as JSON. */
@@ -16,7 +16,7 @@ interface OutputOptions {
 }
 
 /** Keeps the process going when its output can no longer be written. Call it before anything is printed, help included. */
-export function surviveClosedOutput(): void {
+export function handleClosedOutputStreams(): void {
   // The terminal may have been closed. The command still has to clean up.
   process.stderr.on('error', () => {});
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
@@ -35,20 +35,20 @@ const PROGRESS_LINE_INTERVAL_MS = 3000;
 const MAX_SILENCE_DURATION_MS = 15_000;
 
 /** Prints results on standard output, and everything else on standard error. */
-export class Output {
+export class CliOutput {
   /** In a terminal, progress is shown on one line that is written over. */
   readonly #isInteractive = process.stderr.isTTY === true && !process.env.CI;
   #hasProgressLine = false;
   /** The templates of the phases so far. */
-  readonly #phases = new Set<string>();
+  readonly #startedPhaseKeys = new Set<string>();
   /** What `--verbose` has printed in the current phase, if the command has phases. */
   #printedInPhase: Set<string> | undefined;
   #latestStep: Text | undefined;
-  #printedAt = 0;
-  #silenceTimer: NodeJS.Timeout | undefined;
+  #lastPrintedAt = 0;
+  #heartbeatTimer: NodeJS.Timeout | undefined;
   readonly #closeController = new AbortController();
   /** Aborted when nobody reads the results any more. */
-  readonly closed: AbortSignal = this.#closeController.signal;
+  readonly stdoutClosedSignal: AbortSignal = this.#closeController.signal;
 
   constructor(private readonly options: OutputOptions) {
     process.stdout.on('error', () => this.#closeController.abort());
@@ -66,14 +66,14 @@ export class Output {
 
   #print(content: string): void {
     this.clearProgress();
-    this.#printedAt = performance.now();
+    this.#lastPrintedAt = performance.now();
     if (content !== '') process.stdout.write(`${stripControlChars(content)}\n`);
   }
 
   /** Begins a phase of a long command. Where steps are not shown, as in a CI log, each phase gets one line. */
-  phase(message: Text): void {
-    if (this.#phases.has(message.key)) return;
-    this.#phases.add(message.key);
+  beginPhase(message: Text): void {
+    if (this.#startedPhaseKeys.has(message.key)) return;
+    this.#startedPhaseKeys.add(message.key);
     this.#printedInPhase = new Set();
     if (this.#needsProgressLines) this.note(`${STATUS_SYMBOLS.pending} ${renderForCli(message)}`);
   }
@@ -106,10 +106,10 @@ export class Output {
   startHeartbeat(): void {
     if (this.options.json && !this.options.verbose && !this.#isInteractive) return;
     const startedAt = performance.now();
-    this.#printedAt = startedAt;
-    this.#silenceTimer = setInterval(() => {
+    this.#lastPrintedAt = startedAt;
+    this.#heartbeatTimer = setInterval(() => {
       const now = performance.now();
-      if (now - this.#printedAt < MAX_SILENCE_DURATION_MS) return;
+      if (now - this.#lastPrintedAt < MAX_SILENCE_DURATION_MS) return;
       const heartbeat = `Still working after ${Math.round((now - startedAt) / 1000)} s`;
       const line = this.#latestStep ? `${heartbeat}: ${renderForCli(this.#latestStep)}` : heartbeat;
       if (this.#isInteractive && !this.options.verbose) this.#showProgress(line);
@@ -119,7 +119,7 @@ export class Output {
 
   /** Ends {@link startHeartbeat}: the command is done, hands the terminal over, or runs until the user ends it. */
   stopHeartbeat(): void {
-    clearInterval(this.#silenceTimer);
+    clearInterval(this.#heartbeatTimer);
   }
 
   /** Whether progress gets lines of its own. Not with JSON, which scripts may read from both outputs together. */
@@ -134,7 +134,7 @@ export class Output {
   }
 
   #showProgress(content: string): void {
-    this.#printedAt = performance.now();
+    this.#lastPrintedAt = performance.now();
     const line = stripControlChars(maskArgumentSecrets(content)).slice(0, (process.stderr.columns || 80) - 1);
     process.stderr.write(`\r\x1b[K${line}`);
     this.#hasProgressLine = true;
@@ -147,12 +147,12 @@ export class Output {
 
   note(line: string): void {
     // Masked first: a secret that is broken over two lines would not be found.
-    this.#printNote(wrapNote(maskArgumentSecrets(line)));
+    this.#printNote(wrapStderrIfTerminal(maskArgumentSecrets(line)));
   }
 
   #printNote(content: string): void {
     this.clearProgress();
-    this.#printedAt = performance.now();
+    this.#lastPrintedAt = performance.now();
     process.stderr.write(`${stripControlChars(content)}\n`);
   }
 
@@ -160,13 +160,13 @@ export class Output {
     this.note(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}`);
   }
 
-  /** @param topology what the command is about, for the commands that help */
-  failure(error: unknown, topology: string | undefined): void {
-    if (this.options.json) this.result({ error: plainFailure(error) }, '');
-    else this.note(failureLines(error, topology).join('\n'));
+  /** @param topologyName what the command is about, for the commands that help */
+  failure(error: unknown, topologyName: string | undefined): void {
+    if (this.options.json) this.result({ error: failureToJson(error) }, '');
+    else this.note(failureLines(error, topologyName).join('\n'));
   }
 
-  readonly log: Log = maskedLog({
+  readonly log: Log = withSecretsMasked({
     trace() {},
     debug: (message) => this.#printVerbose(message),
     info: (message) => this.#printVerbose(message),
@@ -198,7 +198,7 @@ export const formatTable = (head: readonly string[], rows: readonly (readonly st
 
 export const renderForCli = (message: Text): string => render(message, translateForCli);
 
-function plainFailure(error: unknown) {
+function failureToJson(error: unknown) {
   if (!(error instanceof Failure)) return { what: maskArgumentSecrets(errorMessage(error)) };
   return {
     what: maskArgumentSecrets(renderForCli(error.what)),

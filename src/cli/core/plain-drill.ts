@@ -1,20 +1,24 @@
 import { renderMarkdown } from '../../core/document';
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { drillDocument } from '../../drills/drill/drill-reports';
-import { describeDrillOutcome, longestWaitMs, lostWrites } from '../../drills/drill/drill-result';
+import { drillReportDocument } from '../../drills/drill/drill-reports';
+import { countLostWrites, describeDrillOutcome, longestWaitMs } from '../../drills/drill/drill-result';
 import { adviceForProgram } from '../../drills/programs/advice/program-advice';
-import { programName, programSummary, programVerdict } from '../../drills/programs/program-impact';
+import {
+  programDisplayName,
+  programVerdict,
+  summarizeProgramImpact,
+} from '../../drills/programs/program-impact';
 import type { DrillResult, ProgramResult } from '../library-types';
 import { renderForCli } from './output';
 
 export const programLabel = (program: ProgramImpact): string =>
-  renderForCli(text('{0}', programName(program)));
+  renderForCli(text('{0}', programDisplayName(program)));
 
 /** The omitted fields only serve a program's label and its advice. */
-const publicFields = ({
+const withoutInternalFields = ({
   command: _command,
   builtWith: _builtWith,
   work: _work,
@@ -29,12 +33,15 @@ const publicFields = ({
 }: ProgramImpact) => fields;
 
 /** Converts program impacts to JSON results. */
-export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape): ProgramResult[] =>
+export const toPublicProgramResults = (
+  programs: readonly ProgramImpact[],
+  shape: TopologyShape,
+): ProgramResult[] =>
   programs.map((program) => ({
-    ...publicFields(program),
+    ...withoutInternalFields(program),
     label: programLabel(program),
     verdict: programVerdict(program),
-    summary: renderForCli(programSummary(program)),
+    summary: renderForCli(summarizeProgramImpact(program)),
     lostWrites: program.lostWrites,
     possiblyLostWrites: program.possiblyLostWrites ?? 0,
     hung: program.hung ?? false,
@@ -45,12 +52,12 @@ export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape):
   }));
 
 /** Converts a drill's report to its JSON result. */
-export const plainDrill = (topology: string, report: DrillReport): DrillResult => ({
+export const toPublicDrillResult = (topologyName: string, report: DrillReport): DrillResult => ({
   outcome: renderForCli(describeDrillOutcome(report)),
   recovered: report.trouble === undefined,
   longestOutageMs: longestWaitMs(report.felt),
-  lostWrites: lostWrites(report),
-  programs: plainPrograms(report.programs ?? [], report.shape),
+  lostWrites: countLostWrites(report),
+  programs: toPublicProgramResults(report.programs ?? [], report.shape),
   notes: (report.remarks ?? []).map(renderForCli),
-  report: renderMarkdown(drillDocument(topology, report), renderForCli),
+  report: renderMarkdown(drillReportDocument(topologyName, report), renderForCli),
 });

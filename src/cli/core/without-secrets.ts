@@ -1,5 +1,5 @@
-import { maskRepeatedArguments } from '../../core/model/mask';
+import { maskArgumentsEchoedIn } from '../../core/model/mask';
 
 /** Errors repeat arguments, and end up in the logs of CI jobs. */
 export const maskArgumentSecrets = (message: string): string =>
-  maskRepeatedArguments(message, process.argv.slice(2));
+  maskArgumentsEchoedIn(message, process.argv.slice(2));

@@ -3,10 +3,10 @@ import { displayWidth } from '../../core/document';
 /** What fits a CI log, and most terminals. */
 const MAX_COLUMNS = 100;
 
-type Stream = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'>;
+type TerminalStream = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'>;
 
 /** A pipe has no width. */
-export const outputWidth = (stream: Stream = process.stdout): number =>
+export const outputWidth = (stream: TerminalStream = process.stdout): number =>
   Math.min(MAX_COLUMNS, stream.columns || MAX_COLUMNS);
 
 /** Joins pieces with spaces into lines that fit. A piece that is too long gets a line of its own. */
@@ -38,7 +38,7 @@ const UNBREAKABLE_PATTERN = new RegExp(
 );
 
 /** The words of a line, with each command as one. */
-function piecesOf(line: string): string[] {
+function unbreakablePiecesOf(line: string): string[] {
   const pieces = [''];
   line.split(UNBREAKABLE_PATTERN).forEach((part, i) => {
     const [first = '', ...otherWords] = i % 2 === 1 ? [part] : part.split(' ');
@@ -48,15 +48,17 @@ function piecesOf(line: string): string[] {
   return pieces;
 }
 
-function terminalLines(
+function wrapForTerminal(
   content: string,
   prefix: string,
-  stream: Stream,
+  stream: TerminalStream,
   indent = ' '.repeat(displayWidth(prefix)),
 ): string[] {
   return content
     .split('\n')
-    .flatMap((line, i) => fillLines(piecesOf(line), i === 0 ? prefix : '', indent, outputWidth(stream)));
+    .flatMap((line, i) =>
+      fillLines(unbreakablePiecesOf(line), i === 0 ? prefix : '', indent, outputWidth(stream)),
+    );
 }
 
 /**
@@ -65,18 +67,18 @@ function terminalLines(
  */
 export const wrapText = (content: string, prefix = ''): string[] =>
   process.stdout.isTTY
-    ? terminalLines(content, prefix, process.stdout)
+    ? wrapForTerminal(content, prefix, process.stdout)
     : fillLines(content.split(' '), prefix, ' '.repeat(displayWidth(prefix)));
 
 /** Like {@link wrapText} in a terminal. In a pipe, a sentence stays on one line, where `grep` finds it. */
-export const sentenceLines = (content: string, prefix = ''): string[] =>
+export const wrapIfTerminal = (content: string, prefix = ''): string[] =>
   process.stdout.isTTY ? wrapText(content, prefix) : [prefix + content];
 
 /** Wraps what goes to standard error, if that is a terminal. Indented lines are code or quotations, and stay. */
-export function wrapNote(note: string): string {
+export function wrapStderrIfTerminal(note: string): string {
   if (!process.stderr.isTTY) return note;
   const wrapLine = (line: string): string[] =>
-    /^\s/.test(line) ? [line] : terminalLines(line, '', process.stderr, /^[^\w\s] /.test(line) ? '  ' : '');
+    /^\s/.test(line) ? [line] : wrapForTerminal(line, '', process.stderr, /^[^\w\s] /.test(line) ? '  ' : '');
   return note.split('\n').flatMap(wrapLine).join('\n');
 }
 
@@ -87,13 +89,13 @@ const MIN_COLUMN_WIDTH = 30;
 export function appendSentenceColumn(lines: readonly string[], sentences: readonly string[]): string[] {
   const columnStart = Math.max(...lines.map(displayWidth)) + 2;
   return lines.flatMap((line, i) => {
-    const lead = line + ' '.repeat(columnStart - displayWidth(line));
+    const paddedRow = line + ' '.repeat(columnStart - displayWidth(line));
     const content = sentences[i] ?? '';
     const isCramped =
-      outputWidth() - columnStart < MIN_COLUMN_WIDTH && displayWidth(lead + content) > outputWidth();
+      outputWidth() - columnStart < MIN_COLUMN_WIDTH && displayWidth(paddedRow + content) > outputWidth();
     return process.stdout.isTTY && isCramped
       ? [line, ...wrapText(content, '  ')]
-      : sentenceLines(content, lead);
+      : wrapIfTerminal(content, paddedRow);
   });
 }
 

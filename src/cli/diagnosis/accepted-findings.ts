@@ -1,13 +1,13 @@
 import { stripComments } from 'jsonc-parser';
 import { Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
-import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
+import { assertSupportedEncoding, decodeText } from '../../core/model/util/decode-text';
 import { readSmallFile } from '../../topologies/topology-file/load-topology-file';
 import { MAX_JSON_FILE_BYTES, parseJsonWithComments } from '../../topologies/topology-file/topology-file';
 
-const EXAMPLE = '["KEYS session:*", "FLUSHDB"]';
+const EXAMPLE_ACCEPT_LIST = '["KEYS session:*", "FLUSHDB"]';
 
-const isEntry = (value: unknown): value is string =>
+const isAcceptedFindingEntry = (value: unknown): value is string =>
   typeof value === 'string' && /^\s*[a-z_][\w.-]*(?:\s|$)/i.test(value);
 
 const invalidListFailure = (source: string, next: Text): Failure =>
@@ -15,7 +15,7 @@ const invalidListFailure = (source: string, next: Text): Failure =>
 
 const ENTRY_FORMAT_HINT = text(
   'List each finding by the name that it has in the report, for example {0}.',
-  EXAMPLE,
+  EXAMPLE_ACCEPT_LIST,
 );
 
 /** Reads a JSON list, which may have comments and trailing commas. @throws Failure with line and column */
@@ -24,7 +24,8 @@ export function parseAcceptedFindings(content: string, file: string): string[] {
   if (problem) throw invalidListFailure(file, text('{0} {1}', problem, ENTRY_FORMAT_HINT));
   if (!root) return [];
   const items = root.children ?? [];
-  const invalidNode = root.type === 'array' ? items.find(({ value }) => !isEntry(value)) : root;
+  const invalidNode =
+    root.type === 'array' ? items.find(({ value }) => !isAcceptedFindingEntry(value)) : root;
   if (invalidNode) throw invalidListFailure(file, withPosition(invalidNode.offset, ENTRY_FORMAT_HINT));
   return items.map(({ value }) => String(value).trim());
 }
@@ -34,7 +35,7 @@ export async function loadAcceptedFindings(
   source: string | readonly string[] = [],
 ): Promise<readonly string[]> {
   if (typeof source !== 'string') {
-    if (!Array.isArray(source) || !source.every(isEntry))
+    if (!Array.isArray(source) || !source.every(isAcceptedFindingEntry))
       throw invalidListFailure('“accept”', ENTRY_FORMAT_HINT);
     return source;
   }
@@ -42,6 +43,6 @@ export async function loadAcceptedFindings(
   if (bytes.length > MAX_JSON_FILE_BYTES)
     throw invalidListFailure(source, text('The file is larger than 1 MB. Check that it is the right one.'));
   const content = decodeText(bytes);
-  checkEncoding(stripComments(content), source);
+  assertSupportedEncoding(stripComments(content), source);
   return parseAcceptedFindings(content, source);
 }

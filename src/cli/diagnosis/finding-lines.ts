@@ -3,13 +3,13 @@ import type { Finding } from '../../core/model/rules/rule';
 import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findingName } from '../../diagnosis/repair-plans/finding-name';
-import { findingsToRepair } from '../../diagnosis/repair-plans/repair-rounds';
-import { topologyArgs } from '../core/advice';
+import { findingsRepairedByDefault } from '../../diagnosis/repair-plans/repair-rounds';
+import { topologyArgsForSuggestion } from '../core/advice';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { sentenceLines, wrapText } from '../core/wrap-lines';
+import { wrapIfTerminal, wrapText } from '../core/wrap-lines';
 
 /** Further evidence is in the JSON and in `diagnose`. */
-const MAX_EVIDENCE = { brief: 1, verbose: 3 };
+const MAX_EVIDENCE_LINES = { brief: 1, verbose: 3 };
 
 interface FindingStyle {
   /** Whether to leave out what `--verbose` adds: more evidence, and the details of advice beside a problem. */
@@ -33,33 +33,37 @@ export function findingParagraphs(
   const hasProblem = findings.some(({ severity }) => severity !== 'info');
   const context: RemedyContext = {
     topology,
-    printed: new Set(),
-    coveredIds: new Set(endsWithRepair ? findingsToRepair(findings).map(({ id }) => id) : []),
+    printedRemedies: new Set(),
+    idsCoveredByRepairAll: new Set(
+      endsWithRepair ? findingsRepairedByDefault(findings).map(({ id }) => id) : [],
+    ),
   };
   return groupWithSymptoms(findings, nodes).map(({ causes, symptoms }, index) => {
     const [{ severity, why, commands = [] }] = causes;
     const title = renderForCli(describeFindingGroup(causes, nodes));
-    const heading = sentenceLines(title, `${severity === 'info' ? '•' : STATUS_SYMBOLS[severity]} `);
+    const heading = wrapIfTerminal(title, `${severity === 'info' ? '•' : STATUS_SYMBOLS[severity]} `);
     if (isBrief && hasProblem && severity === 'info' && commands.length === 0) return heading;
     const sharedRepairLines = isBrief ? describeSharedRepair(causes, context) : undefined;
     const remedies = new Set(
       sharedRepairLines ??
-        causes.filter(hasOwnCommands).map((finding) => remedyLines(finding, causes.length > 1, context)),
+        causes
+          .filter(isFirstWithItsCommands)
+          .map((finding) => remedyLines(finding, causes.length > 1, context)),
     );
     const evidence = causes.flatMap((finding) => finding.evidence);
     const explanation = [
       ...wrapText(renderForCli(why), '  '),
       ...evidence
-        .slice(0, isBrief ? MAX_EVIDENCE.brief : MAX_EVIDENCE.verbose)
-        .flatMap(({ node, words }) => sentenceLines(`${node}: ${words}`, '    ')),
+        .slice(0, isBrief ? MAX_EVIDENCE_LINES.brief : MAX_EVIDENCE_LINES.verbose)
+        .flatMap(({ node, words }) => wrapIfTerminal(`${node}: ${words}`, '    ')),
     ];
-    const isCuredAbove = remedies.has(SAME_ADVICE_LINE) && remedies.size === 1;
+    const hasSameAdviceAsAbove = remedies.has(SAME_ADVICE_LINE) && remedies.size === 1;
     return [
       ...(index === 0 && headline.includes(title) ? [] : ['', ...heading]),
-      ...(isBrief && isCuredAbove ? [] : explanation),
+      ...(isBrief && hasSameAdviceAsAbove ? [] : explanation),
       ...remedies,
       ...symptoms.flatMap((similarSymptoms) =>
-        sentenceLines(renderForCli(describeFindingGroup(similarSymptoms, nodes)), '  ↳ '),
+        wrapIfTerminal(renderForCli(describeFindingGroup(similarSymptoms, nodes)), '  ↳ '),
       ),
     ];
   });
@@ -72,31 +76,35 @@ export const findingLines = (
 ): string[] => findingParagraphs(findings, topology, style).flat();
 
 /** Commands that cure several nodes at once are to be pasted once. */
-const hasOwnCommands = ({ commands = [] }: Finding, index: number, findings: readonly Finding[]): boolean =>
+const isFirstWithItsCommands = (
+  { commands = [] }: Finding,
+  index: number,
+  findings: readonly Finding[],
+): boolean =>
   commands.length === 0 ||
   index === findings.findIndex((other) => other.commands?.join() === commands.join());
 
 interface RemedyContext {
   readonly topology: TopologySnapshot;
   /** The commands and the advice of earlier findings. */
-  readonly printed: Set<string>;
+  readonly printedRemedies: Set<string>;
   /** The ids of the findings that need no command of their own. */
-  readonly coveredIds: ReadonlySet<string>;
+  readonly idsCoveredByRepairAll: ReadonlySet<string>;
 }
 
 /** One line for several nodes that get the same repair from the command at the end; otherwise undefined. */
 function describeSharedRepair(
   causes: readonly Finding[],
-  { topology, coveredIds }: RemedyContext,
+  { topology, idsCoveredByRepairAll }: RemedyContext,
 ): string[] | undefined {
   const [action, ...others] = causes.map(({ id, remedy, commands = [] }) =>
-    remedy.kind === 'action' && coveredIds.has(id) && commands.length === 0
+    remedy.kind === 'action' && idsCoveredByRepairAll.has(id) && commands.length === 0
       ? renderForCli(describeRepair(remedy.repair, topology.nodes))
       : undefined,
   );
   if (action === undefined || others.length === 0 || others.some((other) => other !== action))
     return undefined;
-  return [sentenceLines(`Repair: ${action}`, '  ').join('\n')];
+  return [wrapIfTerminal(`Repair: ${action}`, '  ').join('\n')];
 }
 
 const SAME_ADVICE_LINE = '  The advice above applies here too.';
@@ -105,23 +113,24 @@ const SAME_ADVICE_LINE = '  The advice above applies here too.';
 function remedyLines(
   finding: Finding,
   namesNode: boolean,
-  { topology, printed, coveredIds }: RemedyContext,
+  { topology, printedRemedies, idsCoveredByRepairAll }: RemedyContext,
 ): string {
   const { remedy, commands = [] } = finding;
-  if (commands.length > 0 && printed.has(commands.join())) return '  The commands above cure this too.';
-  printed.add(commands.join());
+  if (commands.length > 0 && printedRemedies.has(commands.join()))
+    return '  The commands above cure this too.';
+  printedRemedies.add(commands.join());
   const commandLines = commands.flatMap((command) => command.split('\n')).map((line) => `    ${line}`);
   if (remedy.kind === 'advice') {
     const advice = renderForCli(remedy.text);
-    if (!namesNode && commands.length === 0 && printed.has(advice)) return SAME_ADVICE_LINE;
-    printed.add(advice);
-    return [...sentenceLines(advice, '  '), ...commandLines].join('\n');
+    if (!namesNode && commands.length === 0 && printedRemedies.has(advice)) return SAME_ADVICE_LINE;
+    printedRemedies.add(advice);
+    return [...wrapIfTerminal(advice, '  '), ...commandLines].join('\n');
   }
   const { name, nodes } = topology;
   const nodeSuffix = namesNode ? ` (${nodes.find(({ id }) => finding.nodes.includes(id))?.name})` : '';
   const action = `${renderForCli(describeRepair(remedy.repair, nodes)).replace(/\.$/, '')}${nodeSuffix}`;
-  const lines = coveredIds.has(finding.id)
-    ? sentenceLines(`Repair: ${action} [${findingName(finding)}]`, '  ')
-    : [`  ${action}: redis-topology-lab repair ${topologyArgs(name)} ${findingName(finding)}`];
+  const lines = idsCoveredByRepairAll.has(finding.id)
+    ? wrapIfTerminal(`Repair: ${action} [${findingName(finding)}]`, '  ')
+    : [`  ${action}: redis-topology-lab repair ${topologyArgsForSuggestion(name)} ${findingName(finding)}`];
   return [...lines, ...commandLines].join('\n');
 }

@@ -1,15 +1,15 @@
 /** The output of `repair`: the outcome, what was done, what is left, the patch, and the next command. */
 
 import {
+  describeNextStartCaveat,
   describePatchCaveat,
-  describeStartCaveat,
   describeStepsAfterPatch,
   patchedFileNames,
-  UNCHECKED_WITHOUT_COMPOSE,
+  UNCHECKED_WITHOUT_COMPOSE_MESSAGE,
 } from '../../compose/describe-start';
-import { isFixedByPatch } from '../../compose/fixed-by-patch';
+import { isFindingFixedByPatch } from '../../compose/fixed-by-patch';
 import { conditionLeftByRepair } from '../../core/model/conditions';
-import { isUnsavedRemark } from '../../core/model/config/saving';
+import { isUnsavedConfigRemark } from '../../core/model/config/saving';
 import { formatFailure } from '../../core/model/failure';
 import type { ComposePatch } from '../../core/model/observed/next-start';
 import { quoteShellArg } from '../../core/model/quoting';
@@ -19,40 +19,40 @@ import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import {
-  type FindingPlan,
-  guessedEdits,
+  editsForUnreadNodes,
+  type FindingRepairPlan,
   previewStepsOf,
   type RepairPreview,
   type RepairRequest,
 } from '../../diagnosis/repair/preview-repairs';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import { mergeMessagesByNodes } from '../../diagnosis/repair-plans/merge-by-nodes';
-import { stepLines } from '../../topologies/failover/failover-plan';
-import { hasSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
-import { patchLines, startWarningLines } from '../compose/next-start-lines';
-import { failureLines, nextCommandLines, translateForCli } from '../core/advice';
+import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
+import { hasRepairSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
+import { nextStartWarningLines, patchLines } from '../compose/next-start-lines';
+import { failureLines, suggestedCommandLines, translateForCli } from '../core/advice';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { sentenceLines } from '../core/wrap-lines';
+import { wrapIfTerminal } from '../core/wrap-lines';
 import { findingLines } from './finding-lines';
 
 /** The user's arguments, as far as the next command has to repeat them. */
-export interface RepairCall extends Pick<RepairRequest, 'finding' | 'strategy' | 'ignore'> {
+export interface RepairCallInfo extends Pick<RepairRequest, 'finding' | 'strategy' | 'ignore'> {
   readonly name: string;
   readonly isBrief: boolean;
   /** Whether long plans are shortened. */
-  readonly cutsPlans: boolean;
+  readonly shortensPlans: boolean;
 }
 
 const MAX_BRIEF_STEPS = 6;
 
-const ignoreArgs = ({ ignore = [] }: RepairCall): string[] =>
+const ignoreArgs = ({ ignore = [] }: RepairCallInfo): string[] =>
   ignore.length > 0 ? ['--ignore', ignore.join()] : [];
 
 const outcomeLines = (level: HealthLevel, message: string): string[] =>
-  sentenceLines(message, `${STATUS_SYMBOLS[level]} `);
+  wrapIfTerminal(message, `${STATUS_SYMBOLS[level]} `);
 
 const remarkLines = (remarks: readonly Text[]): string[] =>
-  remarks.flatMap((one) => sentenceLines(renderForCli(one)));
+  remarks.flatMap((one) => wrapIfTerminal(renderForCli(one)));
 
 const joinedRemarkLines = (remarks: readonly Text[], { nodes }: TopologySnapshot): string[] =>
   remarkLines(mergeMessagesByNodes(remarks, (word) => nodes.some(({ name }) => name === word)));
@@ -60,7 +60,7 @@ const joinedRemarkLines = (remarks: readonly Text[], { nodes }: TopologySnapshot
 /** Each cause once, with its nodes. */
 const causeLines = (lead: string, findings: readonly Finding[], { nodes }: TopologySnapshot): string[] =>
   groupSimilarFindings(findings, nodes).flatMap((similarFindings) =>
-    sentenceLines(`${lead}: ${renderForCli(describeFindingGroup(similarFindings, nodes))}`, '  '),
+    wrapIfTerminal(`${lead}: ${renderForCli(describeFindingGroup(similarFindings, nodes))}`, '  '),
   );
 
 const editLines = (edits: readonly Text[]): string[] =>
@@ -69,61 +69,70 @@ const editLines = (edits: readonly Text[]): string[] =>
     : [
         'For the repair to last, change this yourself:',
         // Each begins with the names of nodes or of their services.
-        ...mergeMessagesByNodes(edits, () => true).flatMap((edit) => sentenceLines(renderForCli(edit), '  ')),
+        ...mergeMessagesByNodes(edits, () => true).flatMap((edit) =>
+          wrapIfTerminal(renderForCli(edit), '  '),
+        ),
       ];
 
 /** The findings that a repair has left, or would leave. */
 interface RepairRemainder {
-  readonly call: RepairCall;
+  readonly call: RepairCallInfo;
   readonly files: RepairFileOutcome;
-  readonly examined: TopologySnapshot;
+  readonly examinedTopology: TopologySnapshot;
   readonly remaining: readonly Finding[];
   /** The findings that stay only until the patch takes effect. Their own advice would not help. */
-  readonly awaitingPatch: readonly Finding[];
+  readonly findingsAwaitingPatch: readonly Finding[];
   /** The other findings that remain. */
-  readonly unresolved: readonly Finding[];
+  readonly unresolvedFindings: readonly Finding[];
 }
 
 function remainderOf(
   repair: RepairPreview | RepairOutcome,
-  files: RepairFileOutcome,
-  call: RepairCall,
+  fileOutcome: RepairFileOutcome,
+  call: RepairCallInfo,
 ): RepairRemainder {
   const { remaining, examinedTopology } = repair;
-  const { nextStart, failure } = files;
-  const causes = remaining.filter(
-    (finding) => nextStart?.patch && !failure && isFixedByPatch(finding, nextStart.problems),
+  const { nextStart, failure } = fileOutcome;
+  const causesFixedByPatch = remaining.filter(
+    (finding) => nextStart?.patch && !failure && isFindingFixedByPatch(finding, nextStart.problems),
   );
   const awaitingPatch = remaining.filter((one) =>
-    causes.some(({ id }) => id === one.id || id === one.causedBy),
+    causesFixedByPatch.some(({ id }) => id === one.id || id === one.causedBy),
   );
   const unresolved = remaining.filter((finding) => !awaitingPatch.includes(finding));
-  return { call, files, examined: examinedTopology, remaining, awaitingPatch, unresolved };
+  return {
+    call,
+    files: fileOutcome,
+    examinedTopology,
+    remaining,
+    findingsAwaitingPatch: awaitingPatch,
+    unresolvedFindings: unresolved,
+  };
 }
 
 /**
  * The outcome if nothing was repaired on the running servers.
  * @param result of the attempt, which may have changed them; undefined for a plan
  */
-function unrepairedOutcome(
-  { files, remaining, awaitingPatch, unresolved }: RepairRemainder,
+function unrepairedHeadlineLines(
+  { files: fileOutcome, remaining, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
   result?: RepairOutcome,
 ): string[] {
   const attemptSummary = result?.summary;
-  const { nextStart, writtenPatch, isDone } = files;
+  const { nextStart, writtenPatch, areFilesFixed } = fileOutcome;
   if (writtenPatch) {
     const changedMessage = `Changed ${patchedFileNames(writtenPatch)}`;
-    if (!isDone) return outcomeLines('warning', `${changedMessage}, but problems remain.`);
-    if (unresolved.length > 0)
+    if (!areFilesFixed) return outcomeLines('warning', `${changedMessage}, but problems remain.`);
+    if (unresolvedFindings.length > 0)
       return outcomeLines(
         'warning',
         `${changedMessage}. Check again once that has taken effect: the running servers still have the problems below.`,
       );
     const effect =
-      awaitingPatch.length > 0
+      findingsAwaitingPatch.length > 0
         ? ', which removes the cause. The running servers keep the problem until it takes effect'
         : '';
-    const isOk = result ? hasSucceeded(result, files) : remaining.length === 0;
+    const isOk = result ? hasRepairSucceeded(result, fileOutcome) : remaining.length === 0;
     return outcomeLines(isOk ? 'ok' : 'warning', `${changedMessage}${effect}.`);
   }
   if (remaining.length === 0)
@@ -132,34 +141,35 @@ function unrepairedOutcome(
         ? 'The running servers need no repair, but their files do.'
         : 'There is nothing to repair.',
     ];
-  if (!nextStart?.patch || files.failure)
+  if (!nextStart?.patch || fileOutcome.failure)
     return outcomeLines(
       'error',
       attemptSummary ? renderForCli(attemptSummary) : 'This cannot be repaired automatically:',
     );
-  const effect = unresolved.length > 0 ? 'solve part of this' : 'remove the cause';
+  const effect = unresolvedFindings.length > 0 ? 'solve part of this' : 'remove the cause';
   const offer = `A patch for ${patchedFileNames(nextStart.patch)} would ${effect}.`;
   return attemptSummary
     ? outcomeLines('error', `${renderForCli(attemptSummary)}. ${offer}`)
-    : sentenceLines(`${offer} Nothing has been changed.`);
+    : wrapIfTerminal(`${offer} Nothing has been changed.`);
 }
 
-function fileLines({ files, call: { isBrief } }: RepairRemainder): string[] {
-  const { nextStart, writtenPatch, failure, shouldWrite } = files;
+function composeFileLines({ files: fileOutcome, call: { isBrief } }: RepairRemainder): string[] {
+  const { nextStart, writtenPatch, failure, shouldWrite } = fileOutcome;
   if (!nextStart) return shouldWrite ? ['No patch was applied: these containers name no Compose file.'] : [];
   if (writtenPatch) {
     // What Compose has not checked is said with the command that applies the patch.
     const notChecked = writtenPatch.result.notChecked.filter(
-      ({ key }) => !isBrief || key !== UNCHECKED_WITHOUT_COMPOSE.key,
+      ({ key }) => !isBrief || key !== UNCHECKED_WITHOUT_COMPOSE_MESSAGE.key,
     );
     return [
-      ...startWarningLines({ ...nextStart, ...writtenPatch.result, notChecked }, isBrief),
+      ...nextStartWarningLines({ ...nextStart, ...writtenPatch.result, notChecked }, isBrief),
       ...patchLines(writtenPatch),
     ];
   }
   const { patch } = nextStart;
-  const warnings = startWarningLines(nextStart, isBrief);
-  if (!patch) return [...warnings, ...(shouldWrite && files.isDone ? ['The files need no patch.'] : [])];
+  const warnings = nextStartWarningLines(nextStart, isBrief);
+  if (!patch)
+    return [...warnings, ...(shouldWrite && fileOutcome.areFilesFixed ? ['The files need no patch.'] : [])];
   return [
     ...warnings,
     ...patchLines(patch),
@@ -169,26 +179,30 @@ function fileLines({ files, call: { isBrief } }: RepairRemainder): string[] {
   ];
 }
 
-function fixedLines({
-  awaitingPatch,
+function fixedByPatchLines({
+  findingsAwaitingPatch,
   files: { nextStart, writtenPatch },
-  examined,
+  examinedTopology,
 }: RepairRemainder): string[] {
-  if (!writtenPatch) return causeLines('The patch would fix', withoutSymptoms(awaitingPatch), examined);
-  const fixed = nextStart?.problems.filter(({ isPatched }) => isPatched) ?? [];
-  return fixed.flatMap(({ what }) => sentenceLines(`Fixed in the files: ${renderForCli(what)}`, '  '));
+  if (!writtenPatch)
+    return causeLines('The patch would fix', withoutSymptoms(findingsAwaitingPatch), examinedTopology);
+  const patchedProblems = nextStart?.problems.filter(({ isPatched }) => isPatched) ?? [];
+  return patchedProblems.flatMap(({ what }) =>
+    wrapIfTerminal(`Fixed in the files: ${renderForCli(what)}`, '  '),
+  );
 }
 
 /** Ends with the command that makes a patch take effect only if that deletes no data. */
 function patchEffectLines(patch: ComposePatch): string[] {
   const steps = patch.review?.steps ?? [];
   const [step, secondStep] = steps;
-  const deletesData = patch.backups?.length || (step && step.emptied.length + step.atRisk.length > 0);
+  const deletesData =
+    patch.backups?.length || (step && step.emptiedServices.length + step.nodesAtRiskOfDataLoss.length > 0);
   if (!step || secondStep || deletesData || patch.result.problems.some(({ losesData }) => losesData))
     return ['', renderForCli(describeStepsAfterPatch(patch))];
   return [
     '',
-    ...sentenceLines(renderForCli(describeStepsAfterPatch(patch, 'below'))),
+    ...wrapIfTerminal(renderForCli(describeStepsAfterPatch(patch, 'below'))),
     ...step.commands.map((command) => `  ${command}`),
   ];
 }
@@ -198,55 +212,59 @@ function patchEffectLines(patch: ComposePatch): string[] {
  * @param hasFindings whether the result tells of any, which then include the nodes that have crashed
  */
 function describeLeftoverState(
-  { examined, call }: RepairRemainder,
+  { examinedTopology, call }: RepairRemainder,
   hasFindings: boolean,
 ): { lines: string[]; next: string[] } {
-  const state = conditionLeftByRepair(examined);
-  if (!state || (hasFindings && state.remedies.includes('openDashboard'))) return { lines: [], next: [] };
-  const [sentence = '', command] = failureLines(state, call.name);
+  const leftoverCondition = conditionLeftByRepair(examinedTopology);
+  if (!leftoverCondition || (hasFindings && leftoverCondition.remedies.includes('openDashboard')))
+    return { lines: [], next: [] };
+  const [sentence = '', command] = failureLines(leftoverCondition, call.name);
   return {
-    lines: outcomeLines('warning', command ? renderForCli(state.what) : sentence),
+    lines: outcomeLines('warning', command ? renderForCli(leftoverCondition.what) : sentence),
     next: command ? ['', command] : [],
   };
 }
 
 /** The last lines, if no plan is waiting for --yes. */
 function closingLines(remainder: RepairRemainder): string[] {
-  const { files, remaining, call } = remainder;
-  const { nextStart, writtenPatch, failure } = files;
-  const state = describeLeftoverState(remainder, remaining.length > 0);
-  if (writtenPatch) return [...state.lines, ...patchEffectLines(writtenPatch)];
+  const { files: fileOutcome, remaining, call } = remainder;
+  const { nextStart, writtenPatch, failure } = fileOutcome;
+  const leftover = describeLeftoverState(remainder, remaining.length > 0);
+  if (writtenPatch) return [...leftover.lines, ...patchEffectLines(writtenPatch)];
   if (nextStart?.patch && !failure)
     return [
-      ...state.lines,
-      ...nextCommandLines('To apply it', 'repair', call.name, ...ignoreArgs(call), '--write'),
+      ...leftover.lines,
+      ...suggestedCommandLines('To apply it', 'repair', call.name, ...ignoreArgs(call), '--write'),
     ];
   const checkAgainLines =
-    remaining.length > 0 ? nextCommandLines('Afterwards, check again', 'status', call.name) : [];
-  return [...state.lines, ...(state.next.length > 0 ? state.next : checkAgainLines)];
+    remaining.length > 0 ? suggestedCommandLines('Afterwards, check again', 'status', call.name) : [];
+  return [...leftover.lines, ...(leftover.next.length > 0 ? leftover.next : checkAgainLines)];
 }
 
-const unresolvedLines = ({ unresolved, examined, call: { name, isBrief } }: RepairRemainder): string[] =>
-  findingLines(unresolved, { ...examined, name }, { isBrief });
+const unresolvedLines = ({
+  unresolvedFindings,
+  examinedTopology,
+  call: { name, isBrief },
+}: RepairRemainder): string[] => findingLines(unresolvedFindings, { ...examinedTopology, name }, { isBrief });
 
 /** The plans for one cause on several nodes, as one. */
 function findingPlanLines(
-  similarPlans: readonly FindingPlan[],
+  similarPlans: readonly FindingRepairPlan[],
   title: Text,
-  { examined, call }: RepairRemainder,
+  { examinedTopology, call }: RepairRemainder,
 ): string[] {
-  const steps = stepLines(similarPlans.flatMap(({ plan }) => previewStepsOf(plan))).map(
+  const steps = describeFailoverSteps(similarPlans.flatMap(({ plan }) => previewStepsOf(plan))).map(
     (line) => `  ${renderForCli(line)}`,
   );
   const hiddenSteps =
-    call.cutsPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
+    call.shortensPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
   const strategies = similarPlans.flatMap((one) => one.strategies);
   return [
     '',
     ...remarkLines([title]),
     ...joinedRemarkLines(
       similarPlans.flatMap(({ plan }) => plan.costs),
-      examined,
+      examinedTopology,
     ),
     ...steps,
     ...(hiddenSteps.length > 0 ? [`  … and ${hiddenSteps.length} more lines (--verbose lists them)`] : []),
@@ -255,10 +273,10 @@ function findingPlanLines(
   ];
 }
 
-const losesData = ({ plan }: FindingPlan): boolean => plan.losses !== undefined;
+const losesData = ({ plan }: FindingRepairPlan): boolean => plan.losses !== undefined;
 
 function allPlanLines({ plans }: RepairPreview, remainder: RepairRemainder): string[] {
-  const { nodes } = remainder.examined;
+  const { nodes } = remainder.examinedTopology;
   return groupBy(plans, losesData).flatMap((planGroup) =>
     groupSimilarFindings(
       planGroup.map(({ finding }) => finding),
@@ -273,110 +291,124 @@ function allPlanLines({ plans }: RepairPreview, remainder: RepairRemainder): str
 /** The command that carries out the plans. It accepts a loss only if it would do nothing otherwise. */
 function confirmCommandLines(
   { plans, nextStart }: RepairPreview,
-  { files, call }: RepairRemainder,
+  { files: fileOutcome, call }: RepairRemainder,
 ): string[] {
-  const needsLoss = plans.every(losesData);
+  const needsAcceptLoss = plans.every(losesData);
   const options = [
     ...(call.finding === undefined ? [] : [quoteShellArg(call.finding)]),
     ...(typeof call.strategy === 'number' ? ['--way', `${call.strategy}`] : []),
     ...(typeof call.strategy === 'string' ? ['--strategy', quoteShellArg(call.strategy)] : []),
     ...ignoreArgs(call),
     '--yes',
-    ...(nextStart?.patch && !files.writtenPatch ? ['--write'] : []),
-    ...(needsLoss ? ['--accept-loss'] : []),
+    ...(nextStart?.patch && !fileOutcome.writtenPatch ? ['--write'] : []),
+    ...(needsAcceptLoss ? ['--accept-loss'] : []),
   ];
-  const lead = needsLoss
+  const lead = needsAcceptLoss
     ? 'To do it, and accept the loss'
     : plans.some(losesData)
       ? 'To do the rest'
       : 'To do it';
-  const [blankLine = '', ...command] = nextCommandLines(lead, 'repair', call.name, ...options);
+  const [blankLine = '', ...command] = suggestedCommandLines(lead, 'repair', call.name, ...options);
   const followUpNote =
     'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.';
-  return [blankLine, ...(call.finding === undefined ? sentenceLines(followUpNote) : []), ...command];
+  return [blankLine, ...(call.finding === undefined ? wrapIfTerminal(followUpNote) : []), ...command];
 }
 
 /** For a repair that has only been planned. The files may have been patched, if the servers need nothing first. */
 export function repairPreviewLines(
   preview: RepairPreview,
-  files: RepairFileOutcome,
-  call: RepairCall,
+  fileOutcome: RepairFileOutcome,
+  call: RepairCallInfo,
 ): string[] {
   const { plans, remarks, nextStart } = preview;
-  const remainder = remainderOf(preview, files, call);
-  const { unresolved } = remainder;
-  const fixed = fixedLines(remainder);
-  const rest = [
-    ...(unresolved.length > 0 && plans.length > 0 ? ['', 'This cannot be repaired automatically:'] : []),
+  const remainder = remainderOf(preview, fileOutcome, call);
+  const { unresolvedFindings } = remainder;
+  const patchFixLines = fixedByPatchLines(remainder);
+  const remainingLines = [
+    ...(unresolvedFindings.length > 0 && plans.length > 0
+      ? ['', 'This cannot be repaired automatically:']
+      : []),
     ...unresolvedLines(remainder).slice(plans.length > 0 ? 1 : 0),
     ...remarkLines(remarks),
-    ...fileLines(remainder),
+    ...composeFileLines(remainder),
   ];
   if (plans.length === 0)
-    return [...unrepairedOutcome(remainder), ...fixed, ...rest, ...closingLines(remainder)];
+    return [
+      ...unrepairedHeadlineLines(remainder),
+      ...patchFixLines,
+      ...remainingLines,
+      ...closingLines(remainder),
+    ];
   const startsNodes = plans.some(({ plan }) =>
     plan.steps.some(({ kind }) => ['start', 'rebuild', 'finishCreation'].includes(kind)),
   );
   return [
-    files.writtenPatch
-      ? `Changed ${patchedFileNames(files.writtenPatch)}. The running servers have not been changed, but can be repaired:`
-      : `${unresolved.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
-    ...fixed,
+    fileOutcome.writtenPatch
+      ? `Changed ${patchedFileNames(fileOutcome.writtenPatch)}. The running servers have not been changed, but can be repaired:`
+      : `${unresolvedFindings.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
+    ...patchFixLines,
     ...allPlanLines(preview, remainder),
-    ...rest,
-    ...editLines(guessedEdits(plans, nextStart)),
+    ...remainingLines,
+    ...editLines(editsForUnreadNodes(plans, nextStart)),
     ...(startsNodes ? [] : describeLeftoverState(remainder, true).lines),
-    ...(files.writtenPatch ? ['', renderForCli(describeStepsAfterPatch(files.writtenPatch))] : []),
+    ...(fileOutcome.writtenPatch
+      ? ['', renderForCli(describeStepsAfterPatch(fileOutcome.writtenPatch))]
+      : []),
     ...confirmCommandLines(preview, remainder),
   ];
 }
 
-function repairedOutcome(
-  { files, call, awaitingPatch, unresolved }: RepairRemainder,
+function repairedHeadlineLines(
+  { files: fileOutcome, call, findingsAwaitingPatch, unresolvedFindings }: RepairRemainder,
   result: RepairOutcome,
 ): string[] {
   const { resolved, summary, needsEdits } = result;
-  const { nextStart, writtenPatch } = files;
+  const { nextStart, writtenPatch } = fileOutcome;
   const subject = call.finding === undefined ? 'the running servers' : 'this finding';
   const headline = `Repaired ${subject}${writtenPatch ? `, and changed ${patchedFileNames(writtenPatch)}` : ''}`;
-  if (!resolved && writtenPatch && awaitingPatch.length > 0 && unresolved.length === 0)
+  if (!resolved && writtenPatch && findingsAwaitingPatch.length > 0 && unresolvedFindings.length === 0)
     return outcomeLines(
       'warning',
       `Repaired some problems, and changed ${patchedFileNames(writtenPatch)}, which removes the cause of the others once it takes effect.`,
     );
   if (!resolved) return outcomeLines('error', `${renderForCli(summary)}.`);
-  const caveat = describeStartCaveat(
+  const caveat = describeNextStartCaveat(
     writtenPatch && nextStart ? { ...nextStart, ...writtenPatch.result } : nextStart,
   );
   if (caveat) return outcomeLines('warning', `${headline}, but ${renderForCli(caveat)}.`);
-  return outcomeLines(hasSucceeded(result, files) && !needsEdits ? 'ok' : 'warning', `${headline}.`);
+  return outcomeLines(
+    hasRepairSucceeded(result, fileOutcome) && !needsEdits ? 'ok' : 'warning',
+    `${headline}.`,
+  );
 }
 
 /** For a repair that has run. */
 export function repairResultLines(
   result: RepairOutcome,
-  files: RepairFileOutcome,
-  call: RepairCall,
+  fileOutcome: RepairFileOutcome,
+  call: RepairCallInfo,
 ): string[] {
   const { examinedTopology, unchecked, remarks, edits, isPatchRevised } = result;
   const repaired = result.repaired.map(({ finding }) => finding);
   const causes = call.isBrief ? withoutSymptoms(repaired) : repaired;
-  const remainder = remainderOf(result, files, call);
-  const isSavedInFiles = call.isBrief && files.writtenPatch && files.isDone;
+  const remainder = remainderOf(result, fileOutcome, call);
+  const isSavedInFiles = call.isBrief && fileOutcome.writtenPatch && fileOutcome.areFilesFixed;
   return [
-    ...(repaired.length > 0 ? repairedOutcome(remainder, result) : unrepairedOutcome(remainder, result)),
+    ...(repaired.length > 0
+      ? repairedHeadlineLines(remainder, result)
+      : unrepairedHeadlineLines(remainder, result)),
     ...causeLines('Repaired', causes, examinedTopology),
-    ...fixedLines(remainder),
+    ...fixedByPatchLines(remainder),
     ...unresolvedLines(remainder),
     ...remarkLines(unchecked),
     ...joinedRemarkLines(
-      remarks.filter((remark) => !(isSavedInFiles && isUnsavedRemark(remark))),
+      remarks.filter((remark) => !(isSavedInFiles && isUnsavedConfigRemark(remark))),
       examinedTopology,
     ),
-    ...(isPatchRevised && files.nextStart?.patch
-      ? sentenceLines('The repair has changed what the files need, so the patch differs from its preview.')
+    ...(isPatchRevised && fileOutcome.nextStart?.patch
+      ? wrapIfTerminal('The repair has changed what the files need, so the patch differs from its preview.')
       : []),
-    ...fileLines(remainder),
+    ...composeFileLines(remainder),
     ...editLines(edits),
     ...closingLines(remainder),
   ];

@@ -1,44 +1,49 @@
 import type { Command } from 'commander';
-import { plainConditions, plainFinding, plainGaps, plainRepair } from '../../api/core/plain-topology';
+import {
+  toPublicCheckGaps,
+  toPublicFailoverConditions,
+  toPublicFinding,
+  toPublicRepairResult,
+} from '../../api/core/plain-topology';
 import { conditionLeftByRepair } from '../../core/model/conditions';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
-import { describeGaps } from '../../diagnosis/findings/inputs';
+import { describeCheckGaps } from '../../diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import {
-  guessedEdits,
+  editsForUnreadNodes,
   planRepairs,
   previewStepsOf,
   type RepairPreview,
 } from '../../diagnosis/repair/preview-repairs';
 import { type RepairOutcome, repairTopology } from '../../diagnosis/repair/repair';
 import { checksFromDiagnosis } from '../../diagnosis/watch/watch-address';
-import { stepLines } from '../../topologies/failover/failover-plan';
-import { applyRepairToFiles, hasSucceeded } from '../compose/file-outcome';
-import { ignoreOption } from '../compose/rule-option';
+import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
+import { applyRepairToComposeFiles, hasRepairSucceeded } from '../compose/file-outcome';
+import { createIgnoreRuleOption } from '../compose/rule-option';
 import { STOP_SERVERS_OPTION } from '../compose/stop-option';
 import { failureLines, translateForCli } from '../core/advice';
-import type { IgnoreOptions } from '../core/arguments/ignore-options';
-import { runCliCommandOnTopology, topologyCommandHandler, withUrlOptions } from '../core/find-topology';
+import type { IgnoredLintRulesOptions } from '../core/arguments/ignore-options';
+import { createTopologyCommandAction, runCliCommandOnTopology, withUrlOptions } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
 import {
   ACCEPT_LOSS_OPTION,
-  addChangingCommand,
-  addReadingCommand,
+  addReadOnlyTopologyCommand,
+  addTopologyCommandWithDryRun,
   type StrategyOptions,
   withStrategyOptions,
   YES_OPTION,
 } from '../core/options';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { failoverConditionLines } from '../topologies/failover-lines';
-import { type RepairCall, repairPreviewLines, repairResultLines } from './repair-lines';
+import { type RepairCallInfo, repairPreviewLines, repairResultLines } from './repair-lines';
 
 export function addCommands(program: Command): void {
   withUrlOptions(
-    addReadingCommand(
+    addReadOnlyTopologyCommand(
       program,
       'verify shop',
       'check that a topology works; the exit code is 1 if a check fails',
@@ -46,10 +51,10 @@ export function addCommands(program: Command): void {
   )
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action(topologyCommandHandler(runVerify));
+    .action(createTopologyCommandAction(runVerify));
 
   withStrategyOptions(
-    addChangingCommand(
+    addTopologyCommandWithDryRun(
       program,
       'repair shop --yes',
       'repair what “status” found; the exit code is 1 if problems remain',
@@ -59,7 +64,7 @@ export function addCommands(program: Command): void {
     .option(...YES_OPTION)
     .option('--write', 'apply the patch to the files of a Compose project, so that the repair outlasts “up”')
     .option(...STOP_SERVERS_OPTION)
-    .addOption(ignoreOption())
+    .addOption(createIgnoreRuleOption())
     .option(...ACCEPT_LOSS_OPTION)
     .action((name: string, finding: string | undefined, options: RepairOptions, command: Command) =>
       runCliCommandOnTopology(command, name, async (invocation, { id }) => {
@@ -71,7 +76,7 @@ export function addCommands(program: Command): void {
           ignore: options.ignore,
         };
         const { dryRun, verbose } = invocation.options;
-        const call = { ...request, name, isBrief: !verbose, cutsPlans: !verbose && !dryRun };
+        const call = { ...request, name, isBrief: !verbose, shortensPlans: !verbose && !dryRun };
         return isConfirmedByYes(invocation)
           ? printRepairResult(invocation, call, await repairTopology(app, id, request, operation))
           : printRepairPreview(invocation, call, await planRepairs(app, id, request));
@@ -83,17 +88,17 @@ export function addCommands(program: Command): void {
 async function runVerify(
   { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
-  { write: writes = topology.origin === 'created' }: { readonly write?: boolean },
+  { write: writesTestKeys = topology.origin === 'created' }: { readonly write?: boolean },
 ): Promise<boolean> {
   const isReadOnlyTopology = isReadOnly(topology);
-  if (isReadOnlyTopology && writes) throw readOnlyFailure(text('Use {0}.', '--no-write'));
+  if (isReadOnlyTopology && writesTestKeys) throw readOnlyFailure(text('Use {0}.', '--no-write'));
   const diagnosis = isReadOnlyTopology
     ? await diagnoseTopology(app, topology.id, operation.signal)
     : undefined;
   const { checks, conditions = [] } = diagnosis
     ? { checks: checksFromDiagnosis(diagnosis), conditions: diagnosis.conditions }
-    : await verifyAndDiagnose(app, topology, writes, operation);
-  const gaps = diagnosis?.gaps ?? [];
+    : await verifyAndDiagnose(app, topology, writesTestKeys, operation);
+  const gaps = diagnosis?.uncheckedInputs ?? [];
   const passed = checks.every(({ outcome }) => outcome === 'passed');
   const lines = checks.flatMap(({ what, outcome, evidence }) =>
     outcome === 'passed'
@@ -101,18 +106,18 @@ async function runVerify(
       : [`${STATUS_SYMBOLS.error} ${renderForCli(what)}`, ...evidence.map((line) => `    ${line}`)],
   );
   const notChecked = [
-    ...(writes
+    ...(writesTestKeys
       ? []
       : [`Writes were not checked.${isReadOnlyTopology ? '' : ' To check them, add --write.'}`]),
-    ...[describeGaps(gaps) ?? []].flat().map(renderForCli),
+    ...[describeCheckGaps(gaps) ?? []].flat().map(renderForCli),
   ];
   out.result(
     {
       passed,
-      writes,
+      writes: writesTestKeys,
       checks: checks.map(({ what, outcome, evidence }) => ({ what: renderForCli(what), outcome, evidence })),
-      notChecked: diagnosis && plainGaps(gaps, translateForCli),
-      failoverConditions: plainConditions(conditions, translateForCli),
+      notChecked: diagnosis && toPublicCheckGaps(gaps, translateForCli),
+      failoverConditions: toPublicFailoverConditions(conditions, translateForCli),
     },
     [
       ...lines,
@@ -123,18 +128,18 @@ async function runVerify(
   return passed;
 }
 
-interface RepairOptions extends StrategyOptions, IgnoreOptions {
+interface RepairOptions extends StrategyOptions, IgnoredLintRulesOptions {
   readonly write?: true;
 }
 
-const writesFiles = ({ command, options }: CliInvocation): boolean =>
+const shouldWriteFiles = ({ command, options }: CliInvocation): boolean =>
   command.opts<RepairOptions>().write === true && !options.dryRun;
 
 /** JSON has no field for what the text says about stopped nodes and unfinished topologies. */
 function warnOfLeftoverState(
   { out, options }: CliInvocation,
   topology: TopologySnapshot,
-  { name }: RepairCall,
+  { name }: RepairCallInfo,
 ): void {
   const state = options.json && conditionLeftByRepair(topology);
   if (state) out.note(`${STATUS_SYMBOLS.warning} ${failureLines(state, name).join('\n')}`);
@@ -143,46 +148,51 @@ function warnOfLeftoverState(
 /** @returns false if nothing can be done about a problem, or if the files were to be changed and one is left */
 async function printRepairPreview(
   invocation: CliInvocation,
-  call: RepairCall,
+  call: RepairCallInfo,
   preview: RepairPreview,
 ): Promise<boolean> {
-  const shouldWrite = writesFiles(invocation);
+  const shouldWrite = shouldWriteFiles(invocation);
   const { plans, remaining, examinedTopology, nextStart } = preview;
-  const toPlainFinding = (finding: Finding) => plainFinding(finding, examinedTopology.nodes, translateForCli);
+  const findingToJson = (finding: Finding) =>
+    toPublicFinding(finding, examinedTopology.nodes, translateForCli);
   // The servers come first: their repair backs up what the patch would let them overwrite.
   const mustRepairServersFirst = plans.some(({ finding }) => finding.severity !== 'info');
-  const files = await applyRepairToFiles(invocation, nextStart, shouldWrite && !mustRepairServersFirst);
-  const plainPlans = plans.map((findingPlan) => ({
-    finding: toPlainFinding(findingPlan.finding),
+  const files = await applyRepairToComposeFiles(
+    invocation,
+    nextStart,
+    shouldWrite && !mustRepairServersFirst,
+  );
+  const plansJson = plans.map((findingPlan) => ({
+    finding: findingToJson(findingPlan.finding),
     plan: [
       ...findingPlan.plan.costs.map(renderForCli),
-      ...stepLines(previewStepsOf(findingPlan.plan)).map((line) => `  ${renderForCli(line)}`),
+      ...describeFailoverSteps(previewStepsOf(findingPlan.plan)).map((line) => `  ${renderForCli(line)}`),
     ],
     strategies: findingPlan.strategies.map(({ name, label }) => ({ name, label: renderForCli(label) })),
-    edits: [...(nextStart?.edits ?? []), ...guessedEdits([findingPlan], nextStart)].map(renderForCli),
+    edits: [...(nextStart?.edits ?? []), ...editsForUnreadNodes([findingPlan], nextStart)].map(renderForCli),
     ...files.data,
   }));
   warnOfLeftoverState(invocation, examinedTopology, call);
   invocation.out.result(
-    plans.length > 0 ? plainPlans : { repaired: [], remaining: remaining.map(toPlainFinding), ...files.data },
+    plans.length > 0 ? plansJson : { repaired: [], remaining: remaining.map(findingToJson), ...files.data },
     repairPreviewLines(preview, files, call),
   );
-  const hasNoCure = plans.length === 0 && !nextStart?.patch;
-  if (hasNoCure && remaining.some(({ severity }) => severity !== 'info')) return false;
-  return !shouldWrite || (!mustRepairServersFirst && files.isDone && remaining.length === 0);
+  const hasNoRepair = plans.length === 0 && !nextStart?.patch;
+  if (hasNoRepair && remaining.some(({ severity }) => severity !== 'info')) return false;
+  return !shouldWrite || (!mustRepairServersFirst && files.areFilesFixed && remaining.length === 0);
 }
 
 /** @returns whether no problem is left, in the files too if they were to be changed */
 async function printRepairResult(
   invocation: CliInvocation,
-  call: RepairCall,
+  call: RepairCallInfo,
   result: RepairOutcome,
 ): Promise<boolean> {
-  const files = await applyRepairToFiles(invocation, result.nextStart, writesFiles(invocation));
+  const files = await applyRepairToComposeFiles(invocation, result.nextStart, shouldWriteFiles(invocation));
   warnOfLeftoverState(invocation, result.examinedTopology, call);
   invocation.out.result(
-    { ...plainRepair(result, translateForCli), ...files.data },
+    { ...toPublicRepairResult(result, translateForCli), ...files.data },
     repairResultLines(result, files, call),
   );
-  return hasSucceeded(result, files);
+  return hasRepairSucceeded(result, files);
 }

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { renderMarkdown } from '../../core/document';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
+import { explainTopology, verifyAndReportTopology } from '../../diagnosis/reports/report';
 import { writeTextFile } from '../core/files';
-import { topologyCommandHandler } from '../core/find-topology';
-import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
-import { addReadingCommand } from '../core/options';
+import { createTopologyCommandAction } from '../core/find-topology';
+import { type CliInvocation, READ_ONLY_RUN_OPTIONS } from '../core/invocation';
+import { addReadOnlyTopologyCommand } from '../core/options';
 import { renderForCli } from '../core/output';
 
 interface ReportOptions {
@@ -14,13 +14,13 @@ interface ReportOptions {
 }
 
 export function addCommands(program: Command): void {
-  addReadingCommand(
+  addReadOnlyTopologyCommand(
     program,
     'explain shop',
     'show how a topology was built: its configuration, and the commands that connect it',
-  ).action(topologyCommandHandler(runExplain, READ_ONLY_TRAITS));
+  ).action(createTopologyCommandAction(runExplain, READ_ONLY_RUN_OPTIONS));
 
-  addReadingCommand(
+  addReadOnlyTopologyCommand(
     program,
     'report shop --output report.md',
     'write up its setup, checks and failovers; the exit code is 1 if a check fails',
@@ -28,7 +28,7 @@ export function addCommands(program: Command): void {
     .option('-o, --output <file>', 'a new Markdown file (default: standard output)')
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action(topologyCommandHandler(writeReport));
+    .action(createTopologyCommandAction(writeReport));
 }
 
 async function runExplain({ app, out, operation }: CliInvocation, { id }: TopologySnapshot): Promise<void> {
@@ -42,7 +42,7 @@ async function writeReport(
   topology: TopologySnapshot,
   { output, write = topology.origin === 'created' }: ReportOptions,
 ): Promise<boolean> {
-  const { document, passed } = await reportTopology(app, topology, write, operation);
+  const { document, passed } = await verifyAndReportTopology(app, topology, write, operation);
   const report = renderMarkdown(document, renderForCli);
   if (output === undefined) out.result({ passed, report }, report.trimEnd());
   else {

@@ -8,9 +8,9 @@ import type { Log } from '../../core/model/log';
 import { quoteShellArg } from '../../core/model/quoting';
 import { type Text, text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
-import { environmentWith } from '../user-program/stale-variables';
+import { programEnvironmentWith } from '../user-program/stale-variables';
 
-type Variables = Readonly<Record<string, string>>;
+type EnvVariables = Readonly<Record<string, string>>;
 
 const OVERRIDE_FILE = 'drill.yaml';
 
@@ -39,7 +39,7 @@ function findComposeFilesUpward(folder: string): string[] {
 }
 
 /** The files that Compose finds by itself, which it no longer does once one is named. */
-function impliedFiles(composeArgs: readonly string[]): string[] {
+function implicitComposeFiles(composeArgs: readonly string[]): string[] {
   if (composeArgs.some((word) => /^(?:-f|--file\b)/.test(word))) return [];
   const { COMPOSE_FILE, COMPOSE_PATH_SEPARATOR = delimiter } = process.env;
   if (COMPOSE_FILE) return COMPOSE_FILE.split(COMPOSE_PATH_SEPARATOR);
@@ -48,13 +48,13 @@ function impliedFiles(composeArgs: readonly string[]): string[] {
 }
 
 /** The services that seem to use Redis, or else all of them; none if Compose does not tell. */
-async function clientServices(
+async function listRedisClientServices(
   [program = '', ...args]: readonly string[],
-  variables: Variables,
+  variables: EnvVariables,
   log: Log,
 ): Promise<string[]> {
   try {
-    const options = { env: environmentWith(variables), timeout: COMPOSE_CONFIG_TIMEOUT_MS };
+    const options = { env: programEnvironmentWith(variables), timeout: COMPOSE_CONFIG_TIMEOUT_MS };
     const { stdout } = await promisify(execFile)(program, [...args, 'config', '--format', 'json'], options);
     const services = Object.entries<unknown>(JSON.parse(stdout).services);
     const clients = services.filter(
@@ -67,7 +67,10 @@ async function clientServices(
   }
 }
 
-function overrideLines(services: readonly string[], { SPRING_DATA_REDIS_URL }: Variables): string[] {
+function composeOverrideLines(
+  services: readonly string[],
+  { SPRING_DATA_REDIS_URL }: EnvVariables,
+): string[] {
   const names = ['REDIS_URL', ...(SPRING_DATA_REDIS_URL ? ['SPRING_DATA_REDIS_URL'] : [])];
   const environment = names.map((name) => `${name}: "\${REDIS_CONTAINER_URL}"`).join(', ');
   return [
@@ -81,17 +84,17 @@ function overrideLines(services: readonly string[], { SPRING_DATA_REDIS_URL }: V
 }
 
 /** Our own arguments, with an endpoint that containers can reach. Other machines can too, so it gets a password. */
-function ownArguments(
+function labArgsWithContainerEndpoint(
   args: readonly string[],
   programArgs: readonly string[],
-  variables: Variables,
+  variables: EnvVariables,
 ): string[] {
   const programIndex = args.findIndex((_, i) => programArgs.every((word, n) => args[i + n] === word));
-  const ownArgs = args.toSpliced(programIndex, programArgs.length).filter((word) => word !== '--');
+  const labArgs = args.toSpliced(programIndex, programArgs.length).filter((word) => word !== '--');
   return [
     // The query of --request may hold a token.
-    ...ownArgs.map((word) => word.replace(/(https?:[^?]*\?).+/, '$1…')),
-    ...(ownArgs.includes('--endpoint') ? [] : ['--endpoint']),
+    ...labArgs.map((word) => word.replace(/(https?:[^?]*\?).+/, '$1…')),
+    ...(labArgs.includes('--endpoint') ? [] : ['--endpoint']),
     ...(variables.REDIS_CONTAINER_URL ? [] : ['--endpoint-host', '0.0.0.0']),
     ...(variables.REDIS_PASSWORD ? [] : ['--auth', 'password']),
   ];
@@ -103,10 +106,10 @@ function ownArguments(
  * @param programArgs the program among them
  * @returns undefined for other programs, and if the override is in use already
  */
-export async function composeHint(
+export async function composeOverrideHint(
   args: readonly string[],
   programArgs: readonly string[],
-  variables: Variables,
+  variables: EnvVariables,
   log: Log,
 ): Promise<Text | undefined> {
   const composeArgs = composeArgsBeforeUp(programArgs);
@@ -115,10 +118,15 @@ export async function composeHint(
     return text(
       'The services of Compose reach a drill through an endpoint, which a cluster cannot have. Add the cluster to your Compose project, and use “redis-topology-lab drill” while that runs.',
     );
-  const services = await clientServices(composeArgs, variables, log);
-  const files = [...impliedFiles(composeArgs), OVERRIDE_FILE].flatMap((file) => ['-f', file]);
-  const program = programArgs.toSpliced(composeArgs.length, 0, ...files);
-  const command = ['redis-topology-lab', ...ownArguments(args, programArgs, variables), '--', ...program];
+  const services = await listRedisClientServices(composeArgs, variables, log);
+  const files = [...implicitComposeFiles(composeArgs), OVERRIDE_FILE].flatMap((file) => ['-f', file]);
+  const programWithOverride = programArgs.toSpliced(composeArgs.length, 0, ...files);
+  const command = [
+    'redis-topology-lab',
+    ...labArgsWithContainerEndpoint(args, programArgs, variables),
+    '--',
+    ...programWithOverride,
+  ];
   const lines = [
     'The services of Compose do not get the address of the drill by themselves.',
     ...(variables.REDIS_CA_FILE ? ['With TLS, they also need the certificate in REDIS_CA_FILE.'] : []),
@@ -128,7 +136,7 @@ export async function composeHint(
           'If yours reads another variable than REDIS_URL, set that one; Spring Boot reads SPRING_DATA_REDIS_URL.',
         ]),
     `Save this as ${OVERRIDE_FILE}${services.length > 0 ? '' : ', with the name of your service in place of “app”'}:`,
-    ...overrideLines(services.length > 0 ? services : ['app'], variables).map((line) => `    ${line}`),
+    ...composeOverrideLines(services.length > 0 ? services : ['app'], variables).map((line) => `    ${line}`),
     'Then run:',
     `    ${command.map(quoteShellArg).join(' ')}`,
   ];

@@ -1,26 +1,30 @@
 import { formatTimeOffset } from '../../core/document';
 import { formatCount, formatExactDuration } from '../../core/model/format';
-import type { DrillReport, ProgramRun, RequestSummary } from '../../core/model/observed/drill-report';
+import type {
+  DrillProgramRun,
+  DrillReport,
+  HttpRequestSummary,
+} from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, text } from '../../core/model/text';
 import {
+  countLostWrites,
   describeDrillOutcome,
   describeFinalHealth,
   describeScriptFailure,
   longestWaitMs,
-  lostWrites,
 } from '../../drills/drill/drill-result';
 import {
   describeProgramIdentity,
-  programSummary,
-  programTitle,
+  programSentenceSubject,
   programVerdict,
-  wasObserved,
+  summarizeProgramImpact,
+  wasProgramActive,
 } from '../../drills/programs/program-impact';
-import { adviceLines } from '../core/client-report';
+import { unwrappedProgramAdviceLines } from '../core/client-report';
 import { renderForCli } from '../core/output';
 import { programLabel } from '../core/plain-drill';
-import { isRandomName } from '../topologies/arguments/spec-options';
+import { isRandomTopologyName } from '../topologies/arguments/spec-options';
 import { junitXml } from './junit';
 
 export interface DrillLimits {
@@ -39,7 +43,7 @@ export interface DrillExpectation {
   /** What happened instead; undefined if the expectation was met. */
   readonly failure?: string | undefined;
   /** The text that a terminal puts before the failure, if `what` would read as if it had passed. */
-  readonly subject?: string;
+  readonly failurePrefix?: string;
   /**
    * The text that a terminal shows for a pass, if not `what`. CI systems follow a test by `what`, so that has to stay.
    */
@@ -47,7 +51,7 @@ export interface DrillExpectation {
   /** Set if a short report only mentions it when it fails. */
   readonly isDetail?: boolean;
   /** Whether the headline about programs reports the failure. The headline knows nothing of limits. */
-  readonly isInHeadline?: boolean;
+  readonly isFailureInHeadline?: boolean;
 }
 
 /** Judges a drill. A topology that does not recover is never as expected. */
@@ -62,12 +66,12 @@ export function drillExpectationsOf(
   if (script)
     expectations.push({
       what: `${script.name} succeeds`,
-      subject: script.name,
+      failurePrefix: script.name,
       failure: scriptProblem && renderForCli(scriptProblem),
     });
   expectations.push({
     what: 'The topology recovers',
-    subject: 'The topology did not recover',
+    failurePrefix: 'The topology did not recover',
     isDetail: true,
     failure: report.trouble && renderForCli(report.trouble),
   });
@@ -81,15 +85,15 @@ export function drillExpectationsOf(
     expectations.push({
       what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
       of: 'test clients',
-      failure: lossFailure(lostWrites(report), maxLost),
+      failure: describeLostWritesFailure(countLostWrites(report), maxLost),
     });
   if (maxProgramOutage !== undefined) expectations.push(...programExpectations(report, maxProgramOutage));
   return expectations;
 }
 
-function lossFailure(lost: number | undefined, limit: number): string | undefined {
-  if (lost === undefined) return 'it could not be determined how many were lost';
-  return lost > limit ? `${formatCount(lost)} were lost` : undefined;
+function describeLostWritesFailure(lostCount: number | undefined, limit: number): string | undefined {
+  if (lostCount === undefined) return 'it could not be determined how many were lost';
+  return lostCount > limit ? `${formatCount(lostCount)} were lost` : undefined;
 }
 
 /**
@@ -100,29 +104,29 @@ export function programExpectations(
   { programs = [] }: Pick<DrillReport, 'programs'>,
   limitMs: number,
 ): DrillExpectation[] {
-  const judged = programs.filter(wasObserved);
-  if (judged.length === 0)
+  const activePrograms = programs.filter(wasProgramActive);
+  if (activePrograms.length === 0)
     return [
       {
         what: 'A program of yours survives',
         of: 'program',
-        subject: 'Your programs',
+        failurePrefix: 'Your programs',
         failure: 'none was working with the topology before the fault',
       },
     ];
-  return judged.map((program) => ({
+  return activePrograms.map((program) => ({
     what: survivalCaseName(program, programs),
-    subject: subjectOf(program, programs),
-    passed: `${subjectOf(program, programs)} survives`,
+    failurePrefix: programSubjectOf(program, programs),
+    passed: `${programSubjectOf(program, programs)} survives`,
     of: 'program',
-    failure: programFailure(program, limitMs),
-    isInHeadline: programVerdict(program) !== 'survived',
+    failure: describeProgramFailure(program, limitMs),
+    isFailureInHeadline: programVerdict(program) !== 'survived',
   }));
 }
 
-function programFailure(program: ProgramImpact, limitMs: number): string | undefined {
+function describeProgramFailure(program: ProgramImpact, limitMs: number): string | undefined {
   const { silentMs, pauseMs = 0 } = program;
-  if (programVerdict(program) !== 'survived') return renderForCli(programSummary(program));
+  if (programVerdict(program) !== 'survived') return renderForCli(summarizeProgramImpact(program));
   const describeLimit = (): string => `the limit is ${formatExactDuration(limitMs)}`;
   if (silentMs > limitMs)
     return `it was interrupted for ${formatExactDuration(silentMs)}; ${describeLimit()}`;
@@ -137,28 +141,34 @@ function programFailure(program: ProgramImpact, limitMs: number): string | undef
  */
 export function programRunExpectations(
   file: string,
-  { command, exitCode, requests }: ProgramRun,
+  { command, exitCode, requests }: DrillProgramRun,
   limitMs: number,
 ): DrillExpectation[] {
   const failure = exitCode === undefined ? undefined : `it exited with ${exitCode}`;
   return [
-    { what: `${file} keeps running`, subject: command, failure, isInHeadline: true, isDetail: true },
+    {
+      what: `${file} keeps running`,
+      failurePrefix: command,
+      failure,
+      isFailureInHeadline: true,
+      isDetail: true,
+    },
     ...(requests
       ? [
           {
             what: `${requests.url} answers`,
-            subject: requests.url,
+            failurePrefix: requests.url,
             isDetail: true,
-            failure: requestFailure(requests.summary, limitMs),
-            isInHeadline: !requests.summary.recovered || requests.summary.hung === true,
+            failure: describeRequestFailure(requests.summary, limitMs),
+            isFailureInHeadline: !requests.summary.recovered || requests.summary.hung === true,
           },
         ]
       : []),
   ];
 }
 
-function requestFailure(
-  { recovered, lastError, longestOutageMs, hung }: RequestSummary,
+function describeRequestFailure(
+  { recovered, lastError, longestOutageMs, hung }: HttpRequestSummary,
   limitMs: number,
 ): string | undefined {
   if (!recovered) return `requests still fail or are slow in the end${lastError ? ` (${lastError})` : ''}`;
@@ -170,9 +180,9 @@ function requestFailure(
 const survivalCaseName = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
   `${distinctLabel(program, programs)} survives`;
 
-const subjectOf = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
+const programSubjectOf = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
   program.command && programs.length === 1
-    ? renderForCli(text('{0}', programTitle(program, programs)))
+    ? renderForCli(text('{0}', programSentenceSubject(program, programs)))
     : distinctLabel(program, programs);
 
 /** CI systems merge test cases of the same name. */
@@ -200,8 +210,8 @@ export function scriptEffectLines(report: DrillReport): string[] {
  * expected to survive must neither fail the suite nor look as if it had survived, so its case is skipped if it did not.
  * @param beganAt when the drill began, before its fault; ms since 1970
  */
-export function junitReport(
-  topology: string,
+export function drillJunitReport(
+  topologyName: string,
   report: DrillReport,
   expectations: readonly DrillExpectation[],
   beganAt: number = report.at,
@@ -210,18 +220,19 @@ export function junitReport(
   const otherCases = programs
     .map((program) => ({
       what: survivalCaseName(program, programs),
-      skipped: programVerdict(program) === 'survived' ? undefined : renderForCli(programSummary(program)),
+      skipped:
+        programVerdict(program) === 'survived' ? undefined : renderForCli(summarizeProgramImpact(program)),
     }))
     .filter(({ what }) => !expectations.some((one) => one.what === what));
   return junitXml({
     // CI systems follow tests by their names.
-    name: `Failure drill on ${isRandomName(topology) ? `${report.shape} (${report.fault})` : topology}`,
+    name: `Failure drill on ${isRandomTopologyName(topologyName) ? `${report.shape} (${report.fault})` : topologyName}`,
     at: beganAt,
     cases: [...expectations, ...otherCases],
     output: [
       renderForCli(describeDrillOutcome(report)),
       ...scriptEffectLines(report),
-      ...adviceLines(programs, report.shape),
+      ...unwrappedProgramAdviceLines(programs, report.shape),
     ],
   });
 }

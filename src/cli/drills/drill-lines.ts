@@ -1,4 +1,4 @@
-import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
+import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import {
   describeDrillOutcome,
@@ -6,30 +6,35 @@ import {
   describeTestClientsOutcome,
   drillLessons,
   earlyDemotionRemark,
-  isAboutPrograms,
+  isDrillAboutPrograms,
 } from '../../drills/drill/drill-result';
 import { programsHeadline } from '../../drills/drill/with-programs/program-figures';
 import { describeRequests } from '../../drills/drill/with-programs/program-run';
 import { faultTextsOf } from '../../drills/faults/faults';
-import { hasTroubledProgram, programSummary } from '../../drills/programs/program-impact';
+import { hasFailedOrUncertainProgram, summarizeProgramImpact } from '../../drills/programs/program-impact';
 import {
-  adviceParagraphs,
-  briefAdviceLines,
+  briefProgramAdviceLines,
+  programAdviceParagraphs,
   programEvidenceLines,
-  verdictLines,
+  programVerdictLines,
 } from '../core/client-report';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { programLabel } from '../core/plain-drill';
 import { wrapText } from '../core/wrap-lines';
 import { type DrillExpectation, scriptEffectLines } from './drill-expectations';
 
-const expectationLines = ({ what, failure, subject = what, passed = what }: DrillExpectation): string[] =>
+const expectationLines = ({
+  what,
+  failure,
+  failurePrefix = what,
+  passed = what,
+}: DrillExpectation): string[] =>
   failure === undefined
     ? wrapText(passed, `${STATUS_SYMBOLS.ok} `)
-    : wrapText(`${subject}: ${failure}`, `${STATUS_SYMBOLS.error} `);
+    : wrapText(`${failurePrefix}: ${failure}`, `${STATUS_SYMBOLS.error} `);
 
 /** What happened to the requests of `--request`, if there were any. */
-export const requestNotes = (run: ProgramRun | undefined): string[] =>
+export const requestNotes = (run: DrillProgramRun | undefined): string[] =>
   run?.requests ? [renderForCli(describeRequests(run.requests))] : [];
 
 /** The last line of a drill that has failed, with all reasons. It is not wrapped: logs are often cut to their last line. */
@@ -37,20 +42,23 @@ function failureReasonLines(
   report: Pick<DrillReport, 'programs' | 'run'>,
   expectations: readonly DrillExpectation[],
 ): string[] {
-  const reasons = expectations.flatMap(({ what, failure, subject, isInHeadline }) => {
+  const reasons = expectations.flatMap(({ what, failure, failurePrefix, isFailureInHeadline }) => {
     if (failure === undefined) return [];
-    if (isInHeadline) return renderForCli(programsHeadline(report));
-    return `${subject ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
+    if (isFailureInHeadline) return renderForCli(programsHeadline(report));
+    return `${failurePrefix ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
   });
   return reasons.length === 0 ? [] : ['', ['The drill failed.', ...new Set(reasons)].join(' ')];
 }
 
 /** For programs that do not affect the exit code, and so have no check that says what happened to them. */
-const troubleLines = (programs: readonly ProgramImpact[]): string[] =>
+const affectedProgramLines = (programs: readonly ProgramImpact[]): string[] =>
   programs
-    .filter((one) => hasTroubledProgram([one]))
+    .filter((one) => hasFailedOrUncertainProgram([one]))
     .flatMap((one) =>
-      wrapText(`${programLabel(one)}: ${renderForCli(programSummary(one))}`, `${STATUS_SYMBOLS.warning} `),
+      wrapText(
+        `${programLabel(one)}: ${renderForCli(summarizeProgramImpact(one))}`,
+        `${STATUS_SYMBOLS.warning} `,
+      ),
     );
 
 const SLOW_JOBS_HINT = 'To judge a job that runs seldom, give its interval, as in --slow-jobs 1m.';
@@ -69,21 +77,21 @@ export function programReportLines(
   const { programs = [], shape, run } = report;
   const reasons = failureReasonLines(report, expectations);
   // Requests that only got the status 429 do not show that the URL works.
-  const isDoubtful = ({ subject, failure }: DrillExpectation): boolean =>
-    !failure && subject === run?.requests?.url && Boolean(run?.requests?.summary.limited);
+  const isRateLimitedPass = ({ failurePrefix, failure }: DrillExpectation): boolean =>
+    !failure && failurePrefix === run?.requests?.url && Boolean(run?.requests?.summary.limited);
   const checks = expectations.filter(
-    (one) => (isVerbose || one.failure || !one.isDetail) && !isDoubtful(one),
+    (one) => (isVerbose || one.failure || !one.isDetail) && !isRateLimitedPass(one),
   );
   const hasUnjudgedJobs =
     !run?.requests?.endedLimited &&
-    !hasTroubledProgram(programs) &&
+    !hasFailedOrUncertainProgram(programs) &&
     programs.some(({ unjudgedWork }) => unjudgedWork);
   return [
     ...[...notes, ...requestNotes(run)].flatMap((note) => wrapText(note)),
     ...(isVerbose ? ['', ...programEvidenceLines(programs)] : []),
     ...checks.flatMap(expectationLines),
-    ...(isVerbose || expectations.some(({ of }) => of === 'program') ? [] : troubleLines(programs)),
-    ...(isVerbose ? adviceParagraphs : briefAdviceLines)(programs, shape),
+    ...(isVerbose || expectations.some(({ of }) => of === 'program') ? [] : affectedProgramLines(programs)),
+    ...(isVerbose ? programAdviceParagraphs : briefProgramAdviceLines)(programs, shape),
     ...(hasUnjudgedJobs ? [SLOW_JOBS_HINT] : []),
     // That programs came back must not be the last word if a check has failed.
     ...(reasons.length > 0 ? reasons : ['', renderForCli(programsHeadline(report))]),
@@ -91,10 +99,10 @@ export function programReportLines(
 }
 
 /** The first line of a short report. */
-export const withVerboseHint = (event: string, isVerbose: boolean): string =>
-  isVerbose ? event : `${event} --verbose shows the evidence.`;
+export const withVerboseHint = (eventSentence: string, isVerbose: boolean): string =>
+  isVerbose ? eventSentence : `${eventSentence} --verbose shows the evidence.`;
 
-export function drillLines(
+export function drillReportLines(
   report: DrillReport,
   expectations: readonly DrillExpectation[],
   isVerbose: boolean,
@@ -105,32 +113,34 @@ export function drillLines(
       ? { ...one, what: `${one.what} (test clients only)` }
       : one,
   );
-  const effects = scriptEffectLines(report);
+  const scriptEffects = scriptEffectLines(report);
   // Clients notice nothing of these losses, so they need an explanation.
   const advice =
     report.fault === 'none' || report.fault === 'partition' ? drillLessons(report).map(renderForCli) : [];
-  if (!isAboutPrograms(report))
+  if (!isDrillAboutPrograms(report))
     return [
-      ...effects,
+      ...scriptEffects,
       ...programEvidenceLines(programs),
       ...remarks.flatMap((note) => wrapText(renderForCli(note))),
       ...checks.flatMap(expectationLines),
-      ...verdictLines(describeDrillOutcome(report), programs, shape),
+      ...programVerdictLines(describeDrillOutcome(report), programs, shape),
       ...advice.flatMap((note) => wrapText(note)),
       ...failureReasonLines(report, checks),
     ];
-  const isUnjudged = !expectations.some(({ of }) => of === 'program');
+  const ignoresProgramsInExitCode = !expectations.some(({ of }) => of === 'program');
   // The nodes of a topology that was created for the drill have random names.
-  const isAnyMaster =
+  const omitsMasterName =
     report.run && report.rescue.kind === 'failover' && report.fault !== 'machine' && !isVerbose;
-  const faultSentence = isAnyMaster ? faultTextsOf(report).done('The master') : describeFault(report);
+  const faultSentence = omitsMasterName ? faultTextsOf(report).done('The master') : describeFault(report);
   const earlyDemotionKey = earlyDemotionRemark('').key;
   const notes = [
     withVerboseHint(`${renderForCli(faultSentence)}.`, isVerbose),
     ...(isVerbose || report.script ? [renderForCli(describeTestClientsOutcome(felt))] : []),
     ...advice,
     ...remarks.filter(({ key }) => isVerbose || key !== earlyDemotionKey).map(renderForCli),
-    ...(isUnjudged ? ['Your programs only affect the exit code with --max-program-outage.'] : []),
+    ...(ignoresProgramsInExitCode
+      ? ['Your programs only affect the exit code with --max-program-outage.']
+      : []),
   ];
-  return [...effects, ...programReportLines(report, notes, checks, isVerbose)];
+  return [...scriptEffects, ...programReportLines(report, notes, checks, isVerbose)];
 }

@@ -1,43 +1,43 @@
 import { renderMarkdown } from '../../core/document';
-import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
+import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { compareWithEarlier } from '../../drills/drill/drill';
-import { programsDocument } from '../../drills/drill/drill-reports';
-import type { DrillTimes } from '../../drills/drill/with-programs/drill-programs';
-import { DEFAULT_HOLD_DURATION_MS, holdMsAfterWatching } from '../../drills/faults/fault-options';
+import { compareWithEarlierDrill } from '../../drills/drill/drill';
+import { programImpactDocument } from '../../drills/drill/drill-reports';
+import type { DrillTimeOptions } from '../../drills/drill/with-programs/drill-programs';
+import { DEFAULT_HOLD_DURATION_MS, holdMsIncludingWatch } from '../../drills/faults/fault-options';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
-import { adviceLines } from '../core/client-report';
+import { unwrappedProgramAdviceLines } from '../core/client-report';
 import { writeTextFile } from '../core/files';
 import type { CliInvocation } from '../core/invocation';
 import { renderForCli } from '../core/output';
-import { plainDrill, plainPrograms } from '../core/plain-drill';
-import { isRandomName } from '../topologies/arguments/spec-options';
+import { toPublicDrillResult, toPublicProgramResults } from '../core/plain-drill';
+import { isRandomTopologyName } from '../topologies/arguments/spec-options';
 import {
   type DrillExpectation,
   drillExpectationsOf,
-  junitReport,
+  drillJunitReport,
   programExpectations,
 } from './drill-expectations';
-import { drillLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
+import { drillReportLines, programReportLines, requestNotes, withVerboseHint } from './drill-lines';
 import { junitXml } from './junit';
-import type { TimedVerdictOptions, VerdictOptions } from './verdict-options';
+import type { DrillVerdictOptions, DrillVerdictOptionsWithStart } from './verdict-options';
 
 /** The time that programs get to move. A program must not fail for lack of time that its limit allows. */
-export const faultDurationMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: VerdictOptions): number =>
-  holdMsAfterWatching(hold ?? Math.max(DEFAULT_HOLD_DURATION_MS, maxProgramOutage), slowJobs);
+export const faultHoldMsOf = ({ hold, maxProgramOutage = 0, slowJobs = 0 }: DrillVerdictOptions): number =>
+  holdMsIncludingWatch(hold ?? Math.max(DEFAULT_HOLD_DURATION_MS, maxProgramOutage), slowJobs);
 
 /** Tells a drill how much time it has, and whether the verdict depends on programs. Its steps are its phases. */
 export const drillOperationContext = (
   { operation, out, deadlineAt }: CliInvocation,
-  { maxProgramOutage, slowJobs }: VerdictOptions,
-): OperationContext & DrillTimes => ({
+  { maxProgramOutage, slowJobs }: DrillVerdictOptions,
+): OperationContext & DrillTimeOptions => ({
   ...operation,
   watchMs: slowJobs,
   step(message) {
-    out.phase(message);
+    out.beginPhase(message);
     operation.step(message);
   },
   deadline: deadlineAt === undefined ? undefined : { at: deadlineAt, maxProgramOutageMs: maxProgramOutage },
@@ -45,10 +45,10 @@ export const drillOperationContext = (
 
 /** The report does not know the command's limits, so it would read as a success although one of them was exceeded. */
 export function withFailedChecks(markdown: string, expectations: readonly DrillExpectation[]): string {
-  const failures = expectations.flatMap(({ what, failure, subject = what }) =>
-    failure === undefined ? [] : text('The drill failed. {0}', `${subject}: ${failure}.`),
+  const failures = expectations.flatMap(({ what, failure, failurePrefix = what }) =>
+    failure === undefined ? [] : text('The drill failed. {0}', `${failurePrefix}: ${failure}.`),
   );
-  const lines = renderMarkdown({ heading: '', lead: failures, sections: [] }, renderForCli)
+  const lines = renderMarkdown({ heading: '', introduction: failures, sections: [] }, renderForCli)
     .split('\n')
     .slice(1);
   const [title, ...rest] = markdown.split('\n');
@@ -64,12 +64,12 @@ export async function reportDrillVerdict(
   { app, out, options: globalOptions }: CliInvocation,
   topology: TopologySnapshot,
   report: DrillReport,
-  options: TimedVerdictOptions,
+  options: DrillVerdictOptionsWithStart,
   extraExpectations: readonly DrillExpectation[] = [],
 ): Promise<boolean> {
   const expectations = [...drillExpectationsOf(report, options), ...extraExpectations];
-  const { report: markdown, ...result } = plainDrill(topology.name, report);
-  const comparisonDocument = options.compare ? compareWithEarlier(app, topology, report) : undefined;
+  const { report: markdown, ...result } = toPublicDrillResult(topology.name, report);
+  const comparisonDocument = options.compare ? compareWithEarlierDrill(app, topology, report) : undefined;
   const comparison = comparisonDocument && renderMarkdown(comparisonDocument, renderForCli);
   if (options.markdown)
     await writeTextFile(
@@ -77,7 +77,10 @@ export async function reportDrillVerdict(
       withFailedChecks(comparison ? `${markdown}\n${comparison}` : markdown, expectations),
     );
   if (options.junit)
-    await writeTextFile(options.junit, junitReport(topology.name, report, expectations, options.beganAt));
+    await writeTextFile(
+      options.junit,
+      drillJunitReport(topology.name, report, expectations, options.beganAt),
+    );
   out.result(
     {
       ...result,
@@ -93,7 +96,7 @@ export async function reportDrillVerdict(
     },
     [
       ...(comparison ? [comparison] : []),
-      ...drillLines(report, expectations, globalOptions.verbose === true),
+      ...drillReportLines(report, expectations, globalOptions.verbose === true),
     ],
   );
   return expectations.every(({ failure }) => failure === undefined);
@@ -106,9 +109,9 @@ export async function reportDrillVerdict(
  */
 export async function reportFailoverVerdict(
   { out, options: globalOptions }: CliInvocation,
-  topology: string,
-  report: ProgramsReport & { readonly run: ProgramRun },
-  options: TimedVerdictOptions & { readonly maxProgramOutage: number },
+  topologyName: string,
+  report: ProgramsReport & { readonly run: DrillProgramRun },
+  options: DrillVerdictOptionsWithStart & { readonly maxProgramOutage: number },
   extraExpectations: readonly DrillExpectation[],
 ): Promise<boolean> {
   const { cause, programs, shape, run } = report;
@@ -118,20 +121,20 @@ export async function reportFailoverVerdict(
   const notes = requestNotes(run);
   if (options.markdown) {
     const markdown = withFailedChecks(
-      renderMarkdown(programsDocument(topology, report), renderForCli),
+      renderMarkdown(programImpactDocument(topologyName, report), renderForCli),
       expectations,
     );
     await writeTextFile(options.markdown, [markdown, ...notes.map((note) => `${note}\n`)].join('\n'));
   }
   if (options.junit) {
-    const name = `Planned failover of ${isRandomName(topology) ? shape : topology}`;
-    const output = [outcome, ...adviceLines(programs, shape)];
+    const name = `Planned failover of ${isRandomTopologyName(topologyName) ? shape : topologyName}`;
+    const output = [outcome, ...unwrappedProgramAdviceLines(programs, shape)];
     await writeTextFile(options.junit, junitXml({ name, at: options.beganAt, cases: expectations, output }));
   }
   out.result(
     {
       outcome,
-      programs: plainPrograms(programs, shape),
+      programs: toPublicProgramResults(programs, shape),
       expectations: expectations.map(({ what, failure }) => ({ what, failure })),
       requests: run.requests?.summary,
     },

@@ -4,19 +4,23 @@ import { Cancelled } from '../../core/model/failure';
 import { formatExactDuration } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { proposeDrill } from '../../drills/drill/drill';
-import { DEFAULT_SCRIPT_TIMEOUT_MS, type Runbook, scriptCommand } from '../../drills/drill/runbook';
+import { DEFAULT_SCRIPT_TIMEOUT_MS, type Runbook, resolveScriptCommand } from '../../drills/drill/runbook';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
-import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
-import { certificateFolder } from '../core/application';
+import { prepareProgramConnectionSettings } from '../../topologies/connection-code/program-access';
+import { caCertificateFolder } from '../core/application';
 import type { CliInvocation } from '../core/invocation';
-import { addChangingCommand, allowNodeAsFirstArgument, withChoices } from '../core/options';
-import { showPlans } from '../core/plans';
-import { onNodes } from '../topologies/arguments/node-arguments';
-import { startInBackground } from '../user-program/run-program';
-import { drillOperationContext, faultDurationMsOf, reportDrillVerdict } from './drill-verdict';
-import { parseFaultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
+import {
+  addTopologyCommandWithDryRun,
+  allowNodeAsFirstArgument,
+  withVisibleAndHiddenChoices,
+} from '../core/options';
+import { printDryRunPlans } from '../core/plans';
+import { createNodeCommandAction } from '../topologies/arguments/node-arguments';
+import { startProgramInBackground } from '../user-program/run-program';
+import { drillOperationContext, faultHoldMsOf, reportDrillVerdict } from './drill-verdict';
+import { type DrillVerdictOptions, parseFaultDuration, withDrillVerdictOptions } from './verdict-options';
 
-interface DrillCommandOptions extends VerdictOptions {
+interface DrillCommandOptions extends DrillVerdictOptions {
   readonly fault?: string;
   readonly script?: string;
   /** ms */
@@ -24,24 +28,24 @@ interface DrillCommandOptions extends VerdictOptions {
 }
 
 /** @throws Failure if the script cannot be run, or could not connect */
-async function runbookOf(
+async function prepareDrillScript(
   { app }: CliInvocation,
   { id }: TopologySnapshot,
   { script, scriptTimeout = DEFAULT_SCRIPT_TIMEOUT_MS }: DrillCommandOptions,
 ): Promise<Runbook | undefined> {
   if (script === undefined) return undefined;
-  const [program, ...args] = await scriptCommand(script);
-  const { variables } = await prepareProgramAccess(app.monitor, id, certificateFolder());
+  const [program, ...args] = await resolveScriptCommand(script);
+  const { variables } = await prepareProgramConnectionSettings(app.monitor, id, caCertificateFolder());
   return {
     name: basename(script),
-    limitMs: scriptTimeout,
-    start: () => startInBackground(program, args, variables),
+    timeoutMs: scriptTimeout,
+    start: () => startProgramInBackground(program, args, variables),
   };
 }
 
 export function addCommands(program: Command): void {
   const command = allowNodeAsFirstArgument(
-    addChangingCommand(
+    addTopologyCommandWithDryRun(
       program,
       'drill shop --fault freeze --max-program-outage 15s --junit drill.xml',
       'break a node, and report what your programs and the drill’s test clients went through; the exit code is 1 if that was not as expected',
@@ -49,7 +53,7 @@ export function addCommands(program: Command): void {
   )
     .argument('[node]', 'its name, or master, replica or sentinel; the first master if omitted')
     .addOption(
-      withChoices(
+      withVisibleAndHiddenChoices(
         new Option('--fault <fault>', 'how to break it; kill by default, and none with --script'),
         PREFERRED_FAULT_NAMES,
         FAULT_NAMES,
@@ -64,7 +68,7 @@ export function addCommands(program: Command): void {
       `stop the script and fail after this time (default: ${formatExactDuration(DEFAULT_SCRIPT_TIMEOUT_MS)})`,
       parseFaultDuration,
     );
-  withVerdictOptions(command)
+  withDrillVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
     .hook('preAction', () => {
       const { script, scriptTimeout } = command.opts<DrillCommandOptions>();
@@ -72,12 +76,12 @@ export function addCommands(program: Command): void {
         command.error("error: option '--script-timeout' needs '--script <file>'");
     })
     .action(
-      onNodes(async (invocation, topology, [node]) => {
+      createNodeCommandAction(async (invocation, topology, [node]) => {
         const options = command.opts<DrillCommandOptions>();
-        const request = { node, fault: options.fault, holdMs: faultDurationMsOf(options) };
-        const runbook = await runbookOf(invocation, topology, options);
+        const request = { node, fault: options.fault, holdMs: faultHoldMsOf(options) };
+        const runbook = await prepareDrillScript(invocation, topology, options);
         const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
-        if (invocation.options.dryRun) return showPlans(invocation, proposal);
+        if (invocation.options.dryRun) return printDryRunPlans(invocation, proposal);
         const beganAt = Date.now();
         const report = await proposal.run(
           drillOperationContext(invocation, options),

@@ -14,13 +14,13 @@ export interface JunitSuite {
 
 /** A suite that has just ended as JUnit XML, for the test reports of CI systems. */
 export function junitXml({ name, at, cases, output }: JunitSuite): string {
-  const failures = cases.filter(({ failure }) => failure !== undefined).length;
-  const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
+  const failureCount = cases.filter(({ failure }) => failure !== undefined).length;
+  const skippedCount = cases.filter(({ skipped }) => skipped !== undefined).length;
   const seconds = ((Date.now() - at) / 1000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites tests="${cases.length}" failures="${failures}">`,
-    `  <testsuite name="${escapeXml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
+    `<testsuites tests="${cases.length}" failures="${failureCount}">`,
+    `  <testsuite name="${escapeXml(name)}" tests="${cases.length}" failures="${failureCount}" errors="0" skipped="${skippedCount}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
     ...cases.flatMap(({ what, failure, skipped }, i) => {
       // All cases judge the same run, and CI systems add their times up.
       const openTag = `    <testcase classname="${escapeXml(name)}" name="${escapeXml(what)}" time="${i === 0 ? seconds : 0}"`;

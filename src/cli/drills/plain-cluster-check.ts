@@ -1,17 +1,21 @@
 import {
   describeClusterConsequence,
   describeClusterFixes,
-  taggedKeys,
+  exampleKeysWithHashTag,
 } from '../../drills/cluster-check/advice';
 import { clusterCheckSummary } from '../../drills/cluster-check/cluster-check-report';
-import { type ClusterCheck, clusterCheckVerdict, clusterFindingId } from '../../drills/cluster-check/finding';
+import {
+  clusterCheckVerdict,
+  clusterFindingId,
+  type RecordedClusterCheck,
+} from '../../drills/cluster-check/finding';
 import { renderForCli } from '../core/output';
 import type { ClusterCheckResult } from '../library-types';
 
 export const CLUSTER_CHECK_TITLE = 'Cluster readiness';
 
 /** A check as the library returns it and `--json` prints it. */
-export function plainClusterCheck(check: ClusterCheck): Omit<ClusterCheckResult, 'report'> {
+export function toPublicClusterCheck(check: RecordedClusterCheck): Omit<ClusterCheckResult, 'report'> {
   const verdict = clusterCheckVerdict(check);
   return {
     // The published type has no 'incomplete', and adding it could break callers. The summary says what is missing.
@@ -32,10 +36,10 @@ export function plainClusterCheck(check: ClusterCheck): Omit<ClusterCheckResult,
         accepted,
         what: renderForCli(describeClusterConsequence(finding)),
         fix: describeClusterFixes(finding).map(renderForCli).join(' '),
-        hashTag: hashTag && { ...hashTag, keys: taggedKeys(finding) },
+        hashTag: hashTag && { ...hashTag, keys: exampleKeysWithHashTag(finding) },
       };
     }),
-    unusedAccepted: check.unused,
-    unrecordedNodes: check.unrecorded,
+    unusedAccepted: check.unusedAcceptedEntries,
+    unrecordedNodes: check.unrecordedNodes,
   };
 }

@@ -1,29 +1,29 @@
-import { type ReportDocument, renderMarkdown, type SectionPart } from '../../core/document';
+import { type ReportDocument, type ReportPart, renderMarkdown } from '../../core/document';
 import { Failure } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
-import { type ClusterCheck, clusterCheckVerdict } from '../../drills/cluster-check/finding';
+import { clusterCheckVerdict, type RecordedClusterCheck } from '../../drills/cluster-check/finding';
 import type { TemporaryTopology } from '../../topologies/runs/temporary-topology';
-import { failureMessage } from '../core/advice';
+import { failureMessageForApiCallers } from '../core/advice';
 import { passwordArguments } from '../core/arguments/password';
 import { EXIT_FAILED, EXIT_OK } from '../core/exit-codes';
 import { writeTextFile } from '../core/files';
 import type { CliInvocation } from '../core/invocation';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import type { ClusterCheckFinding } from '../library-types';
-import { type ProgramOutputOptions, runInForeground } from '../user-program/run-program';
+import { type ProgramOutputOptions, runProgramInForeground } from '../user-program/run-program';
 import { type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
 import { type JunitCase, junitXml } from './junit';
-import { CLUSTER_CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
+import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from './plain-cluster-check';
 
 export interface ClusterCheckRequest extends SpringOptions, ProgramOutputOptions {
   readonly spec: Spec;
   /** The program and its arguments. */
   readonly words: readonly string[];
-  readonly accepted: readonly string[];
+  readonly acceptedFindings: readonly string[];
   /** Whether findings that depend on the client, and an incomplete check, fail too. */
   readonly strict?: boolean | undefined;
   /** The port that was asked for. */
@@ -36,9 +36,9 @@ export interface ClusterCheckRequest extends SpringOptions, ProgramOutputOptions
 const RECORDED_CASE_NAME = 'The program passes and is recorded to its end';
 
 /** Reports of CI systems follow tests by this name, so it stays. */
-const SUITE_NAME = 'Check for Cluster';
+const JUNIT_SUITE_NAME = 'Check for Cluster';
 
-const adviceIfUnused = (port: number | undefined): Text =>
+const adviceIfNothingRecorded = (port: number | undefined): Text =>
   port === undefined
     ? text(
         'If port 6379 is hard-coded in your program, as it is in most test suites, add {0}. Otherwise, make sure that your program connects to the address in REDIS_URL, and reads or writes keys.',
@@ -63,15 +63,15 @@ export async function runWithClusterCheck(
   const [program = '', ...args] = request.words;
   const startedAt = Date.now();
   let exitCode = EXIT_OK;
-  let check: ClusterCheck;
+  let check: RecordedClusterCheck;
   try {
-    const recording = await startClusterCheck(app, id, request.accepted, operation, {
+    const recording = await startClusterCheck(app, id, request.acceptedFindings, operation, {
       access,
       needsPort: request.port !== undefined,
-      ifUnused: adviceIfUnused(request.port),
+      ifUnused: adviceIfNothingRecorded(request.port),
     });
     try {
-      exitCode = await runInForeground(
+      exitCode = await runProgramInForeground(
         program,
         args,
         withSpringVariables(recording.variables ?? access.variables, request),
@@ -88,11 +88,11 @@ export async function runWithClusterCheck(
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     // The reports of an earlier run must not be taken for this one's.
-    const failure = failureMessage(error);
+    const failure = failureMessageForApiCallers(error);
     await writeReports(
       request,
       startedAt,
-      { heading: CLUSTER_CHECK_TITLE, lead: [text('{0}', failure)], sections: [] },
+      { heading: CLUSTER_CHECK_TITLE, introduction: [text('{0}', failure)], sections: [] },
       [{ what: RECORDED_CASE_NAME, failure }],
     );
     out.failure(error, undefined);
@@ -104,7 +104,7 @@ export async function runWithClusterCheck(
 async function reportCheckResult(
   { out, options }: CliInvocation,
   request: ClusterCheckRequest,
-  check: ClusterCheck,
+  check: RecordedClusterCheck,
   startedAt: number,
   exitCode: number,
 ): Promise<number> {
@@ -114,7 +114,7 @@ async function reportCheckResult(
     ...(spec.tls ? ['--tls'] : []),
     ...(request.spring ? ['--spring'] : []),
   ];
-  const next = formatClusterRunCommand(
+  const nextCommand = formatClusterRunCommand(
     ['--image', spec.image, ...accessArgs, ...(port === undefined ? [] : ['--port', String(port)])],
     programArgs,
   );
@@ -122,18 +122,21 @@ async function reportCheckResult(
     exitCode === EXIT_OK
       ? undefined
       : `The program exited with ${exitCode}, so the check covers only what it did until then.`;
-  const report = clusterCheckReport(CLUSTER_CHECK_TITLE, check, next);
-  const document = failure ? { ...report, lead: [text('{0}', failure), ...report.lead] } : report;
-  const result = plainClusterCheck(check);
+  const report = clusterCheckReport(CLUSTER_CHECK_TITLE, check, nextCommand);
+  const document = failure
+    ? { ...report, introduction: [text('{0}', failure), ...report.introduction] }
+    : report;
+  const result = toPublicClusterCheck(check);
   const verdict = failure && result.verdict !== 'failed' ? 'incomplete' : clusterCheckVerdict(check);
-  const fails = verdict === 'failed' || (strict && verdict !== 'passed');
-  const summary = document.lead.map(renderForCli).join(' ');
-  const sign = fails
+  const failsCommand = verdict === 'failed' || (strict && verdict !== 'passed');
+  const summary = document.introduction.map(renderForCli).join(' ');
+  const sign = failsCommand
     ? STATUS_SYMBOLS.error
     : verdict === 'passed'
       ? STATUS_SYMBOLS.ok
       : STATUS_SYMBOLS.warning;
-  const notRecordedMessage = check.missed.length > 0 ? `Not recorded: ${check.missed.join(', ')}` : undefined;
+  const notRecordedMessage =
+    check.nodesRunUnrecorded.length > 0 ? `Not recorded: ${check.nodesRunUnrecorded.join(', ')}` : undefined;
   const recordedCase: JunitCase =
     failure || strict || !notRecordedMessage
       ? { what: RECORDED_CASE_NAME, failure: failure ?? notRecordedMessage }
@@ -143,17 +146,24 @@ async function reportCheckResult(
     ...result.findings.map((one) => junitCaseOf(one, strict)),
   ]);
   out.result(
-    { ...result, verdict, summary, refusedCommands: check.refused, programExitCode: exitCode, next },
+    {
+      ...result,
+      verdict,
+      summary,
+      refusedCommands: check.refused,
+      programExitCode: exitCode,
+      next: nextCommand,
+    },
     [
       '',
       `${sign} ${summary}`,
-      ...(fails && result.findings.some(({ accepted }) => !accepted)
+      ...(failsCommand && result.findings.some(({ accepted }) => !accepted)
         ? ['  To accept a finding, list it in a JSON file, as in ["FLUSHDB"], and add --accept FILE.']
         : []),
       ...sectionLines(document),
     ],
   );
-  return exitCode || (fails ? EXIT_FAILED : EXIT_OK);
+  return exitCode || (failsCommand ? EXIT_FAILED : EXIT_OK);
 }
 
 /** A finding that does not fail the command must neither fail the suite nor look as if it had passed. */
@@ -174,14 +184,14 @@ async function writeReports(
   document: ReportDocument,
   cases: readonly JunitCase[],
 ): Promise<void> {
-  const output = [...document.lead.map(renderForCli), ...sectionLines(document)];
+  const output = [...document.introduction.map(renderForCli), ...sectionLines(document)];
   if (markdown) await writeTextFile(markdown, renderMarkdown(document, renderForCli));
-  if (junit) await writeTextFile(junit, junitXml({ name: SUITE_NAME, at: startedAt, cases, output }));
+  if (junit) await writeTextFile(junit, junitXml({ name: JUNIT_SUITE_NAME, at: startedAt, cases, output }));
 }
 
 /** Without the escapes of Markdown, so that names can be copied. */
 function sectionLines({ sections }: ReportDocument): string[] {
-  const linesOf = (part: SectionPart): string[] => {
+  const linesOf = (part: ReportPart): string[] => {
     if (part.kind === 'note') return [`    ${renderForCli(part.note)}`];
     return part.kind === 'commands' ? part.lines.map((line) => `  ${line}`) : [];
   };

@@ -1,28 +1,32 @@
 import { text } from '../../core/model/text';
-import { drillProgram, type ProgramToDrill, withWorkingProgram } from '../../drills/drill/drill-program';
-import { drillFailover } from '../../drills/drill/failover-drill';
-import { connectionHint } from '../../drills/drill/with-programs/connection-hint';
+import {
+  type ProgramToDrill,
+  runDrillWithProgram,
+  withWorkingProgram,
+} from '../../drills/drill/drill-program';
+import { runFailoverDrill } from '../../drills/drill/failover-drill';
+import { describeWhereToConnect } from '../../drills/drill/with-programs/connection-hint';
 import { SPRING_BOOT } from '../../drills/programs/advice/spring-boot-advice';
-import { commandLabel } from '../../drills/programs/child-program';
+import { programLabelOf } from '../../drills/programs/child-program';
 import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
-import type { OpenEndpoint } from '../../drills/programs/master-endpoint';
-import { openTopology } from '../../topologies/find-topologies';
+import type { ListeningEndpoint } from '../../drills/programs/master-endpoint';
+import { prepareTopologyForChange } from '../../topologies/find-topologies';
 import type { TemporaryTopology } from '../../topologies/runs/temporary-topology';
 import type { CliInvocation } from '../core/invocation';
-import type { RequestFlags } from '../topologies/arguments/request-options';
-import { type ProgramOutputOptions, startInBackground } from '../user-program/run-program';
+import type { HttpRequestFlags } from '../topologies/arguments/request-options';
+import { type ProgramOutputOptions, startProgramInBackground } from '../user-program/run-program';
 import { type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
-import { composeHint } from './compose-hint';
+import { composeOverrideHint } from './compose-hint';
 import { programRunExpectations } from './drill-expectations';
 import {
   drillOperationContext,
-  faultDurationMsOf,
+  faultHoldMsOf,
   reportDrillVerdict,
   reportFailoverVerdict,
 } from './drill-verdict';
-import { PLANNED_FAILOVER, type VerdictOptions } from './verdict-options';
+import { type DrillVerdictOptions, PLANNED_FAILOVER_DRILL } from './verdict-options';
 
-export type RunDrillOptions = VerdictOptions & SpringOptions & RequestFlags & ProgramOutputOptions;
+export type RunDrillOptions = DrillVerdictOptions & SpringOptions & HttpRequestFlags & ProgramOutputOptions;
 
 /**
  * Starts a program, runs a drill once it works with the topology, stops it, and prints the verdict.
@@ -36,22 +40,22 @@ export async function runWithDrill(
   programArgs: readonly string[],
   fault: string,
   options: RunDrillOptions,
-  proxy: OpenEndpoint | ForwardedAccess | undefined,
+  proxy: ListeningEndpoint | ForwardedAccess | undefined,
 ): Promise<boolean> {
   const { app, out, operation } = invocation;
   const [file = '', ...args] = programArgs;
-  const topology = await openTopology(app, id, operation);
-  const limits = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
-  const holdMs = faultDurationMsOf(options);
-  const drillContext = { ...drillOperationContext(invocation, limits), isDisposable: true };
-  const command = commandLabel(programArgs);
+  const topology = await prepareTopologyForChange(app, id, operation);
+  const verdictOptions = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
+  const holdMs = faultHoldMsOf(options);
+  const drillContext = { ...drillOperationContext(invocation, verdictOptions), isDisposable: true };
+  const command = programLabelOf(programArgs);
   const variables = withSpringVariables((proxy ?? access).variables, options);
   const program: ProgramToDrill = {
     command,
-    start: () => startInBackground(file, args, variables, options.outputFd),
-    hint: async () =>
-      (await composeHint(process.argv.slice(2), programArgs, variables, app.log)) ??
-      connectionHint(command, variables),
+    start: () => startProgramInBackground(file, args, variables, options.outputFd),
+    getConnectionHint: async () =>
+      (await composeOverrideHint(process.argv.slice(2), programArgs, variables, app.log)) ??
+      describeWhereToConnect(command, variables),
     warn: (message) => out.warn(message),
     proxy,
     builtWith: options.spring && SPRING_BOOT.title,
@@ -65,8 +69,8 @@ export async function runWithDrill(
       'If your program is a web server, add --request with a URL that makes your program use Redis.',
     ),
   };
-  if (fault !== PLANNED_FAILOVER || !proxy || !('endpoint' in proxy)) {
-    const report = await drillProgram(
+  if (fault !== PLANNED_FAILOVER_DRILL || !proxy || !('endpoint' in proxy)) {
+    const report = await runDrillWithProgram(
       app,
       topology,
       program,
@@ -75,15 +79,15 @@ export async function runWithDrill(
       operation.step,
     );
     const extraExpectations = report.run
-      ? programRunExpectations(file, report.run, limits.maxProgramOutage)
+      ? programRunExpectations(file, report.run, verdictOptions.maxProgramOutage)
       : [];
-    return reportDrillVerdict(invocation, topology, report, limits, extraExpectations);
+    return reportDrillVerdict(invocation, topology, report, verdictOptions, extraExpectations);
   }
   const report = await withWorkingProgram(app, topology, program, drillContext, async (runningProgram) => {
     await runningProgram.steady;
-    const route = { ...runningProgram.through, endpoint: proxy.endpoint };
-    return runningProgram.finish(await drillFailover(app, topology, route, holdMs, drillContext));
+    const route = { ...runningProgram.programSources, endpoint: proxy.endpoint };
+    return runningProgram.addProgramRun(await runFailoverDrill(app, topology, route, holdMs, drillContext));
   });
-  const more = programRunExpectations(file, report.run, limits.maxProgramOutage);
-  return reportFailoverVerdict(invocation, topology.name, report, limits, more);
+  const more = programRunExpectations(file, report.run, verdictOptions.maxProgramOutage);
+  return reportFailoverVerdict(invocation, topology.name, report, verdictOptions, more);
 }

@@ -5,7 +5,7 @@ import { parseDuration, parseWholeNumber } from '../core/options';
 import type { DrillLimits } from './drill-expectations';
 
 /** The options of every command that runs a drill. */
-export interface VerdictOptions extends DrillLimits {
+export interface DrillVerdictOptions extends DrillLimits {
   /** ms */
   readonly hold?: number;
   /** ms */
@@ -16,7 +16,7 @@ export interface VerdictOptions extends DrillLimits {
   readonly compare?: true;
 }
 
-export interface TimedVerdictOptions extends VerdictOptions {
+export interface DrillVerdictOptionsWithStart extends DrillVerdictOptions {
   /** When the drill began, ms since 1970. */
   readonly beganAt: number;
 }
@@ -28,7 +28,7 @@ export function parseFaultDuration(input: string): number {
   return ms;
 }
 
-export const withVerdictOptions = (command: Command): Command =>
+export const withDrillVerdictOptions = (command: Command): Command =>
   command
     .option(
       '--max-program-outage <duration>',
@@ -55,4 +55,4 @@ export const withVerdictOptions = (command: Command): Command =>
     .option('--markdown <file>', 'write the whole report as Markdown');
 
 /** The value that `--drill` takes beside the faults. It needs an endpoint. */
-export const PLANNED_FAILOVER = 'failover';
+export const PLANNED_FAILOVER_DRILL = 'failover';

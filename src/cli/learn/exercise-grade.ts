@@ -5,12 +5,12 @@ import { EXIT_USAGE_ERROR } from '../core/exit-codes';
 import { writeTextFile } from '../core/files';
 import type { GlobalCliOptions } from '../core/invocation';
 import { addCommandWithExample } from '../core/options';
-import { Output, renderForCli } from '../core/output';
-import { type GradedExercise, type GradedReport, gradeFolder } from './grade-folder';
+import { CliOutput, renderForCli } from '../core/output';
+import { type GradedExercise, type GradedReport, gradeReportsInFolder } from './grade-folder';
 
-export function addGradeCommand(exercise: Command): void {
+export function addExerciseGradeCommand(exerciseCommand: Command): void {
   addCommandWithExample(
-    exercise,
+    exerciseCommand,
     'exercise grade reports --output grades.csv',
     'print a CSV row for each HTML report and exercise; needs no engine',
   )
@@ -18,9 +18,9 @@ export function addGradeCommand(exercise: Command): void {
     .option('--output <file>', 'write the CSV to this file; in Windows PowerShell, > would garble it')
     .action(async (folder: string, _, command: Command) => {
       const { json, output } = command.optsWithGlobals<GlobalCliOptions & { output?: string }>();
-      const out = new Output({ json: json === true, verbose: false });
+      const out = new CliOutput({ json: json === true, verbose: false });
       try {
-        const reports = gradeFolder(resolve(folder), output && resolve(output));
+        const reports = gradeReportsInFolder(resolve(folder), output && resolve(output));
         if (output) await writeTextFile(output, gradesCsv(reports));
         if (json)
           out.result(
@@ -78,7 +78,7 @@ const HELP_LABELS: Readonly<Record<string, string>> = { solution: 'commands', do
 
 function cellsOf(exercise: GradedExercise): CsvRow {
   const { answers, sameOrigin } = exercise;
-  const verdict = (isRight?: boolean): string =>
+  const describeAnswer = (isRight?: boolean): string =>
     isRight ? 'right' : isRight === false ? 'wrong' : 'not judged';
   const unlistedCount = exercise.sameOriginCount - sameOrigin.length;
   return {
@@ -88,7 +88,7 @@ function cellsOf(exercise: GradedExercise): CsvRow {
     'right answers': answers.filter(({ isRight }) => isRight).length,
     questions: answers.filter(({ isRight }) => isRight !== undefined).length,
     choices: answers
-      .map(({ step, choice, isRight }) => `step ${step}: ${choice} (${verdict(isRight)})`)
+      .map(({ step, choice, isRight }) => `step ${step}: ${choice} (${describeAnswer(isRight)})`)
       .join(', '),
     'help used': exercise.help
       .map(({ step, help }) => `step ${step}: ${Object.hasOwn(HELP_LABELS, help) ? HELP_LABELS[help] : help}`)
@@ -109,6 +109,7 @@ function forceExcelText(cell: string): string {
     .trim()
     // Where lists are separated by semicolons, Excel begins a cell after each.
     .replace(/;(?=[\s"]*[=+\-@])/g, ";'");
-  const isValue = /\p{Nd}/u.test(cleaned) && !/\p{L}/u.test(cleaned.replace(EXCEL_VALUE_WORDS, ''));
-  return isValue || /^(true|false|#.*)$/i.test(cleaned) ? `'${cleaned}` : cleaned;
+  const isParsedAsNumberOrDate =
+    /\p{Nd}/u.test(cleaned) && !/\p{L}/u.test(cleaned.replace(EXCEL_VALUE_WORDS, ''));
+  return isParsedAsNumberOrDate || /^(true|false|#.*)$/i.test(cleaned) ? `'${cleaned}` : cleaned;
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { Failure, onFailure } from '../../core/model/failure';
+import { catchFailure, Failure } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { Spec } from '../../core/model/spec';
@@ -8,17 +8,17 @@ import {
   localizedStringToText,
   mapRolesToNodeNames,
 } from '../../core/stored/exercise-plan';
-import { exerciseSpec } from '../../learn/exercises/exercise';
-import { EXERCISE_FORMAT } from '../../learn/exercises/file/exercise-file';
-import { type TestedStep, testExercise } from '../../learn/exercises/test-exercise';
-import { nodeSpecs } from '../../topologies/create/plan-topology';
+import { specForExercise } from '../../learn/exercises/exercise';
+import { EXERCISE_FILE_FORMAT } from '../../learn/exercises/file/exercise-file';
+import { type ExerciseStepTestResult, testExercise } from '../../learn/exercises/test-exercise';
+import { nodeSpecsOf } from '../../topologies/create/plan-topology';
 import { withPortsForRun } from '../../topologies/create/wanted-ports';
 import { loadJsonFile } from '../../topologies/topology-file/load-topology-file';
 import { failureLines } from '../core/advice';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { addCommandWithExample } from '../core/options';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { randomName } from '../topologies/arguments/spec-options';
+import { randomTopologyName } from '../topologies/arguments/spec-options';
 
 interface ExerciseFile {
   readonly file: string;
@@ -28,7 +28,7 @@ interface ExerciseFile {
 
 interface StepResult {
   readonly title: string;
-  readonly outcome: keyof typeof STEP_SIGNS;
+  readonly outcome: keyof typeof STEP_OUTCOME_SYMBOLS;
   readonly problem: string | undefined;
   readonly tookMs: number | undefined;
 }
@@ -43,9 +43,9 @@ interface ExerciseTestResult {
   readonly steps: readonly StepResult[];
 }
 
-export function addTestCommand(exercise: Command): void {
+export function addExerciseTestCommand(exerciseCommand: Command): void {
   addCommandWithExample(
-    exercise,
+    exerciseCommand,
     'exercise test quorum.redis-exercise.json',
     'prove on real servers that each step begins unsolved, and that its actions and solution solve it',
   )
@@ -53,7 +53,7 @@ export function addTestCommand(exercise: Command): void {
     .option('--image <image>', 'use this image, whatever the files say')
     .action((files: string[], { image }: { image?: string }, command: Command) =>
       runCliCommand(command, undefined, (invocation) => testFiles(invocation, files, image), {
-        discovery: false,
+        discoversTopologies: false,
       }),
     );
 }
@@ -66,9 +66,13 @@ async function testFiles(
   const { app, out, options } = invocation;
   const exerciseFiles: ExerciseFile[] = [];
   for (const file of files) {
-    const filePlan = await loadJsonFile(EXERCISE_FORMAT, file);
+    const filePlan = await loadJsonFile(EXERCISE_FILE_FORMAT, file);
     const plan = image === undefined ? filePlan : { ...filePlan, topology: { ...filePlan.topology, image } };
-    exerciseFiles.push({ file, plan, spec: exerciseSpec(plan, randomName('exercise'), DEFAULT_IMAGE) });
+    exerciseFiles.push({
+      file,
+      plan,
+      spec: specForExercise(plan, randomTopologyName('exercise'), DEFAULT_IMAGE),
+    });
   }
   // Without an engine, no exercise is to blame.
   await app.monitor.connect();
@@ -95,7 +99,7 @@ async function testFile(
   const spec = await withPortsForRun(app, exerciseFile.spec, {}, []);
   const testedSteps = await out
     .showSlowSteps(() => testExercise(app, exerciseFile.plan, spec, operation))
-    .catch(onFailure((failure) => failure));
+    .catch(catchFailure((failure) => failure));
   const isPortTaken = testedSteps instanceof Failure && testedSteps.remedies.includes('choosePorts');
   if (isPortTaken && attempt < MAX_ATTEMPTS) return testFile(invocation, exerciseFile, attempt + 1);
   return exerciseTestResultOf({ ...exerciseFile, spec }, testedSteps);
@@ -103,19 +107,21 @@ async function testFile(
 
 export function exerciseTestResultOf(
   { file, plan, spec }: ExerciseFile,
-  testedSteps: readonly TestedStep[] | Failure,
+  testedSteps: readonly ExerciseStepTestResult[] | Failure,
 ): ExerciseTestResult {
-  const names = mapRolesToNodeNames(spec.shape, nodeSpecs(spec));
+  const nodeNameByRole = mapRolesToNodeNames(spec.shape, nodeSpecsOf(spec));
   // The author knows the nodes by the names in the file.
-  const fileNameByNode = new Map(Object.entries(names).map(([nameInFile, name]) => [name, nameInFile]));
+  const roleByNodeName = new Map(
+    Object.entries(nodeNameByRole).map(([nameInFile, name]) => [name, nameInFile]),
+  );
   const withNamesFromFile = (message: string): string =>
-    message.replace(/[\w-]+/g, (word) => fileNameByNode.get(word) ?? word);
+    message.replace(/[\w-]+/g, (word) => roleByNodeName.get(word) ?? word);
   const steps = plan.steps.map(({ title }, index): StepResult => {
     const step = testedSteps instanceof Failure ? undefined : testedSteps[index];
     const outcome = step?.problem ? 'failed' : step ? 'passed' : 'skipped';
     const problem = step?.problem && withNamesFromFile(renderForCli(step.problem));
     return {
-      title: withNamesFromFile(renderForCli(localizedStringToText(title, names))),
+      title: withNamesFromFile(renderForCli(localizedStringToText(title, nodeNameByRole))),
       outcome,
       problem,
       tookMs: step && Math.round(step.ms),
@@ -123,7 +129,7 @@ export function exerciseTestResultOf(
   });
   return {
     file,
-    title: renderForCli(localizedStringToText(plan.title, names)),
+    title: renderForCli(localizedStringToText(plan.title, nodeNameByRole)),
     image: spec.image,
     passed: steps.every(({ outcome }) => outcome === 'passed'),
     problem:
@@ -134,7 +140,11 @@ export function exerciseTestResultOf(
   };
 }
 
-const STEP_SIGNS = { passed: STATUS_SYMBOLS.ok, failed: STATUS_SYMBOLS.error, skipped: STATUS_SYMBOLS.off };
+const STEP_OUTCOME_SYMBOLS = {
+  passed: STATUS_SYMBOLS.ok,
+  failed: STATUS_SYMBOLS.error,
+  skipped: STATUS_SYMBOLS.off,
+};
 
 export const exerciseTestLines = ({
   file,
@@ -147,6 +157,6 @@ export const exerciseTestLines = ({
   `${passed ? STATUS_SYMBOLS.ok : STATUS_SYMBOLS.error} ${title} (${file}, ${image})${problem ? `: ${problem}` : ''}`,
   ...steps.map(({ title, outcome, problem, tookMs }, index) => {
     const detail = problem ?? (tookMs === undefined ? 'not reached' : formatDuration(tookMs));
-    return `  ${STEP_SIGNS[outcome]} ${index + 1}. ${title}: ${detail}`;
+    return `  ${STEP_OUTCOME_SYMBOLS[outcome]} ${index + 1}. ${title}: ${detail}`;
   }),
 ];

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
-import { addGradeCommand } from './exercise-grade';
-import { addTestCommand } from './exercise-test';
+import { addExerciseGradeCommand } from './exercise-grade';
+import { addExerciseTestCommand } from './exercise-test';
 
 export function addCommands(program: Command): void {
-  const exercise = program
+  const exerciseCommand = program
     .command('exercise')
     .description('test exercises that you have written, and grade reports');
-  addTestCommand(exercise);
-  addGradeCommand(exercise);
+  addExerciseTestCommand(exerciseCommand);
+  addExerciseGradeCommand(exerciseCommand);
 }

@@ -3,7 +3,11 @@ import { extname, join } from 'node:path';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { decodeText } from '../../core/model/util/decode-text';
-import { type ExerciseData, parseReportData, type ReportData } from '../../learn/report/report-data';
+import {
+  type ExerciseGradingData,
+  parseGradingDataFromHtml,
+  type ReportGradingData,
+} from '../../learn/report/report-data';
 
 /** A report of the whole course is far smaller. */
 const MAX_REPORT_MB = 32;
@@ -14,7 +18,7 @@ const MAX_SAME_ORIGIN_FILES = 10;
 /** The files that file managers and archivers leave behind. */
 const JUNK_FILE_PATTERN = /^(\.git|\.DS_Store|\._.*|__MACOSX|Thumbs\.db|desktop\.ini)$/i;
 
-export interface GradedExercise extends ExerciseData {
+export interface GradedExercise extends ExerciseGradingData {
   /** The first few of the other reports that have an exercise with this origin, and how many there are. */
   readonly sameOrigin: readonly string[];
   readonly sameOriginCount: number;
@@ -29,7 +33,7 @@ export interface GradedReport {
   readonly problem?: Text;
 }
 
-const PROBLEMS = {
+const PARSE_PROBLEM_MESSAGES = {
   none: text('This page has no result. It is no exercise report, or was saved by an older version.'),
   several: text('This file holds several reports.'),
   later: text('This report was saved by a later version. Update Topology Lab to grade it.'),
@@ -38,11 +42,11 @@ const PROBLEMS = {
 
 /**
  * Reads what was handed in, subfolders included.
- * @param except the absolute path of a file that is no submission
+ * @param excludedFile the absolute path of a file that is no submission
  * @throws Failure if the folder cannot be read, or is empty
  */
-export function gradeFolder(folder: string, except?: string): GradedReport[] {
-  const files = listFilesRecursively(folder, '').filter(({ file }) => join(folder, file) !== except);
+export function gradeReportsInFolder(folder: string, excludedFile?: string): GradedReport[] {
+  const files = listFilesRecursively(folder, '').filter(({ file }) => join(folder, file) !== excludedFile);
   if (files.length === 0) throw new Failure(text('{0} has no files', folder));
   const stem = (file: string): string => file.replace(/\.\w+$/, '').toLowerCase();
   const htmlStems = new Set(files.flatMap(({ file }) => (/\.html?$/i.test(file) ? stem(file) : [])));
@@ -92,7 +96,7 @@ function listFilesRecursively(
 }
 
 /** @returns why it has no result, if so */
-function readReport(path: string): ReportData | Text {
+function readReport(path: string): ReportGradingData | Text {
   const extension = extname(path).toLowerCase();
   if (extension === '.md')
     return text('Markdown has no result. Ask for the HTML file that was saved beside it.');
@@ -102,10 +106,10 @@ function readReport(path: string): ReportData | Text {
     if (!stats.isFile()) return text('This is not a regular file.');
     if (stats.size > MAX_REPORT_MB * 1024 * 1024)
       return text('With over {0} MB, this is too large for a report.', MAX_REPORT_MB);
-    const data = parseReportData(decodeText(readFileSync(path)));
+    const data = parseGradingDataFromHtml(decodeText(readFileSync(path)));
     if (data === 'none' && !/^\.html?$/.test(extension))
       return text('This is no HTML report. Ask for the HTML file that Topology Lab saved.');
-    return typeof data === 'string' ? PROBLEMS[data] : data;
+    return typeof data === 'string' ? PARSE_PROBLEM_MESSAGES[data] : data;
   } catch (error) {
     return unreadableMessage(error);
   }

@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
-import { Failure, unlessCancelled } from '../../core/model/failure';
+import { Failure, raceWithCancellation } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { isServerCommand } from '../../core/redis/open-client';
+import { isRedisCommandName } from '../../core/redis/open-client';
 import { selectNode } from '../../core/select-node';
 import { type RedisCliRun, runKeepingTopologyOnWrite } from '../../learn/redis-cli/on-leftover';
 import { cliLoginOf, runRedisCli } from '../../learn/redis-cli/redis-cli';
-import { CliSession } from '../../learn/redis-cli/session';
+import { RedisCliTerminalSession } from '../../learn/redis-cli/session';
 import { hasTopology } from '../../topologies/find-topologies';
 import { parseCommandLineParts } from '../core/arguments/typed-line';
 import { EXIT_FAILED } from '../core/exit-codes';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
-import { addReadingCommand, allowNodeAsFirstArgument } from '../core/options';
-import { runOnNodes } from '../topologies/arguments/node-arguments';
+import { addReadOnlyTopologyCommand, allowNodeAsFirstArgument } from '../core/options';
+import { runNodeCommandHandler } from '../topologies/arguments/node-arguments';
 
 export function addCommands(program: Command): void {
   allowNodeAsFirstArgument(
-    addReadingCommand(
+    addReadOnlyTopologyCommand(
       program,
       'cli shop --node replica INFO replication',
       'run redis-cli in a node’s container, logged in',
@@ -27,11 +27,11 @@ export function addCommands(program: Command): void {
     .allowUnknownOption()
     .action((name: string | undefined, args: string[], { node }: { node?: string }, command: Command) =>
       runCliCommand(command, name, async (invocation) => {
-        const isCommand = name !== undefined && (await isRedisCliOperand(invocation, name));
-        const operands = { name: isCommand ? undefined : name, nodes: [node ?? []].flat() };
-        return runOnNodes(invocation, operands, (_, topology, [nodeArg]) => {
-          if (isCommand) invocation.setAdviceTopology(topology.name);
-          const cliArgs = isCommand ? [name, ...args] : args;
+        const isNameRedisCliArg = name !== undefined && (await isRedisCliOperand(invocation, name));
+        const operands = { name: isNameRedisCliArg ? undefined : name, nodes: [node ?? []].flat() };
+        return runNodeCommandHandler(invocation, operands, (_, topology, [nodeArg]) => {
+          if (isNameRedisCliArg) invocation.setTopologyNameForErrorHints(topology.name);
+          const cliArgs = isNameRedisCliArg ? [name, ...args] : args;
           return runCliOnNode(invocation, topology, selectNode(topology, nodeArg), cliArgs);
         });
       }),
@@ -46,7 +46,7 @@ async function isRedisCliOperand({ app, command }: CliInvocation, word: string):
   const firstPart = parseCommandLineParts(command).find(({ flag, option }) => flag === '--node' || !option);
   if (firstPart?.flag !== '--node' || (await hasTopology(app, word))) return false;
   // The commands of modules are in no list.
-  return /^-|^[A-Z]+\.[A-Z_]+$/.test(word) || isServerCommand(word);
+  return /^-|^[A-Z]+\.[A-Z_]+$/.test(word) || isRedisCommandName(word);
 }
 
 /** @returns the exit code of redis-cli */
@@ -63,13 +63,18 @@ async function runCliOnNode(
   const args = options.json ? ['--json', ...cliArgs] : cliArgs;
   const isTerminal = stdin.isTTY && stdout.isTTY;
   // A plain command must not consume the input of the shell loop that it runs in.
-  const mayRead = !isTerminal && (cliArgs[0]?.startsWith('-') ?? true);
-  const call = { topology, node, args, input: mayRead ? stdin : undefined };
+  const mayReadStdin = !isTerminal && (cliArgs[0]?.startsWith('-') ?? true);
+  const call = { topology, node, args, input: mayReadStdin ? stdin : undefined };
   return runKeepingTopologyOnWrite(app, call, operation, (input) => {
     out.stopHeartbeat();
     out.clearProgress();
     if (isTerminal) return runInteractiveCli(invocation, call);
-    const streams = { stdin: input, stdout, stderr, signal: AbortSignal.any([operation.signal, out.closed]) };
+    const streams = {
+      stdin: input,
+      stdout,
+      stderr,
+      signal: AbortSignal.any([operation.signal, out.stdoutClosedSignal]),
+    };
     return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
   });
 }
@@ -83,14 +88,14 @@ async function runInteractiveCli(
   const cliLogin = await cliLoginOf(monitor, call.topology, call.node);
   const { promise: ended, resolve: onEnd } = Promise.withResolvers<number | undefined>();
   const onData = (data: string) => stdout.write(data);
-  const session = new CliSession({ ...call, engine, log, cliLogin, onData, onEnd });
-  const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
+  const session = new RedisCliTerminalSession({ ...call, engine, log, cliLogin, onData, onEnd });
+  const terminalSize = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
   stdin.setRawMode(true);
   try {
-    await session.open(size());
-    stdout.on('resize', () => session.setDimensions(size()));
+    await session.open(terminalSize());
+    stdout.on('resize', () => session.setDimensions(terminalSize()));
     stdin.setEncoding('utf8').on('data', (data: string) => session.handleInput(data));
-    return (await unlessCancelled(ended, operation.signal)) ?? EXIT_FAILED;
+    return (await raceWithCancellation(ended, operation.signal)) ?? EXIT_FAILED;
   } finally {
     stdin.setRawMode(false).pause();
     await session.close();

@@ -2,21 +2,21 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
-  CANCEL_CREATION,
-  deepClone,
+  CANCEL_CREATION_MESSAGE,
+  cloneForIpc,
   type KeeperMessage,
   type KeeperReply,
-  type PlainError,
+  type SerializedError,
 } from './messages';
 
 /** The process that runs a topology (keeper.ts). It keeps this one alive only while a call is waiting for it. */
-export class KeeperProcess {
+export class TopologyKeeperProcess {
   readonly #child: ChildProcess;
   readonly #pendingCalls = new Map<number, (reply: KeeperReply) => void>();
-  readonly #closed: Promise<void>;
+  readonly #exited: Promise<void>;
   #nextCallId = 0;
   #refCount = 0;
-  #exitError: PlainError | undefined;
+  #exitError: SerializedError | undefined;
 
   constructor(onStep: ((step: string) => void) | undefined) {
     this.#child = fork(join(__dirname, 'keeper.js'), {
@@ -37,7 +37,7 @@ export class KeeperProcess {
     this.#child.on('message', (message: KeeperMessage) =>
       'step' in message ? onStep?.(message.step) : this.#pendingCalls.get(message.id)?.(message),
     );
-    this.#closed = new Promise<string>((resolve) => {
+    this.#exited = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
       this.#child.on('close', (code, signal) => resolve(signal ?? `exit code ${code}`));
     }).then((reason) => {
@@ -57,22 +57,22 @@ export class KeeperProcess {
     const reply = await this.#keepAliveDuring(
       new Promise<KeeperReply>((resolve) => {
         if (this.#exitError) return resolve({ id, error: this.#exitError });
-        this.#send({ id, method, args: deepClone(args) });
+        this.#send({ id, method, args: cloneForIpc(args) });
         this.#pendingCalls.set(id, resolve);
       }),
     );
     this.#pendingCalls.delete(id);
-    if ('result' in reply) return deepClone(reply.result) as T;
+    if ('result' in reply) return cloneForIpc(reply.result) as T;
     throw restoreError(callSiteError, reply.error);
   }
 
   cancelCreation(): void {
-    this.#send(CANCEL_CREATION);
+    this.#send(CANCEL_CREATION_MESSAGE);
   }
 
   /** Waits for the keeper's end, which follows a removal or a failed creation. */
   closed(): Promise<void> {
-    return this.#keepAliveDuring(this.#closed);
+    return this.#keepAliveDuring(this.#exited);
   }
 
   #send(message: object | string): void {
@@ -91,9 +91,9 @@ export class KeeperProcess {
   }
 }
 
-function restoreError(error: Error, { name, message, stack, cause }: PlainError): Error {
+function restoreError(error: Error, { name, message, stack, cause }: SerializedError): Error {
   const callerStack = error.stack?.replace(/^.*/, '') ?? '';
   Object.assign(error, { name, message, stack: (stack ?? `${name}: ${message}`) + callerStack });
-  if (cause) error.cause = Object.assign(new Error(), deepClone(cause));
+  if (cause) error.cause = Object.assign(new Error(), cloneForIpc(cause));
   return error;
 }

@@ -1,19 +1,25 @@
 import { Failure } from '../../core/model/failure';
 import type { ClusterRecording, TestTopology } from '../library-types';
-import { CANCEL_CREATION, deepClone, type KeeperCall, type KeeperMessage, type PlainError } from './messages';
+import {
+  CANCEL_CREATION_MESSAGE,
+  cloneForIpc,
+  type KeeperCall,
+  type KeeperMessage,
+  type SerializedError,
+} from './messages';
 import { startTopologyInProcess } from './start-topology';
 
 type Method = (...args: readonly unknown[]) => Promise<unknown>;
 
 /** Runs one topology for the parent process, and removes it when that process asks for it or ends in any way. */
-export function runKeeper(): void {
+export function runTopologyKeeper(): void {
   const creationController = new AbortController();
   const recordings: ClusterRecording[] = [];
   let topologyPromise: Promise<TestTopology> | undefined;
 
   const executeCall = async ({ method, args }: KeeperCall): Promise<unknown> => {
     if (!topologyPromise) {
-      const onStep = (step: string): void => void send({ step });
+      const onStep = (step: string): void => void sendToParent({ step });
       topologyPromise = startTopologyInProcess({
         ...(args[0] as object),
         signal: creationController.signal,
@@ -31,12 +37,12 @@ export function runKeeper(): void {
   const onCall = async (call: KeeperCall): Promise<void> => {
     const { id, method } = call;
     const reply = await executeCall(call).then(
-      (result) => ({ id, result: deepClone(result) }),
-      (error: unknown) => ({ id, error: plainError(error) }),
+      (result) => ({ id, result: cloneForIpc(result) }),
+      (error: unknown) => ({ id, error: serializeError(error) }),
     );
     // The calls that a removal has canceled are answered first.
     if (method === 'remove') await new Promise(setImmediate);
-    await send(reply);
+    await sendToParent(reply);
     if (method === 'remove' || (method === 'create' && 'error' in reply)) process.exit();
   };
 
@@ -47,8 +53,8 @@ export function runKeeper(): void {
     process.exit();
   };
 
-  process.on('message', (message: KeeperCall | typeof CANCEL_CREATION) =>
-    message === CANCEL_CREATION ? creationController.abort() : onCall(message),
+  process.on('message', (message: KeeperCall | typeof CANCEL_CREATION_MESSAGE) =>
+    message === CANCEL_CREATION_MESSAGE ? creationController.abort() : onCall(message),
   );
   for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, shutDown);
   process.on('uncaughtException', (error) => {
@@ -60,10 +66,10 @@ export function runKeeper(): void {
 }
 
 /** Resolves also if the parent has ended, which `disconnect` deals with. */
-const send = (message: KeeperMessage): Promise<void> =>
+const sendToParent = (message: KeeperMessage): Promise<void> =>
   new Promise((resolve) => process.send?.(message, undefined, {}, () => resolve()));
 
-function plainError(error: unknown): PlainError {
+function serializeError(error: unknown): SerializedError {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) };
   const { name, message, stack, cause } = error;
   if (cause instanceof Failure)

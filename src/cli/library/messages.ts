@@ -7,18 +7,19 @@ export interface KeeperCall {
   readonly args: readonly unknown[];
 }
 
-export const CANCEL_CREATION = 'cancel';
+export const CANCEL_CREATION_MESSAGE = 'cancel';
 
-export interface PlainError {
+export interface SerializedError {
   readonly name: string;
   readonly message: string;
   /** Set only for a defect. For a failure, the caller's own stack says more. */
   readonly stack?: string | undefined;
-  readonly cause?: PlainError | undefined;
+  readonly cause?: SerializedError | undefined;
 }
 
 export type KeeperReply =
-  { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: PlainError };
+  | { readonly id: number; readonly result: unknown }
+  | { readonly id: number; readonly error: SerializedError };
 
 export type KeeperMessage = KeeperReply | { readonly step: string };
 
@@ -29,7 +30,7 @@ const MAX_DEPTH = 32;
  * Copies data into objects of the caller's context, which in Jest is not the one that receives messages. A function, a
  * symbol and a reference to an enclosing object cannot be sent or checked, and become an object that no option takes.
  */
-export function deepClone(data: unknown): unknown {
+export function cloneForIpc(data: unknown): unknown {
   // A client or a logger has very many paths to the same objects.
   const copies = new Map<object, unknown>();
   const copyOf = (value: unknown, depth: number): unknown => {

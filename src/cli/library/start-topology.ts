@@ -1,14 +1,14 @@
-import { plainReshard, plainTopology } from '../../api/core/plain-topology';
+import { toPublicReshardResult, toPublicTopology } from '../../api/core/plain-topology';
 import type { ClosableApplication } from '../../core/application';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import { renderMarkdown } from '../../core/document';
 import type { Backup } from '../../core/model/backup';
-import type { TopologyAction } from '../../core/model/conditions';
+import type { GuardedTopologyAction } from '../../core/model/conditions';
 import { natMapOf } from '../../core/model/connection-info';
-import { Failure, NOTHING_CHANGED, requireExisting } from '../../core/model/failure';
+import { Failure, NOTHING_CHANGED, requireTopologyExists } from '../../core/model/failure';
 import { isPaused } from '../../core/model/node-presence';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -18,41 +18,41 @@ import { setTimeoutScaleFromEnvironment } from '../../core/time-limits';
 import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
 import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
 import { proposeDrill } from '../../drills/drill/drill';
-import { checkedHoldMs, holdMsAfterWatching } from '../../drills/faults/fault-options';
-import { type ForwardedAccess, forwardNodes } from '../../drills/programs/forward-nodes';
+import { holdMsIncludingWatch, validateHoldMs } from '../../drills/faults/fault-options';
+import { type ForwardedAccess, openNodeForwarders } from '../../drills/programs/forward-nodes';
 import {
-  assertEndpointPossible,
-  type EndpointRequest,
-  type OpenEndpoint,
-  openEndpoint,
+  assertValidEndpointOptions,
+  type ListeningEndpoint,
+  type MasterEndpointOptions,
+  openMasterEndpoint,
 } from '../../drills/programs/master-endpoint';
-import { parseOldConnections } from '../../drills/programs/old-connections';
+import { parseOldConnectionsMode } from '../../drills/programs/old-connections';
 import { proposeApply } from '../../topologies/apply/apply';
-import { changeRequest, toPlainApplyResult } from '../../topologies/apply/requested-changes';
+import { applyRequestForFields, toApplyResultJson } from '../../topologies/apply/requested-changes';
 import { deleteBackups } from '../../topologies/backup/backup';
-import { seedOf } from '../../topologies/backup/seed';
+import { seedDataFromFields } from '../../topologies/backup/seed';
 import { assertNewTopologiesReachable } from '../../topologies/connection-code/program-access';
-import { portNeeds } from '../../topologies/create/wanted-ports';
+import { portRequirementsOf } from '../../topologies/create/wanted-ports';
 import { proposeFailover } from '../../topologies/failover/failover';
-import { openTopology } from '../../topologies/find-topologies';
+import { prepareTopologyForChange } from '../../topologies/find-topologies';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { NodeActionName } from '../../topologies/node-actions/node-actions';
 import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
-import { DEFAULT_LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
+import { DEFAULT_LOG_LINES, readNodeLogs, splitNodeLogLines } from '../../topologies/nodes/node-logs';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
-import { reuseOrCreate } from '../../topologies/runs/reusable-topology';
+import { reuseOrCreateTopology } from '../../topologies/runs/reusable-topology';
 import { createTemporaryTopology, type TemporaryTopology } from '../../topologies/runs/temporary-topology';
 import { proposeReshard } from '../../topologies/slots/migration';
-import { normalizeFields } from '../../topologies/topology-file/topology-fields';
-import { waitUntilReady } from '../../topologies/up/bring-up';
-import { creationWarnings, swarmWarnings, withChosenPassword } from '../../topologies/up/propose-creation';
-import { failureMessage, translateForCli } from '../core/advice';
+import { normalizeTopologyFields } from '../../topologies/topology-file/topology-fields';
+import { waitUntilTopologyReady } from '../../topologies/up/bring-up';
+import { creationWarnings, swarmWarnings, withAuthForPassword } from '../../topologies/up/propose-creation';
+import { failureMessageForApiCallers, translateForCli } from '../core/advice';
 import { createApplication } from '../core/application';
 import { createDebugLog } from '../core/debug-log';
 import { renderForCli } from '../core/output';
-import { plainDrill } from '../core/plain-drill';
+import { toPublicDrillResult } from '../core/plain-drill';
 import { loadAcceptedFindings } from '../diagnosis/accepted-findings';
-import { CLUSTER_CHECK_TITLE, plainClusterCheck } from '../drills/plain-cluster-check';
+import { CLUSTER_CHECK_TITLE, toPublicClusterCheck } from '../drills/plain-cluster-check';
 import type {
   ChangeOptions,
   ClusterCheckOptions,
@@ -63,7 +63,7 @@ import type {
   startTopology as StartTopology,
   TestTopology,
 } from '../library-types';
-import { randomName, specWithDefaults } from '../topologies/arguments/spec-options';
+import { randomTopologyName, specWithDefaults } from '../topologies/arguments/spec-options';
 
 /** Runs a topology in this process. The package's `startTopology` has the keeper call it. */
 export const startTopologyInProcess: typeof StartTopology = async (options = {}) => {
@@ -79,9 +79,9 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
     forward = false,
     ...topologyFields
   } = options;
-  const fields = normalizeFields(topologyFields);
+  const fields = normalizeTopologyFields(topologyFields);
   const app = createApplication({ engine, publishOn, encryptNetwork }, createDebugLog(process.env.DEBUG));
-  const step: OperationContext['step'] = (message) => onStep?.(renderForCli(message));
+  const reportStep: OperationContext['step'] = (message) => onStep?.(renderForCli(message));
   try {
     return await withFullErrorMessage(async () => {
       setTimeoutScaleFromEnvironment();
@@ -96,37 +96,42 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
       const endpointOptions = parseEndpointOption(endpoint);
       // An endpoint imitates a managed service, whose provider replaces a failed master. Here, sentinels do that job.
       const shape = fields.shape ?? (endpointOptions && fields.replicas !== 0 ? 'sentinel' : undefined);
-      const requestedFields = withChosenPassword({ ...fields, ...(shape && { shape }) }, password);
-      const spec = specWithDefaults(requestedFields, randomName(reuse ? 'reuse' : 'test'), engine);
-      if (endpointOptions) assertEndpointPossible(spec.shape, endpointOptions);
+      const requestedFields = withAuthForPassword({ ...fields, ...(shape && { shape }) }, password);
+      const spec = specWithDefaults(requestedFields, randomTopologyName(reuse ? 'reuse' : 'test'), engine);
+      if (endpointOptions) assertValidEndpointOptions(spec.shape, endpointOptions);
       await assertNewTopologiesReachable(app.monitor);
-      for (const warning of await swarmWarnings(app, spec)) step(warning);
-      const ports = portNeeds(fields);
-      const anyName = fields.name === undefined;
-      const request = { spec, ports, password, seed: seedOf(fields) };
-      const temporary = reuse
-        ? await reuseOrCreate(app, { ...request, anyName, onNote: step }, { signal, step })
-        : await createTemporaryTopology(app, request, { signal, step });
+      for (const warning of await swarmWarnings(app, spec)) reportStep(warning);
+      const ports = portRequirementsOf(fields);
+      const acceptsAnyName = fields.name === undefined;
+      const request = { spec, ports, password, seed: seedDataFromFields(fields) };
+      const temporaryTopology = reuse
+        ? await reuseOrCreateTopology(
+            app,
+            { ...request, acceptsAnyName, onNotReused: reportStep },
+            { signal, step: reportStep },
+          )
+        : await createTemporaryTopology(app, request, { signal, step: reportStep });
       try {
-        if (temporary.warning) step(temporary.warning);
+        if (temporaryTopology.warning) reportStep(temporaryTopology.warning);
         // Few tests have an `onStep`, and a server that anyone can reach must not go unnoticed.
         for (const warning of creationWarnings(
-          requireExisting(app.monitor.store.get(temporary.id)),
+          requireTopologyExists(app.monitor.store.get(temporaryTopology.id)),
           spec,
           ports,
         ))
           process.emitWarning(renderForCli(warning), 'TopologyLabWarning');
         const activeEndpoint =
-          endpointOptions && (await openEndpoint(app, temporary, endpointOptions, { signal, step }));
-        if (activeEndpoint?.warning) step(activeEndpoint.warning);
+          endpointOptions &&
+          (await openMasterEndpoint(app, temporaryTopology, endpointOptions, { signal, step: reportStep }));
+        if (activeEndpoint?.warning) reportStep(activeEndpoint.warning);
         // An endpoint is a forwarder already.
-        const forwarded =
+        const forwardedAccess =
           forward && !activeEndpoint
-            ? await forwardNodes(app, temporary, undefined, { signal, step })
+            ? await openNodeForwarders(app, temporaryTopology, undefined, { signal, step: reportStep })
             : undefined;
-        return createTestTopology(app, temporary, step, activeEndpoint, forwarded);
+        return createTestTopology(app, temporaryTopology, reportStep, activeEndpoint, forwardedAccess);
       } catch (error) {
-        await temporary.remove({ signal: NEVER_ABORTED, step });
+        await temporaryTopology.remove({ signal: NEVER_ABORTED, step: reportStep });
         throw error;
       }
     });
@@ -137,73 +142,81 @@ export const startTopologyInProcess: typeof StartTopology = async (options = {})
 };
 
 /** @throws Failure */
-function parseEndpointOption(value: unknown): EndpointRequest | undefined {
+function parseEndpointOption(value: unknown): MasterEndpointOptions | undefined {
   if (typeof value === 'boolean') return value ? {} : undefined;
   if (!isRecord(value) || Object.keys(value).some((key) => key !== 'host' && key !== 'port'))
     throw new Failure(text('“endpoint” must be true, false, or an object with “host” and “port”'));
-  return value as EndpointRequest;
+  return value as MasterEndpointOptions;
 }
 
 function createTestTopology(
   app: ClosableApplication,
-  temporary: TemporaryTopology,
-  step: OperationContext['step'],
-  activeEndpoint: OpenEndpoint | undefined,
-  forwarded: ForwardedAccess | undefined,
+  temporaryTopology: TemporaryTopology,
+  reportStep: OperationContext['step'],
+  activeEndpoint: ListeningEndpoint | undefined,
+  forwardedAccess: ForwardedAccess | undefined,
 ): TestTopology {
-  const { name } = temporary;
-  const { info, password } = forwarded ?? temporary.access;
-  const { variables } = activeEndpoint ?? forwarded ?? temporary.access;
+  const { name } = temporaryTopology;
+  const { info, password } = forwardedAccess ?? temporaryTopology.access;
+  const { variables } = activeEndpoint ?? forwardedAccess ?? temporaryTopology.access;
   const removalController = new AbortController();
-  const operation: OperationContext = { signal: removalController.signal, step };
+  const operation: OperationContext = { signal: removalController.signal, step: reportStep };
   const runningCalls = new Set<Promise<unknown>>();
-  const run = <T>(work: (topology: TopologySnapshot) => Promise<T>): Promise<T> => {
+  const runOnTopology = <T>(work: (topology: TopologySnapshot) => Promise<T>): Promise<T> => {
     const call = withFullErrorMessage(async () => {
       if (removalController.signal.aborted) throw new Failure(text('{0} has been removed', name));
-      return work(await openTopology(app, temporary.id, operation));
+      return work(await prepareTopologyForChange(app, temporaryTopology.id, operation));
     });
     runningCalls.add(call);
     return call.finally(() => runningCalls.delete(call));
   };
-  const runLoaded = <T>(
-    topologyAction: TopologyAction,
+  const runOnLoadedTopology = <T>(
+    topologyAction: GuardedTopologyAction,
     work: (topology: TopologySnapshot) => Promise<T>,
   ): Promise<T> =>
-    run(async (topology) => work(await waitForLoadedTopology(app, topology, topologyAction, operation)));
+    runOnTopology(async (topology) =>
+      work(await waitForLoadedTopology(app, topology, topologyAction, operation)),
+    );
   // A paused node cannot tell its role, and another one may have taken it over.
   const roleWhenPaused = new Map<string, string | undefined>();
-  const nodeFor = (topology: TopologySnapshot, action: NodeActionName, nameOrRole: string): string => {
+  const resolveNodeForAction = (
+    topology: TopologySnapshot,
+    action: NodeActionName,
+    nameOrRole: string,
+  ): string => {
     if (action === 'pause') {
       const node = selectNode(topology, nameOrRole);
       if (!isPaused(node)) roleWhenPaused.set(node.name, observedRole(node));
     }
-    const paused = action === 'unpause' ? topology.nodes.filter(isPaused) : [];
-    if (paused.length === 0 || !paused.every(({ name: one }) => roleWhenPaused.get(one))) return nameOrRole;
+    const pausedNodes = action === 'unpause' ? topology.nodes.filter(isPaused) : [];
+    if (pausedNodes.length === 0 || !pausedNodes.every(({ name: one }) => roleWhenPaused.get(one)))
+      return nameOrRole;
     return (
-      paused.find((one) => roleWhenPaused.get(one.name) === nameOrRole) ?? selectNode(topology, nameOrRole)
+      pausedNodes.find((one) => roleWhenPaused.get(one.name) === nameOrRole) ??
+      selectNode(topology, nameOrRole)
     ).name;
   };
-  const nodeActionMethod =
+  const createNodeActionMethod =
     (action: NodeActionName) =>
     (node: string, { acceptLoss }: ChangeOptions = {}) =>
-      run(async (topology) => {
-        const nodeNames = [nodeFor(topology, action, String(node))];
+      runOnTopology(async (topology) => {
+        const nodeNames = [resolveNodeForAction(topology, action, String(node))];
         // A test that stops a server which saves nothing means to lose its memory.
         const proposal = await proposeNodeAction(app, topology, action, nodeNames, operation.signal, true);
         const { remarks } = await proposal.run({ ...operation, acceptLoss });
-        for (const remark of remarks) step(remark);
+        for (const remark of remarks) reportStep(remark);
       });
-  let removal: Promise<void> | undefined;
+  let pendingRemoval: Promise<void> | undefined;
   const remove = (): Promise<void> => {
-    removal ??= withFullErrorMessage(async () => {
+    pendingRemoval ??= withFullErrorMessage(async () => {
       // A test that ran out of time may still be waiting for something.
       removalController.abort();
       await Promise.allSettled(runningCalls);
       await activeEndpoint?.endpoint.close();
-      await forwarded?.forwarders.close();
-      await temporary.remove({ signal: NEVER_ABORTED, step }).finally(() => app.close());
+      await forwardedAccess?.forwarders.close();
+      await temporaryTopology.remove({ signal: NEVER_ABORTED, step: reportStep }).finally(() => app.close());
     });
-    return removal;
+    return pendingRemoval;
   };
   return {
     name,
@@ -216,8 +229,8 @@ function createTestTopology(
     password,
     env: { ...variables },
     status: () =>
-      run(async (topology) =>
-        plainTopology(topology, topology.engine).nodes.map(
+      runOnTopology(async (topology) =>
+        toPublicTopology(topology, topology.engine).nodes.map(
           ({ name: node, role, container, publishedPort, slots }) => ({
             name: node,
             role,
@@ -228,45 +241,47 @@ function createTestTopology(
         ),
       ),
     failover: (nameOrRole, { acceptLoss } = {}) =>
-      runLoaded('failOver', async (topology) => {
+      runOnLoadedTopology('failOver', async (topology) => {
         // Without a master, the plan says why there can be no failover.
         const hasMaster = topology.nodes.some((one) => observedRole(one) === 'master');
         const node = nameOrRole ?? (hasMaster ? 'master' : undefined);
         const { from, to } = await proposeFailover(app, topology, { node }).run({ ...operation, acceptLoss });
         return { from, to };
       }),
-    kill: nodeActionMethod('kill'),
-    pause: nodeActionMethod('pause'),
-    unpause: nodeActionMethod('unpause'),
-    start: nodeActionMethod('start'),
-    stop: nodeActionMethod('stop'),
-    restart: nodeActionMethod('restart'),
+    kill: createNodeActionMethod('kill'),
+    pause: createNodeActionMethod('pause'),
+    unpause: createNodeActionMethod('unpause'),
+    start: createNodeActionMethod('start'),
+    stop: createNodeActionMethod('stop'),
+    restart: createNodeActionMethod('restart'),
     partition: (...nodes) =>
-      run(async (topology) => void (await proposePartition(app, topology, nodes.map(String)).run(operation))),
+      runOnTopology(
+        async (topology) => void (await proposePartition(app, topology, nodes.map(String)).run(operation)),
+      ),
     heal: ({ acceptLoss } = {}) =>
-      run((topology) =>
-        withoutBackups(app, topology, operation, async () => {
+      runOnTopology((topology) =>
+        runAndDeleteNewBackups(app, topology, operation, async () => {
           const proposal = await proposeHeal(app, topology);
           const losses = proposal.atStake.map((name) =>
             text('{0} may discard writes, and the test library keeps no backup.', name),
           );
-          refuseLoss({ acceptLoss }, losses, NOTHING_CHANGED);
+          assertLossAccepted({ acceptLoss }, losses, NOTHING_CHANGED);
           await proposal.run({ ...operation, acceptLoss });
         }),
       ),
     reshard: (request, { acceptLoss } = {}) =>
-      runLoaded('moveSlots', async (topology) =>
-        plainReshard(
+      runOnLoadedTopology('moveSlots', async (topology) =>
+        toPublicReshardResult(
           await proposeReshard(app, topology, request).run({ ...operation, acceptLoss }),
           translateForCli,
         ),
       ),
     apply: (changes, { acceptLoss } = {}) =>
-      run((topology) => {
+      runOnTopology((topology) => {
         const applyOperation = { ...operation, acceptLoss };
-        return withoutBackups(app, topology, applyOperation, async () => {
-          const proposal = await proposeApply(app, topology, changeRequest(changes), applyOperation);
-          const { backup: _, ...result } = toPlainApplyResult(
+        return runAndDeleteNewBackups(app, topology, applyOperation, async () => {
+          const proposal = await proposeApply(app, topology, applyRequestForFields(changes), applyOperation);
+          const { backup: _, ...result } = toApplyResultJson(
             await proposal.run(applyOperation),
             translateForCli,
           );
@@ -274,18 +289,18 @@ function createTestTopology(
         });
       }),
     drill: (request = {}) =>
-      runLoaded('drill', (topology) =>
-        runDrill(app, topology, request, activeEndpoint ?? forwarded, operation),
+      runOnLoadedTopology('drill', (topology) =>
+        runDrill(app, topology, request, activeEndpoint ?? forwardedAccess, operation),
       ),
     checkCluster: (options = {}) =>
-      run((topology) => startClusterRecording(app, topology, options, operation)),
+      runOnTopology((topology) => startClusterRecording(app, topology, options, operation)),
     logs: (node, { tail = DEFAULT_LOG_LINES } = {}) =>
-      run(async (topology) => {
+      runOnTopology(async (topology) => {
         const nodes = selectContainerNodes(topology, node === undefined ? [] : [node]);
         const logs = await readNodeLogs(app, nodes, tail, operation.signal);
-        return logs.flatMap((log) => logLines(log, node === undefined)).join('\n');
+        return logs.flatMap((log) => splitNodeLogLines(log, node === undefined)).join('\n');
       }),
-    ready: () => run((topology) => waitUntilReady(app, topology, operation, 'running')),
+    ready: () => runOnTopology((topology) => waitUntilTopologyReady(app, topology, operation, 'running')),
     remove,
     [Symbol.asyncDispose]: remove,
   };
@@ -295,22 +310,22 @@ async function runDrill(
   app: ClosableApplication,
   topology: TopologySnapshot,
   request: DrillRequest,
-  proxy: OpenEndpoint | ForwardedAccess | undefined,
+  endpointOrForwarders: ListeningEndpoint | ForwardedAccess | undefined,
   operation: OperationContext,
 ): Promise<DrillResult> {
-  if (request.oldConnections !== undefined && !(proxy && 'endpoint' in proxy))
+  if (request.oldConnections !== undefined && !(endpointOrForwarders && 'endpoint' in endpointOrForwarders))
     throw new Failure(text('“oldConnections” needs a topology that was started with “endpoint”'));
-  const oldConnections = parseOldConnections(request.oldConnections);
+  const oldConnections = parseOldConnectionsMode(request.oldConnections);
   const route =
-    proxy &&
-    ('endpoint' in proxy
-      ? { endpoint: proxy.endpoint, oldConnections }
-      : { traffic: proxy.forwarders.traffic });
-  const watchMs = checkedHoldMs(request.slowJobsMs ?? 0);
-  const holdMs = holdMsAfterWatching(checkedHoldMs(request.holdMs), watchMs);
+    endpointOrForwarders &&
+    ('endpoint' in endpointOrForwarders
+      ? { endpoint: endpointOrForwarders.endpoint, oldConnections }
+      : { traffic: endpointOrForwarders.forwarders.traffic });
+  const watchMs = validateHoldMs(request.slowJobsMs ?? 0);
+  const holdMs = holdMsIncludingWatch(validateHoldMs(request.holdMs), watchMs);
   const proposal = await proposeDrill(app, topology, { ...request, holdMs }, route);
   const drillContext = { ...operation, watchMs };
-  return plainDrill(topology.name, await proposal.run(drillContext));
+  return toPublicDrillResult(topology.name, await proposal.run(drillContext));
 }
 
 async function startClusterRecording(
@@ -330,26 +345,26 @@ async function startClusterRecording(
       check,
       formatClusterRunCommand(spec ? ['--image', spec.image] : []),
     );
-    return { ...plainClusterCheck(check), report: renderMarkdown(document, renderForCli) };
+    return { ...toPublicClusterCheck(check), report: renderMarkdown(document, renderForCli) };
   };
   return { stop: () => (result ??= withFullErrorMessage(stop)) };
 }
 
 /** Deletes the backups that `action` takes: nothing of a test's topology may outlive it. */
-async function withoutBackups<T>(
+async function runAndDeleteNewBackups<T>(
   app: ClosableApplication,
   topology: TopologySnapshot,
   operation: OperationContext,
   action: () => Promise<T>,
 ): Promise<T> {
   const engine = await app.monitor.connect();
-  const listOwnBackups = async (): Promise<Backup[]> =>
+  const listTopologyBackups = async (): Promise<Backup[]> =>
     (await listBackups(engine)).saved.filter((backup) => backup.topology.id === topology.id);
-  const existingIds = new Set((await listOwnBackups()).map(({ id }) => id));
+  const existingIds = new Set((await listTopologyBackups()).map(({ id }) => id));
   try {
     return await action();
   } finally {
-    const newBackups = (await listOwnBackups()).filter(({ id }) => !existingIds.has(id));
+    const newBackups = (await listTopologyBackups()).filter(({ id }) => !existingIds.has(id));
     await deleteBackups({ monitor: app.monitor, operation }, newBackups);
   }
 }
@@ -360,6 +375,6 @@ async function withFullErrorMessage<T>(action: () => Promise<T>): Promise<T> {
     return await action();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    throw new Error(failureMessage(error), { cause: error });
+    throw new Error(failureMessageForApiCallers(error), { cause: error });
   }
 }

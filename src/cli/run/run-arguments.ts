@@ -5,14 +5,14 @@ import type { Command, Option } from 'commander';
  * that npm installs, and the program's options would be taken for ours.
  */
 export function withProgramSeparator(program: Command, args: readonly string[]): string[] {
-  const run = program.commands.find((command) => command.name() === 'run');
-  const options = [...program.options, ...(run?.options ?? [])];
+  const runCommand = program.commands.find((command) => command.name() === 'run');
+  const options = [...program.options, ...(runCommand?.options ?? [])];
   const findOption = (arg: string): Option | undefined =>
     options.find(({ short, long }) => short === arg || long === arg.split('=')[0]);
-  const findOperandIndex = (from: number): number => {
-    const arg = args[from] ?? '';
-    if (!arg.startsWith('-') || arg === '--') return from;
-    return findOperandIndex(from + (findOption(arg)?.required && !arg.includes('=') ? 2 : 1));
+  const findOperandIndex = (startIndex: number): number => {
+    const arg = args[startIndex] ?? '';
+    if (!arg.startsWith('-') || arg === '--') return startIndex;
+    return findOperandIndex(startIndex + (findOption(arg)?.required && !arg.includes('=') ? 2 : 1));
   };
   const commandIndex = findOperandIndex(0);
   const programIndex = findOperandIndex(commandIndex + 1);

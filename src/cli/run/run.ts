@@ -1,41 +1,45 @@
 import { type Command, Option } from 'commander';
 import { NAT_MAP_VARIABLE } from '../../core/model/client-environment';
-import { Failure, requireExisting, throwIfCancelled } from '../../core/model/failure';
+import { Failure, requireTopologyExists, throwIfCancelled } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-names';
-import { commandLabel } from '../../drills/programs/child-program';
+import { programLabelOf } from '../../drills/programs/child-program';
 import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
-import type { OpenEndpoint } from '../../drills/programs/master-endpoint';
+import type { ListeningEndpoint } from '../../drills/programs/master-endpoint';
 import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
-import { prepareSeed } from '../../topologies/backup/seed';
+import { createSeedLoader } from '../../topologies/backup/seed';
 import { assertNewTopologiesReachable } from '../../topologies/connection-code/program-access';
-import type { PortNeeds } from '../../topologies/create/wanted-ports';
-import { MAX_UNUSED_MINUTES, reuseOrCreate } from '../../topologies/runs/reusable-topology';
+import type { PortRequirements } from '../../topologies/create/wanted-ports';
+import { MAX_REUSABLE_IDLE_MINUTES, reuseOrCreateTopology } from '../../topologies/runs/reusable-topology';
 import { createTemporaryTopology } from '../../topologies/runs/temporary-topology';
-import { creationWarnings, proposeCreation, swarmWarnings } from '../../topologies/up/propose-creation';
-import { failureMessage } from '../core/advice';
+import {
+  creationWarnings,
+  proposeTopologyCreation,
+  swarmWarnings,
+} from '../../topologies/up/propose-creation';
+import { failureMessageForApiCallers } from '../core/advice';
 import { EXIT_FAILED, EXIT_OK } from '../core/exit-codes';
 import { openForWriting } from '../core/files';
-import { groupOptions } from '../core/help';
+import { groupOptionsInHelp } from '../core/help';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
-import { DRY_RUN_OPTION, exampleHelpText, withChoices } from '../core/options';
+import { DRY_RUN_OPTION, exampleHelpText, withVisibleAndHiddenChoices } from '../core/options';
 import { renderForCli } from '../core/output';
-import { showPlans } from '../core/plans';
+import { printDryRunPlans } from '../core/plans';
 import { loadAcceptedFindings } from '../diagnosis/accepted-findings';
 import type { RunDrillOptions } from '../drills/run-drill';
-import { PLANNED_FAILOVER, withVerdictOptions } from '../drills/verdict-options';
-import { withRequestOptions } from '../topologies/arguments/request-options';
+import { PLANNED_FAILOVER_DRILL, withDrillVerdictOptions } from '../drills/verdict-options';
+import { withHttpRequestOptions } from '../topologies/arguments/request-options';
 import {
   buildUpRequest,
   type CliUpRequest,
-  fieldsFromOptions,
-  randomName,
+  randomTopologyName,
   type SpecOptions,
+  topologyFieldsFromOptions,
   withSpecOptions,
 } from '../topologies/arguments/spec-options';
-import { runInForeground } from '../user-program/run-program';
+import { runProgramInForeground } from '../user-program/run-program';
 import { SPRING_OPTION, withSpringVariables } from '../user-program/spring-variables';
 
 interface RunOptions extends SpecOptions, RunDrillOptions {
@@ -54,7 +58,8 @@ interface RunOptions extends SpecOptions, RunDrillOptions {
   readonly keepOnFailure?: true;
 }
 
-const loadObservers = (): Promise<typeof import('../drills/observers')> => import('../drills/observers');
+const importDrillObservers = (): Promise<typeof import('../drills/observers')> =>
+  import('../drills/observers');
 
 /** Each of these options has no effect unless one of the options in its list is also given. */
 const OPTION_PREREQUISITES: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
@@ -83,7 +88,7 @@ function checkOptionCombination(command: Command, options: RunOptions): void {
     const prerequisiteFlags = prerequisites.map((other) => `'${findOption(other)?.flags}'`).join(' or ');
     command.error(`error: option '${findOption(name)?.long}' needs ${prerequisiteFlags}`);
   }
-  if (options.drill !== PLANNED_FAILOVER) return;
+  if (options.drill !== PLANNED_FAILOVER_DRILL) return;
   if (!options.endpoint) command.error("error: '--drill failover' needs '--endpoint'");
   if (options.maxOutage !== undefined || options.maxLost !== undefined)
     command.error("error: '--drill failover' has no test clients; use '--max-program-outage'");
@@ -106,20 +111,20 @@ function specForClusterCheck({ spec, asked = {}, file }: CliUpRequest): Spec {
 }
 
 /** Sentinels play the provider behind an endpoint, unless a single server or another shape was asked for. */
-function defaultToSentinel(command: Command, options: RunOptions): void {
-  const { shape, replicas } = fieldsFromOptions(options);
+function defaultToSentinelShape(command: Command, options: RunOptions): void {
+  const { shape, replicas } = topologyFieldsFromOptions(options);
   if (shape === undefined && options.file === undefined && replicas !== 0)
     command.setOptionValue('shape', 'sentinel');
 }
 
 /** With an endpoint, --port is the endpoint's port, and says nothing about the nodes. */
-function portsOfNodes({ ports }: CliUpRequest, { endpoint, port, set }: RunOptions): PortNeeds {
+function portsOfNodes({ ports }: CliUpRequest, { endpoint, port, set }: RunOptions): PortRequirements {
   const { firstPort: _, ...otherPorts } = ports;
   return endpoint && port !== undefined && set?.firstPort === undefined ? otherPorts : ports;
 }
 
 /** A dry run shows the ports of the spec, and does not know which are free. */
-function portRemarks({ firstPort, firstSentinelPort }: PortNeeds): Text[] {
+function portRemarks({ firstPort, firstSentinelPort }: PortRequirements): Text[] {
   return [
     ...(firstPort ? [] : [text('In place of the ports that you did not name, each run gets free ones.')]),
     ...(firstPort === 'preferred' || firstSentinelPort === 'preferred'
@@ -144,19 +149,19 @@ export function addCommands(program: Command): void {
     )
     .option(
       '--reuse',
-      `empty the topology and keep it for the next run with the same options; any run removes one that was unused for ${MAX_UNUSED_MINUTES} minutes`,
+      `empty the topology and keep it for the next run with the same options; any run removes one that was unused for ${MAX_REUSABLE_IDLE_MINUTES} minutes`,
     )
     .addOption(
-      withChoices(
+      withVisibleAndHiddenChoices(
         new Option(
           '--drill <fault>',
           'once the program works, break its master in this way; then stop it, and fail unless it has survived',
         ),
-        [...PREFERRED_FAULT_NAMES, PLANNED_FAILOVER],
+        [...PREFERRED_FAULT_NAMES, PLANNED_FAILOVER_DRILL],
         FAULT_NAMES,
       ),
     );
-  withRequestOptions(runCommand)
+  withHttpRequestOptions(runCommand)
     .addOption(
       new Option(
         '--endpoint',
@@ -184,7 +189,7 @@ export function addCommands(program: Command): void {
       '--strict',
       'let --check-cluster also fail on what depends on your client, or if it is incomplete',
     );
-  withVerdictOptions(runCommand)
+  withDrillVerdictOptions(runCommand)
     .option(...DRY_RUN_OPTION)
     .addHelpText(
       'after',
@@ -198,38 +203,38 @@ ${exampleHelpText('run --shape sentinel --image redis:8.8 -- npm test')}
     )
     .action((commandLine: string[], options: RunOptions, command: Command) => {
       checkOptionCombination(command, options);
-      if (options.endpoint) defaultToSentinel(command, options);
+      if (options.endpoint) defaultToSentinelShape(command, options);
       const work = async (invocation: CliInvocation): Promise<unknown> => {
         const { file } = options;
-        const name = randomName(options.reuse ? 'reuse' : 'run');
+        const name = randomTopologyName(options.reuse ? 'reuse' : 'run');
         const request = await buildUpRequest(command, invocation, file === undefined ? { name } : { file });
         const baseSpec = options.checkCluster ? specForClusterCheck(request) : request.spec;
         // Parallel jobs share a file, and so cannot have its name.
         const spec = request.asked?.name === undefined ? { ...baseSpec, name } : baseSpec;
         const ports = portsOfNodes(request, options);
         if (options.endpoint) {
-          const { assertEndpointPossible } = await loadObservers();
-          assertEndpointPossible(spec.shape, { host: options.endpointHost, port: options.port });
+          const { assertValidEndpointOptions } = await importDrillObservers();
+          assertValidEndpointOptions(spec.shape, { host: options.endpointHost, port: options.port });
         }
-        const accepted = await loadAcceptedFindings(options.accept);
+        const acceptedFindings = await loadAcceptedFindings(options.accept);
         if (!invocation.options.dryRun) {
-          const output =
+          const outputFile =
             options.programOutput === undefined ? undefined : await openForWriting(options.programOutput);
           return runWithTopology(
             invocation,
             { ...request, spec, ports },
             commandLine,
-            { ...options, outputFd: output?.fd },
-            accepted,
-          ).finally(() => output?.close());
+            { ...options, outputFd: outputFile?.fd },
+            acceptedFindings,
+          ).finally(() => outputFile?.close());
         }
-        await prepareSeed(invocation.app, request.seed);
-        const plan = await proposeCreation(invocation.app, spec, request.password, request.seed);
-        return showPlans(invocation, { ...plan, remarks: [...plan.remarks, ...portRemarks(ports)] });
+        await createSeedLoader(invocation.app, request.seed);
+        const plan = await proposeTopologyCreation(invocation.app, spec, request.password, request.seed);
+        return printDryRunPlans(invocation, { ...plan, remarks: [...plan.remarks, ...portRemarks(ports)] });
       };
-      return runCliCommand(command, undefined, work, { discovery: false, onInterrupt: 'wait' });
+      return runCliCommand(command, undefined, work, { discoversTopologies: false, onInterrupt: 'wait' });
     });
-  groupOptions(runCommand, {
+  groupOptionsInHelp(runCommand, {
     'The topology:':
       'shape image masters replicas sentinels master-name clients port auth password tls seed set file',
     'Running the program:': 'spring program-output reuse keep-on-failure dry-run',
@@ -247,11 +252,11 @@ async function runWithTopology(
   { spec, ports, password, seed }: CliUpRequest,
   commandLine: readonly string[],
   options: RunOptions,
-  accepted: readonly string[],
+  acceptedFindings: readonly string[],
 ): Promise<number> {
   const { app, out, operation, timeoutSignal } = invocation;
   const { keepOnFailure, drill } = options;
-  const port = ports.firstPort === 'required' ? spec.firstPort : undefined;
+  const requiredPort = ports.firstPort === 'required' ? spec.firstPort : undefined;
   const [program = '', ...args] = commandLine;
   await assertNewTopologiesReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
@@ -260,59 +265,69 @@ async function runWithTopology(
   const mayOutliveRun = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
   let freesFirstPort = false;
   if (options.checkCluster && !mayOutliveRun) {
-    const { canForwardPort } = await loadObservers();
-    freesFirstPort = await canForwardPort(app, spec);
+    const { canForwarderTakeMasterPort } = await importDrillObservers();
+    freesFirstPort = await canForwarderTakeMasterPort(app, spec);
   }
-  const request = { spec, password, ports, freesFirstPort, seed: seed && { ...seed, onLoaded: onNote } };
-  if (drill !== undefined) out.phase(text('Preparing the topology'));
+  const request = {
+    spec,
+    password,
+    ports,
+    leavesFirstHostPortFree: freesFirstPort,
+    seed: seed && { ...seed, onLoaded: onNote },
+  };
+  if (drill !== undefined) out.beginPhase(text('Preparing the topology'));
   const topology = options.reuse
-    ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
+    ? await reuseOrCreateTopology(
+        app,
+        { ...request, acceptsAnyName: !options.set?.name, onNotReused: onNote },
+        operation,
+      )
     : await createTemporaryTopology(app, request, operation);
   let exitCode = 0;
-  let openedEndpoint: OpenEndpoint | undefined;
+  let openedEndpoint: ListeningEndpoint | undefined;
   let forwardedNodes: ForwardedAccess | undefined;
   try {
     throwIfCancelled(operation.signal);
     out.clearProgress();
     if (topology.warning) out.warn(topology.warning);
     for (const creationWarning of creationWarnings(
-      requireExisting(app.monitor.store.get(topology.id)),
+      requireTopologyExists(app.monitor.store.get(topology.id)),
       spec,
       ports,
     ))
       out.warn(creationWarning);
     if (options.endpoint) {
-      const { openEndpoint } = await loadObservers();
+      const { openMasterEndpoint } = await importDrillObservers();
       const endpointOptions = {
         host: options.endpointHost,
         port: options.port,
-        program: commandLabel(commandLine),
+        program: programLabelOf(commandLine),
       };
-      openedEndpoint = await openEndpoint(app, topology, endpointOptions, operation);
-      openedEndpoint.endpoint.oldConnections =
-        options.oldConnections ?? (drill === PLANNED_FAILOVER ? 'close' : 'keep');
+      openedEndpoint = await openMasterEndpoint(app, topology, endpointOptions, operation);
+      openedEndpoint.endpoint.oldConnectionsMode =
+        options.oldConnections ?? (drill === PLANNED_FAILOVER_DRILL ? 'close' : 'keep');
       if (openedEndpoint.warning) out.warn(openedEndpoint.warning);
-    } else if (drill !== undefined && port === undefined) {
+    } else if (drill !== undefined && requiredPort === undefined) {
       // With --port, the variables have to name that port, and the nodes hold it.
-      const { forwardNodes, isPublishedOnlyOnLoopback } = await loadObservers();
+      const { openNodeForwarders, isPublishedOnlyOnLoopback } = await importDrillObservers();
       if (isPublishedOnlyOnLoopback(app, topology.id))
-        forwardedNodes = await forwardNodes(app, topology, commandLabel(commandLine), operation);
+        forwardedNodes = await openNodeForwarders(app, topology, programLabelOf(commandLine), operation);
     }
     if (topology.needsAddressMap && !openedEndpoint && !forwardedNodes)
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
     if (options.checkCluster) {
-      const { runWithClusterCheck } = await loadObservers();
+      const { runWithClusterCheck } = await importDrillObservers();
       exitCode = await runWithClusterCheck(invocation, topology, {
         ...options,
-        port,
+        port: requiredPort,
         spec,
         words: commandLine,
-        accepted,
+        acceptedFindings,
       });
     } else if (drill === undefined)
-      exitCode = await runInForeground(
+      exitCode = await runProgramInForeground(
         program,
         args,
         withSpringVariables((openedEndpoint ?? topology.access).variables, options),
@@ -320,7 +335,7 @@ async function runWithTopology(
         options.outputFd,
       );
     else {
-      const { runWithDrill } = await loadObservers();
+      const { runWithDrill } = await importDrillObservers();
       // A program that ends before the drill has failed too.
       exitCode = EXIT_FAILED;
       if (
@@ -350,7 +365,7 @@ async function runWithTopology(
       // A failure to remove the topology says nothing about the program, so the program's exit code stands.
       await topology.remove({ ...operation, signal: NEVER_ABORTED }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
-        out.warn(text('{0}', failureMessage(error)));
+        out.warn(text('{0}', failureMessageForApiCallers(error)));
         out.note(`The next run tries again to remove the rest of ${topology.name}.`);
       });
     }

@@ -1,28 +1,32 @@
 import type { Command } from 'commander';
-import { plainTopology } from '../../api/core/plain-topology';
+import { toPublicTopology } from '../../api/core/plain-topology';
 import { Failure } from '../../core/model/failure';
 import { quoteShellArg } from '../../core/model/quoting';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
 import { proposeApply } from '../../topologies/apply/apply';
-import { CannotChangeInPlace } from '../../topologies/apply/apply-plan';
+import { CannotChangeInPlaceFailure } from '../../topologies/apply/apply-plan';
 import {
-  changeRequest,
-  fileRequest,
-  otherFileWarning,
-  toPlainApplyResult,
-  toPlainDifferences,
+  applyRequestForFields,
+  applyRequestForFile,
+  createdFromOtherFileWarning,
+  toApplyResultJson,
+  toDifferencesJson,
 } from '../../topologies/apply/requested-changes';
-import { AVOID_MEMORY_LOSS } from '../../topologies/apply/settings';
+import { MEMORY_LOSS_ADVICE } from '../../topologies/apply/settings';
 import { type ApplyRequest, specOfClone, withChangedFields } from '../../topologies/apply/wanted-spec';
 import { proposeClone } from '../../topologies/clone/propose-clone';
-import { assertFreePorts, type PortNeeds, portNeeds } from '../../topologies/create/wanted-ports';
+import {
+  assertRequiredPortsFree,
+  type PortRequirements,
+  portRequirementsOf,
+} from '../../topologies/create/wanted-ports';
 import { currentSpecOf } from '../../topologies/export/current-spec';
 import { queryTopology } from '../../topologies/find-topologies';
 import { loadTopologyFile } from '../../topologies/topology-file/load-topology-file';
-import { normalizeFields } from '../../topologies/topology-file/topology-fields';
+import { normalizeTopologyFields } from '../../topologies/topology-file/topology-fields';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
 import { translateForCli } from '../core/advice';
 import { programImpactLines } from '../core/client-report';
@@ -30,8 +34,8 @@ import { openTopologyForCommand } from '../core/find-topology';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { ACCEPT_LOSS_OPTION, addCommandWithExample, DRY_RUN_OPTION, parseWholeNumber } from '../core/options';
 import { renderForCli } from '../core/output';
-import { plainPrograms } from '../core/plain-drill';
-import { nothingChangedLine, plainPlan, questionLines, showPlans } from '../core/plans';
+import { toPublicProgramResults } from '../core/plain-drill';
+import { confirmationLines, confirmationToJson, nothingChangedLine, printDryRunPlans } from '../core/plans';
 import {
   adaptFieldsToShape,
   collectSetOption,
@@ -82,11 +86,16 @@ export function addCommands(program: Command): void {
       runCliCommand(command, options.to ?? topologyArg, async (invocation) => {
         if (invocation.login && options.copyTo === undefined)
           throw new Failure(text('A password can only be given with --copy-to'));
-        const readChange = isTopologyFile(topologyArg) ? changeByFile : changeByName;
+        const readChange = isTopologyFile(topologyArg) ? readChangeFromFile : readChangeFromOptions;
         const change = await readChange({ ...invocation, login: undefined }, topologyArg, options);
         return options.copyTo === undefined
           ? applyInPlace(invocation, change)
-          : applyToCopy(invocation, change, options.copyTo, portNeeds(normalizeFields(options.set ?? {})));
+          : applyToCopy(
+              invocation,
+              change,
+              options.copyTo,
+              portRequirementsOf(normalizeTopologyFields(options.set ?? {})),
+            );
       }),
     );
 }
@@ -99,12 +108,12 @@ const requestFromOptions = ({
   set,
   copyTo,
 }: ApplyOptions): ApplyRequest =>
-  changeRequest(
-    { ...normalizeFields({ image, masters, replicas, sentinels }), ...set },
+  applyRequestForFields(
+    { ...normalizeTopologyFields({ image, masters, replicas, sentinels }), ...set },
     { forCopy: copyTo !== undefined },
   );
 
-async function changeByName(
+async function readChangeFromOptions(
   invocation: CliInvocation,
   name: string,
   options: ApplyOptions,
@@ -112,15 +121,15 @@ async function changeByName(
   if (options.to !== undefined) throw new Failure(text('--to needs a topology file'));
   const { fields } = requestFromOptions(options);
   const topology = await openTopologyForCommand(invocation, name);
-  const { shape } = normalizeFields(fields);
-  const clients = shape === topology.shape ? {} : defaultClientFields(shape, invocation.options.engine);
+  const { shape } = normalizeTopologyFields(fields);
+  const clientFields = shape === topology.shape ? {} : defaultClientFields(shape, invocation.options.engine);
   return {
     topology,
-    request: changeRequest({ ...clients, ...fields }, { forCopy: options.copyTo !== undefined }),
+    request: applyRequestForFields({ ...clientFields, ...fields }, { forCopy: options.copyTo !== undefined }),
   };
 }
 
-async function changeByFile(
+async function readChangeFromFile(
   invocation: CliInvocation,
   path: string,
   options: ApplyOptions,
@@ -135,15 +144,15 @@ async function changeByFile(
       next: text('To create it: {0}', `redis-topology-lab up ${quoteShellArg(path)}`),
     });
   const topology = await openTopologyForCommand(invocation, id);
-  const doubt = options.to === undefined && otherFileWarning(topology, uriHash);
-  if (doubt)
-    throw new Failure(doubt, {
+  const otherFileMessage = options.to === undefined && createdFromOtherFileWarning(topology, uriHash);
+  if (otherFileMessage)
+    throw new Failure(otherFileMessage, {
       next: text('Nothing was changed. If you mean this topology, add --to {0}.', topology.name),
     });
   return {
     topology,
     mark: uriHash,
-    request: fileRequest(
+    request: applyRequestForFile(
       withChangedFields({ spec, fields }, adaptFieldsToShape(optionFields, optionFields.shape ?? spec.shape)),
     ),
   };
@@ -152,25 +161,25 @@ async function changeByFile(
 async function applyInPlace(invocation: CliInvocation, { topology, request }: TopologyChange): Promise<void> {
   const { app, out, operation, options } = invocation;
   const proposal = await proposeApply(app, topology, request, operation).catch((error: unknown) => {
-    if (!(error instanceof CannotChangeInPlace)) throw error;
+    if (!(error instanceof CannotChangeInPlaceFailure)) throw error;
     throw new Failure(error.what, {
       next: text('Nothing was changed. For a new topology with a copy of the data, add --copy-to NAME.'),
     });
   });
   if (options.dryRun) {
-    refuseLoss(operation, proposal.losses, proposal.avoidLosses ?? AVOID_MEMORY_LOSS);
-    const plans = proposal.changes ? [plainPlan(proposal)] : [];
+    assertLossAccepted(operation, proposal.losses, proposal.lossAvoidanceAdvice ?? MEMORY_LOSS_ADVICE);
+    const plans = proposal.changes ? [confirmationToJson(proposal)] : [];
     return out.result(
-      { dryRun: true, plans, differences: toPlainDifferences(proposal.differences) },
+      { dryRun: true, plans, differences: toDifferencesJson(proposal.differences) },
       proposal.changes
-        ? [...questionLines(proposal), nothingChangedLine(invocation)]
+        ? [...confirmationLines(proposal), nothingChangedLine(invocation)]
         : [proposal.title, ...proposal.remarks].map(renderForCli),
     );
   }
-  const applied = await proposal.run(operation);
-  const { programs } = applied;
-  const result = toPlainApplyResult(applied, translateForCli);
-  out.result({ ...result, programs: plainPrograms(programs, topology.shape) }, [
+  const applyResult = await proposal.run(operation);
+  const { programs } = applyResult;
+  const result = toApplyResultJson(applyResult, translateForCli);
+  out.result({ ...result, programs: toPublicProgramResults(programs, topology.shape) }, [
     result.summary,
     ...result.notes,
     ...(result.backup === undefined ? [] : [`The backup from before the change is "${result.backup}".`]),
@@ -182,26 +191,30 @@ async function applyToCopy(
   invocation: CliInvocation,
   { topology, request, mark }: TopologyChange,
   name: string,
-  ports: PortNeeds,
+  ports: PortRequirements,
 ): Promise<void> {
   const { app, out, operation, options, login } = invocation;
   const cloneSpec = specOfClone(currentSpecOf(topology), request);
   if (login && cloneSpec.auth === 'none')
     throw new Failure(text('A password was given, but “auth” is “none”'));
-  await assertFreePorts(app, cloneSpec, ports);
+  await assertRequiredPortsFree(app, cloneSpec, ports);
   const proposal = await proposeClone(app, topology, {
-    wanted: cloneSpec,
+    wantedSpec: cloneSpec,
     name,
     mark,
     password: login?.password,
   });
-  if (options.dryRun) return showPlans(invocation, proposal);
+  if (options.dryRun) return printDryRunPlans(invocation, proposal);
   const { id, keys, summary, remarks } = await proposal.run(operation);
-  const created = await queryTopology(app, id);
+  const copiedTopology = await queryTopology(app, id);
   const notes = remarks.map(renderForCli);
-  out.result({ copy: plainTopology(created, created.engine), keys, summary: renderForCli(summary), notes }, [
-    renderForCli(summary),
-    ...notes,
-    `For its connection variables: redis-topology-lab env ${name}`,
-  ]);
+  out.result(
+    {
+      copy: toPublicTopology(copiedTopology, copiedTopology.engine),
+      keys,
+      summary: renderForCli(summary),
+      notes,
+    },
+    [renderForCli(summary), ...notes, `For its connection variables: redis-topology-lab env ${name}`],
+  );
 }

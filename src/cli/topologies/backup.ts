@@ -6,31 +6,40 @@ import { formatBytes, formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
-import { suggestedBackupName, totalBytes, totalKeys } from '../../topologies/backup/backup-layout';
+import {
+  suggestedBackupName,
+  totalBackupBytes,
+  totalBackupKeys,
+} from '../../topologies/backup/backup-layout';
 import { exportBackup } from '../../topologies/backup/export-backup';
-import { isOneShardBackup } from '../../topologies/backup/one-shard';
+import { isSingleShardBackup } from '../../topologies/backup/one-shard';
 import type { KeySelection } from '../../topologies/backup/partial-restore/choose-keys';
 import { proposeKeyRestore } from '../../topologies/backup/partial-restore/propose-key-restore';
 import type { Proposal } from '../../topologies/proposal';
 import {
   proposeImport,
   proposeRestore,
-  proposeRestoreAsNew,
+  proposeRestoreAsNewTopology,
   selectBackup,
 } from '../../topologies/up/propose-restore';
-import { nextCommandLines } from '../core/advice';
+import { suggestedCommandLines } from '../core/advice';
 import { openTopologyForCommand, runCliCommandOnTopology } from '../core/find-topology';
-import { type CliInvocation, isConfirmedByYes, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';
+import {
+  type CliInvocation,
+  isConfirmedByYes,
+  READ_ONLY_RUN_OPTIONS,
+  runCliCommand,
+} from '../core/invocation';
 import {
   ACCEPT_LOSS_OPTION,
-  addChangingCommand,
   addCommandWithExample,
   addTopologyCommand,
+  addTopologyCommandWithDryRun,
   exampleHelpText,
   YES_OPTION,
 } from '../core/options';
 import { formatTable, renderForCli } from '../core/output';
-import { showPlans, withForeseenLoss } from '../core/plans';
+import { printDryRunPlans, withPredictedLossRemark } from '../core/plans';
 
 interface RestoreFlags {
   readonly create?: true;
@@ -43,7 +52,7 @@ export function addCommands(program: Command): void {
     .argument('[name]', 'of the backup; by default named after the topology')
     .action((topologyName: string, name: string | undefined, _, command: Command) =>
       runCliCommandOnTopology(command, topologyName, (invocation, topology) =>
-        backUp(invocation, topology, name),
+        createAndPrintBackup(invocation, topology, name),
       ),
     );
 
@@ -52,10 +61,13 @@ export function addCommands(program: Command): void {
     .description('list all backups on the engine')
     .addHelpText('after', exampleHelpText('backups --json'))
     .action((_, command: Command) =>
-      runCliCommand(command, undefined, printBackups, { ...READ_ONLY_TRAITS, discovery: false }),
+      runCliCommand(command, undefined, printBackups, {
+        ...READ_ONLY_RUN_OPTIONS,
+        discoversTopologies: false,
+      }),
     );
 
-  addChangingCommand(
+  addTopologyCommandWithDryRun(
     program,
     'restore shop before-upgrade --yes',
     'replace the data of a topology with a backup, or bring back some of its keys',
@@ -92,16 +104,18 @@ export function addCommands(program: Command): void {
             pattern: match,
           });
         const proposal = create
-          ? await proposeRestoreAsNew(app, name, backup)
+          ? await proposeRestoreAsNewTopology(app, name, backup)
           : await proposeRestore(app, await openTopologyForCommand(invocation, name), backup);
         // A backup has no password in it.
         const hasNewPassword = create && backup.spec?.auth !== 'none';
-        const next = hasNewPassword ? nextCommandLines('It has a new password. To get it', 'env', name) : [];
-        return replaceData(invocation, proposal, { restored: backup.name }, next);
+        const passwordHintLines = hasNewPassword
+          ? suggestedCommandLines('It has a new password. To get it', 'env', name)
+          : [];
+        return runReplaceDataProposal(invocation, proposal, { restored: backup.name }, passwordHintLines);
       }),
     );
 
-  addChangingCommand(
+  addTopologyCommandWithDryRun(
     program,
     'import shop dump.rdb --yes',
     'replace the data of a topology with that of RDB or append-only files',
@@ -111,7 +125,9 @@ export function addCommands(program: Command): void {
     .option(...ACCEPT_LOSS_OPTION)
     .action((name: string, paths: string[], _, command: Command) =>
       runCliCommandOnTopology(command, name, async (invocation, topology) =>
-        replaceData(invocation, await proposeImport(invocation.app, topology, paths), { imported: paths }),
+        runReplaceDataProposal(invocation, await proposeImport(invocation.app, topology, paths), {
+          imported: paths,
+        }),
       ),
     );
 
@@ -124,7 +140,7 @@ export function addCommands(program: Command): void {
     .argument('<folder>', 'created if necessary; no file is overwritten')
     .action((name: string, folder: string, _, command: Command) =>
       runCliCommand(command, undefined, (invocation) => exportBackupFiles(invocation, name, folder), {
-        discovery: false,
+        discoversTopologies: false,
       }),
     );
 
@@ -132,7 +148,7 @@ export function addCommands(program: Command): void {
     .argument('<backup...>', 'names or ids')
     .action((names: string[], _, command: Command) =>
       runCliCommand(command, undefined, (invocation) => removeBackups(invocation, names), {
-        discovery: false,
+        discoversTopologies: false,
       }),
     );
 }
@@ -145,14 +161,14 @@ const backupToJson = (backup: Backup) => ({
   name: backup.name,
   topology: backup.topology.name,
   shape: backup.shape,
-  oneShard: isOneShardBackup(backup),
+  oneShard: isSingleShardBackup(backup),
   server: backup.server,
   createdAt: new Date(backup.at).toISOString(),
-  keys: totalKeys(backup),
-  bytes: totalBytes(backup),
+  keys: totalBackupKeys(backup),
+  bytes: totalBackupBytes(backup),
 });
 
-async function backUp(
+async function createAndPrintBackup(
   invocation: CliInvocation,
   topology: TopologySnapshot,
   requestedName: string | undefined,
@@ -194,24 +210,24 @@ async function printBackups(invocation: CliInvocation): Promise<void> {
  * @param nextCommandLines the lines that follow the summary
  * @returns false without --yes, so that a script that forgot it does not go on with the old data
  */
-async function replaceData(
+async function runReplaceDataProposal(
   invocation: CliInvocation,
   proposal: Proposal<RestoreResult>,
-  result: object,
+  resultFields: object,
   nextCommandLines: readonly string[] = [],
 ): Promise<boolean> {
   const { out, operation, options } = invocation;
   if (!isConfirmedByYes(invocation)) {
-    showPlans(invocation, await withForeseenLoss(invocation, proposal));
+    printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
     return options.dryRun === true;
   }
   const { what, safetyBackup } = await proposal.run(operation);
   const summary = renderForCli(what);
-  out.result({ ...result, safetyBackup, summary }, [summary, ...nextCommandLines]);
+  out.result({ ...resultFields, safetyBackup, summary }, [summary, ...nextCommandLines]);
   return true;
 }
 
-/** @returns false without --yes, like {@link replaceData} */
+/** @returns false without --yes, like {@link runReplaceDataProposal} */
 async function restoreKeys(
   invocation: CliInvocation,
   topology: TopologySnapshot,
@@ -224,7 +240,7 @@ async function restoreKeys(
     const { losses, ...plan } = await out.showSlowSteps(() => proposal.preview(operation));
     const isRefused = losses.length > 0 && !options.acceptLoss;
     const refusal = isRefused ? [text('This is refused without --accept-loss.')] : [];
-    showPlans(invocation, { ...plan, remarks: [...losses, ...refusal, ...plan.remarks] });
+    printDryRunPlans(invocation, { ...plan, remarks: [...losses, ...refusal, ...plan.remarks] });
     return options.dryRun === true;
   }
   const { added, replaced, skipped, changedSince, expired, safetyBackup, what } = await out.showSlowSteps(

@@ -5,15 +5,18 @@ import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requiresClientCertificates } from '../../core/model/topology';
-import { CODE_GENERATORS_BY_ID, connectionCode } from '../../topologies/connection-code/clients';
-import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
-import { certificateFolder } from '../core/application';
-import { topologyCommandHandler } from '../core/find-topology';
-import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
-import { addReadingCommand } from '../core/options';
-import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from '../user-program/env-formats';
+import {
+  CONNECTION_CODE_GENERATORS_BY_ID,
+  generateConnectionCode,
+} from '../../topologies/connection-code/clients';
+import { prepareProgramConnectionSettings } from '../../topologies/connection-code/program-access';
+import { caCertificateFolder } from '../core/application';
+import { createTopologyCommandAction } from '../core/find-topology';
+import { type CliInvocation, READ_ONLY_RUN_OPTIONS } from '../core/invocation';
+import { addReadOnlyTopologyCommand } from '../core/options';
+import { ENV_FORMATS, type EnvFormat, envAssignmentLines, envUnsetLines } from '../user-program/env-formats';
 import { SPRING_OPTION, type SpringOptions, withSpringVariables } from '../user-program/spring-variables';
-import { staleVariables } from '../user-program/stale-variables';
+import { staleTopologyVariableNames } from '../user-program/stale-variables';
 
 interface EnvOptions extends SpringOptions {
   readonly format: EnvFormat;
@@ -25,19 +28,23 @@ interface CodeOptions {
 }
 
 export function addCommands(program: Command): void {
-  addReadingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
+  addReadOnlyTopologyCommand(
+    program,
+    'env shop --format dotenv > .env',
+    'print how programs on this machine connect',
+  )
     .addOption(new Option('--format <format>', 'for which shell or file').choices(ENV_FORMATS).default('sh'))
     .option(...SPRING_OPTION)
-    .action(topologyCommandHandler(printEnv, READ_ONLY_TRAITS));
+    .action(createTopologyCommandAction(printEnv, READ_ONLY_RUN_OPTIONS));
 
-  addReadingCommand(
+  addReadOnlyTopologyCommand(
     program,
     'code shop --library redis-py',
     'print code that connects to a topology, without its password',
   )
     .addOption(
       new Option('--library <library>', 'the client library')
-        .choices([...CODE_GENERATORS_BY_ID.keys()])
+        .choices([...CONNECTION_CODE_GENERATORS_BY_ID.keys()])
         .default('ioredis'),
     )
     .addOption(
@@ -45,7 +52,7 @@ export function addCommands(program: Command): void {
         .choices(['host', 'containers'])
         .default('host'),
     )
-    .action(topologyCommandHandler(printCode, READ_ONLY_TRAITS));
+    .action(createTopologyCommandAction(printCode, READ_ONLY_RUN_OPTIONS));
 }
 
 async function printEnv(
@@ -53,10 +60,13 @@ async function printEnv(
   { id }: TopologySnapshot,
   envOptions: EnvOptions,
 ): Promise<void> {
-  const access = await prepareProgramAccess(app.monitor, id, certificateFolder());
+  const access = await prepareProgramConnectionSettings(app.monitor, id, caCertificateFolder());
   const variables = withSpringVariables(access.variables, envOptions);
-  const unsetCommands = unsetLines(staleVariables(variables), envOptions.format);
-  out.result(variables, options.json ? [] : [...unsetCommands, ...envLines(variables, envOptions.format)]);
+  const unsetCommands = envUnsetLines(staleTopologyVariableNames(variables), envOptions.format);
+  out.result(
+    variables,
+    options.json ? [] : [...unsetCommands, ...envAssignmentLines(variables, envOptions.format)],
+  );
 }
 
 async function printCode(
@@ -64,13 +74,15 @@ async function printCode(
   topology: TopologySnapshot,
   { library, clients }: CodeOptions,
 ): Promise<void> {
-  const client = CODE_GENERATORS_BY_ID.get(library);
-  if (!client) throw new Error(`unknown library ${library}`);
-  const { code, info } = await connectionCode(app, topology, client, clients);
-  const variables = [PASSWORD_VARIABLE, CA_FILE_VARIABLE].filter((name) => code.includes(name));
-  out.result({ language: client.language, code, variables }, code.trimEnd());
-  if (variables.length > 0)
-    out.note(`For ${variables.join(' and ')}: redis-topology-lab env ${quoteShellArg(topology.name)}`);
+  const generator = CONNECTION_CODE_GENERATORS_BY_ID.get(library);
+  if (!generator) throw new Error(`unknown library ${library}`);
+  const { code, info } = await generateConnectionCode(app, topology, generator, clients);
+  const requiredVariables = [PASSWORD_VARIABLE, CA_FILE_VARIABLE].filter((name) => code.includes(name));
+  out.result({ language: generator.language, code, variables: requiredVariables }, code.trimEnd());
+  if (requiredVariables.length > 0)
+    out.note(
+      `For ${requiredVariables.join(' and ')}: redis-topology-lab env ${quoteShellArg(topology.name)}`,
+    );
   const { sharedNetwork, networkName } = topology.nodes[0]?.container ?? {};
   const network = sharedNetwork ? `container:${sharedNetwork.holder}` : networkName;
   if (clients === 'containers' && network) out.note(`Run it in a container with --network ${network}`);

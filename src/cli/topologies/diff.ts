@@ -3,23 +3,23 @@ import { listBackups } from '../../core/docker/volumes/volumes';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import {
-  describeValue,
+  describeValuePreview,
   diffBackup,
-  diffSummary,
-  expiryDate,
-  keyLabel,
-  kindHeading,
+  differenceKindHeading,
+  formatExpiryDate,
+  formatKeyWithDatabase,
+  summarizeBackupDiff,
 } from '../../topologies/backup/diff/diff';
 import {
   type BackupDiff,
-  DIFFERENCE_KINDS,
+  KEY_DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isOneShardBackup, oneShardRemarks } from '../../topologies/backup/one-shard';
-import { printableBytes } from '../../topologies/compare-data/printable-bytes';
+import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/one-shard';
+import { toPrintableText } from '../../topologies/compare-data/printable-bytes';
 import type { ValuePreview } from '../../topologies/compare-data/value-previews';
 import { selectBackup } from '../../topologies/up/propose-restore';
-import { nextCommandLines } from '../core/advice';
+import { suggestedCommandLines } from '../core/advice';
 import { runCliCommandOnTopology } from '../core/find-topology';
 import type { CliInvocation } from '../core/invocation';
 import { addTopologyCommand, parseWholeNumber } from '../core/options';
@@ -57,17 +57,23 @@ async function showDiff(
   const backup = selectBackup(saved, backupName);
   const diff = await out.showSlowSteps(() => diffBackup(app, topology, backup, limit, operation));
   const { counts, keys } = diff;
-  const summary = renderForCli(diffSummary(diff, backup, topology));
-  const omitted = DIFFERENCE_KINDS.reduce((sum, kind) => sum + counts[kind], -keys.length);
-  const header = { topology: topology.name, backup: backup.name, oneShard: isOneShardBackup(backup) };
-  if (options.json) out.result({ ...header, counts, keys: keys.map(differenceToJson), omitted, summary }, []);
+  const summary = renderForCli(summarizeBackupDiff(diff, backup, topology));
+  const omittedKeyCount = KEY_DIFFERENCE_KINDS.reduce((sum, kind) => sum + counts[kind], -keys.length);
+  const header = { topology: topology.name, backup: backup.name, oneShard: isSingleShardBackup(backup) };
+  if (options.json)
+    out.result(
+      { ...header, counts, keys: keys.map(differenceToJson), omitted: omittedKeyCount, summary },
+      [],
+    );
   else
     out.result(undefined, [
-      ...keyLines(diff, topology),
-      ...oneShardRemarks(backup).map((remark) => `${renderForCli(remark)} Only its slots were compared.`),
+      ...keyDifferenceLines(diff, topology),
+      ...singleShardBackupWarnings(backup).map(
+        (remark) => `${renderForCli(remark)} Only its slots were compared.`,
+      ),
       summary,
-      ...(omitted > 0 ? ['To list more, use --limit.'] : []),
-      ...restoreCommands(diff, topology, backupName),
+      ...(omittedKeyCount > 0 ? ['To list more, use --limit.'] : []),
+      ...restoreHintLines(diff, topology, backupName),
     ]);
 }
 
@@ -76,37 +82,44 @@ const valuePreviewToJson = (value: ValuePreview | undefined) =>
     type: value.type,
     size: value.size,
     preview: value.start,
-    expiresAt: value.expiresAt === undefined ? undefined : expiryDate(value.expiresAt),
+    expiresAt: value.expiresAt === undefined ? undefined : formatExpiryDate(value.expiresAt),
   };
 
 const differenceToJson = ({ kind, db, key, inBackup, inTopology }: KeyDifference) => ({
   kind,
   db,
-  key: printableBytes(key),
+  key: toPrintableText(key),
   backup: valuePreviewToJson(inBackup),
   topology: valuePreviewToJson(inTopology),
 });
 
-function keyLines(diff: BackupDiff, { name }: TopologySnapshot): string[] {
+function keyDifferenceLines(diff: BackupDiff, { name }: TopologySnapshot): string[] {
   const linesOf = (difference: KeyDifference): string[] => {
-    const backupValue = renderForCli(describeValue(difference.inBackup));
-    const currentValue = renderForCli(describeValue(difference.inTopology));
-    if (difference.kind === 'onlyInBackup') return [`  ${keyLabel(difference)}  ${backupValue}`];
-    if (difference.kind === 'onlyInTopology') return [`  ${keyLabel(difference)}  ${currentValue}`];
-    return [`  ${keyLabel(difference)}`, `    backup: ${backupValue}`, `    now:    ${currentValue}`];
+    const backupValue = renderForCli(describeValuePreview(difference.inBackup));
+    const currentValue = renderForCli(describeValuePreview(difference.inTopology));
+    if (difference.kind === 'onlyInBackup') return [`  ${formatKeyWithDatabase(difference)}  ${backupValue}`];
+    if (difference.kind === 'onlyInTopology')
+      return [`  ${formatKeyWithDatabase(difference)}  ${currentValue}`];
+    return [
+      `  ${formatKeyWithDatabase(difference)}`,
+      `    backup: ${backupValue}`,
+      `    now:    ${currentValue}`,
+    ];
   };
-  return DIFFERENCE_KINDS.flatMap((kind) => {
+  return KEY_DIFFERENCE_KINDS.flatMap((kind) => {
     const lines = diff.keys.filter((one) => one.kind === kind).flatMap(linesOf);
-    return lines.length === 0 ? [] : [`${renderForCli(kindHeading(kind, diff, name))}:`, ...lines, ''];
+    return lines.length === 0
+      ? []
+      : [`${renderForCli(differenceKindHeading(kind, diff, name))}:`, ...lines, ''];
   });
 }
 
-function restoreCommands({ counts }: BackupDiff, { name }: TopologySnapshot, backup: string): string[] {
-  const command = (purpose: string, ...options: string[]): string[] =>
-    nextCommandLines(purpose, 'restore', name, quoteShellArg(backup), ...options).slice(1);
+function restoreHintLines({ counts }: BackupDiff, { name }: TopologySnapshot, backupName: string): string[] {
+  const hintLines = (purpose: string, ...options: string[]): string[] =>
+    suggestedCommandLines(purpose, 'restore', name, quoteShellArg(backupName), ...options).slice(1);
   const lines = [
-    ...(counts.onlyInBackup > 0 ? command('To add the missing keys', '--missing', '--yes') : []),
-    ...(counts.different > 0 ? command('To replace keys', '--match', "'PATTERN'", '--yes') : []),
+    ...(counts.onlyInBackup > 0 ? hintLines('To add the missing keys', '--missing', '--yes') : []),
+    ...(counts.different > 0 ? hintLines('To replace keys', '--match', "'PATTERN'", '--yes') : []),
   ];
   return lines.length === 0 ? [] : ['', ...lines];
 }

@@ -6,16 +6,16 @@ import { COMPOSE_UP_COMMAND } from '../../topologies/export/compose';
 import {
   createComposeExport,
   type ExportFormat,
-  readBlueprint,
+  readExportBlueprint,
   specWithRunningSettings,
 } from '../../topologies/export/export';
-import { shellScript } from '../../topologies/export/shell-script';
+import { generateShellScript } from '../../topologies/export/shell-script';
 import { formatTopologyFile } from '../../topologies/topology-file/topology-file';
 import { toTopologyName } from '../../topologies/topology-file/topology-file-name';
 import { writeFilesToNewFolder, writeTextFile } from '../core/files';
-import { topologyCommandHandler } from '../core/find-topology';
+import { createTopologyCommandAction } from '../core/find-topology';
 import type { CliInvocation } from '../core/invocation';
-import { addReadingCommand } from '../core/options';
+import { addReadOnlyTopologyCommand } from '../core/options';
 import { renderForCli } from '../core/output';
 
 interface ExportOptions {
@@ -25,7 +25,7 @@ interface ExportOptions {
 }
 
 export function addCommands(program: Command): void {
-  addReadingCommand(
+  addReadOnlyTopologyCommand(
     program,
     'export shop --output deploy/redis',
     'write files that create the same topology, without its data',
@@ -41,18 +41,22 @@ export function addCommands(program: Command): void {
     )
     .option('--with-password', 'put the passwords into the folder for Docker Compose')
     .action(
-      topologyCommandHandler((invocation, topology, options: ExportOptions) =>
-        (options.format === 'compose' ? exportFolder : exportFile)(invocation, topology, options),
+      createTopologyCommandAction((invocation, topology, options: ExportOptions) =>
+        (options.format === 'compose' ? exportComposeFolder : exportScriptOrTopologyFile)(
+          invocation,
+          topology,
+          options,
+        ),
       ),
     );
 }
 
-async function exportFolder(
+async function exportComposeFolder(
   { app: { monitor }, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { output, withPassword }: ExportOptions,
 ): Promise<void> {
-  const blueprint = await readBlueprint(monitor, topology.id, operation.signal);
+  const blueprint = await readExportBlueprint(monitor, topology.id, operation.signal);
   for (const remark of blueprint.remarks) out.warn(remark);
   const withSecrets = blueprint.password && withPassword === true;
   const files = await createComposeExport(monitor, topology, blueprint, withSecrets);
@@ -75,20 +79,20 @@ async function exportFolder(
     );
 }
 
-async function exportFile(
+async function exportScriptOrTopologyFile(
   { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { format, output }: ExportOptions,
 ): Promise<void> {
   const isScript = format === 'script';
   const exportSource = isScript
-    ? await readBlueprint(app.monitor, topology.id, operation.signal, format)
+    ? await readExportBlueprint(app.monitor, topology.id, operation.signal, format)
     : await specWithRunningSettings({ monitor: app.monitor, topology, operation });
   for (const remark of exportSource.remarks) out.warn(remark);
   const content =
     'spec' in exportSource
       ? formatTopologyFile({ ...exportSource.spec, name: toTopologyName(topology.name) })
-      : shellScript(exportSource, renderForCli);
+      : generateShellScript(exportSource, renderForCli);
   if (output === undefined) return out.result({ content }, content.trimEnd());
   await writeTextFile(output, content, { flag: 'wx', mode: isScript ? 0o755 : 0o644 });
   out.result({ files: [output] }, `Exported to ${output}.`);

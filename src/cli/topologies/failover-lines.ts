@@ -2,13 +2,13 @@ import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Health } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
-  decisiveCondition,
+  decisiveFailoverCondition,
   describeConditionOutcome,
+  describeFailoverOutlook,
   failoverCaveat,
-  failoverOutlook,
 } from '../../diagnosis/findings/outlook/failover-outlook';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { sentenceLines } from '../core/wrap-lines';
+import { wrapIfTerminal } from '../core/wrap-lines';
 
 const OUTCOME_WIDTH = 'not checked'.length;
 
@@ -27,16 +27,16 @@ export const failoverConditionLines = (conditions: readonly FailoverCondition[])
     ? []
     : [
         '',
-        ...sentenceLines(renderForCli(failoverOutlook(conditions))),
+        ...wrapIfTerminal(renderForCli(describeFailoverOutlook(conditions))),
         ...conditions.flatMap(conditionLines),
       ];
 
 /** Only the outlook, below the findings, which it does not repeat. */
-export function outlookLines(conditions: readonly FailoverCondition[]): string[] {
+export function failoverOutlookLines(conditions: readonly FailoverCondition[]): string[] {
   if (conditions.length === 0) return [];
-  const isExplainedByFindings = decisiveCondition(conditions)?.findings.length;
-  return sentenceLines(
-    renderForCli(failoverOutlook(conditions, isExplainedByFindings ? text('see above') : undefined)),
+  const isExplainedByFindings = decisiveFailoverCondition(conditions)?.findings.length;
+  return wrapIfTerminal(
+    renderForCli(describeFailoverOutlook(conditions, isExplainedByFindings ? text('see above') : undefined)),
   );
 }
 

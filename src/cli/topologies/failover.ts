@@ -1,29 +1,29 @@
 import type { Command } from 'commander';
-import { plainFailover } from '../../api/core/plain-topology';
-import { nextStartAfterOperation } from '../../compose/projects/next-start';
+import { toPublicFailoverResult } from '../../api/core/plain-topology';
+import { predictNextStartAfterOperation } from '../../compose/projects/next-start';
 import { nextStartToJson } from '../../compose/projects/next-start-json';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { topologyStructure } from '../../core/model/topology';
 import { describeFailoverOutcome, proposeFailover } from '../../topologies/failover/failover';
-import { patchHint, startWarningLines } from '../compose/next-start-lines';
+import { nextStartWarningLines, patchHintLines } from '../compose/next-start-lines';
 import { translateForCli } from '../core/advice';
-import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
+import { mastersListSentence, UsageError } from '../core/arguments/usage-error';
 import {
   type ClientReportOptions,
   createClientReporter,
   withClientReportOptions,
 } from '../core/client-report';
 import type { CliInvocation } from '../core/invocation';
-import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
-import { showPlans, withForeseenLoss } from '../core/plans';
-import { onNodes } from './arguments/node-arguments';
+import { ACCEPT_LOSS_OPTION, addTopologyCommandWithDryRun, allowNodeAsFirstArgument } from '../core/options';
+import { printDryRunPlans, withPredictedLossRemark } from '../core/plans';
+import { createNodeCommandAction } from './arguments/node-arguments';
 
 export function addCommands(program: Command): void {
   withClientReportOptions(
     allowNodeAsFirstArgument(
-      addChangingCommand(
+      addTopologyCommandWithDryRun(
         program,
         'failover shop',
         'fail over from a master to a replica, without losing an acknowledged write',
@@ -36,7 +36,7 @@ export function addCommands(program: Command): void {
     )
     .option('--yes', 'if the master is lost, promote a replica without the writes that it lacks')
     .option(...ACCEPT_LOSS_OPTION)
-    .action(onNodes(failOver));
+    .action(createNodeCommandAction(failOver));
 }
 
 async function failOver(
@@ -45,10 +45,11 @@ async function failOver(
   [node]: readonly string[],
 ): Promise<void> {
   const { command, app, options } = invocation;
-  const [name, nodeArgument] = command.processedArgs as [string, string | undefined];
-  if (node === undefined) assertOneMaster(topology, name);
+  const [topologyArgument, nodeArgument] = command.processedArgs as [string, string | undefined];
+  if (node === undefined) assertNodeMayBeOmitted(topology, topologyArgument);
   const proposal = proposeFailover(app, topology, { node, mayPromote: true });
-  if (options.dryRun) return showPlans(invocation, await withForeseenLoss(invocation, proposal));
+  if (options.dryRun)
+    return printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
   if (proposal.replicaToPromote !== undefined && !options.yes && !options.acceptLoss)
     throw new Failure(text('The master of {0} is unavailable', topology.name), {
       next: text(
@@ -62,14 +63,14 @@ async function failOver(
     command.opts<ClientReportOptions>(),
   );
   const result = await proposal.run(operation);
-  const nextStart = await nextStartAfterOperation(app, topology);
+  const nextStart = await predictNextStartAfterOperation(app, topology);
   const warnings = [
-    ...startWarningLines(nextStart),
-    ...patchHint(nextStart, node === nodeArgument ? name : topology.name),
+    ...nextStartWarningLines(nextStart),
+    ...patchHintLines(nextStart, node === nodeArgument ? topologyArgument : topology.name),
   ];
   print(
     {
-      ...plainFailover(result, translateForCli),
+      ...toPublicFailoverResult(result, translateForCli),
       nextStart: nextStart && nextStartToJson(nextStart, translateForCli),
     },
     [describeFailoverOutcome(result), ...warnings.map((line) => text('{0}', line))],
@@ -77,13 +78,13 @@ async function failOver(
 }
 
 /** @throws UsageError */
-function assertOneMaster(topology: TopologySnapshot, name: string): void {
+function assertNodeMayBeOmitted(topology: TopologySnapshot, name: string): void {
   const { shards } = topologyStructure(topology);
   const masters = shards.flatMap(({ master }) => master ?? []);
   const exampleMaster = shards.find(({ master, replicas }) => master && replicas.length > 0)?.master;
   if (shards.length > 1 && exampleMaster)
     throw new UsageError(text('Name the master to fail over, or the replica to promote'), {
-      choices: listMastersSentence(masters),
+      choices: mastersListSentence(masters),
       example: ['failover', name, exampleMaster.name],
     });
 }

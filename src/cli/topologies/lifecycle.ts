@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { plainTopology } from '../../api/core/plain-topology';
-import { BUILT_IN_SETTING } from '../../core/docker/endpoint';
+import { toPublicTopology } from '../../api/core/plain-topology';
+import { BUILT_IN_ENGINE_SETTING } from '../../core/docker/endpoint';
 import {
   clientEnvironmentOf,
   NAT_MAP_VARIABLE,
@@ -9,29 +9,32 @@ import {
 import { allAddressMappings } from '../../core/model/connection-info';
 import { Failure, rethrowWithChanges } from '../../core/model/failure';
 import { quoteShellArg } from '../../core/model/quoting';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
-import { reachesContainers } from '../../core/monitor/reachability';
+import { canReachContainerAddresses } from '../../core/monitor/reachability';
 import { describeFileDifferences } from '../../topologies/apply/requested-changes';
-import { NotConnectableFailure, prepareProgramAccess } from '../../topologies/connection-code/program-access';
-import { waitForPorts } from '../../topologies/create/published-ports';
-import { searchWarning } from '../../topologies/create/search-warning';
+import {
+  NotConnectableFailure,
+  prepareProgramConnectionSettings,
+} from '../../topologies/connection-code/program-access';
+import { waitForPublishedPorts } from '../../topologies/create/published-ports';
+import { findSearchModuleWarning } from '../../topologies/create/search-warning';
 import { readTopology } from '../../topologies/find-topologies';
 import { proposeNodeAction } from '../../topologies/node-actions/propose-node-action';
 import type { Proposal } from '../../topologies/proposal';
 import { loadTopologyFile } from '../../topologies/topology-file/load-topology-file';
 import { isTopologyFile } from '../../topologies/topology-file/topology-file-name';
 import { creationWarnings, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
-import { proposeUp } from '../../topologies/up/propose-up';
+import { proposeBringUp } from '../../topologies/up/propose-up';
 import { failureLines } from '../core/advice';
-import { certificateFolder, removeEngine } from '../core/application';
+import { caCertificateFolder, removeLocalBuiltInEngine } from '../core/application';
 import { assertNoUrl, openTopologyForCommand, resolveTopology } from '../core/find-topology';
 import { type CliInvocation, runCliCommand } from '../core/invocation';
 import { addCommandWithExample, DRY_RUN_OPTION, exampleHelpText, exampleSentence } from '../core/options';
 import { renderForCli } from '../core/output';
-import { showPlans } from '../core/plans';
+import { printDryRunPlans } from '../core/plans';
 import {
   buildUpRequest,
   type CliUpRequest,
@@ -55,9 +58,9 @@ export function addCommands(program: Command): void {
           : { name: nameOrFile ?? options.shape ?? 'replication' };
       const work = async (invocation: CliInvocation): Promise<void> => {
         assertNoUrl(nameOrFile);
-        await up(invocation, await buildUpRequest(command, invocation, source));
+        await runUpCommand(invocation, await buildUpRequest(command, invocation, source));
       };
-      return runCliCommand(command, nameOrFile, work, { discovery: false });
+      return runCliCommand(command, nameOrFile, work, { discoversTopologies: false });
     });
 
   addCommandWithExample(program, 'down shop', 'remove topologies with their data')
@@ -67,7 +70,7 @@ export function addCommands(program: Command): void {
     .addOption(new Option('--yes', 'the same as --accept-loss').implies({ acceptLoss: true }))
     .option(...DRY_RUN_OPTION)
     .action((names: string[], { keepData }: { keepData?: true }, command: Command) =>
-      runCliCommand(command, names[0], (invocation) => down(invocation, names, keepData === true)),
+      runCliCommand(command, names[0], (invocation) => runDownCommand(invocation, names, keepData === true)),
     );
 
   program
@@ -78,28 +81,30 @@ export function addCommands(program: Command): void {
     .requiredOption('--yes', 'really do it')
     .action((_, command: Command) =>
       runCliCommand(command, undefined, async ({ out }) => {
-        await removeEngine();
-        out.result({ removed: BUILT_IN_SETTING }, 'The built-in engine was removed.');
+        await removeLocalBuiltInEngine();
+        out.result({ removed: BUILT_IN_ENGINE_SETTING }, 'The built-in engine was removed.');
       }),
     );
 }
 
-async function up(invocation: CliInvocation, request: CliUpRequest): Promise<void> {
+async function runUpCommand(invocation: CliInvocation, request: CliUpRequest): Promise<void> {
   const { app, out, operation, options } = invocation;
   const seed = request.seed && {
     ...request.seed,
     onLoaded: (summary: Text) => out.note(renderForCli(summary)),
   };
-  const proposal = await proposeUp(app, { ...request, seed }, (note) => out.warn(note));
+  const proposal = await proposeBringUp(app, { ...request, seed }, (note) => out.warn(note));
   const existingTopology = findCreatedTopology(app.monitor, request.spec.name);
   if (options.dryRun) {
     if (existingTopology?.state === 'complete')
-      await warnOfDifferences(invocation, existingTopology.id, request);
-    return showPlans(invocation, proposal);
+      await warnIfFileDiffers(invocation, existingTopology.id, request);
+    return printDryRunPlans(invocation, proposal);
   }
   const topology = await readTopology(app, await proposal.run(operation));
-  if (existingTopology) await warnOfDifferences(invocation, topology.id, request);
-  const warning = existingTopology ? undefined : await searchWarning(app.monitor, topology, operation.signal);
+  if (existingTopology) await warnIfFileDiffers(invocation, topology.id, request);
+  const warning = existingTopology
+    ? undefined
+    : await findSearchModuleWarning(app.monitor, topology, operation.signal);
   if (warning) out.warn(warning);
   for (const creationWarning of creationWarnings(
     topology,
@@ -107,11 +112,15 @@ async function up(invocation: CliInvocation, request: CliUpRequest): Promise<voi
     existingTopology ? {} : request.ports,
   ))
     out.warn(creationWarning);
-  const topologyJson = plainTopology(topology, topology.engine);
+  const topologyJson = toPublicTopology(topology, topology.engine);
   try {
-    const { info, variables } = await prepareProgramAccess(app.monitor, topology.id, certificateFolder());
-    await waitForPorts(app.monitor, topology.id, operation);
-    if (allAddressMappings(info).length > 0 && !(await reachesContainers(app.monitor, topology.id)))
+    const { info, variables } = await prepareProgramConnectionSettings(
+      app.monitor,
+      topology.id,
+      caCertificateFolder(),
+    );
+    await waitForPublishedPorts(app.monitor, topology.id, operation);
+    if (allAddressMappings(info).length > 0 && !(await canReachContainerAddresses(app.monitor, topology.id)))
       out.warn(
         text(
           'The servers announce addresses that cannot be reached from here. Give your client the address map in the variable {0}, or create the topology with --clients host.',
@@ -132,7 +141,7 @@ async function up(invocation: CliInvocation, request: CliUpRequest): Promise<voi
 }
 
 /** `up` never changes an existing topology, but must not let an edit of its file go unnoticed. */
-async function warnOfDifferences(
+async function warnIfFileDiffers(
   { app, out }: CliInvocation,
   id: string,
   { file }: CliUpRequest,
@@ -145,25 +154,29 @@ async function warnOfDifferences(
 }
 
 /** Removes topologies with their data, or stops them. All are checked before the first is changed. */
-async function down(invocation: CliInvocation, names: readonly string[], keepData: boolean): Promise<void> {
+async function runDownCommand(
+  invocation: CliInvocation,
+  names: readonly string[],
+  keepData: boolean,
+): Promise<void> {
   const { app, out, operation, options } = invocation;
   const proposals: Proposal<unknown>[] = [];
   const topologyNames: string[] = [];
   for (const name of new Set(names)) {
     const topology = await (keepData ? openTopologyForCommand(invocation, name) : resolveTopology(app, name));
-    await assertSameFile(topology, name);
+    await assertCreatedFromFile(topology, name);
     proposals.push(
       keepData ? await proposeNodeAction(app, topology, 'stop', []) : proposeTopologyRemoval(app, topology),
     );
     topologyNames.push(topology.name);
   }
-  if (options.dryRun) return showPlans(invocation, ...proposals);
+  if (options.dryRun) return printDryRunPlans(invocation, ...proposals);
   const loss = joinTexts(
     proposals.flatMap(({ remarks }) => remarks),
     '. ',
   );
   // Whoever removes a topology has agreed to lose what belongs to it.
-  if (loss && keepData) refuseLoss(operation, [loss], text('Nothing was stopped.'));
+  if (loss && keepData) assertLossAccepted(operation, [loss], text('Nothing was stopped.'));
   const messages = topologyNames.map((name) =>
     keepData ? text('{0} was stopped.', name) : text('{0} was removed.', name),
   );
@@ -173,7 +186,7 @@ async function down(invocation: CliInvocation, names: readonly string[], keepDat
 }
 
 /** If a file was given, only the topology created from it will do: another one can have the same name. @throws Failure */
-async function assertSameFile(topology: TopologySnapshot, nameOrFile: string): Promise<void> {
+async function assertCreatedFromFile(topology: TopologySnapshot, nameOrFile: string): Promise<void> {
   if (!isTopologyFile(nameOrFile) || topology.file === (await loadTopologyFile(nameOrFile)).uriHash) return;
   throw new Failure(text('There is no record that {0} was created from {1}', topology.name, nameOrFile), {
     next: text('Nothing was changed. If you mean this topology, use its name instead of the file.'),

@@ -4,13 +4,13 @@ import { selectContainerNodes } from '../../core/select-node';
 import {
   DEFAULT_LOG_LINES,
   followNodeLogs,
-  logLines,
   type NodeLog,
   readNodeLogs,
+  splitNodeLogLines,
 } from '../../topologies/nodes/node-logs';
-import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
-import { addReadingCommand, allowNodeAsFirstArgument, parseWholeNumber } from '../core/options';
-import { onNodes } from './arguments/node-arguments';
+import { type CliInvocation, READ_ONLY_RUN_OPTIONS } from '../core/invocation';
+import { addReadOnlyTopologyCommand, allowNodeAsFirstArgument, parseWholeNumber } from '../core/options';
+import { createNodeCommandAction } from './arguments/node-arguments';
 
 interface LogsOptions {
   readonly tail: number;
@@ -19,7 +19,11 @@ interface LogsOptions {
 
 export function addCommands(program: Command): void {
   allowNodeAsFirstArgument(
-    addReadingCommand(program, 'logs shop master --follow', 'print the logs of nodes, without secrets'),
+    addReadOnlyTopologyCommand(
+      program,
+      'logs shop master --follow',
+      'print the logs of nodes, without secrets',
+    ),
   )
     .argument(
       '[node...]',
@@ -27,7 +31,7 @@ export function addCommands(program: Command): void {
     )
     .option('-n, --tail <n>', 'how many of the last lines of each', parseWholeNumber, DEFAULT_LOG_LINES)
     .option('-f, --follow', 'keep printing until the nodes stop')
-    .action(onNodes(printLogs, READ_ONLY_TRAITS));
+    .action(createNodeCommandAction(printLogs, READ_ONLY_RUN_OPTIONS));
 }
 
 async function printLogs(
@@ -38,11 +42,15 @@ async function printLogs(
   const { command, app, out, operation } = invocation;
   const { tail, follow } = command.opts<LogsOptions>();
   const nodes = selectContainerNodes(topology, nodeNames);
-  const formatLog = (log: NodeLog): string[] => logLines(log, nodes.length > 1);
+  const formatLog = (log: NodeLog): string[] => splitNodeLogLines(log, nodes.length > 1);
   if (follow) {
     out.stopHeartbeat();
-    return followNodeLogs(app, nodes, tail, AbortSignal.any([operation.signal, out.closed]), (log) =>
-      out.partialResult(log, formatLog(log)),
+    return followNodeLogs(
+      app,
+      nodes,
+      tail,
+      AbortSignal.any([operation.signal, out.stdoutClosedSignal]),
+      (log) => out.partialResult(log, formatLog(log)),
     );
   }
   const nodeLogs = await readNodeLogs(app, nodes, tail, operation.signal);

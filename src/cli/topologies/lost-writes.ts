@@ -1,30 +1,30 @@
 import type { Command } from 'commander';
-import { plainLoss } from '../../api/core/plain-loss';
+import { toPublicDataLoss } from '../../api/core/plain-loss';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { formatCount } from '../../core/model/format';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { printableBytes } from '../../topologies/compare-data/printable-bytes';
-import { type LostWritesReport, listCurrentLosses } from '../../topologies/lost-writes/lost-writes';
-import { tableOfWrites } from '../../topologies/lost-writes/write-table';
-import { nextCommandLines, translateForCli } from '../core/advice';
-import { topologyCommandHandler } from '../core/find-topology';
+import { toPrintableText } from '../../topologies/compare-data/printable-bytes';
+import { type LostWritesReport, listCurrentWriteLosses } from '../../topologies/lost-writes/lost-writes';
+import { formatWritesTable } from '../../topologies/lost-writes/write-table';
+import { suggestedCommandLines, translateForCli } from '../core/advice';
+import { createTopologyCommandAction } from '../core/find-topology';
 import type { CliInvocation } from '../core/invocation';
-import { addReadingCommand } from '../core/options';
+import { addReadOnlyTopologyCommand } from '../core/options';
 import { formatTable, renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { sentenceLines } from '../core/wrap-lines';
+import { wrapIfTerminal } from '../core/wrap-lines';
 
 const MAX_LISTED_WRITES = 10;
 
 export function addCommands(program: Command): void {
-  addReadingCommand(
+  addReadOnlyTopologyCommand(
     program,
     'lost-writes shop',
     'list the writes that a replaced master has discarded, or will discard',
   )
     .option('--dismiss', 'instead, keep “status”, “report” and the dashboard from naming these losses again')
     .action(
-      topologyCommandHandler((invocation, topology, { dismiss }: { readonly dismiss?: true }) =>
+      createTopologyCommandAction((invocation, topology, { dismiss }: { readonly dismiss?: true }) =>
         (dismiss ? dismissLosses : showLostWrites)(invocation, topology),
       ),
     );
@@ -34,14 +34,14 @@ const isNewLoss = ({ loss }: ActivityEntry): boolean => loss === 'new';
 
 async function dismissLosses({ app, out }: CliInvocation, { id, name }: TopologySnapshot): Promise<void> {
   const newLosses = (await app.activity.findLosses(id)).filter(isNewLoss);
-  app.activity.dismiss(
+  app.activity.dismissLosses(
     id,
     newLosses.map((entry) => entry.id),
   );
   await app.sessions.sessionOf(id)?.flush();
   const lines = newLosses.map(({ what }) => `Dismissed: ${renderForCli(what)}.`);
   out.result(
-    { dismissed: newLosses.map((entry) => plainLoss(entry, translateForCli)) },
+    { dismissed: newLosses.map((entry) => toPublicDataLoss(entry, translateForCli)) },
     lines.length > 0 ? lines : `Nothing to do: ${name} has no loss to dismiss.`,
   );
 }
@@ -51,30 +51,38 @@ async function showLostWrites(
   topology: TopologySnapshot,
 ): Promise<void> {
   const { name, partition } = topology;
-  const { lost, atStake } = await listCurrentLosses(app, topology, operation);
-  const lists = [...lost.map(([, list]) => list), ...atStake];
+  const { lost, atStake } = await listCurrentWriteLosses(app, topology, operation);
+  const reports = [...lost.map(([, list]) => list), ...atStake];
   // Where several backups have a missing key, the newest must come first.
-  const backups = lost.flatMap(([, { backup }]) => (backup ? quoteShellArg(backup.name) : [])).toReversed();
+  const quotedBackupNames = lost
+    .flatMap(([, { backup }]) => (backup ? quoteShellArg(backup.name) : []))
+    .toReversed();
   const hasWritesAtStake = atStake.some(({ writes }) => writes?.length !== 0);
   const nextCommands = [
-    ...backups.flatMap((backup) => [
-      nextCommandLines('To compare the backup with the present data', 'diff', name, backup),
-      nextCommandLines('To bring back the missing keys', 'restore', name, backup, '--missing', '--yes'),
+    ...quotedBackupNames.flatMap((backup) => [
+      suggestedCommandLines('To compare the backup with the present data', 'diff', name, backup),
+      suggestedCommandLines('To bring back the missing keys', 'restore', name, backup, '--missing', '--yes'),
     ]),
     ...(lost.some(([entry]) => isNewLoss(entry))
-      ? [nextCommandLines('To dismiss', 'lost-writes', name, '--dismiss')]
+      ? [suggestedCommandLines('To dismiss', 'lost-writes', name, '--dismiss')]
       : []),
     ...(partition && atStake.length > 0
-      ? [nextCommandLines(`To ${hasWritesAtStake ? 'back them up and ' : ''}end the partition`, 'heal', name)]
+      ? [
+          suggestedCommandLines(
+            `To ${hasWritesAtStake ? 'back them up and ' : ''}end the partition`,
+            'heal',
+            name,
+          ),
+        ]
       : []),
   ];
-  const paragraphs = [...lists.map(lostWritesLines), nextCommands.flat().filter(Boolean)].filter(
+  const paragraphs = [...reports.map(lostWritesLines), nextCommands.flat().filter(Boolean)].filter(
     (lines) => lines.length > 0,
   );
   out.result(
     {
       losses: lost.map(([entry, list]) => ({
-        ...plainLoss(entry, translateForCli),
+        ...toPublicDataLoss(entry, translateForCli),
         ...lostWritesToJson(list),
       })),
       atStake: atStake.map((list) => ({
@@ -83,7 +91,7 @@ async function showLostWrites(
         ...lostWritesToJson(list),
       })),
     },
-    lists.length > 0
+    reports.length > 0
       ? paragraphs.map((lines) => lines.join('\n')).join('\n\n')
       : [
           `${name}: the servers know of no lost writes.`,
@@ -96,20 +104,20 @@ const lostWritesToJson = ({ details, writes }: LostWritesReport) => ({
   details: details.map(renderForCli),
   writes: writes?.map(({ command, keys, database }) => ({
     command,
-    keys: keys.map(printableBytes),
+    keys: keys.map(toPrintableText),
     database,
   })),
 });
 
 function lostWritesLines({ what, details, writes }: LostWritesReport): string[] {
-  const { head, rows } = tableOfWrites(writes ?? [], MAX_LISTED_WRITES);
+  const { head, rows } = formatWritesTable(writes ?? [], MAX_LISTED_WRITES);
   const omittedCount = (writes?.length ?? 0) - rows.length;
   return [
-    ...sentenceLines(
+    ...wrapIfTerminal(
       renderForCli(what),
       `${writes?.length === 0 ? STATUS_SYMBOLS.ok : STATUS_SYMBOLS.warning} `,
     ),
-    ...details.flatMap((detail) => sentenceLines(renderForCli(detail), '  ')),
+    ...details.flatMap((detail) => wrapIfTerminal(renderForCli(detail), '  ')),
     ...(rows.length > 0 ? ['', ...formatTable(head.map(renderForCli), rows)] : []),
     ...(writes?.slice(0, MAX_LISTED_WRITES).some(({ database }) => database === undefined)
       ? ['? means that the backlog does not name the database.']

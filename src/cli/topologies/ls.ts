@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
-import { plainTopology } from '../../api/core/plain-topology';
-import { describeShape } from '../../core/model/health/describe';
+import { toPublicTopology } from '../../api/core/plain-topology';
+import { describeShapeCompactly } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { diagnoseAllTopologies } from '../../diagnosis/findings/diagnose-all';
 import { unfinishedDiscoveryWarning } from '../../topologies/find-topologies';
-import { temporaryLabel } from '../../topologies/runs/temporary';
+import { temporaryTopologyLabel } from '../../topologies/runs/temporary';
 import { translateForCli } from '../core/advice';
-import { type CliInvocation, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';
+import { type CliInvocation, READ_ONLY_RUN_OPTIONS, runCliCommand } from '../core/invocation';
 import { podQueryOf, withKubernetesOptions, withPodTopologies } from '../core/kubernetes';
 import { exampleHelpText } from '../core/options';
 import { formatTable, renderForCli } from '../core/output';
@@ -19,7 +19,9 @@ export function addCommands(program: Command): void {
   withKubernetesOptions(program.command('ls'))
     .description('list all topologies on the engine, or in a Kubernetes namespace')
     .addHelpText('after', exampleHelpText('ls --json'))
-    .action((_, command: Command) => runCliCommand(command, undefined, listTopologies, READ_ONLY_TRAITS));
+    .action((_, command: Command) =>
+      runCliCommand(command, undefined, listTopologies, READ_ONLY_RUN_OPTIONS),
+    );
 }
 
 async function listTopologies(invocation: CliInvocation): Promise<void> {
@@ -42,21 +44,21 @@ async function listTopologies(invocation: CliInvocation): Promise<void> {
     topology.name,
     topology.nodes.some(({ pod }) => pod) && !topology.nodes.some(observedRole)
       ? 'unknown'
-      : renderForCli(describeShape(topology)),
+      : renderForCli(describeShapeCompactly(topology)),
   ]);
-  const healthLines = surveys.map(
+  const healthHeadlines = surveys.map(
     ({ topology, health, conditions }) => `${healthHeadline(health, conditions)}${temporarySuffix(topology)}`,
   );
   out.result(
     surveys.map(({ topology, engine, health }) => ({
-      ...plainTopology(topology, engine, health, translateForCli),
+      ...toPublicTopology(topology, engine, health, translateForCli),
       temporary: topology.temporary,
     })),
     surveys.length === 0
       ? 'There are no topologies. Create one with: redis-topology-lab up --shape sentinel'
-      : appendSentenceColumn(formatTable(['Name', 'Shape'], rows), ['HEALTH', ...healthLines]),
+      : appendSentenceColumn(formatTable(['Name', 'Shape'], rows), ['HEALTH', ...healthHeadlines]),
   );
 }
 
 const temporarySuffix = ({ temporary }: TopologySnapshot): string =>
-  temporary ? ` (${renderForCli(temporaryLabel(temporary))})` : '';
+  temporary ? ` (${renderForCli(temporaryTopologyLabel(temporary))})` : '';

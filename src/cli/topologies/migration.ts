@@ -1,21 +1,26 @@
 import type { Command } from 'commander';
-import { plainReshard } from '../../api/core/plain-topology';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { toPublicReshardResult } from '../../api/core/plain-topology';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { findNodesByName } from '../../core/model/node-names';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { proposeReshard } from '../../topologies/slots/migration';
-import type { NamedMigrationRequest } from '../../topologies/slots/plans/plan-migration';
+import type { MigrationRequestByName } from '../../topologies/slots/plans/plan-migration';
 import { translateForCli } from '../core/advice';
 import { exampleArgsOf } from '../core/arguments/typed-line';
-import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
+import { mastersListSentence, UsageError } from '../core/arguments/usage-error';
 import { createClientReporter, withClientReportOptions } from '../core/client-report';
-import { EXIT_OK, exitCodeAfter } from '../core/exit-codes';
+import { EXIT_OK, exitCodeForAbortSignal } from '../core/exit-codes';
 import { runCliCommandOnTopology } from '../core/find-topology';
-import { ACCEPT_LOSS_OPTION, addChangingCommand, collectRepeated, parseWholeNumber } from '../core/options';
-import { showPlans, withForeseenLoss } from '../core/plans';
+import {
+  ACCEPT_LOSS_OPTION,
+  addTopologyCommandWithDryRun,
+  collectRepeated,
+  parseWholeNumber,
+} from '../core/options';
+import { printDryRunPlans, withPredictedLossRemark } from '../core/plans';
 import { checkMasterOptions } from './arguments/wrong-nodes';
 
 interface ReshardOptions {
@@ -26,8 +31,10 @@ interface ReshardOptions {
 }
 
 export function addCommands(program: Command): void {
-  const addSlotCommand = (sample: string, description: string): Command =>
-    withClientReportOptions(addChangingCommand(program, sample, description)).option(...ACCEPT_LOSS_OPTION);
+  const addSlotCommand = (exampleCommandLine: string, description: string): Command =>
+    withClientReportOptions(addTopologyCommandWithDryRun(program, exampleCommandLine, description)).option(
+      ...ACCEPT_LOSS_OPTION,
+    );
 
   addSlotCommand(
     'reshard shop --slots 1000 --to shop-7000',
@@ -38,7 +45,7 @@ export function addCommands(program: Command): void {
     .option('--from <master>', 'take them from this master only; repeatable', collectRepeated)
     .option('--drain <master>', 'move all slots away from this master')
     .action((name: string, { drain, to, slots, from }: ReshardOptions, command: Command) =>
-      reshard(
+      runReshardCommand(
         command,
         name,
         drain === undefined ? { how: 'move', to, slots, from } : { how: 'drain', from: [drain] },
@@ -46,24 +53,30 @@ export function addCommands(program: Command): void {
     );
 
   addSlotCommand('rebalance shop', 'give every master of a cluster its share of the slots').action(
-    (name: string, _, command: Command) => reshard(command, name, { how: 'rebalance' }),
+    (name: string, _, command: Command) => runReshardCommand(command, name, { how: 'rebalance' }),
   );
 }
 
-function reshard(command: Command, name: string, request: NamedMigrationRequest): Promise<void> {
+function runReshardCommand(command: Command, name: string, request: MigrationRequestByName): Promise<void> {
   return runCliCommandOnTopology(command, name, async (invocation, topology) => {
     assertValidReshardOptions(command, request, topology);
-    const proposal = await withForeseenLoss(invocation, proposeReshard(invocation.app, topology, request));
+    const proposal = await withPredictedLossRemark(
+      invocation,
+      proposeReshard(invocation.app, topology, request),
+    );
     if (invocation.options.dryRun)
-      return showPlans(invocation, {
+      return printDryRunPlans(invocation, {
         ...proposal,
         remarks: [...proposal.remarks, ...(await proposal.estimate())],
       });
     const { operation, print } = createClientReporter(invocation, topology, command.opts());
     const result = await proposal.run(operation);
     const { method, longestCallMs, remarks, summary } = result;
-    print({ ...plainReshard(result, translateForCli), method, longestCallMs }, [summary, ...remarks]);
-    if (result.outcome === 'cancelled') return exitCodeAfter(operation.signal);
+    print({ ...toPublicReshardResult(result, translateForCli), method, longestCallMs }, [
+      summary,
+      ...remarks,
+    ]);
+    if (result.outcome === 'cancelled') return exitCodeForAbortSignal(operation.signal);
     return EXIT_OK;
   });
 }
@@ -73,7 +86,7 @@ const EXAMPLE_SLOT_COUNT = 100;
 /** @throws UsageError whose example keeps the options that the user typed */
 function assertValidReshardOptions(
   command: Command,
-  { how, to, slots }: NamedMigrationRequest,
+  { how, to, slots }: MigrationRequestByName,
   topology: TopologySnapshot,
 ): void {
   const { parts, error } = checkMasterOptions(
@@ -82,19 +95,19 @@ function assertValidReshardOptions(
     how === 'move' ? ['--to', '--from'] : ['--drain'],
   );
   const masters = mastersOf(topology);
-  const sources = parts.flatMap(({ flag, value = '' }) =>
+  const sourceMasters = parts.flatMap(({ flag, value = '' }) =>
     flag === '--from' ? findNodesByName(masters, value) : [],
   );
   const [masterWithFewestSlots] = masters
-    .filter((node) => !sources.includes(node))
-    .sort((a, b) => countSlots(ownSlots(a)) - countSlots(ownSlots(b)));
+    .filter((node) => !sourceMasters.includes(node))
+    .sort((a, b) => countSlots(claimedSlotsOf(a)) - countSlots(claimedSlotsOf(b)));
   const missingOptions = [
     to === undefined ? { flag: '--to', value: masterWithFewestSlots?.name ?? 'MASTER' } : [],
     slots === undefined ? { flag: '--slots', value: `${EXAMPLE_SLOT_COUNT}` } : [],
   ].flat();
   if (how === 'move' && missingOptions.length > 0)
     throw new UsageError(text('“reshard” needs {0}', missingOptions.map(({ flag }) => flag).join(' and ')), {
-      choices: listMastersSentence(masters),
+      choices: mastersListSentence(masters),
       example: exampleArgsOf(command, [...parts, ...missingOptions]),
     });
   if (error) throw error;

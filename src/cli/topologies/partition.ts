@@ -1,17 +1,17 @@
 import type { Command } from 'commander';
-import { plainLoss } from '../../api/core/plain-loss';
+import { toPublicDataLoss } from '../../api/core/plain-loss';
 import { backupNameOf } from '../../core/model/losses/data-loss';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
-import { nextCommandLines, translateForCli } from '../core/advice';
-import { topologyCommandHandler } from '../core/find-topology';
-import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
+import { suggestedCommandLines, translateForCli } from '../core/advice';
+import { createTopologyCommandAction } from '../core/find-topology';
+import { ACCEPT_LOSS_OPTION, addTopologyCommandWithDryRun, allowNodeAsFirstArgument } from '../core/options';
 import { renderForCli } from '../core/output';
-import { showPlans, withForeseenLoss } from '../core/plans';
-import { onRequiredNodes } from './arguments/node-arguments';
+import { printDryRunPlans, withPredictedLossRemark } from '../core/plans';
+import { createRequiredNodeCommandAction } from './arguments/node-arguments';
 
 export function addCommands(program: Command): void {
   allowNodeAsFirstArgument(
-    addChangingCommand(
+    addTopologyCommandWithDryRun(
       program,
       'partition shop master',
       'cut nodes off from the others, while clients still reach both sides',
@@ -22,25 +22,31 @@ export function addCommands(program: Command): void {
       'the nodes on one side: their names, or master, replica or sentinel for the first with that role',
     )
     .action(
-      onRequiredNodes(async (invocation, topology, nodeNames) => {
+      createRequiredNodeCommandAction(async (invocation, topology, nodeNames) => {
         const { app, out, operation, options } = invocation;
         const proposal = proposePartition(app, topology, nodeNames);
-        if (options.dryRun) return showPlans(invocation, await withForeseenLoss(invocation, proposal));
+        if (options.dryRun)
+          return printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
         const { nodes, summary } = await out.showSlowSteps(() => proposal.run(operation));
         out.result({ nodes }, [
           renderForCli(summary),
-          ...nextCommandLines('To end it', 'heal', topology.name),
+          ...suggestedCommandLines('To end it', 'heal', topology.name),
         ]);
       }),
     );
 
-  addChangingCommand(program, 'heal shop', 'end a partition, and back up what an old master discards')
+  addTopologyCommandWithDryRun(
+    program,
+    'heal shop',
+    'end a partition, and back up what an old master discards',
+  )
     .option(...ACCEPT_LOSS_OPTION)
     .action(
-      topologyCommandHandler(async (invocation, topology) => {
+      createTopologyCommandAction(async (invocation, topology) => {
         const { app, out, operation, options } = invocation;
         const proposal = await proposeHeal(app, topology);
-        if (options.dryRun) return showPlans(invocation, await withForeseenLoss(invocation, proposal));
+        if (options.dryRun)
+          return printDryRunPlans(invocation, await withPredictedLossRemark(invocation, proposal));
         for (const remark of proposal.remarks) out.note(renderForCli(remark));
         const { nodes, started, backups, summary, remarks, losses } = await out.showSlowSteps(() =>
           proposal.run(operation),
@@ -55,7 +61,7 @@ export function addCommands(program: Command): void {
             nodes,
             started,
             backups,
-            losses: losses.map((entry) => plainLoss(entry, translateForCli)),
+            losses: losses.map((entry) => toPublicDataLoss(entry, translateForCli)),
             notes: remarks.map(renderForCli),
           },
           [
@@ -63,7 +69,7 @@ export function addCommands(program: Command): void {
             ...lossLines,
             ...remarks.map(renderForCli).filter((line) => !mentionsLossBackup(line)),
             ...(lossLines.length > 0
-              ? nextCommandLines('To see the lost writes', 'lost-writes', topology.name)
+              ? suggestedCommandLines('To see the lost writes', 'lost-writes', topology.name)
               : []),
           ],
         );

@@ -9,12 +9,12 @@ import {
   proposeNodeRemovals,
   type RemovalProposal,
 } from '../../topologies/scaling/scaling';
-import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
+import { mastersListSentence, UsageError } from '../core/arguments/usage-error';
 import { runCliCommandOnTopology } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
 import {
   ACCEPT_LOSS_OPTION,
-  addChangingCommand,
+  addTopologyCommandWithDryRun,
   allowNodeAsFirstArgument,
   parseWholeNumber,
   type StrategyOptions,
@@ -22,12 +22,18 @@ import {
   YES_OPTION,
 } from '../core/options';
 import { renderForCli } from '../core/output';
-import { nothingChangedLine, plainPlan, questionLines, showPlans, withForeseenLoss } from '../core/plans';
-import { onRequiredNodes } from './arguments/node-arguments';
+import {
+  confirmationLines,
+  confirmationToJson,
+  nothingChangedLine,
+  printDryRunPlans,
+  withPredictedLossRemark,
+} from '../core/plans';
+import { createRequiredNodeCommandAction } from './arguments/node-arguments';
 import { checkMasterOptions } from './arguments/wrong-nodes';
 
 export function addCommands(program: Command): void {
-  addChangingCommand(program, 'add shop replica --of shop-7000', 'add nodes')
+  addTopologyCommandWithDryRun(program, 'add shop replica --of shop-7000', 'add nodes')
     .addArgument(
       new Argument('<what>', 'shard: a master without slots').choices(['replica', 'shard', 'sentinels']),
     )
@@ -48,11 +54,11 @@ export function addCommands(program: Command): void {
       ) =>
         runCliCommandOnTopology(command, name, async (invocation, topology) => {
           const { app, out, operation, options } = invocation;
-          if (kind === 'replica' && additionOptions.of === undefined) assertOneMaster(topology, name);
+          if (kind === 'replica' && additionOptions.of === undefined) assertAtMostOneMaster(topology, name);
           const { error } = checkMasterOptions(command, topology, kind === 'replica' ? ['--of'] : [], true);
           if (error) throw error;
           const proposal = await proposeAddition(app, topology, { ...additionOptions, kind });
-          if (options.dryRun) return showPlans(invocation, proposal);
+          if (options.dryRun) return printDryRunPlans(invocation, proposal);
           const { nodes, summary } = await proposal.run(operation);
           out.result(
             { added: nodes, summary: renderForCli(summary) },
@@ -63,42 +69,52 @@ export function addCommands(program: Command): void {
 
   withStrategyOptions(
     allowNodeAsFirstArgument(
-      addChangingCommand(program, 'remove-node shop shop-7005 --yes', 'remove a node with its data'),
+      addTopologyCommandWithDryRun(
+        program,
+        'remove-node shop shop-7005 --yes',
+        'remove a node with its data',
+      ),
     ),
   )
     .argument('[node]', 'its name')
     .option(...YES_OPTION)
     .option(...ACCEPT_LOSS_OPTION)
     .action(
-      onRequiredNodes(async (invocation, selectedTopology, [node]) => {
+      createRequiredNodeCommandAction(async (invocation, selectedTopology, [node]) => {
         const { command, app, operation } = invocation;
         const { strategy, way } = command.opts<StrategyOptions>();
         const topology = await waitForLoadedTopology(app, selectedTopology, 'removeNode', operation, node);
-        return removeNode(invocation, proposeNodeRemovals(app, topology, node, strategy ?? way));
+        return runOrShowRemovalProposals(
+          invocation,
+          proposeNodeRemovals(app, topology, node, strategy ?? way),
+        );
       }),
     );
 }
 
 /** @throws UsageError */
-function assertOneMaster(topology: TopologySnapshot, name: string): void {
+function assertAtMostOneMaster(topology: TopologySnapshot, name: string): void {
   const masters = mastersOf(topology);
-  const [first, second] = masters;
-  if (first && second)
+  const [firstMaster, secondMaster] = masters;
+  if (firstMaster && secondMaster)
     throw new UsageError(text('A new replica needs --of with its master'), {
-      choices: listMastersSentence(masters),
-      example: ['add', name, 'replica', '--of', first.name],
+      choices: mastersListSentence(masters),
+      example: ['add', name, 'replica', '--of', firstMaster.name],
       remedies: ['chooseMaster'],
     });
 }
 
 /** @returns false if the caller agreed without choosing between several strategies */
-async function removeNode(
+async function runOrShowRemovalProposals(
   invocation: CliInvocation,
   proposals: readonly RemovalProposal[],
 ): Promise<boolean> {
   const { out, operation } = invocation;
-  const [first, ...others] = proposals;
-  const singleProposal = first && others.length === 0 ? await withForeseenLoss(invocation, first) : undefined;
+  const [firstProposal, ...otherProposals] = proposals;
+  const singleProposal =
+    firstProposal && otherProposals.length === 0
+      ? await withPredictedLossRemark(invocation, firstProposal)
+      : undefined;
   if (singleProposal && isConfirmedByYes(invocation)) {
     const { nodes, summary } = await singleProposal.run(operation);
     out.result({ removed: nodes, summary: renderForCli(summary) }, renderForCli(summary));
@@ -108,13 +124,13 @@ async function removeNode(
     {
       ways: (singleProposal ? [singleProposal] : proposals).map((one) => ({
         strategy: one.plan.way,
-        ...plainPlan(one),
+        ...confirmationToJson(one),
       })),
     },
     singleProposal
-      ? [...questionLines(singleProposal), nothingChangedLine(invocation)]
+      ? [...confirmationLines(singleProposal), nothingChangedLine(invocation)]
       : [
-          ...proposals.flatMap((one) => [`--strategy ${one.plan.way}`, ...questionLines(one), '']),
+          ...proposals.flatMap((one) => [`--strategy ${one.plan.way}`, ...confirmationLines(one), '']),
           'Nothing has been changed. To do it, add --yes and one --strategy.',
         ],
   );

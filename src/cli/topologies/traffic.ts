@@ -8,15 +8,15 @@ import {
   describeSampleRemoval,
   describeTraffic,
   proposeTraffic,
-  removeTraffic,
-  validateRate,
+  stopTrafficAndRemoveKeys,
+  trafficRateProblem,
 } from '../../topologies/traffic/traffic';
-import { EXIT_FAILED, EXIT_OK, exitCodeAfter } from '../core/exit-codes';
-import { topologyCommandHandler } from '../core/find-topology';
+import { EXIT_FAILED, EXIT_OK, exitCodeForAbortSignal } from '../core/exit-codes';
+import { createTopologyCommandAction } from '../core/find-topology';
 import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
-import { addChangingCommand, parseDuration } from '../core/options';
+import { addTopologyCommandWithDryRun, parseDuration } from '../core/options';
 import { renderForCli } from '../core/output';
-import { showPlans } from '../core/plans';
+import { printDryRunPlans } from '../core/plans';
 
 interface TrafficOptions {
   readonly rate: number;
@@ -30,7 +30,7 @@ interface TrafficOptions {
 const PROGRESS_INTERVAL_MS = 1000;
 
 function parseRate(value: string): number {
-  const problem = validateRate(Number(value));
+  const problem = trafficRateProblem(Number(value));
   if (problem) throw new InvalidArgumentError(renderForCli(problem));
   return Number(value);
 }
@@ -42,7 +42,7 @@ function parseTrafficDuration(value: string): number {
 }
 
 export function addCommands(program: Command): void {
-  addChangingCommand(
+  addTopologyCommandWithDryRun(
     program,
     'traffic shop --rate 1000 --hot-key --for 5m',
     `create sample keys under ${SAMPLE_KEY_PREFIX}*, read and write them until Ctrl-C, and remove them`,
@@ -61,7 +61,7 @@ export function addCommands(program: Command): void {
     )
     .option('--yes', 'needed to write to a topology that was created elsewhere')
     .action(
-      topologyCommandHandler((invocation, topology, options: TrafficOptions) =>
+      createTopologyCommandAction((invocation, topology, options: TrafficOptions) =>
         options.remove
           ? removeSampleTraffic(invocation, topology)
           : sendSampleTraffic(invocation, topology, options),
@@ -71,12 +71,12 @@ export function addCommands(program: Command): void {
 
 async function removeSampleTraffic(invocation: CliInvocation, topology: TopologySnapshot): Promise<void> {
   if (invocation.options.dryRun)
-    return showPlans(invocation, {
+    return printDryRunPlans(invocation, {
       title: text('Remove the sample data from {0}?', topology.name),
       remarks: [],
       lines: [text('Stop the sample traffic and delete its keys')],
     });
-  const removedKeys = await removeTraffic(invocation.app, topology);
+  const removedKeys = await stopTrafficAndRemoveKeys(invocation.app, topology);
   invocation.out.result({ removedKeys }, `${renderForCli(describeSampleRemoval(removedKeys))}.`);
 }
 
@@ -90,30 +90,32 @@ async function sendSampleTraffic(
   options: TrafficOptions,
 ): Promise<number> {
   const { app, out, operation } = invocation;
-  const traffic = { rate: options.rate, hotKey: options.hotKey === true };
-  const proposal = proposeTraffic(app, topology, traffic);
+  const trafficSettings = { rate: options.rate, hotKey: options.hotKey === true };
+  const proposal = proposeTraffic(app, topology, trafficSettings);
   if (invocation.options.dryRun || (topology.origin === 'discovered' && !isConfirmedByYes(invocation))) {
-    showPlans(invocation, proposal);
+    printDryRunPlans(invocation, proposal);
     return EXIT_OK;
   }
   const trafficRun = await proposal.run(operation);
-  out.note(`Sending to ${topology.name}: ${renderForCli(describeTraffic(traffic))}. Press Ctrl-C to stop.`);
+  out.note(
+    `Sending to ${topology.name}: ${renderForCli(describeTraffic(trafficSettings))}. Press Ctrl-C to stop.`,
+  );
   out.stopHeartbeat();
   const stop = (): void => void trafficRun.stop(options.keep ? 'keep' : 'remove');
   if (operation.signal.aborted) stop();
   operation.signal.addEventListener('abort', stop);
-  const timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
+  const stopTimer = options.for === undefined ? undefined : setTimeout(stop, options.for);
   const progressTimer = setInterval(() => out.step(describeCounts(trafficRun.counts)), PROGRESS_INTERVAL_MS);
   const { summary, ...result } = await trafficRun.ended.finally(() => {
-    clearTimeout(timer);
+    clearTimeout(stopTimer);
     clearInterval(progressTimer);
   });
-  out.result({ ...traffic, ...result, summary: renderForCli(summary) }, [
+  out.result({ ...trafficSettings, ...result, summary: renderForCli(summary) }, [
     `${renderForCli(summary)}.`,
     `${renderForCli(describeCounts(result))}.`,
     ...(result.lastError === undefined ? [] : [`Last error: ${result.lastError}`]),
     ...(result.removedKeys > 0 ? [`${renderForCli(describeSampleRemoval(result.removedKeys))}.`] : []),
   ]);
-  if (operation.signal.aborted) return exitCodeAfter(operation.signal);
+  if (operation.signal.aborted) return exitCodeForAbortSignal(operation.signal);
   return result.reason === 'memory' || (result.succeeded === 0 && result.failed > 0) ? EXIT_FAILED : EXIT_OK;
 }

@@ -4,14 +4,14 @@ import {
   type BackgroundProgram,
   isWindows,
   killTreeOnWindows,
-  notStartedFailure,
   PROGRAM_EXIT_GRACE_MS,
+  programNotStartedFailure,
   shellExitCodeOf,
   startProcess,
   superviseProgram,
 } from '../../drills/programs/child-program';
 import { renderForCli, STATUS_SYMBOLS } from '../core/output';
-import { environmentWith } from './stale-variables';
+import { programEnvironmentWith } from './stale-variables';
 
 /** The signals by which people and CI systems end a job. */
 const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -25,11 +25,11 @@ export interface ProgramOutputOptions {
 }
 
 /** Runs a program until it ends, and passes signals on to it. @returns its exit code, as a shell would */
-export async function runInForeground(
+export async function runProgramInForeground(
   program: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
-  deadline: AbortSignal | undefined,
+  timeoutSignal: AbortSignal | undefined,
   outputFd?: number,
 ): Promise<number> {
   // A terminal sends Ctrl-C to the program, too. Without one, the program gets a process group of its own, so that
@@ -38,7 +38,7 @@ export async function runInForeground(
   const detached = !isInTerminal && !isWindows;
   const child = startProcess(program, args, {
     stdio: outputFd === undefined ? 'inherit' : [0, outputFd, outputFd],
-    env: environmentWith(variables),
+    env: programEnvironmentWith(variables),
     detached,
   });
   let windowsTermination: Promise<void> | undefined;
@@ -52,28 +52,29 @@ export async function runInForeground(
     if (signal !== 'SIGINT' || !isInTerminal) sendSignal(signal);
   };
   let killTimer: NodeJS.Timeout | undefined;
-  const onDeadline = () => {
+  const onTimeout = () => {
     sendSignal('SIGTERM');
     killTimer = setTimeout(() => sendSignal('SIGKILL'), PROGRAM_EXIT_GRACE_MS);
   };
   for (const signal of TERMINATION_SIGNALS) process.on(signal, forwardSignal);
-  deadline?.addEventListener('abort', onDeadline);
+  timeoutSignal?.addEventListener('abort', onTimeout);
   return new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(notStartedFailure(program, error)));
+    child.once('error', (error) => reject(programNotStartedFailure(program, error)));
     child.once('exit', (code, signal) => {
-      if (deadline?.aborted) reject(new Failure(text('{0} did not end in time and was stopped', program)));
+      if (timeoutSignal?.aborted)
+        reject(new Failure(text('{0} did not end in time and was stopped', program)));
       else resolve(shellExitCodeOf(code, signal));
     });
   }).finally(() => {
     for (const signal of TERMINATION_SIGNALS) process.off(signal, forwardSignal);
-    deadline?.removeEventListener('abort', onDeadline);
+    timeoutSignal?.removeEventListener('abort', onTimeout);
     clearTimeout(killTimer);
     return windowsTermination;
   });
 }
 
 /** Starts a program without input. By default, its output goes to standard error, which leaves standard output to results. @throws Failure */
-export async function startInBackground(
+export async function startProgramInBackground(
   program: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
@@ -81,7 +82,7 @@ export async function startInBackground(
 ): Promise<BackgroundProgram> {
   const child = startProcess(program, args, {
     stdio: ['ignore', outputFd, outputFd],
-    env: environmentWith(variables),
+    env: programEnvironmentWith(variables),
     detached: !isWindows,
   });
   return superviseProgram(child, program, warn);

@@ -10,7 +10,7 @@ export const SPRING_OPTION = [
 ] as const;
 
 /** One lowercase word, because Spring Boot derives it from the name of a variable. */
-const SSL_BUNDLE = 'topologylab';
+const SSL_BUNDLE_NAME = 'topologylab';
 
 /**
  * Adds the same connection under the names of Spring Boot 3.1 and later, if that is wanted. The URL is set for every
@@ -40,8 +40,8 @@ export function withSpringVariables(
       }),
     SPRING_DATA_REDIS_SSL_ENABLED: String(REDIS_URL?.startsWith('rediss:') === true),
     ...(REDIS_CA_FILE && {
-      SPRING_DATA_REDIS_SSL_BUNDLE: SSL_BUNDLE,
-      [`SPRING_SSL_BUNDLE_PEM_${SSL_BUNDLE.toUpperCase()}_TRUSTSTORE_CERTIFICATE`]: `file:${REDIS_CA_FILE}`,
+      SPRING_DATA_REDIS_SSL_BUNDLE: SSL_BUNDLE_NAME,
+      [`SPRING_SSL_BUNDLE_PEM_${SSL_BUNDLE_NAME.toUpperCase()}_TRUSTSTORE_CERTIFICATE`]: `file:${REDIS_CA_FILE}`,
     }),
   };
   const definedEntries = Object.entries(springVariables).flatMap(([name, value]) =>

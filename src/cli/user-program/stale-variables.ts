@@ -10,7 +10,7 @@ const OPTIONAL_SPRING_VARIABLE_PATTERN =
  * The variables that an outer `run`, or `env` in this shell, has set for another topology, and that `variables` does
  * not replace. If REDIS_TOPOLOGY is not set, all variables are the user's own.
  */
-export function staleVariables(
+export function staleTopologyVariableNames(
   variables: EnvironmentVariables,
   currentEnv: EnvironmentVariables = process.env,
 ): string[] {
@@ -22,8 +22,8 @@ export function staleVariables(
 }
 
 /** The environment of a program that is to use one topology. */
-export function environmentWith(variables: EnvironmentVariables): NodeJS.ProcessEnv {
-  const stale = staleVariables(variables);
-  const inherited = Object.entries(process.env).filter(([name]) => !stale.includes(name));
-  return { ...Object.fromEntries(inherited), ...variables };
+export function programEnvironmentWith(variables: EnvironmentVariables): NodeJS.ProcessEnv {
+  const staleNames = staleTopologyVariableNames(variables);
+  const inheritedEntries = Object.entries(process.env).filter(([name]) => !staleNames.includes(name));
+  return { ...Object.fromEntries(inheritedEntries), ...variables };
 }

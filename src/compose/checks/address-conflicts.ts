@@ -3,13 +3,13 @@ import { isInSubnet } from '../../core/model/addresses/subnets';
 import { text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import type { SourceSpan } from '../../core/startup/traced';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import { effectiveSetting } from '../read/service-start';
 import { yamlNodeAt } from '../read/yaml-tree';
-import { type ComposeMember, isServer, networksIn, serviceNameOf } from '../setup';
-import { type CheckContext, checkEachMember } from './check-context';
-import { isOnHost, listeningPortsOf, networkOwner } from './reach';
+import { type ComposeMember, composeNetworksIn, isServerMember, serviceNameOf } from '../setup';
+import { checkEachMember, type StartCheckContext } from './check-context';
+import { isOnHostNetwork, listeningPortsOf, networkOwnerServiceOf } from './reach';
 
 interface AddressClaim {
   /** Equal for claims that exclude each other. */
@@ -23,11 +23,11 @@ interface AddressClaim {
 const spanOfAddress = ({ service }: ComposeMember, key: string): SourceSpan | undefined =>
   service.definitions.map((map) => yamlNodeAt(map, 'networks', key, 'ipv4_address')).findLast(Boolean)?.span;
 
-function claimsOf(context: Pick<CheckContext, 'setup'>, member: ComposeMember): AddressClaim[] {
+function addressClaimsOf(context: Pick<StartCheckContext, 'setup'>, member: ComposeMember): AddressClaim[] {
   const { service } = member;
-  const namespace = isOnHost(context, member) ? '' : networkOwner(context, service).name;
+  const namespace = isOnHostNetwork(context, member) ? '' : networkOwnerServiceOf(context, service).name;
   const listeningPorts =
-    isServer(member) && !effectiveSetting(member.start, 'bind') ? listeningPortsOf(member) : [];
+    isServerMember(member) && !effectiveSetting(member.start, 'bind') ? listeningPortsOf(member) : [];
   return [
     ...(service.networkMode === 'host' ? [] : service.ports).flatMap(({ hostIp, published, node }) =>
       published === undefined || hasUnknownPart(hostIp)
@@ -42,15 +42,15 @@ function claimsOf(context: Pick<CheckContext, 'setup'>, member: ComposeMember): 
     ...listeningPorts.map((port) => ({
       key: `listening ${namespace} ${port}`,
       label: String(port),
-      span: isServer(member) ? effectiveSetting(member.start, 'port')?.span : undefined,
+      span: isServerMember(member) ? effectiveSetting(member.start, 'port')?.span : undefined,
     })),
   ];
 }
 
-const claimsByKey = memoizeByObject((setup: CheckContext['setup']) => {
+const claimsByKey = memoizeByObject((setup: StartCheckContext['setup']) => {
   const claims = setup.members
     .filter(({ service }) => service.scale > 0)
-    .flatMap((member) => claimsOf({ setup }, member).map((claim) => ({ ...claim, member })));
+    .flatMap((member) => addressClaimsOf({ setup }, member).map((claim) => ({ ...claim, member })));
   return Map.groupBy(claims, ({ key }) => key);
 });
 
@@ -61,24 +61,24 @@ const claimsByKey = memoizeByObject((setup: CheckContext['setup']) => {
 const hostIpsOverlap = (a = '', b = ''): boolean =>
   a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
 
-export function findAddressConflicts(context: CheckContext): ComposeProblem[] {
+export function findAddressConflicts(context: StartCheckContext): ComposeProblem[] {
   return checkEachMember(context.group.members, (member) => [
-    ...claimsOf(context, member).map((claim) => findConflict(context, member, claim)),
+    ...addressClaimsOf(context, member).map((claim) => findConflict(context, member, claim)),
     ...findAddressesOutsideSubnet(context, member),
   ]);
 }
 
 function findConflict(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ComposeMember,
   { key, hostIp, label, span }: AddressClaim,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const firstClaimant =
     claimsByKey(context.setup)
       .get(key)
       ?.find((other) => hostIpsOverlap(hostIp, other.hostIp))?.member ?? member;
-  const isScaled = member.service.scale > 1 && !key.startsWith('listening');
-  if (firstClaimant === member && !isScaled) return undefined;
+  const conflictsWhenScaled = member.service.scale > 1 && !key.startsWith('listening');
+  if (firstClaimant === member && !conflictsWhenScaled) return undefined;
   return {
     rule: 'address-conflict',
     setting: label,
@@ -96,9 +96,12 @@ function findConflict(
   };
 }
 
-function findAddressesOutsideSubnet({ setup }: CheckContext, member: ComposeMember): ProblemDetails[] {
-  return member.service.networks.flatMap(({ key, name, address }): ProblemDetails | [] => {
-    const network = networksIn(setup).find((one) => one.name === name);
+function findAddressesOutsideSubnet(
+  { setup }: StartCheckContext,
+  member: ComposeMember,
+): ComposeProblemDetails[] {
+  return member.service.networks.flatMap(({ key, name, address }): ComposeProblemDetails | [] => {
+    const network = composeNetworksIn(setup).find((one) => one.name === name);
     if (hasUnknownPart(address) || hasUnknownPart(network?.subnet)) return [];
     if (!address || !network || network.isExternal || (network.subnet && isInSubnet(address, network.subnet)))
       return [];

@@ -1,27 +1,37 @@
 /** Chooses addresses that still lead to a server after the next start. */
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import { isInSubnet, lastEighthOfSubnet, subnetAddresses } from '../../core/model/addresses/subnets';
+import {
+  createSubnetAddressLookup,
+  isInSubnet,
+  lastEighthOfSubnet,
+} from '../../core/model/addresses/subnets';
 import { text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
 import type { ServiceChange } from '../change';
 import { isProblemIgnored } from '../ignored';
-import { allServices } from '../read/compare-readings';
+import { allServicesOfProject } from '../read/compare-readings';
 import { hasUnknownPart } from '../read/interpolate';
-import type { ComposeMachine, ComposeNetwork, ComposeProject, ComposeService } from '../read/model';
-import { effectiveSetting, settingName } from '../read/service-start';
+import type { ComposeFileSystem, ComposeNetwork, ComposeProject, ComposeService } from '../read/model';
+import { effectiveSetting, settingNameOfDirective } from '../read/service-start';
 import { yamlNodeAt } from '../read/yaml-tree';
-import { remembersCluster } from '../saved-data';
-import { type ComposeMember, type ComposeSetup, isScaled, networksIn, projectOfService } from '../setup';
-import type { CheckContext } from './check-context';
+import { nextContainerKeepsClusterConfig } from '../saved-data';
 import {
-  isOnHost,
+  type ComposeMember,
+  type ComposeSetup,
+  composeNetworksIn,
+  isServiceScaled,
+  projectOfService,
+} from '../setup';
+import type { StartCheckContext } from './check-context';
+import {
+  connectedPeerAddresses,
+  isOnHostNetwork,
   mainPortOf,
-  networkOwner,
-  resolveAddress,
+  membersShareNoNetwork,
+  networkOwnerServiceOf,
+  resolveComposeAddress,
   sharedNetworks,
-  shareNoNetwork,
-  workingAddresses,
 } from './reach';
 
 export interface StableAddress {
@@ -33,89 +43,93 @@ export interface StableAddress {
 
 /** The topologies of one reading of the files must not choose the same address. */
 const chosenAddressesIn = memoizeByObject(
-  (_: ComposeMachine) => new Map<ComposeService, string | undefined>(),
+  (_: ComposeFileSystem) => new Map<ComposeService, string | undefined>(),
 );
 
 /** All checks of a topology choose from the same addresses. */
-export const addressChooserOf = memoizeByObject((context: CheckContext) => new AddressChooser(context));
+export const addressChooserOf = memoizeByObject((context: StartCheckContext) => new AddressChooser(context));
 
 class AddressChooser {
   /** Whether servers have saved the present addresses, which must then stay. */
   readonly mustKeepAddresses: boolean;
   /** Whether the lookup of a stopped container's name is known to block, which keeps sentinels from failing over. */
-  readonly doLookupsBlock: boolean;
+  readonly doDnsLookupsBlock: boolean;
   /** Whether such a lookup may block. In a running project, a link that has to change anyway then gets a fixed address. */
-  readonly avoidsNames: boolean;
+  readonly avoidsHostnames: boolean;
   /** The hosts that replicas name in `replicaof`. */
   readonly #masterHosts: readonly string[];
   readonly #chosenAddresses: Map<ComposeService, string | undefined>;
 
-  constructor(readonly context: CheckContext) {
+  constructor(readonly context: StartCheckContext) {
     const { shape, runningNodes, nodes, data } = context;
     const savesAddresses =
-      shape === 'cluster' ? data.some(remembersCluster) : nodes.some(({ start }) => start.file?.isSaved);
+      shape === 'cluster'
+        ? data.some(nextContainerKeepsClusterConfig)
+        : nodes.some(({ start }) => start.file?.keepsSavedState);
     this.mustKeepAddresses = context.isLive && savesAddresses;
     this.#chosenAddresses = context.isLive ? new Map() : chosenAddressesIn(context.setup.machine);
     this.#masterHosts = [
       ...new Set(nodes.flatMap(({ start }) => effectiveSetting(start, 'replicaof')?.values[0]?.value ?? [])),
     ];
     const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.lookup?.blocks);
-    const hasBlocked =
+    const hasLookupBlocked =
       context.hasOrHadFinding('slow-lookups') ||
       (context.hasOrHadFinding('unresolved-name') && context.hasOrHadFinding('tilt'));
-    this.doLookupsBlock = shape === 'sentinel' && (hasBlocked || lookupsBlock.includes(true));
-    const acceptsNames = context.sentinels.some((member) =>
+    this.doDnsLookupsBlock = shape === 'sentinel' && (hasLookupBlocked || lookupsBlock.includes(true));
+    const acceptsHostnames = context.sentinels.some((member) =>
       isProblemIgnored({ rule: 'hostname-lookup', member }, context.setup, context.live.ignored),
     );
-    this.avoidsNames =
-      this.doLookupsBlock || (shape === 'sentinel' && !lookupsBlock.includes(false) && !acceptsNames);
+    this.avoidsHostnames =
+      this.doDnsLookupsBlock || (shape === 'sentinel' && !lookupsBlock.includes(false) && !acceptsHostnames);
   }
 
   /** An address at which `from` still reaches `to` after the next start; undefined if the files cannot provide one. */
-  findAddress(
+  findStableAddress(
     from: ComposeMember,
     to: ComposeMember,
     { needsIp = false, avoidsName = this.context.isLive } = {},
   ): StableAddress | undefined {
     const { context } = this;
-    const addressesInUse = [from.node ?? [], context.runningNodes].flat().flatMap(workingAddresses);
+    const addressesInUse = [from.node ?? [], context.runningNodes].flat().flatMap(connectedPeerAddresses);
     // Prefer a host that the files already name, if it leads to `to` once the port is corrected.
     const stableAddress = [
       ...this.#masterHosts.map((host) => ({ host, port: mainPortOf(to) })),
       ...addressesInUse,
     ].find(({ host, port }) => {
-      const { kind, member } = resolveAddress(context, from, host, port);
+      const { kind, member } = resolveComposeAddress(context, from, host, port);
       return member === to && kind === 'fixed' && (!needsIp || isIpAddress(host));
     });
     if (stableAddress) return { ...stableAddress, changes: [] };
-    const targetOwner = networkOwner(context, to.service);
+    const targetOwner = networkOwnerServiceOf(context, to.service);
     const port = mainPortOf(to);
     if (
-      networkOwner(context, from.service) === targetOwner ||
-      [from, to].every((one) => isOnHost(context, one))
+      networkOwnerServiceOf(context, from.service) === targetOwner ||
+      [from, to].every((one) => isOnHostNetwork(context, one))
     )
       return { host: '127.0.0.1', port, changes: [] };
-    const joinChanges = this.joinNetwork(from, to);
+    const joinChanges = this.joinNetworkChanges(from, to);
     const network = joinChanges?.length ? targetOwner.networks[0] : sharedNetworks(context, from, to)[0];
     if (!joinChanges || !network) return undefined;
     if (network.address && !hasUnknownPart(network.address))
       return { host: network.address, port, changes: joinChanges };
-    const mustBeIp = needsIp || isOnHost(context, from) || this.doLookupsBlock;
+    const mustBeIp = needsIp || isOnHostNetwork(context, from) || this.doDnsLookupsBlock;
     const fixedAddress =
-      mustBeIp || (avoidsName && this.avoidsNames) ? this.assignFixedAddress(to, network.name) : undefined;
+      mustBeIp || (avoidsName && this.avoidsHostnames)
+        ? this.assignFixedAddress(to, network.name)
+        : undefined;
     const isManual = fixedAddress?.changes.some((change) => change.isForUser);
     if (fixedAddress && (mustBeIp || !isManual))
       return { host: fixedAddress.host, port, changes: [...joinChanges, ...fixedAddress.changes] };
-    return mustBeIp || isScaled(to, context.setup)
+    return mustBeIp || isServiceScaled(to, context.setup)
       ? undefined
       : { host: targetOwner.name, port, changes: joinChanges };
   }
 
   /** The changes that put `from` on a network of `to`; empty if they share one, and undefined if its project has none. */
-  joinNetwork(from: ComposeMember, to: ComposeMember): ServiceChange[] | undefined {
-    if (!shareNoNetwork(this.context, from, to)) return [];
-    const service = networkOwner(this.context, from.service);
-    const name = networkOwner(this.context, to.service).networks[0]?.name;
+  joinNetworkChanges(from: ComposeMember, to: ComposeMember): ServiceChange[] | undefined {
+    if (!membersShareNoNetwork(this.context, from, to)) return [];
+    const service = networkOwnerServiceOf(this.context, from.service);
+    const name = networkOwnerServiceOf(this.context, to.service).networks[0]?.name;
     const key = projectOfService(this.context.setup, service)?.networks.find((one) => one.name === name)?.key;
     const networksNode = service.definitions.map((map) => yamlNodeAt(map, 'networks')).findLast(Boolean);
     if (key === undefined) return undefined;
@@ -142,21 +156,22 @@ class AddressChooser {
     // If the nodes save each other's addresses, all get a fixed one. Otherwise two of them could swap at the next start.
     const members = this.mustKeepAddresses ? [member, ...this.context.group.members] : [member];
     const membersWithoutAddress = members.filter((one) =>
-      this.#lacksFixedAddress(networkOwner(this.context, one.service), networkName),
+      this.#lacksFixedAddress(networkOwnerServiceOf(this.context, one.service), networkName),
     );
-    const isUnknown = hasUnknownPart(subnet) || fixedAddressesIn(setup).some(hasUnknownPart);
-    if (!project || !network || !subnet || isUnknown || isScaled(member, setup)) return undefined;
+    const hasUnknownAddress = hasUnknownPart(subnet) || fixedAddressesIn(setup).some(hasUnknownPart);
+    if (!project || !network || !subnet || hasUnknownAddress || isServiceScaled(member, setup))
+      return undefined;
     const changes = membersWithoutAddress
-      .filter((one) => !isScaled(one, setup))
+      .filter((one) => !isServiceScaled(one, setup))
       .map((unaddressedMember): ServiceChange | undefined => {
-        const service = networkOwner(this.context, unaddressedMember.service);
+        const service = networkOwnerServiceOf(this.context, unaddressedMember.service);
         const { key = '' } = service.networks.find(({ name }) => name === networkName) ?? {};
         const value = getOrCreate(this.#chosenAddresses, service, () =>
           this.#pickAddress(unaddressedMember, network, subnet),
         );
         return value ? { kind: 'key', service, path: ['networks', key, 'ipv4_address'], value } : undefined;
       });
-    const host = this.#chosenAddresses.get(networkOwner(this.context, member.service));
+    const host = this.#chosenAddresses.get(networkOwnerServiceOf(this.context, member.service));
     if (!host || !changes.every((change) => change !== undefined)) return undefined;
     return { host, changes: [...this.#subnetChanges(project, network, subnet), ...changes] };
   }
@@ -173,14 +188,14 @@ class AddressChooser {
       return undefined;
     const takenSubnets = [
       ...live.hostInterfaces.map(({ subnet }) => subnet),
-      ...networksIn(setup).flatMap(({ subnet }) => subnet ?? []),
+      ...composeNetworksIn(setup).flatMap(({ subnet }) => subnet ?? []),
     ];
     const firstIndex = [...name].reduce(
-      (hash, char) => (hash * 31 + (char.codePointAt(0) ?? 0)) % SUBNET_COUNT,
+      (hash, char) => (hash * 31 + (char.codePointAt(0) ?? 0)) % CANDIDATE_SUBNET_COUNT,
       0,
     );
-    for (let i = 0; i < SUBNET_COUNT; i++) {
-      const index = (firstIndex + i) % SUBNET_COUNT;
+    for (let i = 0; i < CANDIDATE_SUBNET_COUNT; i++) {
+      const index = (firstIndex + i) % CANDIDATE_SUBNET_COUNT;
       const subnet = `10.${160 + Math.floor(index / 256)}.${index % 256}.0/24`;
       if (!takenSubnets.some((other) => subnetsOverlap(subnet, other))) return subnet;
     }
@@ -205,7 +220,7 @@ class AddressChooser {
       ...fixedAddressesIn(this.context.setup),
     ];
     const size = Math.min(2 ** (32 - Number(subnet.split('/')[1])), 256);
-    const addressAt = subnetAddresses(subnet, liveNetwork?.gateway ?? '');
+    const addressAt = createSubnetAddressLookup(subnet, liveNetwork?.gateway ?? '');
     const firstIndex = Math.floor(size * 0.78) - 1;
     return Array.from({ length: Math.max(0, size - 3 - firstIndex) }, (_, i) =>
       addressAt(firstIndex + i),
@@ -216,12 +231,15 @@ class AddressChooser {
   #subnetChanges(project: ComposeProject, network: ComposeNetwork, subnet: string): ServiceChange[] {
     const [service] = project.services;
     const gateway = this.context.live.networks.get(network.name)?.gateway ?? '';
-    const hasDynamicServices = this.context.setup.members.some(
+    const hasServicesWithDynamicAddress = this.context.setup.members.some(
       ({ service: other }) =>
         this.#lacksFixedAddress(other, network.name) && !this.#chosenAddresses.has(other),
     );
     const needsRange =
-      this.mustKeepAddresses && hasDynamicServices && !network.range && isInSubnet(gateway, subnet);
+      this.mustKeepAddresses &&
+      hasServicesWithDynamicAddress &&
+      !network.range &&
+      isInSubnet(gateway, subnet);
     const range: Record<string, string> = needsRange ? { gateway, ip_range: lastEighthOfSubnet(subnet) } : {};
     const path = ['networks', network.key, 'ipam', 'config'];
     if (!service) return [];
@@ -229,7 +247,7 @@ class AddressChooser {
     const manualReason = this.mustKeepAddresses
       ? text(
           'This moves the nodes to a subnet of their own, because Docker may give the present one to another project. After “down” and “up”, use {0} once, so that they learn their new addresses.',
-          userAction('repair'),
+          userActionTitle('repair'),
         )
       : undefined;
     if (!network.subnet)
@@ -245,22 +263,24 @@ class AddressChooser {
 }
 
 const fixedAddressesIn = memoizeByObject(({ projects }: ComposeSetup): readonly string[] =>
-  projects.flatMap(allServices).flatMap(({ networks }) => networks.flatMap(({ address }) => address ?? [])),
+  projects
+    .flatMap(allServicesOfProject)
+    .flatMap(({ networks }) => networks.flatMap(({ address }) => address ?? [])),
 );
 
 /** From 10.160.0.0/24 to 10.199.255.0/24. */
-const SUBNET_COUNT = 40 * 256;
+const CANDIDATE_SUBNET_COUNT = 40 * 256;
 
 const subnetsOverlap = (a: string, b: string): boolean =>
   isInSubnet(a.split('/')[0] ?? '', b) || isInSubnet(b.split('/')[0] ?? '', a);
 
 /** Whether the files name an address in a subnet, apart from the links between nodes, which are checked and corrected. */
-function isSubnetReliedOn({ setup, nodes }: CheckContext, subnet: string, gateway: string): boolean {
+function isSubnetReliedOn({ setup, nodes }: StartCheckContext, subnet: string, gateway: string): boolean {
   const directives = nodes.flatMap(({ start }) => start.directives);
   const valuesIn = (lines: typeof directives) =>
     lines.flatMap(({ words }) => words.map(({ value }) => value));
   const linkValues = valuesIn(
-    directives.filter((one) => /^(replicaof|sentinel (monitor|known-))/.test(settingName(one))),
+    directives.filter((one) => /^(replicaof|sentinel (monitor|known-))/.test(settingNameOfDirective(one))),
   );
   const nodeValues = [
     ...nodes.flatMap(({ service }) => [...service.resolvedValues.values()]),

@@ -7,24 +7,24 @@ import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
 import { isInSubnet } from '../../core/model/addresses/subnets';
 import { type Text, text } from '../../core/model/text';
 import { onlyItem } from '../../core/model/util/collections';
-import { changeSetting, type ServiceChange } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { createSettingChange, type ServiceChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { type EffectiveSetting, effectiveSetting } from '../read/service-start';
-import { type ComposeMember, networksIn, type ServerMember, settingText } from '../setup';
-import { type CheckContext, checkEachMember, valueDefinitionOf } from './check-context';
-import { configuredLinksIn } from './links';
+import { type ComposeMember, composeNetworksIn, effectiveSettingText, type ServerMember } from '../setup';
+import { checkEachMember, type StartCheckContext, valueDefinitionOf } from './check-context';
+import { configuredMasterLinksIn } from './links';
 import {
   busPortOf,
-  isDecidedByFiles,
+  isHostDecidedByFiles,
   listeningPortsOf,
   mainPortOf,
-  mappedPorts,
-  networkOwner,
-  resolveAddress,
+  networkOwnerServiceOf,
+  portMappingsOf,
+  resolveComposeAddress,
 } from './reach';
 
 /** A setting whose first value is a host, with the port that goes with it and the node that both are to lead to. */
-export interface AddressSetting {
+export interface NodeAddressSetting {
   readonly member: ServerMember;
   readonly name: string;
   readonly written: EffectiveSetting;
@@ -32,14 +32,17 @@ export interface AddressSetting {
   readonly target: ComposeMember;
 }
 
-function announcePrefix(member: ServerMember, context: CheckContext): string {
+function announceSettingPrefix(member: ServerMember, context: StartCheckContext): string {
   if (member.start.isSentinel) return 'sentinel announce';
   return context.shape === 'cluster' ? 'cluster-announce' : 'replica-announce';
 }
 
 /** The address that a node announces, as with `replica-announce-ip`; undefined if it has none, or if a script decides. */
-function announcementOf(member: ServerMember, context: CheckContext): AddressSetting | undefined {
-  const prefix = announcePrefix(member, context);
+function announcedAddressOf(
+  member: ServerMember,
+  context: StartCheckContext,
+): NodeAddressSetting | undefined {
+  const prefix = announceSettingPrefix(member, context);
   const setting = effectiveSetting(member.start, `${prefix}-ip`);
   const portSetting = effectiveSetting(member.start, `${prefix}-port`);
   if (!setting?.isKnown || portSetting?.isKnown === false) return undefined;
@@ -52,29 +55,29 @@ function announcementOf(member: ServerMember, context: CheckContext): AddressSet
   };
 }
 
-export const announcedHost = (member: ServerMember, context: CheckContext): string | undefined =>
-  announcementOf(member, context)?.written.text;
+export const announcedHost = (member: ServerMember, context: StartCheckContext): string | undefined =>
+  announcedAddressOf(member, context)?.written.text;
 
-const hostOf = ({ written: setting }: AddressSetting): string => setting.values[0]?.value ?? '';
+const hostOf = ({ written: setting }: NodeAddressSetting): string => setting.values[0]?.value ?? '';
 
-const publishedPorts = (context: CheckContext, member: ComposeMember): number[] =>
-  mappedPorts(context, member).flatMap(({ published }) => published ?? []);
+const publishedPorts = (context: StartCheckContext, member: ComposeMember): number[] =>
+  portMappingsOf(context, member).flatMap(({ published }) => published ?? []);
 
 /** Whether an address is meant to be that of the machine, where the node's port is published. */
-function isMachineAddress(context: CheckContext, addressSetting: AddressSetting): boolean {
+function isMachineAddress(context: StartCheckContext, addressSetting: NodeAddressSetting): boolean {
   const { member, port, target } = addressSetting;
   const host = hostOf(addressSetting);
   if (!publishedPorts(context, target).includes(port)) return false;
-  const isService = context.setup.members.some(({ service }) => service.hostnames.includes(host));
-  if (isService) return false;
+  const isServiceHostname = context.setup.members.some(({ service }) => service.hostnames.includes(host));
+  if (isServiceHostname) return false;
   if (!listeningPortsOf(target).includes(port)) return true;
   // With 6379:6379, a link to 192.168.1.5:6379 could use the master's service name instead.
   // So we take that IP for the machine's only if a node announces it, for example with `replica-announce-ip`.
   const announcers = context.nodes.filter((one) => announcedHost(one, context) === host);
   // Containers cannot share an address of their network.
-  const isShared = new Set(announcers.map(({ service }) => networkOwner(context, service))).size > 1;
+  const isShared = new Set(announcers.map(({ service }) => networkOwnerServiceOf(context, service))).size > 1;
   const subnets = [
-    ...networksIn(context.setup).flatMap(({ subnet }) => subnet ?? []),
+    ...composeNetworksIn(context.setup).flatMap(({ subnet }) => subnet ?? []),
     ...[...context.live.networks.values()].map(({ subnet }) => subnet),
   ];
   return (
@@ -85,15 +88,15 @@ function isMachineAddress(context: CheckContext, addressSetting: AddressSetting)
 }
 
 /** Whether a node announces the machine's address and its published port, for clients outside Docker. */
-export function announcesMachineAddress(member: ServerMember, context: CheckContext): boolean {
-  const addressSetting = announcementOf(member, context);
+export function announcesMachineAddress(member: ServerMember, context: StartCheckContext): boolean {
+  const addressSetting = announcedAddressOf(member, context);
   return addressSetting !== undefined && isMachineAddress(context, addressSetting);
 }
 
 /** The node that would be the first to connect to an address. */
-const firstCallerOf = (
-  { member, target }: AddressSetting,
-  context: CheckContext,
+const firstConnectingMemberOf = (
+  { member, target }: NodeAddressSetting,
+  context: StartCheckContext,
 ): ComposeMember | undefined =>
   member === target ? [...context.sentinels, ...context.data].find((one) => one !== member) : member;
 
@@ -101,20 +104,28 @@ const firstCallerOf = (
  * Whether a running topology shows any trouble. If not, an address is accepted: it may reach the machine in a way that
  * we do not see.
  */
-const showsTrouble = (context: CheckContext, { node }: ComposeMember): boolean =>
+const hasProblemsOrIsNotLive = (context: StartCheckContext, { node }: ComposeMember): boolean =>
   !context.isLive ||
   [...context.live.findings, ...context.live.repaired].some(({ severity }) => severity !== 'info') ||
   (context.live.runs.get(node?.id ?? '')?.repaired.length ?? 0) > 0;
 
 /** Whether an address is meant to be this machine's, although the machine does not have it. */
-export function isWrongMachineAddress(context: CheckContext, addressSetting: AddressSetting): boolean {
-  const caller = firstCallerOf(addressSetting, context);
-  if (!caller || !isMachineAddress(context, addressSetting)) return false;
-  const { kind, member } = resolveAddress(context, caller, hostOf(addressSetting), addressSetting.port);
+export function isWrongMachineAddress(
+  context: StartCheckContext,
+  addressSetting: NodeAddressSetting,
+): boolean {
+  const connectingMember = firstConnectingMemberOf(addressSetting, context);
+  if (!connectingMember || !isMachineAddress(context, addressSetting)) return false;
+  const { kind, member } = resolveComposeAddress(
+    context,
+    connectingMember,
+    hostOf(addressSetting),
+    addressSetting.port,
+  );
   const isReached = kind === 'unknown' || member?.service === addressSetting.target.service;
   return (
     !isReached &&
-    (isLocalhost(hostOf(addressSetting)) || context.nodes.some((one) => showsTrouble(context, one)))
+    (isLocalhost(hostOf(addressSetting)) || context.nodes.some((one) => hasProblemsOrIsNotLive(context, one)))
   );
 }
 
@@ -130,9 +141,9 @@ const ANNOUNCE_FINDINGS = [
 
 /** The machine has got another address in the same network, or the files have that of somebody else's machine. */
 export function wrongMachineAddressProblem(
-  context: CheckContext,
-  addressSetting: AddressSetting,
-): ProblemDetails {
+  context: StartCheckContext,
+  addressSetting: NodeAddressSetting,
+): ComposeProblemDetails {
   const { member, name, written: setting } = addressSetting;
   const host = hostOf(addressSetting);
   const gateways = [...context.live.networks.values()].map(({ gateway }) => gateway);
@@ -152,7 +163,7 @@ export function wrongMachineAddressProblem(
     setting: name,
     // A default, as in `${HOST_IP:-127.0.0.1}`, is there to be replaced by the address of each machine.
     isUncertain:
-      !isDecidedByFiles(context, member, host) ||
+      !isHostDecidedByFiles(context, member, host) ||
       (!context.isLive && setting.values[0]?.chars[0]?.unset !== undefined),
     what: (names) =>
       text('{0} would use {1} for this machine, where the other containers cannot reach it', names, host),
@@ -161,7 +172,7 @@ export function wrongMachineAddressProblem(
     changes:
       newAddress === undefined || !context.isLive
         ? []
-        : [changeSetting(member, name, [newAddress, ...remainingValues])],
+        : [createSettingChange(member, name, [newAddress, ...remainingValues])],
     advice: text(
       'Set {0} to an address of this machine that both the containers and your clients can reach.',
       label,
@@ -170,7 +181,7 @@ export function wrongMachineAddressProblem(
   };
 }
 
-export function announcementProblems(context: CheckContext): ComposeProblem[] {
+export function announcementProblems(context: StartCheckContext): ComposeProblem[] {
   // Without sentinels, nobody connects to the address that a replica announces.
   if (context.shape === 'replication') return [];
   const problems = checkEachMember(context.nodes, (member) => checkAnnouncement(context, member));
@@ -179,13 +190,14 @@ export function announcementProblems(context: CheckContext): ComposeProblem[] {
   // So the problem is certain only if all replicas, or all sentinels, announce an address
   // that leads nowhere or to the master.
   const isUnreachable = (member: ServerMember): boolean => {
-    const addressSetting = announcementOf(member, context);
-    const caller = context.sentinels.find((one) => one !== member);
+    const addressSetting = announcedAddressOf(member, context);
+    const connectingMember = context.sentinels.find((one) => one !== member);
     const reachedMember =
       addressSetting &&
-      caller &&
-      resolveAddress(context, caller, hostOf(addressSetting), addressSetting.port).member;
-    const master = configuredLinksIn(context).find((link) => link.member === member)?.destination?.member;
+      connectingMember &&
+      resolveComposeAddress(context, connectingMember, hostOf(addressSetting), addressSetting.port).member;
+    const master = configuredMasterLinksIn(context).find((link) => link.member === member)?.destination
+      ?.member;
     const missesMember = !reachedMember || reachedMember === master;
     return missesMember && problems.some((one) => one.member === member && !one.isUncertain);
   };
@@ -196,8 +208,11 @@ export function announcementProblems(context: CheckContext): ComposeProblem[] {
   return problems.map((one) => ({ ...one, isUncertain: !unreachableMembers.has(one.member) }));
 }
 
-function checkAnnouncement(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
-  const addressSetting = announcementOf(member, context);
+function checkAnnouncement(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
+  const addressSetting = announcedAddressOf(member, context);
   if (addressSetting && isMachineAddress(context, addressSetting))
     return isWrongMachineAddress(context, addressSetting)
       ? wrongMachineAddressProblem(context, addressSetting)
@@ -209,13 +224,13 @@ function checkAnnouncement(context: CheckContext, member: ServerMember): Problem
 
 /** Cluster nodes that announce the machine's address reach each other's bus through it too. */
 function checkBusPortPublished(
-  context: CheckContext,
-  { member, written: setting }: AddressSetting,
-): ProblemDetails | undefined {
+  context: StartCheckContext,
+  { member, written: setting }: NodeAddressSetting,
+): ComposeProblemDetails | undefined {
   if (context.shape !== 'cluster' || context.isLive || context.data.length < 2) return undefined;
   const busPort = busPortOf(member);
-  const announcedBusPort = Number(settingText(member, 'cluster-announce-bus-port')) || busPort;
-  const { ports } = networkOwner(context, member.service);
+  const announcedBusPort = Number(effectiveSettingText(member, 'cluster-announce-bus-port')) || busPort;
+  const { ports } = networkOwnerServiceOf(context, member.service);
   if (ports.some(({ published, target }) => published === announcedBusPort && target === busPort))
     return undefined;
   return {
@@ -231,47 +246,53 @@ function checkBusPortPublished(
 }
 
 /** The change that keeps an announced host and corrects its port; undefined if no port there leads to the node. */
-function portCorrection(context: CheckContext, addressSetting: AddressSetting): ServiceChange[] | undefined {
+function announcedPortChanges(
+  context: StartCheckContext,
+  addressSetting: NodeAddressSetting,
+): ServiceChange[] | undefined {
   const { member } = addressSetting;
-  const caller = firstCallerOf(addressSetting, context);
-  if (!caller) return undefined;
+  const connectingMember = firstConnectingMemberOf(addressSetting, context);
+  if (!connectingMember) return undefined;
   const port = [...publishedPorts(context, member), mainPortOf(member)].find((candidatePort) => {
-    const { kind, member: reachedMember } = resolveAddress(
+    const { kind, member: reachedMember } = resolveComposeAddress(
       context,
-      caller,
+      connectingMember,
       hostOf(addressSetting),
       candidatePort,
     );
     return reachedMember?.service === member.service && (kind === 'fixed' || kind === 'name');
   });
-  const name = `${announcePrefix(member, context)}-port`;
-  return port === undefined ? undefined : [changeSetting(member, name, [String(port)])];
+  const name = `${announceSettingPrefix(member, context)}-port`;
+  return port === undefined ? undefined : [createSettingChange(member, name, [String(port)])];
 }
 
 /** Only a setting that is known not to work is blamed: there are many ways to reach a host. */
 function checkAnnouncementToSentinels(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ServerMember,
-  addressSetting: AddressSetting | undefined,
-): ProblemDetails | undefined {
-  const prefix = announcePrefix(member, context);
+  addressSetting: NodeAddressSetting | undefined,
+): ComposeProblemDetails | undefined {
+  const prefix = announceSettingPrefix(member, context);
   const portSetting = effectiveSetting(member.start, `${prefix}-port`);
-  const caller = context.sentinels.find((one) => one !== member);
+  const connectingMember = context.sentinels.find((one) => one !== member);
   const setting = effectiveSetting(member.start, `${prefix}-ip`) ? addressSetting?.written : portSetting;
-  if (!caller || !setting?.isKnown) return undefined;
+  if (!connectingMember || !setting?.isKnown) return undefined;
   const announcedPort = Number(portSetting?.text) || mainPortOf(member);
   const host = addressSetting ? hostOf(addressSetting) : '';
-  const destination = addressSetting && resolveAddress(context, caller, host, announcedPort);
+  const destination = addressSetting && resolveComposeAddress(context, connectingMember, host, announcedPort);
   const leadsToMember = destination
     ? destination.member?.service === member.service && destination.kind !== 'assigned'
     : announcedPort === mainPortOf(member);
-  const isEvident =
-    !destination || destination.member !== undefined || isLocalhost(host) || showsTrouble(context, member);
-  if (leadsToMember || !isEvident || destination?.kind === 'unknown') return undefined;
-  const isUncertain = destination !== undefined && !isDecidedByFiles(context, caller, host);
+  const isKnownToFail =
+    !destination ||
+    destination.member !== undefined ||
+    isLocalhost(host) ||
+    hasProblemsOrIsNotLive(context, member);
+  if (leadsToMember || !isKnownToFail || destination?.kind === 'unknown') return undefined;
+  const isUncertain = destination !== undefined && !isHostDecidedByFiles(context, connectingMember, host);
   const removalChanges = [`${prefix}-ip`, `${prefix}-port`]
     .filter((name) => effectiveSetting(member.start, name))
-    .map((name) => changeSetting(member, name));
+    .map((name) => createSettingChange(member, name));
   return {
     rule: 'announce-address',
     isUncertain,
@@ -279,7 +300,7 @@ function checkAnnouncementToSentinels(
       text('{0} would announce the wrong address {1} to the sentinels', names, `${host}:${announcedPort}`),
     span: setting.span,
     changes:
-      (addressSetting && portCorrection(context, addressSetting)) ??
+      (addressSetting && announcedPortChanges(context, addressSetting)) ??
       (isUncertain && !context.isLive ? [] : removalChanges),
     advice: reachableAddressAdvice(),
     causes: ANNOUNCE_FINDINGS,
@@ -288,17 +309,22 @@ function checkAnnouncementToSentinels(
 
 /** Before the nodes have met, no finding can show a wrong announcement. */
 function checkAnnouncementToCluster(
-  context: CheckContext,
-  addressSetting: AddressSetting,
-): ProblemDetails | undefined {
-  const caller = firstCallerOf(addressSetting, context);
-  if (!caller || (context.isLive && isClusterFormed(addressSetting.member))) return undefined;
+  context: StartCheckContext,
+  addressSetting: NodeAddressSetting,
+): ComposeProblemDetails | undefined {
+  const connectingMember = firstConnectingMemberOf(addressSetting, context);
+  if (!connectingMember || (context.isLive && isClusterFormed(addressSetting.member))) return undefined;
   const { member, written: setting, port } = addressSetting;
-  const { kind, member: reachedMember } = resolveAddress(context, caller, setting.text, port);
+  const { kind, member: reachedMember } = resolveComposeAddress(
+    context,
+    connectingMember,
+    setting.text,
+    port,
+  );
   // At 127.0.0.1, another node finds itself.
   if (kind !== 'nowhere' && (!reachedMember || reachedMember.service === member.service)) return undefined;
   const settingSuffixes = port === mainPortOf(member) ? ['ip'] : ['ip', 'port', 'bus-port'];
-  const isUncertain = !isDecidedByFiles(context, caller, setting.text);
+  const isUncertain = !isHostDecidedByFiles(context, connectingMember, setting.text);
   return {
     rule: 'announce-address',
     isUncertain,
@@ -308,7 +334,7 @@ function checkAnnouncementToCluster(
     changes:
       isUncertain && !context.isLive
         ? []
-        : settingSuffixes.map((name) => changeSetting(member, `cluster-announce-${name}`)),
+        : settingSuffixes.map((name) => createSettingChange(member, `cluster-announce-${name}`)),
     advice: reachableAddressAdvice(),
     causes: ['cluster-never-created'],
   };

@@ -1,8 +1,8 @@
 /** The input of the checks of the next start: the files, and the servers if there are any. */
 
 import { hasAllKeysOf, shareReplicationHistory } from '../../core/model/copies/compare-replies';
-import { lacks, type ServerCapability } from '../../core/model/images/server-capabilities';
-import { serverVersionOf, versionInTag } from '../../core/model/images/server-version';
+import { type ServerCapability, serverLacks } from '../../core/model/images/server-capabilities';
+import { serverVersionOf, versionInImageTag } from '../../core/model/images/server-version';
 import type { ServerAuthRules } from '../../core/model/observed/evidence/auth-rules';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
@@ -10,15 +10,15 @@ import type { RuleId } from '../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { authoritativeMaster, keyCountOf, masterOf } from '../../core/model/topology';
-import { type SourceSpan, spansOf, type Word } from '../../core/startup/traced';
+import { editableSpansOf, type SourceSpan, type TracedWord } from '../../core/startup/traced';
 import type { ComposeSecret } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import type { EffectiveSetting } from '../read/service-start';
-import { keepsData } from '../saved-data';
-import { type ComposeMember, type ComposeSetup, isServer, type ServerMember } from '../setup';
+import { nextContainerKeepsKeys } from '../saved-data';
+import { type ComposeMember, type ComposeSetup, isServerMember, type ServerMember } from '../setup';
 
 /** The facts besides the files: the running topology, its findings, and the engine's networks. */
-export interface LiveState {
+export interface LiveTopologyState {
   /** The running topology with its evidence; undefined if only the files are checked, as by `lint`. */
   readonly topology: TopologySnapshot | undefined;
   readonly findings: readonly Finding[];
@@ -34,38 +34,38 @@ export interface LiveState {
   /** By node id, for the servers that respond. */
   readonly runs: ReadonlyMap<string, ServerRunFacts>;
   /** Whether the engine defines `host.docker.internal`. */
-  readonly hasHostAlias: boolean;
+  readonly hasDockerHostAlias: boolean;
   /** Whether Compose has read the files too. */
   readonly isConfirmedByCompose: boolean;
   /** The rules whose problems the user accepts everywhere. */
   readonly ignored?: readonly string[] | undefined;
   /** Hashes a password as the servers' evidence does, so that the two can be compared. */
-  readonly fingerprint: (password: string) => string | undefined;
+  readonly hashPassword: (password: string) => string | undefined;
 }
 
 /**
  * The state for checking files alone, as `lint` does. Whether the engine defines `host.docker.internal` is a check of
  * its own.
  */
-export const stateWithoutServers = (hostInterfaces: readonly HostInterface[]): LiveState => ({
+export const stateWithoutServers = (hostInterfaces: readonly HostInterface[]): LiveTopologyState => ({
   topology: undefined,
   findings: [],
   repaired: [],
   networks: new Map(),
   hostInterfaces,
   runs: new Map(),
-  hasHostAlias: true,
+  hasDockerHostAlias: true,
   isConfirmedByCompose: true,
-  fingerprint: () => undefined,
+  hashPassword: () => undefined,
 });
 
-export interface TopologyGroup {
+export interface ComposeTopologyGroup {
   /** `none`: services that belong to no topology, of which only the start is checked. */
   readonly shape: TopologySnapshot['shape'] | 'none';
   /** The topology's nodes, including those whose settings are unknown. */
   readonly members: readonly ComposeMember[];
   /** The services that run a client for the topology, such as the one that creates a cluster. */
-  readonly helpers: readonly ComposeMember[];
+  readonly setupHelpers: readonly ComposeMember[];
   /** The master that the files are meant to have, where no running server tells. */
   readonly master?: ComposeMember | undefined;
   /** The names that the topology's sentinels have for that master. They may monitor others too. */
@@ -89,35 +89,35 @@ export interface ServerRunFacts {
   readonly parentProcess: string | undefined;
 }
 
-type MemberCheckResult = ProblemDetails | undefined | readonly (ProblemDetails | undefined)[];
+type MemberCheckResult = ComposeProblemDetails | undefined | readonly (ComposeProblemDetails | undefined)[];
 
-export const asProblems = (member: ComposeMember, result: MemberCheckResult): ComposeProblem[] =>
+export const toMemberProblems = (member: ComposeMember, result: MemberCheckResult): ComposeProblem[] =>
   [result].flat().flatMap((details) => (details ? { changes: [], ...details, member } : []));
 
 export const checkEachMember = <M extends ComposeMember>(
   members: readonly M[],
   check: (member: M) => MemberCheckResult,
-): ComposeProblem[] => members.flatMap((member) => asProblems(member, check(member)));
+): ComposeProblem[] => members.flatMap((member) => toMemberProblems(member, check(member)));
 
 /** The findings about a server that does not start. */
-export const EXIT_FINDINGS = ['exited', 'restarting'] as const;
+export const SERVER_EXIT_RULES = ['exited', 'restarting'] as const;
 
 /** A key that is equal for the same problem before and after an edit. */
-export const problemKey = ({
+export const composeProblemKey = ({
   rule,
   member: { service },
   setting = '',
 }: Pick<ComposeProblem, 'rule' | 'member' | 'setting'>): string =>
   `${rule} ${service.project} ${service.name} ${setting}`;
 
-export class CheckContext {
+export class StartCheckContext {
   /** The topology's nodes whose settings are known. */
   readonly nodes: readonly ServerMember[];
   readonly data: readonly ServerMember[];
   readonly sentinels: readonly ServerMember[];
   /** The master that clients use now. */
   readonly currentMaster: ComposeMember | undefined;
-  readonly shape: TopologyGroup['shape'];
+  readonly shape: ComposeTopologyGroup['shape'];
   /** Whether running servers add their evidence; false if only the files are checked. */
   readonly isLive: boolean;
   /** The nodes as they are now; empty unless `isLive`. */
@@ -129,13 +129,13 @@ export class CheckContext {
 
   constructor(
     readonly setup: ComposeSetup,
-    readonly live: LiveState,
-    readonly group: TopologyGroup,
+    readonly live: LiveTopologyState,
+    readonly group: ComposeTopologyGroup,
   ) {
     this.shape = group.shape;
     this.isLive = live.topology !== undefined;
     this.runningNodes = live.topology?.nodes ?? [];
-    this.nodes = group.members.filter(isServer);
+    this.nodes = group.members.filter(isServerMember);
     this.data = this.nodes.filter(({ start }) => !start.isSentinel);
     this.sentinels = this.nodes.filter(({ start }) => start.isSentinel);
     this.currentMaster = this.memberOf(live.topology && authoritativeMaster(live.topology));
@@ -151,7 +151,7 @@ export class CheckContext {
   }
 
   /** The findings about a node that show that it does not work. */
-  troublesOf({ node }: ComposeMember): Finding[] {
+  seriousFindingsOf({ node }: ComposeMember): Finding[] {
     return this.live.findings.filter(
       ({ severity, nodes }) => severity !== 'info' && nodes.includes(node?.id ?? ''),
     );
@@ -163,11 +163,11 @@ export class CheckContext {
   }
 
   /** Whether a repair of ours has changed one of these settings on a node's running server. */
-  wasRepaired({ node }: ComposeMember, ...names: readonly string[]): boolean {
+  wasSettingRepaired({ node }: ComposeMember, ...names: readonly string[]): boolean {
     return this.live.runs.get(node?.id ?? '')?.repaired.some((name) => names.includes(name)) === true;
   }
 
-  wasAdvised({ node }: ComposeMember, name: string): boolean {
+  wasSettingChangedOnAdvice({ node }: ComposeMember, name: string): boolean {
     return this.live.runs.get(node?.id ?? '')?.advisedSettings.includes(name) === true;
   }
 
@@ -184,15 +184,15 @@ export class CheckContext {
    * its version, it is taken to have the capability.
    */
   supports({ node, baseImage }: ComposeMember, capability: ServerCapability): boolean {
-    const [version = versionInTag(baseImage)] = [node, ...this.runningNodes].flatMap((one) =>
+    const [version = versionInImageTag(baseImage)] = [node, ...this.runningNodes].flatMap((one) =>
       one && 'server' in one.answer ? (serverVersionOf(one.answer.server) ?? []) : [],
     );
-    return !lacks(version, capability);
+    return !serverLacks(version, capability);
   }
 
   /** Refers to a password as the user does. Whether it may be spelled out in a file is decided with each edit. */
-  secretFor({ value, chars }: Word): ComposeSecret {
-    const spans = spansOf(chars);
+  toComposeSecret({ value, chars }: TracedWord): ComposeSecret {
+    const spans = editableSpansOf(chars);
     const references = spans
       .map(({ file, start, end }) => this.setup.machine.read(file)?.slice(start, end) ?? '')
       .filter((source) => /^\$+(?:\w+|\{[^}]*\})$/.test(source) && source !== value);
@@ -219,10 +219,15 @@ export class CheckContext {
   }
 
   /** Whether a node has keys that would be gone if it replicated a master from its next start on. */
-  hasOwnData(member: ServerMember, master: ComposeMember): boolean {
+  wouldLoseKeysAsReplica(member: ServerMember, master: ComposeMember): boolean {
     const memberNode = member.node;
     const masterNode = master.node;
-    if (!memberNode || keyCountOf(memberNode) === 0 || !keepsData(member) || this.isInSync(member))
+    if (
+      !memberNode ||
+      keyCountOf(memberNode) === 0 ||
+      !nextContainerKeepsKeys(member) ||
+      this.isInSync(member)
+    )
       return false;
     const isMerelyBehind =
       masterNode &&
@@ -240,11 +245,11 @@ export const isFindingOfKind = ({ rule, remedy, withheld }: Finding, kinds: read
     (kind) => kind && kinds.includes(kind),
   );
 
-export const isAnswering = ({ node }: ComposeMember): boolean =>
+export const isMemberResponding = ({ node }: ComposeMember): boolean =>
   node?.answer.kind === 'data' || node?.answer.kind === 'sentinel';
 
 /** The access rules of the running server; undefined if it does not report them. */
-export const accessOf = ({ node }: ComposeMember): ServerAuthRules | undefined =>
+export const authRulesOf = ({ node }: ComposeMember): ServerAuthRules | undefined =>
   node?.evidence?.access ?? node?.evidence?.config?.access;
 
 /** Where the first value of a setting is defined, and what it is called there: by its variable, if it has one. */
@@ -255,5 +260,5 @@ export function valueDefinitionOf(
   const chars = setting.values[0]?.chars ?? [];
   const variable =
     chars[0]?.variable ?? (setting.origin.kind === 'variable' ? setting.origin.name : undefined);
-  return { label: variable ?? name, span: spansOf(chars).at(-1) ?? setting.span };
+  return { label: variable ?? name, span: editableSpansOf(chars).at(-1) ?? setting.span };
 }

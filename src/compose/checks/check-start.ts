@@ -3,83 +3,99 @@ import type { DataRetention } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, observedRole } from '../../core/model/topology';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { mergeByService, UNCHECKED_WITHOUT_COMPOSE } from '../describe-start';
+import { mergeTextsByService, UNCHECKED_WITHOUT_COMPOSE_MESSAGE } from '../describe-start';
 import { isProblemIgnored } from '../ignored';
 import { seemsToRunRedis } from '../is-redis';
 import type { ComposeProblem } from '../problem';
 import { isPathPersistent, serviceMountAt } from '../read/container-files';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { LINT_RULE_INFO } from '../rules';
-import { dataFolder, isMasterWithKeys, keepsData, lacksAof, savesAtStop } from '../saved-data';
-import { type ComposeMember, type ComposeSetup, isServer, joinServiceNames, serviceNameOf } from '../setup';
+import {
+  isMasterWithKeys,
+  lacksConfiguredAofFile,
+  nextContainerKeepsKeys,
+  savesKeysAtStop,
+  serverDataFolder,
+} from '../saved-data';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  isServerMember,
+  joinServiceNames,
+  serviceNameOf,
+} from '../setup';
 import { findAddressConflicts } from './address-conflicts';
 import { announcementProblems } from './announcements';
 import {
-  CheckContext,
+  type ComposeTopologyGroup,
   checkEachMember,
-  type LiveState,
-  problemKey,
-  type TopologyGroup,
+  composeProblemKey,
+  type LiveTopologyState,
+  StartCheckContext,
 } from './check-context';
-import { clusterOutlook } from './cluster';
-import { definitionProblems } from './definitions';
-import { exposedServers, exposureProblems } from './exposure';
+import { checkClusterStart } from './cluster';
+import { serviceDefinitionProblems } from './definitions';
+import { exposedServerProblems, exposureProblems } from './exposure';
 import { findTopologyGroups } from './groups';
-import { hostAliasProblems } from './host-alias';
+import { dockerHostAliasProblems } from './host-alias';
 import { invalidSettingProblems } from './invalid-settings';
-import { invisibleCharacterProblems, isGarbled } from './invisible-characters';
-import { resolveHostnamesProblems } from './link-problems';
-import { loginProblems } from './logins';
-import { type MisreadSettings, withoutMisread } from './misread';
-import { permissionProblems } from './permissions';
+import { invisibleCharacterProblems, isInvisibleCharInService } from './invisible-characters';
+import { sentinelResolveHostnamesProblems } from './link-problems';
+import { masterLoginProblems } from './logins';
+import { type MisreadSettings, withMisreadSettingsUnknown } from './misread';
+import { filePermissionProblems } from './permissions';
 import { quorumProblems } from './quorum';
-import { networkOwner } from './reach';
+import { networkOwnerServiceOf } from './reach';
 import { type NextStartRoles, predictRoles, roleProblems } from './roles';
-import { settingProblems } from './settings';
+import { runtimeSettingProblems } from './settings';
 import { sharedDataFileProblems } from './shared-files';
 import { startCommandProblems } from './start-problems';
 import { undefinedReferenceProblems } from './undefined-references';
 import { withoutGuessedProblems } from './unset-variables';
 
-export interface StartCheck {
-  readonly groups: readonly TopologyGroup[];
+export interface StartCheckResult {
+  readonly groups: readonly ComposeTopologyGroup[];
   /** Who would be master, whom the sentinels would monitor, and what would be kept. */
   readonly outlook: readonly Text[];
   readonly problems: readonly ComposeProblem[];
   /** The problems that the user has accepted, by an option or a comment. */
-  readonly ignored: readonly ComposeProblem[];
+  readonly ignoredProblems: readonly ComposeProblem[];
   readonly unchecked: readonly Text[];
   readonly differences: readonly Text[];
   /**
    * The problems that a patch must not bring about: lost data, a project that does not start, or a server that is open
    * to strangers.
    */
-  readonly harms: readonly ComposeProblem[];
+  readonly harmfulProblems: readonly ComposeProblem[];
   readonly dataKeeping: readonly DataRetention[];
 }
 
 /**
  * Predicts the result of `docker compose down` and `up` for a running topology, or for all those that the files define.
- * @param misread the nodes whose running servers contradict our reading, from `findMisreadSettings`
+ * @param misreadSettings the nodes whose running servers contradict our reading, from `findMisreadSettings`
  */
-export function checkStart(
+export function checkNextStart(
   originalSetup: ComposeSetup,
-  live: LiveState,
-  misread: MisreadSettings = new Map(),
-): StartCheck {
-  const setup = withoutMisread(originalSetup, misread);
+  live: LiveTopologyState,
+  misreadSettings: MisreadSettings = new Map(),
+): StartCheckResult {
+  const setup = withMisreadSettingsUnknown(originalSetup, misreadSettings);
   const groups = findTopologyGroups(setup, live);
-  const checks = groups.map((group) => checkGroup(new CheckContext(setup, live, group), misread));
+  const checks = groups.map((group) =>
+    checkGroup(new StartCheckContext(setup, live, group), misreadSettings),
+  );
   // A sentinel may belong to several topologies.
   const allProblems = firstOfEach(
     checks.flatMap(({ problems }) => problems),
-    (one) => (live.topology ? one : `${problemKey(one)} ${one.span?.start}`),
+    (one) => (live.topology ? one : `${composeProblemKey(one)} ${one.span?.start}`),
   );
-  const ignored = new Set(allProblems.filter((one) => isProblemIgnored(one, setup, live.ignored)));
+  const ignoredProblems = new Set(allProblems.filter((one) => isProblemIgnored(one, setup, live.ignored)));
   // Other apparent problems of such a service may follow from the invisible character, and a fix for them would be a
   // guess.
   const garbledMembers = new Set(
-    allProblems.flatMap((one) => (isGarbled(one) && !ignored.has(one) ? one.member : [])),
+    allProblems.flatMap((one) =>
+      isInvisibleCharInService(one) && !ignoredProblems.has(one) ? one.member : [],
+    ),
   );
   const isReported = (one: ComposeProblem): boolean =>
     one.rule === 'invisible-character' || !garbledMembers.has(one.member);
@@ -88,48 +104,52 @@ export function checkStart(
     outlook: checks.flatMap(({ outlook }) => outlook),
     // Such characters are corrected first, because other edits would copy them.
     problems: allProblems
-      .filter((one) => !ignored.has(one) && isReported(one))
+      .filter((one) => !ignoredProblems.has(one) && isReported(one))
       .sort((a, b) => Number(b.rule === 'invisible-character') - Number(a.rule === 'invisible-character')),
-    ignored: [...ignored],
+    ignoredProblems: [...ignoredProblems],
     unchecked:
       groups.length > 0
         ? checks.flatMap(({ unchecked }) => unchecked)
         : describeUnreadSingleServer(setup, live),
     differences: checks.flatMap(({ differences }) => differences),
-    harms: checks.flatMap(({ harms }) => harms),
+    harmfulProblems: checks.flatMap(({ harmfulProblems }) => harmfulProblems),
     dataKeeping: checks.flatMap(({ dataKeeping }) => dataKeeping),
   };
 }
 
 /** A single server gets no advice. But its script or its unseen file may hide a topology. */
-function describeUnreadSingleServer(setup: ComposeSetup, live: LiveState): Text[] {
+function describeUnreadSingleServer(setup: ComposeSetup, live: LiveTopologyState): Text[] {
   const members = setup.members
     .filter((one) => seemsToRunRedis(one) && (one.baseImage !== '' || one.service.build))
     .filter(({ start }) => start.kind !== 'unreadable' || !start.isAbsent);
   return describeUnreadNodes(
-    new CheckContext(setup, live, { shape: 'none', members, helpers: [] }),
+    new StartCheckContext(setup, live, { shape: 'none', members, setupHelpers: [] }),
     new Map(),
     [],
   );
 }
 
-function checkGroup(context: CheckContext, misread: MisreadSettings): Omit<StartCheck, 'ignored' | 'groups'> {
+function checkGroup(
+  context: StartCheckContext,
+  misreadSettings: MisreadSettings,
+): Omit<StartCheckResult, 'ignoredProblems' | 'groups'> {
   const { live } = context;
   const roles = context.shape === 'cluster' ? undefined : predictRoles(context);
   const shapeCheck = roles
     ? {
-        outlook: roleOutlook(roles),
+        outlook: describePredictedRoles(roles),
         problems: [
           ...roleProblems(context, roles),
-          ...resolveHostnamesProblems(context),
+          ...sentinelResolveHostnamesProblems(context),
           ...announcementProblems(context),
           ...quorumProblems(context),
         ],
       }
-    : clusterOutlook(context);
+    : checkClusterStart(context);
   // Running servers have their ports, networks and permissions already, so some checks are for files alone.
-  const checkFilesOnly = (...checks: ((context: CheckContext) => ComposeProblem[])[]): ComposeProblem[] =>
-    context.isLive ? [] : checks.flatMap((check) => check(context));
+  const checkFilesOnly = (
+    ...checks: ((context: StartCheckContext) => ComposeProblem[])[]
+  ): ComposeProblem[] => (context.isLive ? [] : checks.flatMap((check) => check(context)));
   const startProblems = [
     ...invisibleCharacterProblems(context),
     ...startCommandProblems(context),
@@ -139,11 +159,11 @@ function checkGroup(context: CheckContext, misread: MisreadSettings): Omit<Start
   const topologyProblems = (): ComposeProblem[] => [
     ...shapeCheck.problems,
     ...aofProblems(context),
-    ...loginProblems(context, roles),
-    ...settingProblems(context),
+    ...masterLoginProblems(context, roles),
+    ...runtimeSettingProblems(context),
     ...exposureProblems(context),
-    ...definitionProblems(context),
-    ...checkFilesOnly(hostAliasProblems, permissionProblems),
+    ...serviceDefinitionProblems(context),
+    ...checkFilesOnly(dockerHostAliasProblems, filePermissionProblems),
   ];
   const rawProblems = [...startProblems, ...(context.shape === 'none' ? [] : topologyProblems())];
   const problems = withoutGuessedProblems(
@@ -153,32 +173,32 @@ function checkGroup(context: CheckContext, misread: MisreadSettings): Omit<Start
     ),
   );
   return {
-    outlook: [...shapeCheck.outlook, ...dataAndAddressOutlook(context)],
+    outlook: [...shapeCheck.outlook, ...describePredictedDataAndAddresses(context)],
     problems,
-    harms: [
+    harmfulProblems: [
       ...problems.filter((one) => (one.losesData && !one.isUncertain) || one.blocksStart),
-      ...exposedServers(context),
+      ...exposedServerProblems(context),
     ],
-    dataKeeping: context.setup.members.flatMap((member) => dataKeepingOf(member, context, roles) ?? []),
+    dataKeeping: context.setup.members.flatMap((member) => dataRetentionOf(member, context, roles) ?? []),
     differences: context.differences,
     unchecked: [
-      ...describeUnreadNodes(context, misread, problems),
+      ...describeUnreadNodes(context, misreadSettings, problems),
       ...(context.isLive ? [] : describeRuntimeUnknowns(context)),
       ...context.unchecked,
-      ...(live.isConfirmedByCompose ? [] : [UNCHECKED_WITHOUT_COMPOSE]),
+      ...(live.isConfirmedByCompose ? [] : [UNCHECKED_WITHOUT_COMPOSE_MESSAGE]),
     ],
   };
 }
 
-function roleOutlook({ links, predictedMaster }: NextStartRoles): Text[] {
-  const monitors = links.filter(({ member, destination }) => member.start.isSentinel && destination);
+function describePredictedRoles({ links, predictedMaster }: NextStartRoles): Text[] {
+  const monitorLinks = links.filter(({ member, destination }) => member.start.isSentinel && destination);
   const targetOf = ({ destination, address }: (typeof links)[number]) =>
     destination?.member ? serviceNameOf(destination.member) : address;
   return [
     ...(predictedMaster?.start.kind === 'server'
       ? [text('{0} would start as master.', serviceNameOf(predictedMaster))]
       : []),
-    ...groupBy(monitors, targetOf).map((sameTarget) =>
+    ...groupBy(monitorLinks, targetOf).map((sameTarget) =>
       text(
         '{0} would monitor {1}.',
         joinServiceNames(sameTarget.map(({ member }) => member)),
@@ -188,9 +208,9 @@ function roleOutlook({ links, predictedMaster }: NextStartRoles): Text[] {
   ];
 }
 
-function dataKeepingOf(
+function dataRetentionOf(
   member: ComposeMember,
-  context: CheckContext,
+  context: StartCheckContext,
   roles: NextStartRoles | undefined,
 ): DataRetention | undefined {
   const { node, service } = member;
@@ -208,10 +228,10 @@ function dataKeepingOf(
  * The storage that would keep a node's keys, such as a mount. Nothing is promised for a server whose settings are
  * unknown.
  */
-function storageKeepingKeys(member: ComposeMember, context: CheckContext): DataRetention['keptBy'] {
-  if (!isServer(member) || !savesAtStop(member) || context.isKilledAtStop(member)) return 'nothing';
-  if (keepsData(member)) return 'mount';
-  const folder = dataFolder(member);
+function storageKeepingKeys(member: ComposeMember, context: StartCheckContext): DataRetention['keptBy'] {
+  if (!isServerMember(member) || !savesKeysAtStop(member) || context.isKilledAtStop(member)) return 'nothing';
+  if (nextContainerKeepsKeys(member)) return 'mount';
+  const folder = serverDataFolder(member);
   const presentMount = presentMountAt(folder, member.node?.evidence?.container?.mounts ?? []);
   if (
     presentMount?.type === 'volume' &&
@@ -226,8 +246,8 @@ function storageKeepingKeys(member: ComposeMember, context: CheckContext): DataR
 }
 
 /** Only masters are checked, because a replica gets its data again from its master. */
-const aofProblems = ({ data }: CheckContext): ComposeProblem[] =>
-  checkEachMember(data.filter(isMasterWithKeys).filter(lacksAof), (member) => ({
+const aofProblems = ({ data }: StartCheckContext): ComposeProblem[] =>
+  checkEachMember(data.filter(isMasterWithKeys).filter(lacksConfiguredAofFile), (member) => ({
     rule: 'data-loss',
     setting: 'appendonly',
     what: (names) =>
@@ -243,11 +263,13 @@ const aofProblems = ({ data }: CheckContext): ComposeProblem[] =>
     ),
   }));
 
-function dataAndAddressOutlook(context: CheckContext): Text[] {
-  const keepingData = context.data.filter(keepsData);
-  const losingData = context.data.filter((one) => !keepsData(one) && !lacksAof(one));
+function describePredictedDataAndAddresses(context: StartCheckContext): Text[] {
+  const keepingData = context.data.filter(nextContainerKeepsKeys);
+  const losingData = context.data.filter(
+    (one) => !nextContainerKeepsKeys(one) && !lacksConfiguredAofFile(one),
+  );
   const withDynamicAddress = context.nodes.filter(({ service }) =>
-    networkOwner(context, service).networks.some(({ address }) => !address),
+    networkOwnerServiceOf(context, service).networks.some(({ address }) => !address),
   );
   return [
     ...(keepingData.length > 0
@@ -271,8 +293,8 @@ function dataAndAddressOutlook(context: CheckContext): Text[] {
 }
 
 /** Lists the questions that only running servers could answer. */
-function describeRuntimeUnknowns({ nodes, shape, group }: CheckContext): Text[] {
-  const scripts = shape === 'none' ? group.helpers.filter(({ start }) => start.kind === 'script') : [];
+function describeRuntimeUnknowns({ nodes, shape, group }: StartCheckContext): Text[] {
+  const scripts = shape === 'none' ? group.setupHelpers.filter(({ start }) => start.kind === 'script') : [];
   const scriptUnknowns = scripts.map((member) =>
     text('what {0} does to the servers (a script decides)', serviceNameOf(member)),
   );
@@ -281,7 +303,8 @@ function describeRuntimeUnknowns({ nodes, shape, group }: CheckContext): Text[] 
     const monitorsNothing =
       start.isSentinel && start.file && directivesNamed(start, 'sentinel monitor').length === 0;
     const { file } = start;
-    const isRewritten = file && start.command && (file.mount ? start.isSentinel && file.isSaved : true);
+    const isRewritten =
+      file && start.command && (file.mount ? start.isSentinel && file.keepsSavedState : true);
     const keepsRewrittenFile = isRewritten && isPathPersistent(service, file.path);
     return [
       ...(monitorsNothing ? [text('the master of {0} (its files name none)', serviceNameOf(member))] : []),
@@ -300,21 +323,21 @@ function describeRuntimeUnknowns({ nodes, shape, group }: CheckContext): Text[] 
 
 /** Notes the nodes whose settings are unknown as not checked, unless one of `problems` already says why. */
 function describeUnreadNodes(
-  { group, runningNodes }: CheckContext,
-  misread: MisreadSettings,
+  { group, runningNodes }: StartCheckContext,
+  misreadSettings: MisreadSettings,
   problems: readonly ComposeProblem[],
 ): Text[] {
   const groupMembers = group.members;
   const isExplained = (member: ComposeMember) => problems.some((one) => one.member === member);
-  const scripted = groupMembers.flatMap((member) => {
+  const scriptedNotes = groupMembers.flatMap((member) => {
     const { start, node } = member;
     const isUnread = start.kind === 'script' || start.kind === 'creator';
-    if (!isUnread || misread.has(node?.id ?? '') || isExplained(member)) return [];
+    if (!isUnread || misreadSettings.has(node?.id ?? '') || isExplained(member)) return [];
     const why = start.kind === 'script' ? start.why : text('it starts no server');
     return text('the settings of {0} ({1})', serviceNameOf(member), why);
   });
-  const contradicted = groupMembers.flatMap((member) => {
-    const names = misread.get(member.node?.id ?? '');
+  const contradictedNotes = groupMembers.flatMap((member) => {
+    const names = misreadSettings.get(member.node?.id ?? '');
     if (!names) return [];
     return text(
       'the settings of {0} (the running server has another “{1}” than its files seem to set)',
@@ -322,7 +345,7 @@ function describeUnreadNodes(
       names.join(', '),
     );
   });
-  const unreadable = groupMembers.flatMap((member) => {
+  const unreadableNotes = groupMembers.flatMap((member) => {
     const { start } = member;
     if (start.kind !== 'unreadable' || isExplained(member)) return [];
     return text(
@@ -335,7 +358,7 @@ function describeUnreadNodes(
     (node) => node.container && !groupMembers.some((one) => one.node?.id === node.id),
   );
   return [
-    ...mergeByService([...scripted, ...contradicted, ...unreadable]),
+    ...mergeTextsByService([...scriptedNotes, ...contradictedNotes, ...unreadableNotes]),
     ...(undefinedNodes.length > 0
       ? [text('{0} (not defined in these files)', undefinedNodes.map(({ name }) => name).join(', '))]
       : []),

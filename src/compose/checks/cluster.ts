@@ -1,33 +1,49 @@
 /** Whether the nodes would form their cluster again after the next start. */
 
-import { isBoundLocally } from '../../core/model/addresses/addresses';
-import { selfPeer } from '../../core/model/cluster-facts';
-import { versionInTag } from '../../core/model/images/server-version';
+import { isBoundToLoopbackOnly } from '../../core/model/addresses/addresses';
+import { myselfEntryOf } from '../../core/model/cluster-facts';
+import { versionInImageTag } from '../../core/model/images/server-version';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/collections';
-import { imageNamed } from '../../core/startup/images';
+import { findKnownImageByName } from '../../core/startup/images';
 import {
-  ALLOW_PLAIN_BUS,
   BUS_PROTECTION_DIRECTIVE,
-  protectsBus,
+  DISABLE_BUS_PROTECTION_LINE,
+  hasBusProtectedMode,
 } from '../../topologies/server-config/cluster-bus';
-import { changeSetting } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { createSettingChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
 import { effectiveSetting } from '../read/service-start';
-import { clusterConfigPath, dataFolder, isMasterWithKeys, keepsData, remembersCluster } from '../saved-data';
-import { joinServiceNames, type ServerMember, serviceNameOf, settingText } from '../setup';
+import {
+  clusterConfigPath,
+  isMasterWithKeys,
+  nextContainerKeepsClusterConfig,
+  nextContainerKeepsKeys,
+  serverDataFolder,
+} from '../saved-data';
+import { effectiveSettingText, joinServiceNames, type ServerMember, serviceNameOf } from '../setup';
 import { addressChooserOf } from './addressing';
 import { announcementProblems, isClusterFormed } from './announcements';
-import { type CheckContext, checkEachMember } from './check-context';
+import { checkEachMember, type StartCheckContext } from './check-context';
 import { checkClusterCreation } from './creators';
-import { busPortOf, isOnHost, networkOwner, resolveAddress, sharedNetworks, shareNoNetwork } from './reach';
+import {
+  busPortOf,
+  isOnHostNetwork,
+  membersShareNoNetwork,
+  networkOwnerServiceOf,
+  resolveComposeAddress,
+  sharedNetworks,
+} from './reach';
 import { sharedClusterConfigProblem } from './shared-files';
 
-export function clusterOutlook(context: CheckContext): { outlook: Text[]; problems: ComposeProblem[] } {
-  const withSavedState = context.data.filter(remembersCluster);
-  const withoutSavedState = context.data.filter((one) => !remembersCluster(one));
+export function checkClusterStart(context: StartCheckContext): {
+  outlook: Text[];
+  problems: ComposeProblem[];
+} {
+  const withSavedState = context.data.filter(nextContainerKeepsClusterConfig);
+  const withoutSavedState = context.data.filter((one) => !nextContainerKeepsClusterConfig(one));
   const isClusterSaved = withSavedState.some(isClusterFormed);
   const creation = checkClusterCreation(context, isClusterSaved);
   const problems = [
@@ -35,13 +51,13 @@ export function clusterOutlook(context: CheckContext): { outlook: Text[]; proble
     ...announcementProblems(context),
     ...checkEachMember(
       context.data,
-      (one) => busProblem(context, one) ?? sharedClusterConfigProblem(context, one),
+      (one) => busProtectionProblem(context, one) ?? sharedClusterConfigProblem(context, one),
     ),
     ...creation.problems,
   ];
   if (!isClusterSaved) return { outlook: problems.length === 0 ? creation.outlook : [], problems };
   const startsEmpty = (one: ServerMember): boolean =>
-    isMasterWithKeys(one) && !keepsData(one) && context.data.some(keepsData);
+    isMasterWithKeys(one) && !nextContainerKeepsKeys(one) && context.data.some(nextContainerKeepsKeys);
   return {
     outlook: [
       text('{0} would rejoin the cluster that is saved in nodes.conf.', joinServiceNames(withSavedState)),
@@ -59,25 +75,31 @@ export function clusterOutlook(context: CheckContext): { outlook: Text[]; proble
 const NEWEST_TAG_PATTERN = /^(?:latest|8|(?:8-)?(?:alpine|trixie))$/;
 
 /** Redis 8.12 refuses a cluster bus without TLS, unless a setting allows it. Old servers exit if they find that setting. */
-function busProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
-  const version = versionInTag(member.baseImage);
-  const isAllowed = settingText(member, BUS_PROTECTION_DIRECTIVE)?.toLowerCase() === 'no';
-  if (isAllowed || settingText(member, 'tls-cluster')?.toLowerCase() === 'yes') return undefined;
-  const hasRefused = member.node?.evidence?.fatalLine?.includes(BUS_PROTECTION_DIRECTIVE) === true;
+function busProtectionProblem(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
+  const version = versionInImageTag(member.baseImage);
+  const allowsPlaintextBus = effectiveSettingText(member, BUS_PROTECTION_DIRECTIVE)?.toLowerCase() === 'no';
+  if (allowsPlaintextBus || effectiveSettingText(member, 'tls-cluster')?.toLowerCase() === 'yes')
+    return undefined;
+  const hasRefusedPlaintextBus =
+    member.node?.evidence?.fatalLine?.includes(BUS_PROTECTION_DIRECTIVE) === true;
   const tagProtectsBus =
     version !== undefined &&
-    protectsBus(version) &&
+    hasBusProtectedMode(version) &&
     member.start.command !== undefined &&
-    imageNamed(member.baseImage)?.family !== 'stack';
-  if (!hasRefused && (context.isLive || !tagProtectsBus)) return undefined;
+    findKnownImageByName(member.baseImage)?.family !== 'stack';
+  if (!hasRefusedPlaintextBus && (context.isLive || !tagProtectsBus)) return undefined;
   const isCertain =
-    hasRefused ||
+    hasRefusedPlaintextBus ||
     version?.isFloating === false ||
-    (NEWEST_TAG_PATTERN.test(version?.full ?? '') && imageNamed(member.baseImage)?.family === 'official');
+    (NEWEST_TAG_PATTERN.test(version?.full ?? '') &&
+      findKnownImageByName(member.baseImage)?.family === 'official');
   const busPort = busPortOf(member);
-  const isReachable =
-    isOnHost(context, member) ||
-    member.service.ports.some(({ target, hostIp }) => target === busPort && !isBoundLocally([hostIp]));
+  const isBusExposed =
+    isOnHostNetwork(context, member) ||
+    member.service.ports.some(({ target, hostIp }) => target === busPort && !isBoundToLoopbackOnly([hostIp]));
   return {
     rule: 'cluster-bus-protection',
     isUncertain: !isCertain,
@@ -89,61 +111,71 @@ function busProblem(context: CheckContext, member: ServerMember): ProblemDetails
             names,
           ),
     span: effectiveSetting(member.start, 'cluster-enabled')?.span,
-    changes: isCertain && !isReachable ? [changeSetting(member, BUS_PROTECTION_DIRECTIVE, ['no'])] : [],
+    changes:
+      isCertain && !isBusExposed ? [createSettingChange(member, BUS_PROTECTION_DIRECTIVE, ['no'])] : [],
     advice: isCertain
-      ? text('Use TLS, or keep other machines from port {0} and set “{1}”.', busPort, ALLOW_PLAIN_BUS)
-      : text('Name a version in the tag. From 8.12 on, also set “{0}”.', ALLOW_PLAIN_BUS),
+      ? text(
+          'Use TLS, or keep other machines from port {0} and set “{1}”.',
+          busPort,
+          DISABLE_BUS_PROTECTION_LINE,
+        )
+      : text('Name a version in the tag. From 8.12 on, also set “{0}”.', DISABLE_BUS_PROTECTION_LINE),
     causes: ['exited', 'restarting'],
   };
 }
 
-function networkProblems(context: CheckContext): ComposeProblem[] {
+function networkProblems(context: StartCheckContext): ComposeProblem[] {
   // Nodes with the same networks reach the same others.
   const networkGroups = groupBy(context.data, ({ service }) => {
-    const { networkMode, networks } = networkOwner(context, service);
+    const { networkMode, networks } = networkOwnerServiceOf(context, service);
     return JSON.stringify([networkMode === 'host', networks.map(({ name }) => name)]);
   });
   const reachableCounts = networkGroups.map(([one]) =>
     networkGroups.reduce(
-      (sum, others) => sum + (shareNoNetwork(context, one, others[0]) ? 0 : others.length),
+      (sum, others) => sum + (membersShareNoNetwork(context, one, others[0]) ? 0 : others.length),
       0,
     ),
   );
   const bestConnected = networkGroups[reachableCounts.indexOf(Math.max(...reachableCounts))]?.[0];
   if (!bestConnected) return [];
-  const isolatedMembers = context.data.filter((member) => shareNoNetwork(context, member, bestConnected));
+  const isolatedMembers = context.data.filter((member) =>
+    membersShareNoNetwork(context, member, bestConnected),
+  );
   return checkEachMember(isolatedMembers, (member) => ({
     rule: 'no-shared-network',
     what: (names) => text('{0} would share no network with {1}', names, serviceNameOf(bestConnected)),
-    changes: addressChooserOf(context).joinNetwork(member, bestConnected) ?? [],
+    changes: addressChooserOf(context).joinNetworkChanges(member, bestConnected) ?? [],
     causes: ['joinNetwork'],
   }));
 }
 
 /** Nodes save each other's addresses, and never look for a node that has moved. */
-function unstableAddressProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
+function unstableAddressProblem(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
   const peer = context.data.find((one) => one !== member);
   const { variables } = member.start;
   // Bitnami's script corrects the addresses at each start.
-  const isCorrected =
+  const isCorrectedByImageScript =
     variables &&
     variables.value('NODES') !== '' &&
     !/^(no|false|0)$/i.test(variables.value('CLUSTER_DYNAMIC_IPS'));
-  const [network] = peer && !isOnHost(context, member) ? sharedNetworks(context, peer, member) : [];
-  const self = member.node && selfPeer(member.node);
-  const announcedIp = settingText(member, 'cluster-announce-ip');
+  const [network] = peer && !isOnHostNetwork(context, member) ? sharedNetworks(context, peer, member) : [];
+  const self = member.node && myselfEntryOf(member.node);
+  const announcedIp = effectiveSettingText(member, 'cluster-announce-ip');
   const isAnnounced = context.isLive
     ? peer &&
       self &&
       announcedIp === self.ip &&
-      resolveAddress(context, peer, self.ip, self.port).kind !== 'assigned'
+      resolveComposeAddress(context, peer, self.ip, self.port).kind !== 'assigned'
     : announcedIp !== undefined;
-  if (!network || network.address || isCorrected || isAnnounced) return undefined;
+  if (!network || network.address || isCorrectedByImageScript || isAnnounced) return undefined;
   const manualReason =
     !context.isLive && context.data.some((one) => mayHaveSavedState(one, context))
       ? text(
           'Nodes that have formed their cluster already would not find each other at new addresses. After “down” and “up”, use {0} once.',
-          userAction('repair'),
+          userActionTitle('repair'),
         )
       : undefined;
   const changes = addressChooserOf(context).assignFixedAddress(member, network.name)?.changes ?? [];
@@ -162,22 +194,22 @@ function unstableAddressProblem(context: CheckContext, member: ServerMember): Pr
 }
 
 /** Only an engine could look into a volume. */
-function mayHaveSavedState(member: ServerMember, { setup: { machine } }: CheckContext): boolean {
+function mayHaveSavedState(member: ServerMember, { setup: { machine } }: StartCheckContext): boolean {
   const path = clusterConfigPath(member);
   const mount = serviceMountAt(member.service, path);
   if (!mount || mount.kind === 'fresh') return false;
   return mount.kind === 'volume' || machine.kindOf?.(bindSourceOf(mount, path, machine)) !== 'absent';
 }
 
-const lostClusterStateProblem = (member: ServerMember): ProblemDetails => ({
+const lostClusterStateProblem = (member: ServerMember): ComposeProblemDetails => ({
   rule: 'cluster-state-lost',
   isUncertain: member.node === undefined,
   what: (names) => text('{0} would start as a new node, which is not part of the cluster', names),
   losesData: isMasterWithKeys(member),
-  advice: text('Mount a volume at {0}.', dataFolder(member)),
+  advice: text('Mount a volume at {0}.', serverDataFolder(member)),
 });
 
-const emptyMasterProblem = (): ProblemDetails => ({
+const emptyMasterProblem = (): ComposeProblemDetails => ({
   rule: 'data-loss',
   what: (names) => text('{0} would start as master without any keys', names),
   losesData: true,

@@ -8,7 +8,7 @@ import {
   hasInvisibleChar,
   INVISIBLE_CHARS,
   isInvisibleSpace,
-  type StrayChar,
+  type StrayInvisibleChar,
   strayCharsIn,
   visibleTextOf,
 } from '../read/invisible';
@@ -39,23 +39,24 @@ function distanceToFreeText(word: string): number {
 }
 
 /** Whether quoted text is itself a script, or a line for a configuration file. */
-function isCode(quoted: string, previousWord: string, isPrinted: boolean): boolean {
+function isQuotedScriptOrConfig(quoted: string, previousWord: string, isInEchoCommand: boolean): boolean {
   const [first = ''] = visibleTextOf(quoted).trim().split(/\s/, 1);
   return (
-    /^-[a-z]*c$/.test(previousWord) || (isPrinted && (first === 'sentinel' || KNOWN_SETTINGS.has(first)))
+    /^-[a-z]*c$/.test(previousWord) ||
+    (isInEchoCommand && (first === 'sentinel' || KNOWN_SETTINGS.has(first)))
   );
 }
 
-export function strayCharsInCommand(code: string): StrayChar[] {
+export function strayCharsInCommand(code: string): StrayInvisibleChar[] {
   if (!hasInvisibleChar(code)) return [];
-  const strayChars: StrayChar[] = [];
+  const strayChars: StrayInvisibleChar[] = [];
   const matchAt = (pattern: RegExp, from: number): string => {
     pattern.lastIndex = from;
     return pattern.exec(code)?.[0] ?? '';
   };
   let previousWord = '';
   let wordsUntilValue = 0;
-  let isPrinted = false;
+  let isInEchoCommand = false;
   for (let offset = 0, token = ''; offset < code.length; offset += token.length) {
     token = matchAt(TOKEN_PATTERN, offset);
     const previousChar = code[offset - 1] ?? ' ';
@@ -67,7 +68,7 @@ export function strayCharsInCommand(code: string): StrayChar[] {
     if (token === '\n' || (/^[;&|]/.test(token) && !isValue)) {
       previousWord = '';
       wordsUntilValue = 0;
-      isPrinted = false;
+      isInEchoCommand = false;
     } else if (hasInvisibleChar(token[0] ?? '') && !isValue)
       strayChars.push(...strayCharsInRun(code, offset, token));
     else if (isValue || wordsUntilValue === 1) {
@@ -75,16 +76,16 @@ export function strayCharsInCommand(code: string): StrayChar[] {
       wordsUntilValue = 0;
     } else if (token.startsWith('#') && isWordStart) token = matchAt(/[^\n]*/y, offset);
     else if (/^["']/.test(token)) {
-      const inner = token.slice(1, -1);
-      if (isCode(inner, previousWord, isPrinted))
-        for (const { start, end, text } of strayCharsInCommand(inner))
+      const quotedText = token.slice(1, -1);
+      if (isQuotedScriptOrConfig(quotedText, previousWord, isInEchoCommand))
+        for (const { start, end, text } of strayCharsInCommand(quotedText))
           strayChars.push({ start: offset + 1 + start, end: offset + 1 + end, text });
       wordsUntilValue = Math.max(0, wordsUntilValue - 1);
     } else {
       previousWord = token;
       wordsUntilValue = wordsUntilValue > 1 ? wordsUntilValue - 1 : distanceToFreeText(token);
       if (!/^(?:echo|printf)$/.test(token)) continue;
-      isPrinted = true;
+      isInEchoCommand = true;
       // Output that goes to no file is only a message.
       const message = matchAt(/ (?:"[^"]*"|'[^']*'|[^\n;&|>"'])*(?=[\n;&]|>&2|$)/y, offset + token.length);
       token += message;
@@ -97,7 +98,7 @@ export function strayCharsInCommand(code: string): StrayChar[] {
  * A run of invisible characters that is all that separates two words stands for one space. Next to non-ASCII text, such
  * characters are intended.
  */
-function strayCharsInRun(code: string, offset: number, run: string): StrayChar[] {
+function strayCharsInRun(code: string, offset: number, run: string): StrayInvisibleChar[] {
   const neighbors = [code[offset - 1] ?? ' ', code[offset + run.length] ?? ' '];
   if (neighbors.some((char) => char > '~')) return [];
   const separatesWords = neighbors.every((char) => /\S/.test(char)) && [...run].some(isInvisibleSpace);

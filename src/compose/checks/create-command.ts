@@ -1,8 +1,8 @@
 import type { ProgramLaunch } from '../../core/startup/read-start';
-import { type SourceSpan, spanOf, type Word } from '../../core/startup/traced';
+import { type SourceSpan, sourceSpanOf, type TracedWord } from '../../core/startup/traced';
 import type { ServiceStart } from '../read/service-start';
 import type { ComposeMember } from '../setup';
-import type { CheckContext } from './check-context';
+import type { StartCheckContext } from './check-context';
 
 export interface ClusterCreator extends ComposeMember {
   readonly start: Extract<ServiceStart, { kind: 'creator' }>;
@@ -13,14 +13,15 @@ export const isClusterCreator = (member: ComposeMember): member is ClusterCreato
 
 const ADDRESS_PATTERN = /^([^-].*):(\d+)$/;
 
-export const OPTION_WITH_VALUE = /^(?:-[ahpu]|--(?:pass|user|cacert|cacertdir|cert|key|sni))$/;
+export const CLI_OPTION_WITH_VALUE_PATTERN = /^(?:-[ahpu]|--(?:pass|user|cacert|cacertdir|cert|key|sni))$/;
 
-export const nodeAddressWords = ({ words }: ProgramLaunch): Word[] =>
+export const nodeAddressWords = ({ words }: ProgramLaunch): TracedWord[] =>
   words.filter(
-    ({ value }, i) => ADDRESS_PATTERN.test(value) && !OPTION_WITH_VALUE.test(words[i - 1]?.value ?? ''),
+    ({ value }, i) =>
+      ADDRESS_PATTERN.test(value) && !CLI_OPTION_WITH_VALUE_PATTERN.test(words[i - 1]?.value ?? ''),
   );
 
-export function parseNodeAddress({ value }: Word): { readonly host: string; readonly port: number } {
+export function parseNodeAddress({ value }: TracedWord): { readonly host: string; readonly port: number } {
   const [, host = '', port] = ADDRESS_PATTERN.exec(value) ?? [];
   return { host, port: Number(port) };
 }
@@ -31,11 +32,11 @@ export function clusterReplicasOption({ words }: ProgramLaunch): number {
 }
 
 /** Whether the project is known to give the masters of its cluster replicas. */
-export const createsClusterReplicas = ({ group }: CheckContext): boolean =>
-  group.helpers.filter(isClusterCreator).some(({ start }) => clusterReplicasOption(start.launch) > 0);
+export const createsClusterReplicas = ({ group }: StartCheckContext): boolean =>
+  group.setupHelpers.filter(isClusterCreator).some(({ start }) => clusterReplicasOption(start.launch) > 0);
 
-export const createCommandSpan = ({ start }: ClusterCreator): SourceSpan | undefined =>
-  spanOf(start.launch.words.find(({ value }) => value === 'create')?.chars ?? []);
+export const clusterCreateWordSpan = ({ start }: ClusterCreator): SourceSpan | undefined =>
+  sourceSpanOf(start.launch.words.find(({ value }) => value === 'create')?.chars ?? []);
 
-export const isInScript = ({ service, start }: ClusterCreator): boolean =>
-  ![...(service.entrypoint ?? []), ...(service.command ?? [])].includes(start.launch.words[0] as Word);
+export const isClusterCreateInScript = ({ service, start }: ClusterCreator): boolean =>
+  ![...(service.entrypoint ?? []), ...(service.command ?? [])].includes(start.launch.words[0] as TracedWord);

@@ -1,80 +1,86 @@
 /** Whether the service that runs `redis-cli --cluster create` would succeed, at the first start and at later ones. */
 
 import { type Text, text } from '../../core/model/text';
-import { bitnamiVariableName, imageNamed } from '../../core/startup/images';
+import { bitnamiVariableName, findKnownImageByName } from '../../core/startup/images';
 import type { ProgramLaunch } from '../../core/startup/read-start';
-import { spanOf, spansOf, type Word } from '../../core/startup/traced';
-import { isKnownWord } from '../../core/startup/unknown-text';
+import { editableSpansOf, sourceSpanOf, type TracedWord } from '../../core/startup/traced';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
 import type { ServiceChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import {
   type ComposeMember,
-  isServer,
+  effectiveSettingText,
+  isServerMember,
   joinServiceNames,
   type ServerMember,
   serviceNameOf,
-  settingText,
 } from '../setup';
 import { addressChooserOf } from './addressing';
-import { asProblems, type CheckContext, checkEachMember } from './check-context';
+import { checkEachMember, type StartCheckContext, toMemberProblems } from './check-context';
 import {
   type ClusterCreator,
+  clusterCreateWordSpan,
   clusterReplicasOption,
-  createCommandSpan,
+  isClusterCreateInScript,
   isClusterCreator,
-  isInScript,
   nodeAddressWords,
   parseNodeAddress,
 } from './create-command';
 import {
   clusterPasswordWord,
+  creatorSecondStartProblem,
   missingCreatorProblems,
   RETRY_RESTART_POLICY,
-  secondStartProblem,
 } from './create-once';
-import { isClusterNode, isSetupHelper } from './groups';
-import { busPortOf, findServiceByHost, isDecidedByFiles, mainPortOf, resolveAddress } from './reach';
-import { whyUnknown } from './unset-variables';
+import { isClusterEnabledMember, isSetupHelper } from './groups';
+import {
+  busPortOf,
+  findServiceByHost,
+  isHostDecidedByFiles,
+  mainPortOf,
+  resolveComposeAddress,
+} from './reach';
+import { whyValueUnknown } from './unset-variables';
 
 const CREATION_FINDINGS = ['cluster-never-created', 'not-in-cluster'] as const;
 
 /** @param isClusterSaved whether the nodes would find a cluster in their files at the next start */
 export function checkClusterCreation(
-  context: CheckContext,
+  context: StartCheckContext,
   isClusterSaved: boolean,
 ): { outlook: Text[]; problems: ComposeProblem[] } {
-  const { members, helpers } = context.group;
+  const { members, setupHelpers } = context.group;
   const clusterExists = context.isLive && isClusterSaved;
   // A node whose settings are unknown may well remember its cluster, and a creation would then fail.
-  const hasUnreadNode = members.some((one) => !isServer(one));
-  const creator = hasUnreadNode && context.isLive ? undefined : helpers.find(isClusterCreator);
+  const hasUnreadNode = members.some((one) => !isServerMember(one));
+  const creator = hasUnreadNode && context.isLive ? undefined : setupHelpers.find(isClusterCreator);
   if (creator) {
-    const problems = asProblems(creator, [
+    const problems = toMemberProblems(creator, [
       ...creatorProblems(context, creator, isClusterSaved),
-      isClusterSaved ? secondStartProblem(context, creator) : undefined,
+      isClusterSaved ? creatorSecondStartProblem(context, creator) : undefined,
     ]);
-    const isDoubtful = !clusterExists && hasFailedWithSameArgs(creator, creator.start.launch);
-    if (isDoubtful)
+    const mayFailAgain = !clusterExists && hasFailedWithSameArgs(creator, creator.start.launch);
+    if (mayFailAgain)
       context.unchecked.push(
         text('whether {0} would succeed (it failed the last time)', serviceNameOf(creator)),
       );
     return {
-      outlook: isDoubtful ? [] : [text('{0} would create the cluster anew.', serviceNameOf(creator))],
+      outlook: mayFailAgain ? [] : [text('{0} would create the cluster anew.', serviceNameOf(creator))],
       problems,
     };
   }
-  const bitnamiCreator = context.data.find(createsByVariables);
+  const bitnamiCreator = context.data.find(isBitnamiClusterCreator);
   if (bitnamiCreator && !context.isLive)
     return {
       outlook: [],
-      problems: asProblems(bitnamiCreator, bitnamiCreationProblems(context, bitnamiCreator)),
+      problems: toMemberProblems(bitnamiCreator, bitnamiCreationProblems(context, bitnamiCreator)),
     };
-  const scripts = helpers.filter(
+  const scripts = setupHelpers.filter(
     ({ service }) => /cluster|init|creat|setup|trib|join|conf/i.test(service.name) || !context.isLive,
   );
-  const isScripted =
+  const mayBeCreatedByScript =
     hasUnreadNode ||
     context.setup.members.some(
       (one) => hasUnknownPart(one.baseImage) && !seemsToRunRedis(one) && one.service.dependsOn.size > 0,
@@ -85,26 +91,27 @@ export function checkClusterCreation(
         `${service.resolvedValues.get('healthcheck')} ${service.resolvedValues.get('post_start')}`,
       ),
     ) ||
-    helpers.some(
+    setupHelpers.some(
       ({ start }) => start.kind === 'script' && start.fault && start.fault.kind !== 'replacedMount',
     ) ||
     bitnamiCreator !== undefined;
-  const hasBrokenScript = helpers.some(
+  const hasBrokenScript = setupHelpers.some(
     ({ start }) => start.kind === 'script' && start.fault?.kind === 'lineBreak',
   );
   if (clusterExists || hasBrokenScript) return { outlook: [], problems: [] };
   // A profile may create the cluster, or add the rest of its nodes.
   const dependsOnProfiles = context.setup.inactiveMembers?.some(
-    (one) => isSetupHelper(one) || (context.data.length < 3 && isServer(one) && isClusterNode(one)),
+    (one) =>
+      isSetupHelper(one) || (context.data.length < 3 && isServerMember(one) && isClusterEnabledMember(one)),
   );
-  if (!isScripted && dependsOnProfiles) {
+  if (!mayBeCreatedByScript && dependsOnProfiles) {
     if (!context.setup.inactiveMembers?.some(isClusterCreator))
       context.unchecked.push(
         text('whether the cluster would be created ({0})', text('that depends on the profiles')),
       );
     return { outlook: [], problems: [] };
   }
-  if (!isScripted) return { outlook: [], problems: missingCreatorProblems(context) };
+  if (!mayBeCreatedByScript) return { outlook: [], problems: missingCreatorProblems(context) };
   context.unchecked.push(text('whether the cluster would be created ({0})', text('a script decides')));
   return { outlook: [], problems: hasUnreadNode ? [] : checkEachMember(scripts, failedScriptProblem) };
 }
@@ -113,9 +120,9 @@ export function checkClusterCreation(
  * A repair forms the cluster instead of the failed script, but the nodes forget the cluster when their containers are
  * removed.
  */
-function failedScriptProblem(member: ComposeMember): ProblemDetails | undefined {
+function failedScriptProblem(member: ComposeMember): ComposeProblemDetails | undefined {
   const { container, baseImage } = member;
-  if (!container?.exitCode || !(imageNamed(baseImage) || /cluster/i.test(serviceNameOf(member))))
+  if (!container?.exitCode || !(findKnownImageByName(baseImage) || /cluster/i.test(serviceNameOf(member))))
     return undefined;
   return {
     rule: 'cluster-create-failed',
@@ -141,42 +148,42 @@ function hasFailedWithSameArgs({ container, service }: ComposeMember, { words }:
 }
 
 function creatorProblems(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ClusterCreator,
   isClusterSaved: boolean,
-): ProblemDetails[] {
+): ComposeProblemDetails[] {
   const { service } = member;
   const { launch } = member.start;
   const { words, input } = launch;
-  const common = { span: createCommandSpan(member), causes: CREATION_FINDINGS };
+  const commonDetails = { span: clusterCreateWordSpan(member), causes: CREATION_FINDINGS };
   const hasOption = (...options: string[]) => words.some(({ value }) => options.includes(value));
-  if (!words.every(isKnownWord)) {
-    context.unchecked.push(text('whether the cluster would be created ({0})', whyUnknown(words)));
+  if (!words.every(isFullyKnownWord)) {
+    context.unchecked.push(text('whether the cluster would be created ({0})', whyValueUnknown(words)));
     return [];
   }
   if (words.some(({ value }) => /^:\d+$/.test(value)))
     return [
       {
-        ...common,
+        ...commonDetails,
         rule: 'missing-value',
         what: (names) => text('{0} would be given addresses without a host', names),
         advice: text('A variable may be empty. Set it, or use the names of the services.'),
       },
     ];
   const problems = nodeAddressWords(launch).flatMap(
-    (word, i) => wrongNodeProblem(context, member, word, i) ?? [],
+    (word, i) => wrongNodeAddressProblem(context, member, word, i) ?? [],
   );
   const duplicateWord = nodeAddressWords(launch).find(
     (word, i, addressWords) => addressWords.findIndex(({ value }) => value === word.value) < i,
   );
   if (duplicateWord && !context.isLive && problems.length === 0)
     problems.push({
-      ...common,
+      ...commonDetails,
       rule: 'cluster-create-nodes',
       setting: duplicateWord.value,
       // A node that is named twice as a replica does no harm.
       isUncertain: true,
-      span: duplicateWord.outerSpan,
+      span: duplicateWord.spanWithQuotes,
       what: (names) => text('{0} names the node {1} twice', names, duplicateWord.value),
     });
   const replicas = String(clusterReplicasOption(launch));
@@ -189,7 +196,7 @@ function creatorProblems(
         ? [{ kind: 'argument', service, value, replaces: replicas }]
         : [],
   );
-  if (tooFewProblem) problems.push({ ...tooFewProblem, ...common });
+  if (tooFewProblem) problems.push({ ...tooFewProblem, ...commonDetails });
   if (
     !hasOption('--cluster-yes') &&
     !hasUnknownPart(input) &&
@@ -197,7 +204,7 @@ function creatorProblems(
     !service.environment.has('REDISCLI_CLUSTER_YES')
   )
     problems.push({
-      ...common,
+      ...commonDetails,
       rule: 'cluster-create-prompt',
       isUncertain: service.resolvedValues.has('stdin_open') || input !== undefined,
       what: (names) => text('{0} would wait for somebody to type “yes”', names),
@@ -206,25 +213,26 @@ function creatorProblems(
   const loginProblem = hasOption('-a', '--pass', '-u', '--askpass')
     ? undefined
     : missingLoginProblem(context, member);
-  if (loginProblem) problems.push({ ...loginProblem, ...common, isUncertain: isInScript(member) });
+  if (loginProblem)
+    problems.push({ ...loginProblem, ...commonDetails, isUncertain: isClusterCreateInScript(member) });
   const requiredPassword = clusterPasswordWord(context);
   const givenPassword = words.find((_, i) => /^(?:-a|--pass)$/.test(words[i - 1]?.value ?? ''));
   if (
     givenPassword &&
     requiredPassword &&
-    isKnownWord(requiredPassword) &&
+    isFullyKnownWord(requiredPassword) &&
     givenPassword.value !== requiredPassword.value &&
     !hasOption('--user')
   )
     problems.push({
-      ...common,
+      ...commonDetails,
       rule: 'cluster-create-login',
-      span: givenPassword.outerSpan,
+      span: givenPassword.spanWithQuotes,
       what: (names) => text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
       advice: text('Give it the password that the nodes require.'),
     });
-  const earlyProblem = earlyStartProblem(context, member, isClusterSaved, problems.length > 0);
-  return earlyProblem ? [...problems, earlyProblem] : problems;
+  const startsEarlyProblem = earlyStartProblem(context, member, isClusterSaved, problems.length > 0);
+  return startsEarlyProblem ? [...problems, startsEarlyProblem] : problems;
 }
 
 /** @param changeReplicas gives the changes that ask for another number of replicas */
@@ -233,7 +241,7 @@ function tooFewNodesProblem(
   nodeCount: number,
   replicas: number,
   changeReplicas: (replicas: string) => ServiceChange[],
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const neededCount = 3 * (replicas + 1);
   if (!(nodeCount < neededCount)) return undefined;
   return {
@@ -255,49 +263,52 @@ function tooFewNodesProblem(
 }
 
 /** The nodes require a password, and no variable gives it to the client. */
-function missingLoginProblem(context: CheckContext, member: ComposeMember): ProblemDetails | undefined {
+function missingLoginProblem(
+  context: StartCheckContext,
+  member: ComposeMember,
+): ComposeProblemDetails | undefined {
   const { service } = member;
   const password = clusterPasswordWord(context);
   const hasVariable = ['REDISCLI_AUTH', 'VALKEYCLI_AUTH'].some((name) => service.environment.has(name));
-  if (!password || !isKnownWord(password) || hasVariable) return undefined;
+  if (!password || !isFullyKnownWord(password) || hasVariable) return undefined;
   return {
     rule: 'cluster-create-login',
     what: (names) => text('{0} would be unable to log in to {1}', names, joinServiceNames(context.data)),
-    changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.secretFor(password) }],
+    changes: [{ kind: 'variable', service, name: 'REDISCLI_AUTH', value: context.toComposeSecret(password) }],
     causes: CREATION_FINDINGS,
   };
 }
 
 /** @param position the node's index among those that the command is given */
-function wrongNodeProblem(
-  context: CheckContext,
+function wrongNodeAddressProblem(
+  context: StartCheckContext,
   member: ClusterCreator,
-  word: Word,
+  word: TracedWord,
   position: number,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { host, port } = parseNodeAddress(word);
-  const { kind, member: reachedMember } = resolveAddress(context, member, host, port);
-  const common = {
+  const { kind, member: reachedMember } = resolveComposeAddress(context, member, host, port);
+  const commonDetails = {
     rule: 'cluster-create-nodes',
     setting: `node ${position + 1}`,
-    span: spansOf(word.chars)[0],
+    span: editableSpansOf(word.chars)[0],
     causes: CREATION_FINDINGS,
   } as const;
-  if (reachedMember && isServer(reachedMember) && !isClusterNode(reachedMember))
+  if (reachedMember && isServerMember(reachedMember) && !isClusterEnabledMember(reachedMember))
     return {
-      ...common,
+      ...commonDetails,
       what: (names) =>
         text('{0} would find {1} without “cluster-enabled yes”', names, serviceNameOf(reachedMember)),
     };
   const busProblem =
-    position === 0 && reachedMember && isServer(reachedMember)
+    position === 0 && reachedMember && isServerMember(reachedMember)
       ? wrongBusPortProblem(context, member, word, reachedMember)
       : undefined;
-  if (busProblem) return { ...common, ...busProblem };
+  if (busProblem) return { ...commonDetails, ...busProblem };
   // Before Redis 7, redis-cli passes a name on to CLUSTER MEET, which rejects it.
   const needsIp = !context.supports(member, 'cliClusterHostnames');
   if (kind === 'fixed' || kind === 'unknown' || (kind === 'name' && !needsIp)) return undefined;
-  const isUncertain = !isDecidedByFiles(context, member, host);
+  const isUncertain = !isHostDecidedByFiles(context, member, host);
   const intendedMember = reachedMember ?? findServiceByHost(context, member, host) ?? context.data[position];
   // Say the command lists six addresses, but the file has three nodes.
   // Some may be on another machine, so we do not guess which service an address means.
@@ -305,11 +316,11 @@ function wrongNodeProblem(
     isUncertain && !context.isLive && nodeAddressWords(member.start.launch).length !== context.data.length;
   const address =
     intendedMember && !isGuess
-      ? addressChooserOf(context).findAddress(member, intendedMember, { needsIp })
+      ? addressChooserOf(context).findStableAddress(member, intendedMember, { needsIp })
       : undefined;
   const value = `${address?.host}:${address?.port}`;
   return {
-    ...common,
+    ...commonDetails,
     isUncertain,
     what: (names) =>
       kind === 'name'
@@ -333,27 +344,28 @@ function wrongNodeProblem(
 
 /** From Redis 7 on, redis-cli has the nodes meet the first one at the host that it is given, but on the announced bus port. */
 function wrongBusPortProblem(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ClusterCreator,
-  word: Word,
+  word: TracedWord,
   firstNode: ServerMember,
-): Pick<ProblemDetails, 'what' | 'changes' | 'advice'> | undefined {
+): Pick<ComposeProblemDetails, 'what' | 'changes' | 'advice'> | undefined {
   const [host, port, busPort] = ['ip', 'port', 'bus-port'].map((name) =>
-    settingText(firstNode, `cluster-announce-${name}`),
+    effectiveSettingText(firstNode, `cluster-announce-${name}`),
   );
   const realBusPort = busPortOf(firstNode);
-  const isDirect = findServiceByHost(context, member, parseNodeAddress(word).host) === firstNode;
+  const isAddressedByServiceHost =
+    findServiceByHost(context, member, parseNodeAddress(word).host) === firstNode;
   if (
-    !isDirect ||
+    !isAddressedByServiceHost ||
     !(Number(busPort) > 0) ||
     Number(busPort) === realBusPort ||
     !context.supports(member, 'cliClusterBusPort')
   )
     return undefined;
   const value = `${host}:${port ?? mainPortOf(firstNode)}`;
-  const isReached =
+  const isAnnouncedAddressReachable =
     host !== undefined &&
-    resolveAddress(context, member, host, Number(port ?? mainPortOf(firstNode))).member === firstNode;
+    resolveComposeAddress(context, member, host, Number(port ?? mainPortOf(firstNode))).member === firstNode;
   return {
     what: (names) =>
       text(
@@ -361,48 +373,50 @@ function wrongBusPortProblem(
         names,
         serviceNameOf(firstNode),
       ),
-    changes: isReached ? [{ kind: 'argument', service: member.service, value, replaces: word.value }] : [],
+    changes: isAnnouncedAddressReachable
+      ? [{ kind: 'argument', service: member.service, value, replaces: word.value }]
+      : [],
     advice: text('Give it the addresses that the nodes announce.'),
   };
 }
 
 /** The service that creates the cluster may start before the nodes do. */
 function earlyStartProblem(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ClusterCreator,
   isClusterSaved: boolean,
   hasOtherCause: boolean,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { service, container, start } = member;
   if (service.resolvedValues.has('restart') && service.resolvedValues.get('restart') !== '"no"')
     return undefined;
-  const common = {
+  const commonDetails = {
     rule: 'cluster-create-early',
-    span: createCommandSpan(member),
+    span: clusterCreateWordSpan(member),
     causes: CREATION_FINDINGS,
   } as const;
   if (context.isLive) {
     const hasFailed = (container?.exitCode ?? 0) !== 0 && !isClusterSaved;
     if (!hasFailed || (hasOtherCause && service.resolvedValues.has('depends_on'))) return undefined;
     return {
-      ...common,
+      ...commonDetails,
       what: (names) => text('{0} has failed, and would not try again once the nodes are up', names),
       changes: [{ kind: 'key', service, path: ['restart'], value: RETRY_RESTART_POLICY }],
     };
   }
   if (start.launch.isAfterWait || service.dependsOn.size > 0 || service.profiles.length > 0) return undefined;
   return {
-    ...common,
+    ...commonDetails,
     what: (names) => text('{0} may start before the nodes, and would not try again', names),
     changes: [{ kind: 'key', service, path: ['depends_on'], value: context.data.map(serviceNameOf) }],
   };
 }
 
 /** One node of Bitnami's cluster image creates the cluster from its variables (run.sh, librediscluster.sh). */
-const createsByVariables = ({ start }: ServerMember): boolean =>
+const isBitnamiClusterCreator = ({ start }: ServerMember): boolean =>
   /^(yes|true|1)$/i.test(start.variables?.value('CLUSTER_CREATOR') ?? '');
 
-function bitnamiCreationProblems(context: CheckContext, member: ServerMember): ProblemDetails[] {
+function bitnamiCreationProblems(context: StartCheckContext, member: ServerMember): ComposeProblemDetails[] {
   const { service } = member;
   const { variables } = member.start;
   if (!variables) return [];
@@ -411,13 +425,13 @@ function bitnamiCreationProblems(context: CheckContext, member: ServerMember): P
     .value('NODES')
     .split(/[\s,;]+/)
     .filter(Boolean);
-  const span = spanOf(variables.tracedValue('NODES'));
-  const problems = nodes.flatMap((node): ProblemDetails | [] => {
+  const span = sourceSpanOf(variables.tracedValue('NODES'));
+  const problems = nodes.flatMap((node): ComposeProblemDetails | [] => {
     const [host = '', port = mainPortOf(member)] = node.split(':');
-    if (resolveAddress(context, member, host, Number(port)).kind !== 'nowhere') return [];
+    if (resolveComposeAddress(context, member, host, Number(port)).kind !== 'nowhere') return [];
     return {
       rule: 'cluster-create-nodes',
-      isUncertain: !isDecidedByFiles(context, member, host),
+      isUncertain: !isHostDecidedByFiles(context, member, host),
       what: (names) => text('{0} would not find all nodes at the addresses that it is given', names),
       span,
       advice: text('In {0}, name each service, with its port if that is another one.', fullName('NODES')),
@@ -429,14 +443,17 @@ function bitnamiCreationProblems(context: CheckContext, member: ServerMember): P
     { kind: 'variable', service, name: fullName('CLUSTER_REPLICAS'), value },
   ]);
   if (tooFewProblem)
-    problems.push({ ...tooFewProblem, span: spanOf(variables.tracedValue('CLUSTER_REPLICAS')) ?? span });
+    problems.push({
+      ...tooFewProblem,
+      span: sourceSpanOf(variables.tracedValue('CLUSTER_REPLICAS')) ?? span,
+    });
   const loginProblem = missingLoginProblem(context, member);
   // Not all versions of the scripts were tried.
   if (loginProblem)
     problems.push({
       ...loginProblem,
       isUncertain: true,
-      span: spanOf(variables.tracedValue('CLUSTER_CREATOR')),
+      span: sourceSpanOf(variables.tracedValue('CLUSTER_CREATOR')),
     });
   return problems;
 }

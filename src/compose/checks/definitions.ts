@@ -4,23 +4,32 @@ import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
 import { text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import { type SourceSpan, spanOf } from '../../core/startup/traced';
-import { isKnownWord } from '../../core/startup/unknown-text';
-import { changeSetting } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { type SourceSpan, sourceSpanOf } from '../../core/startup/traced';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
+import { createSettingChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import type { ComposeService } from '../read/model';
-import { directivesNamed, effectiveSetting, settingName } from '../read/service-start';
-import { dataFolder, keepsData, keepsFile } from '../saved-data';
-import { findMember, isScaled, type ServerMember, serviceNameOf, settingText } from '../setup';
+import { directivesNamed, effectiveSetting, settingNameOfDirective } from '../read/service-start';
+import { nextContainerKeepsFile, nextContainerKeepsKeys, serverDataFolder } from '../saved-data';
+import {
+  effectiveSettingText,
+  findMemberOfService,
+  isServiceScaled,
+  type ServerMember,
+  serviceNameOf,
+} from '../setup';
 import { addressChooserOf } from './addressing';
-import { type CheckContext, checkEachMember } from './check-context';
-import { configuredLinksIn } from './links';
-import { describeUnwritableFile, mayBeDeniedWrite } from './permissions';
-import { resolveAddress, sharedNetworks } from './reach';
+import { checkEachMember, type StartCheckContext } from './check-context';
+import { configuredMasterLinksIn } from './links';
+import { describeUnwritableMountedFile, mayBeDeniedConfigWrite } from './permissions';
+import { resolveComposeAddress, sharedNetworks } from './reach';
 
-type DefinitionCheck = (member: ServerMember, context: CheckContext) => ProblemDetails | undefined;
+type DefinitionCheck = (
+  member: ServerMember,
+  context: StartCheckContext,
+) => ComposeProblemDetails | undefined;
 
-export const definitionProblems = (context: CheckContext): ComposeProblem[] =>
+export const serviceDefinitionProblems = (context: StartCheckContext): ComposeProblem[] =>
   DEFINITION_CHECKS.flatMap((check) => checkEachMember(context.nodes, (member) => check(member, context)));
 
 const checkDaemonize: DefinitionCheck = (member) => {
@@ -34,7 +43,7 @@ const checkDaemonize: DefinitionCheck = (member) => {
     rule: 'daemonize',
     what: (names) => text('{0} would go into the background, which ends a container', names),
     span: setting.span,
-    changes: [changeSetting(member, 'daemonize', ['no'])],
+    changes: [createSettingChange(member, 'daemonize', ['no'])],
     causes: ['exited', 'restarting'],
   };
 };
@@ -56,7 +65,7 @@ const checkSentinelFileWritable: DefinitionCheck = (member, context) => {
     what: (names) => {
       if (exits)
         return text('{0} would exit, because a sentinel must be able to write its configuration file', names);
-      if (mayBeDeniedWrite(context, member)) return describeUnwritableFile(names);
+      if (mayBeDeniedConfigWrite(context, member)) return describeUnwritableMountedFile(names);
       return text(
         '{0} would be unable to save to the mounted file, and would forget a failover at a restart',
         names,
@@ -84,7 +93,11 @@ const checkMasterNames: DefinitionCheck = (member) => {
       !monitoredNames.includes(master?.value),
   );
   const [first] = strayLines;
-  if (!first || monitoredNames.length !== 1 || !strayLines.every(({ words }) => words.every(isKnownWord)))
+  if (
+    !first ||
+    monitoredNames.length !== 1 ||
+    !strayLines.every(({ words }) => words.every(isFullyKnownWord))
+  )
     return undefined;
   return {
     rule: 'sentinel-master-name',
@@ -95,15 +108,15 @@ const checkMasterNames: DefinitionCheck = (member) => {
         first.words[2]?.value ?? '',
         monitoredNames[0] ?? '',
       ),
-    span: spanOf(first.words[2]?.chars ?? []),
+    span: sourceSpanOf(first.words[2]?.chars ?? []),
     changes: strayLines.flatMap((line) => {
       const [, name = '', , ...values] = line.words.map(({ value }) => value);
       // The check of logins adds the right password.
       const renameChanges =
         name.toLowerCase() === 'auth-pass'
           ? []
-          : [changeSetting(member, `sentinel ${name} ${monitoredNames[0]}`, values)];
-      return [...renameChanges, changeSetting(member, settingName(line))];
+          : [createSettingChange(member, `sentinel ${name} ${monitoredNames[0]}`, values)];
+      return [...renameChanges, createSettingChange(member, settingNameOfDirective(line))];
     }),
     causes: ['exited', 'restarting', 'unmonitored-name'],
   };
@@ -112,21 +125,22 @@ const checkMasterNames: DefinitionCheck = (member) => {
 const checkDuplicateSentinelId: DefinitionCheck = (member, { sentinels, setup }) => {
   const setting = effectiveSetting(member.start, 'sentinel myid');
   const hasSameId = (other: ServerMember): boolean =>
-    (other !== member || isScaled(member, setup)) && settingText(other, 'sentinel myid') === setting?.text;
+    (other !== member || isServiceScaled(member, setup)) &&
+    effectiveSettingText(other, 'sentinel myid') === setting?.text;
   if (!setting?.isKnown || !sentinels.some(hasSameId)) return undefined;
   return {
     rule: 'sentinel-myid',
     what: (names) => text('{0} would start with the id of another sentinel', names),
     span: setting.span,
-    changes: [changeSetting(member, 'sentinel myid')],
+    changes: [createSettingChange(member, 'sentinel myid')],
     causes: ['same-sentinel-id'],
   };
 };
 
 /** Checks the replicas and other sentinels that a sentinel has saved, here or on the machine of the file's author. */
-const checkKnownNodes: DefinitionCheck = (member, context) => {
+const checkSentinelKnownNodes: DefinitionCheck = (member, context) => {
   if (!member.start.isSentinel) return undefined;
-  const masterNames = configuredLinksIn(context).flatMap((link) =>
+  const masterNames = configuredMasterLinksIn(context).flatMap((link) =>
     link.member === member ? link.name.split(' ')[2] : [],
   );
   const knownNodes = ['known-replica', 'known-sentinel']
@@ -135,10 +149,15 @@ const checkKnownNodes: DefinitionCheck = (member, context) => {
     )
     .map((line) => ({
       line,
-      destination: resolveAddress(context, member, line.words[3]?.value ?? '', Number(line.words[4]?.value)),
+      destination: resolveComposeAddress(
+        context,
+        member,
+        line.words[3]?.value ?? '',
+        Number(line.words[4]?.value),
+      ),
     }));
   // A sentinel that is not running finds the others again by itself.
-  const isSaved = context.isLive && member.start.file?.isSaved === true;
+  const isSaved = context.isLive && member.start.file?.keepsSavedState === true;
   const [firstStale, ...otherStale] = knownNodes.filter(
     ({ destination }) =>
       destination.kind === 'assigned' || (!isSaved && !destination.member && destination.kind !== 'unknown'),
@@ -159,10 +178,12 @@ const checkKnownNodes: DefinitionCheck = (member, context) => {
         '{0} would look for replicas and sentinels at addresses that they may no longer have',
         serviceNames,
       ),
-    span: spanOf(firstStale.line.words[3]?.chars ?? []),
+    span: sourceSpanOf(firstStale.line.words[3]?.chars ?? []),
     changes: isSaved
       ? (fixedAddress?.changes ?? [])
-      : [firstStale, ...otherStale].map(({ line }) => changeSetting(member, settingName(line))),
+      : [firstStale, ...otherStale].map(({ line }) =>
+          createSettingChange(member, settingNameOfDirective(line)),
+        ),
     advice: text('Give each node a fixed address (“ipv4_address” in Compose).'),
     causes: ['stale-replicas', 'stale-sentinels'],
   };
@@ -178,8 +199,8 @@ const checkDuplicateModules: DefinitionCheck = (member) => {
     rule: 'duplicate-module',
     what: (names) =>
       text('{0} would exit, because the configuration file and the image load the same module', names),
-    span: spanOf(lines[0].words[1]?.chars ?? []),
-    changes: lines.map((line) => changeSetting(member, settingName(line))),
+    span: sourceSpanOf(lines[0].words[1]?.chars ?? []),
+    changes: lines.map((line) => createSettingChange(member, settingNameOfDirective(line))),
     causes: ['modules-twice'],
   };
 };
@@ -188,14 +209,14 @@ const checkDuplicateModules: DefinitionCheck = (member) => {
  * Checks that the files have the volume to which a repair has moved the data. That volume's name is the container's,
  * plus an id.
  */
-const checkRepairVolume: DefinitionCheck = (member) => {
+const checkVolumeAddedByRepair: DefinitionCheck = (member) => {
   const { node, service, start } = member;
-  const folder = dataFolder(member);
+  const folder = serverDataFolder(member);
   const volume = node?.evidence?.container?.mounts.find(
     ({ source, destination }) =>
       isWithinPath(folder, destination) && source.replace(/-[0-9a-f]{12}$/, '') === node.container?.name,
   );
-  if (!volume || start.isSentinel || keepsFile(member, folder)) return undefined;
+  if (!volume || start.isSentinel || nextContainerKeepsFile(member, folder)) return undefined;
   const key = `${service.name}-data`;
   return {
     rule: 'data-loss',
@@ -216,7 +237,7 @@ const checkRepairVolume: DefinitionCheck = (member) => {
 };
 
 /** Checks that the files have the port that a repair has published. */
-const checkRepairPort: DefinitionCheck = (member, context) => {
+const checkPortPublishedByRepair: DefinitionCheck = (member, context) => {
   const { node, service } = member;
   const isPublishedByRepair =
     context.hasOrHadFinding('publishPort') || node?.evidence?.config?.announceHostname === ANNOUNCED_LOOPBACK;
@@ -239,7 +260,7 @@ const checkRepairPort: DefinitionCheck = (member, context) => {
 /** A shell does not pass on the signal to stop, so the server is killed before it can save. */
 const checkStopSignal: DefinitionCheck = (member, context) => {
   const { node, start } = member;
-  if (!node || keyCountOf(node) === 0 || !keepsData(member) || !context.isKilledAtStop(member))
+  if (!node || keyCountOf(node) === 0 || !nextContainerKeepsKeys(member) || !context.isKilledAtStop(member))
     return undefined;
   return {
     rule: 'stop-signal',
@@ -248,7 +269,7 @@ const checkStopSignal: DefinitionCheck = (member, context) => {
         '{0} would lose the writes since the last snapshot, because a shell keeps the stop signal from the server',
         names,
       ),
-    span: start.command?.[0]?.outerSpan,
+    span: start.command?.[0]?.spanWithQuotes,
     losesData: true,
     advice: text('Put “exec” before the server’s command, and run SAVE before you stop the project.'),
   };
@@ -257,7 +278,7 @@ const checkStopSignal: DefinitionCheck = (member, context) => {
 /** Compose waits for the health of a replica whose script waits for the master. */
 const checkDependencyCycle: DefinitionCheck = (member, context) => {
   const link = member.start.waitsForMaster
-    ? configuredLinksIn(context).find((one) => one.member === member)
+    ? configuredMasterLinksIn(context).find((one) => one.member === member)
     : undefined;
   const master = link?.destination?.member;
   const span = master && findHealthDependency(context, master.service, member.service, new Set());
@@ -277,7 +298,7 @@ const checkDependencyCycle: DefinitionCheck = (member, context) => {
 
 /** The dependency by which a service starts only once another is healthy, directly or through others. */
 function findHealthDependency(
-  context: CheckContext,
+  context: StartCheckContext,
   dependent: ComposeService,
   target: ComposeService,
   visitedNames: Set<string>,
@@ -286,7 +307,7 @@ function findHealthDependency(
     if (name === target.name && condition === 'service_healthy') return span;
     if (visitedNames.has(name)) continue;
     visitedNames.add(name);
-    const dependency = findMember(context.setup, { project: dependent.project, name });
+    const dependency = findMemberOfService(context.setup, { project: dependent.project, name });
     const dependencySpan =
       dependency && findHealthDependency(context, dependency.service, target, visitedNames);
     if (dependencySpan) return dependencySpan;
@@ -298,10 +319,10 @@ const DEFINITION_CHECKS: readonly DefinitionCheck[] = [
   checkDaemonize,
   checkMasterNames,
   checkDuplicateSentinelId,
-  checkKnownNodes,
+  checkSentinelKnownNodes,
   checkDuplicateModules,
-  checkRepairVolume,
-  checkRepairPort,
+  checkVolumeAddedByRepair,
+  checkPortPublishedByRepair,
   checkSentinelFileWritable,
   checkStopSignal,
   checkDependencyCycle,

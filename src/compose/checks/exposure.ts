@@ -1,31 +1,31 @@
 /** Checks whom a server admits: the other nodes must get in, and other machines must not without a password. */
 
-import { isBoundLocally } from '../../core/model/addresses/addresses';
+import { isBoundToLoopbackOnly } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import { changeSetting, type ServiceChange } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { createSettingChange, type ServiceChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import type { ServicePort } from '../read/model';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
-import { networksIn, type ServerMember, settingText } from '../setup';
-import { accessOf, type CheckContext, checkEachMember } from './check-context';
-import { configuredLinksIn } from './links';
-import { isOnHost, mappedPorts, networkOwner } from './reach';
+import { composeNetworksIn, effectiveSettingText, type ServerMember } from '../setup';
+import { authRulesOf, checkEachMember, type StartCheckContext } from './check-context';
+import { configuredMasterLinksIn } from './links';
+import { isOnHostNetwork, networkOwnerServiceOf, portMappingsOf } from './reach';
 
-export const exposureProblems = (context: CheckContext): ComposeProblem[] =>
+export const exposureProblems = (context: StartCheckContext): ComposeProblem[] =>
   checkEachMember(context.nodes, (member) => [
-    localOnlyProblem(member, context),
+    refusesOtherContainersProblem(member, context),
     openPortProblem(member, context),
   ]);
 
 /** The servers that other machines could use without a password. A patch must not add to them. */
-export function exposedServers(context: CheckContext): ComposeProblem[] {
-  const exposed = context.nodes
+export function exposedServerProblems(context: StartCheckContext): ComposeProblem[] {
+  const exposedMembers = context.nodes
     .filter(
       (member) =>
         mayNeedNoPassword(member) && !bindsLoopbackOnly(member) && !isInProtectedMode(member, context),
     )
-    .filter((member) => isOnHost(context, member) || publicPorts(member, context).length > 0);
-  return checkEachMember(exposed, () => ({
+    .filter((member) => isOnHostNetwork(context, member) || publicPorts(member, context).length > 0);
+  return checkEachMember(exposedMembers, () => ({
     rule: 'open-port',
     what: (names) => text('{0} would accept commands from other machines, without a password', names),
   }));
@@ -38,8 +38,8 @@ export function exposedServers(context: CheckContext): ComposeProblem[] {
 function mayNeedNoPassword(member: ServerMember): boolean {
   const password = effectiveSetting(member.start, 'requirepass');
   const [defaultUserLine] = directivesNamed(member.start, 'user default').slice(-1);
-  const hasAclFile = settingText(member, 'aclfile') !== undefined;
-  const access = accessOf(member);
+  const hasAclFile = effectiveSettingText(member, 'aclfile') !== undefined;
+  const access = authRulesOf(member);
   if (hasAclFile || password?.isKnown === false) return (access?.unnamed ?? 'open') === 'open';
   if (!defaultUserLine) return password === undefined;
   const aclRules = defaultUserLine.words.map(({ value }) => value);
@@ -48,42 +48,45 @@ function mayNeedNoPassword(member: ServerMember): boolean {
 
 function bindsLoopbackOnly({ start }: ServerMember): boolean {
   const bind = effectiveSetting(start, 'bind');
-  return bind !== undefined && isBoundLocally(bind.values.map(({ value }) => value));
+  return bind !== undefined && isBoundToLoopbackOnly(bind.values.map(({ value }) => value));
 }
 
 /** Before Redis 7, any bind line turns protected mode off. */
-const isInProtectedMode = (member: ServerMember, context: CheckContext): boolean =>
-  settingText(member, 'protected-mode')?.toLowerCase() === 'yes' &&
+const isInProtectedMode = (member: ServerMember, context: StartCheckContext): boolean =>
+  effectiveSettingText(member, 'protected-mode')?.toLowerCase() === 'yes' &&
   mayNeedNoPassword(member) &&
   (effectiveSetting(member.start, 'bind') === undefined ||
     context.supports(member, 'protectedModeDespiteBind'));
 
 /** A server's ports that are published on any address but loopback, also by the service whose network it shares. */
-const publicPorts = (member: ServerMember, context: CheckContext): ServicePort[] =>
-  mappedPorts(context, member).filter(({ hostIp }) => !isBoundLocally([hostIp]));
+const publicPorts = (member: ServerMember, context: StartCheckContext): ServicePort[] =>
+  portMappingsOf(context, member).filter(({ hostIp }) => !isBoundToLoopbackOnly([hostIp]));
 
-export const isOnExternalNetwork = ({ service }: ServerMember, context: CheckContext): boolean =>
-  networksIn(context.setup).some(
+export const isOnExternalNetwork = ({ service }: ServerMember, context: StartCheckContext): boolean =>
+  composeNetworksIn(context.setup).some(
     ({ name, isExternal }) =>
-      isExternal && networkOwner(context, service).networks.some((one) => one.name === name),
+      isExternal && networkOwnerServiceOf(context, service).networks.some((one) => one.name === name),
   );
 
 /** Publishes a server's ports for this machine only. Undefined if the owner has chosen an address, or other nodes come that way. */
-function publishLocallyChanges(member: ServerMember, context: CheckContext): ServiceChange[] | undefined {
-  const service = networkOwner(context, member.service);
+function publishLocallyChanges(
+  member: ServerMember,
+  context: StartCheckContext,
+): ServiceChange[] | undefined {
+  const service = networkOwnerServiceOf(context, member.service);
   const addresses = service.networks.map(({ address }) => address);
-  const ownHosts = [
+  const serviceHosts = [
     ...service.hostnames,
     ...service.networks.flatMap(({ aliases }) => aliases),
     ...addresses,
   ];
   const announcesOtherHost = ['replica-announce-ip', 'cluster-announce-ip', 'sentinel announce-ip'].some(
     (name) => {
-      const announced = settingText(member, name);
-      return announced && !ownHosts.includes(announced);
+      const announcedHostValue = effectiveSettingText(member, name);
+      return announcedHostValue && !serviceHosts.includes(announcedHostValue);
     },
   );
-  const isReachedByPublishedPort = configuredLinksIn(context).some(
+  const isReachedByPublishedPort = configuredMasterLinksIn(context).some(
     ({ destination, written }) =>
       destination?.member === member &&
       destination.kind === 'fixed' &&
@@ -92,7 +95,7 @@ function publishLocallyChanges(member: ServerMember, context: CheckContext): Ser
   const ports = publicPorts(member, context);
   const hasChosenHostIp = ports.some(({ hostIp }) => hostIp !== '');
   if (
-    isOnHost(context, member) ||
+    isOnHostNetwork(context, member) ||
     (ports.length > 0 && (announcesOtherHost || isReachedByPublishedPort || hasChosenHostIp))
   )
     return undefined;
@@ -100,22 +103,25 @@ function publishLocallyChanges(member: ServerMember, context: CheckContext): Ser
 }
 
 /** The sample configuration, which many people copy, admits nobody from another container. */
-function localOnlyProblem(member: ServerMember, context: CheckContext): ProblemDetails | undefined {
+function refusesOtherContainersProblem(
+  member: ServerMember,
+  context: StartCheckContext,
+): ComposeProblemDetails | undefined {
   const hasPeers = context.nodes.some(
     (other) =>
-      networkOwner(context, other.service) !== networkOwner(context, member.service) &&
-      ![member, other].every((one) => isOnHost(context, one)),
+      networkOwnerServiceOf(context, other.service) !== networkOwnerServiceOf(context, member.service) &&
+      ![member, other].every((one) => isOnHostNetwork(context, one)),
   );
   const openingChanges = [
-    ...(bindsLoopbackOnly(member) ? [changeSetting(member, 'bind', ['0.0.0.0'])] : []),
-    ...(isInProtectedMode(member, context) ? [changeSetting(member, 'protected-mode', ['no'])] : []),
+    ...(bindsLoopbackOnly(member) ? [createSettingChange(member, 'bind', ['0.0.0.0'])] : []),
+    ...(isInProtectedMode(member, context) ? [createSettingChange(member, 'protected-mode', ['no'])] : []),
   ];
   if (!hasPeers || openingChanges.length === 0) return undefined;
   const restrictingChanges = mayNeedNoPassword(member) ? publishLocallyChanges(member, context) : [];
   // A replica connects by itself, and only sentinels and other replicas would connect to it.
   const getsConnections =
     context.shape !== 'replication' ||
-    configuredLinksIn(context).some(({ destination }) => destination?.member === member);
+    configuredMasterLinksIn(context).some(({ destination }) => destination?.member === member);
   return {
     rule: bindsLoopbackOnly(member) ? 'bind' : 'protected-mode',
     isUncertain: !getsConnections || member.start.isSentinel,
@@ -134,7 +140,10 @@ function localOnlyProblem(member: ServerMember, context: CheckContext): ProblemD
   };
 }
 
-function openPortProblem(member: ServerMember, context: CheckContext): ProblemDetails | undefined {
+function openPortProblem(
+  member: ServerMember,
+  context: StartCheckContext,
+): ComposeProblemDetails | undefined {
   const { answer } = member.node ?? {};
   // If a lone server has a former replication id (master_replid2), somebody has made it a replica at some time.
   const wasDemoted =

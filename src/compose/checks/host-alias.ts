@@ -1,26 +1,26 @@
 /** Docker Desktop defines `host.docker.internal`, but Docker on Linux does not. */
 
-import { isBoundLocally, isHostAlias } from '../../core/model/addresses/addresses';
+import { isBoundToLoopbackOnly, isDockerHostAlias } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
 import type { ComposeProblem } from '../problem';
 import { type ComposeMember, joinServiceNames, type ServerMember } from '../setup';
 import { announcedHost } from './announcements';
-import { type CheckContext, checkEachMember } from './check-context';
-import { configuredLinksIn } from './links';
-import { mappedPorts, networkOwner } from './reach';
+import { checkEachMember, type StartCheckContext } from './check-context';
+import { configuredMasterLinksIn } from './links';
+import { networkOwnerServiceOf, portMappingsOf } from './reach';
 
 /** On Linux, the alias leads to the address of the bridge, where such a port is closed. */
-function isPublishedLocally(member: ComposeMember, context: CheckContext): boolean {
-  const ports = mappedPorts(context, member);
-  return ports.length > 0 && isBoundLocally(ports.map(({ hostIp }) => hostIp));
+function isPublishedLocally(member: ComposeMember, context: StartCheckContext): boolean {
+  const ports = portMappingsOf(context, member);
+  return ports.length > 0 && isBoundToLoopbackOnly(ports.map(({ hostIp }) => hostIp));
 }
 
-export function hostAliasProblems(context: CheckContext): ComposeProblem[] {
+export function dockerHostAliasProblems(context: StartCheckContext): ComposeProblem[] {
   const aliasUsesOf = ({ start }: ComposeMember) =>
-    (wordsOfStart(start) ?? []).filter(({ value }) => isHostAlias(value.replace(/:\d+$/, '')));
+    (wordsOfStart(start) ?? []).filter(({ value }) => isDockerHostAlias(value.replace(/:\d+$/, '')));
   const checkedMembers = [
     ...context.nodes,
-    ...context.group.helpers.filter(({ start }) => start.kind === 'creator'),
+    ...context.group.setupHelpers.filter(({ start }) => start.kind === 'creator'),
   ];
   const membersUsingAlias = checkedMembers.filter((one) => aliasUsesOf(one).length > 0);
   const [firstUse] = membersUsingAlias.flatMap(aliasUsesOf);
@@ -29,9 +29,9 @@ export function hostAliasProblems(context: CheckContext): ComposeProblem[] {
   const isReachedByAlias = (node: ServerMember): boolean =>
     (context.shape === 'cluster' &&
       (announcedHost(node, context) === host ||
-        context.group.helpers.some((one) => aliasUsesOf(one).length > 0))) ||
+        context.group.setupHelpers.some((one) => aliasUsesOf(one).length > 0))) ||
     (context.shape === 'sentinel' && announcedHost(node, context) === host) ||
-    configuredLinksIn(context).some(
+    configuredMasterLinksIn(context).some(
       ({ written, destination }) => destination?.member === node && written?.values[0]?.value === host,
     );
   // Sentinels and cluster nodes hand the name on to the others.
@@ -49,16 +49,16 @@ export function hostAliasProblems(context: CheckContext): ComposeProblem[] {
           joinServiceNames(locallyPublished),
           host,
         ),
-      span: aliasUsesOf(member)[0]?.outerSpan,
+      span: aliasUsesOf(member)[0]?.spanWithQuotes,
       advice: text('Use the name of the service, and the port on which it listens in its container.'),
     }));
   const membersWithoutAlias = membersNeedingAlias.filter(
-    ({ service }) => networkOwner(context, service) === service && !service.extraHosts.has(host),
+    ({ service }) => networkOwnerServiceOf(context, service) === service && !service.extraHosts.has(host),
   );
   return checkEachMember(membersWithoutAlias, (member) => ({
     rule: 'host-alias',
     what: (names) => text('{0} would find {1} only on Docker Desktop, not on Linux', names, host),
-    span: (aliasUsesOf(member)[0] ?? firstUse)?.outerSpan,
+    span: (aliasUsesOf(member)[0] ?? firstUse)?.spanWithQuotes,
     changes: [{ kind: 'item', service: member.service, key: 'extra_hosts', value: `${host}:host-gateway` }],
   }));
 }

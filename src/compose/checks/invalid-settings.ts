@@ -1,32 +1,37 @@
 /** Settings at which a server exits while it reads them. */
 
-import { isBoundLocally, isIpAddress } from '../../core/model/addresses/addresses';
+import { isBoundToLoopbackOnly, isIpAddress } from '../../core/model/addresses/addresses';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingSyntax } from '../../core/model/config/known-settings';
-import { supports } from '../../core/model/images/server-capabilities';
-import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
+import { serverSupports } from '../../core/model/images/server-capabilities';
+import { isVersionAtLeast, versionInImageTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
-import { isKnownWord } from '../../core/startup/unknown-text';
-import { changeSetting, rewriteChange } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
-import { mayMount } from '../read/container-files';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
+import { createRewriteChange, createSettingChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
+import { mayMountFile } from '../read/container-files';
 import { hasUnknownPart } from '../read/interpolate';
-import { directivesNamed, effectiveSetting, settingName, type TracedDirective } from '../read/service-start';
-import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../read/text-edit';
+import {
+  directivesNamed,
+  effectiveSetting,
+  settingNameOfDirective,
+  type TracedDirective,
+} from '../read/service-start';
+import { indentAt, isSpanAloneOnLines, lineBreakOf, type ReadFile, spanOfWords } from '../read/text-edit';
 import { splitDirective } from '../setting-spelling';
 import type { ComposeSetup, ServerMember } from '../setup';
-import { type CheckContext, checkEachMember, isAnswering } from './check-context';
-import { isClusterNode } from './groups';
-import { isOnHost, networkOwner } from './reach';
+import { checkEachMember, isMemberResponding, type StartCheckContext } from './check-context';
+import { isClusterEnabledMember } from './groups';
+import { isOnHostNetwork, networkOwnerServiceOf } from './reach';
 import {
   invalidSettingProblem,
-  newerSettingProblem,
+  settingNewerThanImageProblem,
   unknownSettingProblem,
-  wrongValuesProblem,
+  wrongSettingValuesProblem,
 } from './setting-forms';
 
 /** The first version that knows a setting, as it is spelled. */
-const FIRST_VERSIONS: Readonly<Record<string, readonly [number, number]>> = {
+const FIRST_VERSION_BY_SETTING: Readonly<Record<string, readonly [number, number]>> = {
   replicaof: [5, 0],
   'sentinel resolve-hostnames': [6, 2],
   'sentinel announce-hostnames': [6, 2],
@@ -34,37 +39,37 @@ const FIRST_VERSIONS: Readonly<Record<string, readonly [number, number]>> = {
   'cluster-preferred-endpoint-type': [7, 0],
 };
 
-export function invalidSettingProblems(context: CheckContext): ComposeProblem[] {
+export function invalidSettingProblems(context: StartCheckContext): ComposeProblem[] {
   // A server that runs has accepted its settings.
-  const silentMembers = context.nodes.filter((one) => !isAnswering(one));
-  return checkEachMember(silentMembers, (member) => [
+  const unresponsiveMembers = context.nodes.filter((one) => !isMemberResponding(one));
+  return checkEachMember(unresponsiveMembers, (member) => [
     ...member.start.directives
-      .filter(({ words }) => words.every(isKnownWord))
+      .filter(({ words }) => words.every(isFullyKnownWord))
       .map((line) => invalidLineProblem(member, line, context.setup)),
-    wrongModeProblem(member),
+    wrongServerModeProblem(member),
     foreignBindProblem(context, member),
   ]);
 }
 
 /**
  * Finds a `#` comment after a setting's values, which a server takes for more values.
- * @param firstIndex the index of the first word at which a `#` cannot begin a value
+ * @param firstCommentIndex the index of the first word at which a `#` cannot begin a value
  */
 function trailingCommentProblem(
   member: ServerMember,
   line: TracedDirective,
   writtenName: string,
-  firstIndex: number,
-  read: ReadFile,
-): ProblemDetails | undefined {
+  firstCommentIndex: number,
+  readFile: ReadFile,
+): ComposeProblemDetails | undefined {
   const { words, origin } = line;
   const commentIndex = words.findIndex(
-    ({ value, outerSpan, chars }, i) =>
-      i >= firstIndex && value.startsWith('#') && outerSpan?.start === chars[0]?.spans[0]?.start,
+    ({ value, spanWithQuotes, chars }, i) =>
+      i >= firstCommentIndex && value.startsWith('#') && spanWithQuotes?.start === chars[0]?.spans[0]?.start,
   );
   // Before Redis 7, a server skips a `save` line that has more words.
   const isSkipped =
-    writtenName === 'save' && !supports(versionInTag(member.baseImage), 'strictSaveDirective');
+    writtenName === 'save' && !serverSupports(versionInImageTag(member.baseImage), 'strictSaveDirective');
   if (
     origin.kind !== 'line' ||
     commentIndex < 0 ||
@@ -74,11 +79,11 @@ function trailingCommentProblem(
     return undefined;
   const why = text('a comment follows “{0}” on the same line', writtenName);
   const advice = text('Put the comment on a line of its own.');
-  const lastValueSpan = words[commentIndex - 1]?.outerSpan;
+  const lastValueSpan = words[commentIndex - 1]?.spanWithQuotes;
   const lineSpan = spanOfWords(words);
-  if (!lineSpan || !lastValueSpan || !standsAlone(lineSpan, read))
+  if (!lineSpan || !lastValueSpan || !isSpanAloneOnLines(lineSpan, readFile))
     return invalidSettingProblem(line, why, advice);
-  const content = read(lineSpan.file);
+  const content = readFile(lineSpan.file);
   const lines = [
     content.slice(lastValueSpan.end, lineSpan.end).trim(),
     content.slice(lineSpan.start, lastValueSpan.end),
@@ -86,7 +91,7 @@ function trailingCommentProblem(
   const rewritten = lines.join(lineBreakOf(content) + indentAt(content, lineSpan.start));
   const description = text('move the comment above “{0}”', writtenName);
   return invalidSettingProblem(line, why, undefined, [
-    rewriteChange(member, lineSpan, rewritten, description),
+    createRewriteChange(member, lineSpan, rewritten, description),
   ]);
 }
 
@@ -109,7 +114,7 @@ function hasUnexpandedVariable(
   return strictValues.some((value) => /\$[\w{(]/.test(value));
 }
 
-function unexpandedVariableProblem(line: TracedDirective, writtenName: string): ProblemDetails {
+function unexpandedVariableProblem(line: TracedDirective, writtenName: string): ComposeProblemDetails {
   const why = text('nothing replaces the variable in “{0}”', writtenName);
   const advice = text('The server expands no variables. Write the value, or pass it as an argument.');
   // A server starts with any text as an address to announce, for instance, and fails only later.
@@ -122,13 +127,13 @@ function unexpandedVariableProblem(line: TracedDirective, writtenName: string): 
 /**
  * Whether a script that we cannot interpret can write the file of a line, as a service that fills in templates does.
  */
-function mayBeRewritten({ words }: TracedDirective, { members }: ComposeSetup): boolean {
-  const span = words[0]?.outerSpan;
+function mayBeRewrittenByScript({ words }: TracedDirective, { members }: ComposeSetup): boolean {
+  const span = words[0]?.spanWithQuotes;
   if (!span || span.scalar) return false;
   return members.some(
     ({ start, service }) =>
       start.kind === 'script' &&
-      mayMount({ mounts: service.mounts.filter(({ isReadOnly }) => !isReadOnly) }, span.file),
+      mayMountFile({ mounts: service.mounts.filter(({ isReadOnly }) => !isReadOnly) }, span.file),
   );
 }
 
@@ -136,39 +141,52 @@ function invalidLineProblem(
   member: ServerMember,
   line: TracedDirective,
   setup: ComposeSetup,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   if (line.origin.kind === 'image' || line.origin.kind === 'variable') return undefined;
   const { name: writtenName, values } = splitDirective(line);
   const name = canonicalDirectiveName(writtenName);
-  const form = KNOWN_SETTINGS.get(writtenName);
-  if (!form) return unknownSettingProblem(member, line);
-  const { counts } = form;
-  const firstIndex = counts.length === 1 ? line.words.length - values.length + Math.max(...counts) : 2;
-  const commentProblem = trailingCommentProblem(member, line, writtenName, firstIndex, setup.contentOf);
+  const syntax = KNOWN_SETTINGS.get(writtenName);
+  if (!syntax) return unknownSettingProblem(member, line);
+  const { counts } = syntax;
+  const firstCommentIndex = counts.length === 1 ? line.words.length - values.length + Math.max(...counts) : 2;
+  const commentProblem = trailingCommentProblem(
+    member,
+    line,
+    writtenName,
+    firstCommentIndex,
+    setup.contentOf,
+  );
   if (commentProblem) return commentProblem;
-  if (hasUnexpandedVariable(name, values, form))
-    return mayBeRewritten(line, setup) ? undefined : unexpandedVariableProblem(line, writtenName);
-  const valueProblem = wrongValuesProblem(member, line);
+  if (hasUnexpandedVariable(name, values, syntax))
+    return mayBeRewrittenByScript(line, setup) ? undefined : unexpandedVariableProblem(line, writtenName);
+  const valueProblem = wrongSettingValuesProblem(member, line);
   if (valueProblem) return valueProblem;
-  const [major, minor] = FIRST_VERSIONS[writtenName] ?? [0, 0];
-  const version = versionInTag(member.baseImage);
+  const [major, minor] = FIRST_VERSION_BY_SETTING[writtenName] ?? [0, 0];
+  const version = versionInImageTag(member.baseImage);
   if (version && !isVersionAtLeast(version, major, minor))
     return invalidSettingProblem(
       line,
       text('“{0}” needs version {1} or later', writtenName, `${major}.${minor}`),
       text('Use a newer image.'),
     );
-  const monitors = name === 'sentinel monitor' ? directivesNamed(member.start, `${name} ${values[0]}`) : [];
-  if (monitors.filter(({ origin }) => origin.kind === 'line' || origin.kind === 'argument').indexOf(line) > 0)
+  const monitorDirectives =
+    name === 'sentinel monitor' ? directivesNamed(member.start, `${name} ${values[0]}`) : [];
+  if (
+    monitorDirectives
+      .filter(({ origin }) => origin.kind === 'line' || origin.kind === 'argument')
+      .indexOf(line) > 0
+  )
     return invalidSettingProblem(
       line,
       text('it monitors two masters of one name'),
       text('Remove one of the lines.'),
     );
-  if (!member.start.directivesWithMissingFolder.includes(line)) return newerSettingProblem(member, line);
+  if (!member.start.directivesWithMissingFolder.includes(line))
+    return settingNewerThanImageProblem(member, line);
   const why = text('its container lacks the folder that “{0}” names', writtenName);
   const value = name === 'dir' ? folderForData(member) : '';
-  const changes = value === undefined ? [] : [changeSetting(member, settingName(line), [value])];
+  const changes =
+    value === undefined ? [] : [createSettingChange(member, settingNameOfDirective(line), [value])];
   return {
     ...invalidSettingProblem(line, why, text('Mount a volume there.'), changes),
     risk: name === 'dir' ? text('It also changes where the server keeps its data.') : undefined,
@@ -182,7 +200,7 @@ function folderForData({ service }: ServerMember): string | undefined {
   return volumes.length === 1 ? volumes[0]?.target : undefined;
 }
 
-function wrongModeProblem(member: ServerMember): ProblemDetails | undefined {
+function wrongServerModeProblem(member: ServerMember): ComposeProblemDetails | undefined {
   const { start } = member;
   const sentinelLine = start.directives.find(({ words }) => words[0]?.value.toLowerCase() === 'sentinel');
   if (!start.isSentinel && sentinelLine)
@@ -198,7 +216,7 @@ function wrongModeProblem(member: ServerMember): ProblemDetails | undefined {
       text('Make the file the first argument of {0}.', start.command[0]?.value ?? ''),
     );
   const replicaOf = effectiveSetting(start, 'replicaof');
-  if (replicaOf && isClusterNode(member))
+  if (replicaOf && isClusterEnabledMember(member))
     return invalidSettingProblem(
       replicaOf,
       text('a cluster node takes no “replicaof”'),
@@ -208,17 +226,20 @@ function wrongModeProblem(member: ServerMember): ProblemDetails | undefined {
 }
 
 /** A server can listen only on the addresses of its own container. */
-function foreignBindProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
+function foreignBindProblem(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
   const bind = effectiveSetting(member.start, 'bind');
-  const { networks } = networkOwner(context, member.service);
+  const { networks } = networkOwnerServiceOf(context, member.service);
   const foreignValue = bind?.values.find(
     ({ value }) =>
       isIpAddress(value) &&
       /^[1-9]/.test(value) &&
-      !isBoundLocally([value]) &&
+      !isBoundToLoopbackOnly([value]) &&
       !networks.some(({ address }) => address === value || hasUnknownPart(address)),
   );
-  if (!bind || !foreignValue || isOnHost(context, member) || networks.length === 0) return undefined;
+  if (!bind || !foreignValue || isOnHostNetwork(context, member) || networks.length === 0) return undefined;
   return {
     ...invalidSettingProblem(
       bind,

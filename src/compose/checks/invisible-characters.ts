@@ -3,29 +3,29 @@
 import { type Text, text } from '../../core/model/text';
 import { firstOfEach, groupBy, memoizeByObject } from '../../core/model/util/collections';
 import {
-  spanOf,
+  sourceSpanOf,
   type TracedText,
-  textOf,
-  traceFile,
-  untraced,
-  type Word,
-  withoutEmptyMarks,
+  type TracedWord,
+  toUntracedText,
+  tracedTextToString,
+  traceFileContent,
+  withoutEmptyValuePlaceholders,
 } from '../../core/startup/traced';
-import { rewriteChange } from '../change';
+import { createRewriteChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
 import { passwordsInSetup } from '../passwords';
 import type { ComposeProblem } from '../problem';
 import { strayCharsInEnvFile } from '../read/env-file';
-import { hasInvisibleChar, nameOfInvisible, type StrayChar } from '../read/invisible';
+import { hasInvisibleChar, invisibleCharName, type StrayInvisibleChar } from '../read/invisible';
 import { applyTextEdits, type TextEdit } from '../read/text-edit';
 import { strayCharsInYamlLayout } from '../read/yaml-stray-chars';
 import { type YamlNode, yamlEntriesOf, yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
 import type { ComposeMember, ComposeSetup } from '../setup';
-import { type CheckContext, EXIT_FINDINGS, isAnswering } from './check-context';
+import { isMemberResponding, SERVER_EXIT_RULES, type StartCheckContext } from './check-context';
 import { strayCharsInCommand } from './command-stray-chars';
 
 /** The keys of a service in which only names, addresses and numbers stand. */
-const NAME_KEYS = [
+const KEYS_WITHOUT_FREE_TEXT = [
   'image',
   'container_name',
   'hostname',
@@ -44,61 +44,65 @@ const SETTING_VARIABLE_PATTERN =
   /^(?:REDIS|VALKEY)_\w*(?:HOST|PORT|NUMBER|MODE|NODES|FLAGS|ARGS|SET|QUORUM|CREATOR|REPLICAS)$|^ALLOW_EMPTY_PASSWORD$/;
 
 /** The stray characters for which Compose rejects the whole project, whichever service they are in. */
-export const rejectedStrayChars = memoizeByObject(({ projects, contentOf }: ComposeSetup): TextEdit[] => {
-  const findInFiles = (
-    files: readonly string[],
-    find: (content: string, file: string) => readonly StrayChar[],
-  ): TextEdit[] =>
-    files.flatMap((file) => find(contentOf(file), file).map((strayChar) => ({ ...strayChar, file })));
-  return projects.flatMap(({ composeFiles, variableFiles }) => [
-    ...findInFiles(composeFiles, strayCharsInYamlLayout),
-    ...findInFiles(variableFiles, strayCharsInEnvFile),
-  ]);
-});
+export const strayCharsRejectedByCompose = memoizeByObject(
+  ({ projects, contentOf }: ComposeSetup): TextEdit[] => {
+    const findInFiles = (
+      files: readonly string[],
+      find: (content: string, file: string) => readonly StrayInvisibleChar[],
+    ): TextEdit[] =>
+      files.flatMap((file) => find(contentOf(file), file).map((strayChar) => ({ ...strayChar, file })));
+    return projects.flatMap(({ composeFiles, variableFiles }) => [
+      ...findInFiles(composeFiles, strayCharsInYamlLayout),
+      ...findInFiles(variableFiles, strayCharsInEnvFile),
+    ]);
+  },
+);
 
 export const strayCharName = ({ file, start }: TextEdit, { machine }: ComposeSetup): string =>
-  nameOfInvisible(machine.read(file)?.[start] ?? '');
+  invisibleCharName(machine.read(file)?.[start] ?? '');
 
 export const describeRejectedChar = (name: string): Text =>
   text('Compose would not read this file as it looks, because of the invisible character {0}', name);
 
-const LAYOUT_PREFIX = 'layout of ';
+const LAYOUT_SETTING_PREFIX = 'layout of ';
 
 /** Whether a problem says that its service is not read as it looks. A problem in the layout of a file does not. */
-export const isGarbled = ({ rule, setting }: ComposeProblem): boolean =>
-  rule === 'invisible-character' && !setting?.startsWith(LAYOUT_PREFIX);
+export const isInvisibleCharInService = ({ rule, setting }: ComposeProblem): boolean =>
+  rule === 'invisible-character' && !setting?.startsWith(LAYOUT_SETTING_PREFIX);
 
-export function invisibleCharacterProblems({ setup, group }: CheckContext): ComposeProblem[] {
-  const members = [...group.members, ...group.helpers];
+export function invisibleCharacterProblems({ setup, group }: StartCheckContext): ComposeProblem[] {
+  const members = [...group.members, ...group.setupHelpers];
   const [first] = members;
-  const projectProblems = first ? toProblems(first, rejectedStrayChars(setup), setup, true) : [];
+  const projectProblems = first
+    ? strayCharsToProblems(first, strayCharsRejectedByCompose(setup), setup, true)
+    : [];
   // A server that runs has accepted its command and its settings.
-  const silentMembers = members.filter((one) => !isAnswering(one));
+  const unresponsiveMembers = members.filter((one) => !isMemberResponding(one));
   return [
     ...projectProblems,
-    ...silentMembers
+    ...unresponsiveMembers
       .filter(seemsToRunRedis)
-      .flatMap((one) => toProblems(one, strayCharsOf(one, setup), setup, false)),
+      .flatMap((one) => strayCharsToProblems(one, strayCharsOf(one, setup), setup, false)),
   ];
 }
 
 /** One problem for each file, at its first such character. */
-function toProblems(
+function strayCharsToProblems(
   member: ComposeMember,
   strayChars: readonly TextEdit[],
   setup: ComposeSetup,
   affectsProject: boolean,
 ): ComposeProblem[] {
-  const distinct = firstOfEach(strayChars, ({ file, start }) => `${start} ${file}`);
+  const distinctChars = firstOfEach(strayChars, ({ file, start }) => `${start} ${file}`);
   return groupBy(
-    distinct.sort((a, b) => a.start - b.start),
+    distinctChars.sort((a, b) => a.start - b.start),
     ({ file }) => file,
   ).map((charsInFile): ComposeProblem => {
     const [first] = charsInFile;
     const { file, start } = first;
     const end = charsInFile.at(-1)?.end ?? start;
     const name = strayCharName(first, setup);
-    const corrected = applyTextEdits(setup.contentOf(file).slice(0, end), charsInFile).slice(start);
+    const correctedText = applyTextEdits(setup.contentOf(file).slice(0, end), charsInFile).slice(start);
     const description =
       charsInFile.length > 1
         ? text('replace {0} invisible characters with plain spaces, or remove them', charsInFile.length)
@@ -107,22 +111,22 @@ function toProblems(
           : text('remove {0}', name);
     return {
       rule: 'invisible-character',
-      setting: `${affectsProject ? LAYOUT_PREFIX : ''}${file.replace(/.*[\\/]/, '')}`,
+      setting: `${affectsProject ? LAYOUT_SETTING_PREFIX : ''}${file.replace(/.*[\\/]/, '')}`,
       what: (names) =>
         affectsProject
           ? describeRejectedChar(name)
           : text('{0} would not start as written, because of the invisible character {1}', names, name),
       member,
       span: { file, start, end: start + 1 },
-      changes: [rewriteChange(member, { file, start, end }, corrected, description)],
-      causes: EXIT_FINDINGS,
+      changes: [createRewriteChange(member, { file, start, end }, correctedText, description)],
+      causes: SERVER_EXIT_RULES,
     };
   });
 }
 
 function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
   const { service, start } = member;
-  const read = setup.contentOf;
+  const readFile = setup.contentOf;
   const nodesOfKey = (key: string): YamlNode[] =>
     service.definitions.flatMap((map) => yamlNodeAt(map, key) ?? []);
   const directives = start.kind === 'server' ? start.directives : [];
@@ -132,7 +136,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
     ...['entrypoint', 'command']
       .flatMap(nodesOfKey)
       .flatMap((node) => (node.kind === 'scalar' ? [node.chars] : [])),
-    ...NAME_KEYS.flatMap(nodesOfKey).flatMap(scalarsIn),
+    ...KEYS_WITHOUT_FREE_TEXT.flatMap(nodesOfKey).flatMap(scalarsIn),
     ...nodesOfKey('healthcheck').flatMap(healthcheckTexts),
     ...nodesOfKey('environment').flatMap((node) => variableNames(node, setup)),
     ...[...service.environment].flatMap(([name, value]) =>
@@ -153,7 +157,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
       .flatMap(yamlItemsOf)
       .flatMap((node) => (node.kind === 'scalar' ? locateStrayChars(node.chars, strayCharsAtEdges) : [])),
     ...filesReadBy(member, setup).flatMap((file) =>
-      strayCharsInCommand(read(file)).map((strayChar) => ({ ...strayChar, file })),
+      strayCharsInCommand(readFile(file)).map((strayChar) => ({ ...strayChar, file })),
     ),
   ];
   if (strayChars.length === 0) return [];
@@ -163,7 +167,7 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
     ),
   );
   return strayChars.filter(({ file, start: offset }) => {
-    const content = read(file);
+    const content = readFile(file);
     const char = content.charAt(offset);
     // An escape is intended, and a byte order mark at the beginning has a check of its own.
     if (!hasInvisibleChar(char) || (offset === 0 && char === '\ufeff')) return false;
@@ -176,26 +180,27 @@ function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
   });
 }
 
-const strayCharsAtEdges = (path: string): StrayChar[] =>
+const strayCharsAtEdges = (path: string): StrayInvisibleChar[] =>
   strayCharsInCommand(path).filter(({ start, end }) => start === 0 || end === path.length);
 
 /** The stray characters of some text, each at the position where it is written in a file. */
-function locateStrayChars(traced: TracedText, find: (code: string) => StrayChar[]): TextEdit[] {
-  const chars = withoutEmptyMarks(traced);
-  return find(textOf(chars)).flatMap(({ start, text: replacement }) => {
+function locateStrayChars(traced: TracedText, find: (code: string) => StrayInvisibleChar[]): TextEdit[] {
+  const chars = withoutEmptyValuePlaceholders(traced);
+  return find(tracedTextToString(chars)).flatMap(({ start, text: replacement }) => {
     const span = chars[start]?.spans.at(-1);
     return span ? { file: span.file, start: span.start, end: span.end, text: replacement } : [];
   });
 }
 
 /** Joins words into a line, and quotes again those that were quoted. The script after `-c` is a text of its own. */
-function commandTextsOf(words: readonly Word[]): TracedText[] {
+function commandTextsOf(words: readonly TracedWord[]): TracedText[] {
   if (!words.some(({ value }) => hasInvisibleChar(value))) return [];
   const isScript = (i: number): boolean => /^-[a-z]*c$/.test(words[i - 1]?.value ?? '');
-  const line = words.flatMap(({ value, chars, outerSpan, isItem }, index) => {
-    const isQuoted = value.includes(' ') || (!isItem && outerSpan?.start !== spanOf(chars)?.start);
-    const quote = untraced(isQuoted ? '"' : '');
-    return isScript(index) ? [] : [...quote, ...chars, ...quote, ...untraced(' ')];
+  const line = words.flatMap(({ value, chars, spanWithQuotes, isYamlListItem }, index) => {
+    const isQuoted =
+      value.includes(' ') || (!isYamlListItem && spanWithQuotes?.start !== sourceSpanOf(chars)?.start);
+    const quote = toUntracedText(isQuoted ? '"' : '');
+    return isScript(index) ? [] : [...quote, ...chars, ...quote, ...toUntracedText(' ')];
   });
   return [line, ...words.filter((_, i) => isScript(i)).map(({ chars }) => chars)];
 }
@@ -209,12 +214,12 @@ const scalarsIn = (node: YamlNode): TracedText[] =>
  */
 const healthcheckTexts = (node: YamlNode): TracedText[] =>
   yamlEntriesOf(node).flatMap(({ value }) =>
-    scalarsIn(value).filter((chars) => value.kind === 'scalar' || /^.["']/.test(textOf(chars))),
+    scalarsIn(value).filter((chars) => value.kind === 'scalar' || /^.["']/.test(tracedTextToString(chars))),
   );
 
 const variableNames = (node: YamlNode, { contentOf }: ComposeSetup): TracedText[] => [
   ...yamlEntriesOf(node).map(({ key, whole: { file, start } }) =>
-    traceFile(file, contentOf(file).slice(start, start + key.length), start),
+    traceFileContent(file, contentOf(file).slice(start, start + key.length), start),
   ),
   ...yamlItemsOf(node).flatMap((item) =>
     item.kind === 'scalar' ? [item.chars.slice(0, item.text.search(/=|$/))] : [],

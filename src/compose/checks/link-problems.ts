@@ -1,40 +1,45 @@
 /** Whether replicas and sentinels would find their master. */
 
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/server-version';
+import { versionInImageTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { spanOf } from '../../core/startup/traced';
-import { changeSetting, type ServiceChange } from '../change';
+import { userActionTitle } from '../../core/model/user-actions';
+import { sourceSpanOf } from '../../core/startup/traced';
+import { createSettingChange, type ServiceChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
 import {
   type ComposeMember,
-  isScaled,
-  isServer,
+  effectiveSettingText,
+  isServerMember,
+  isServiceScaled,
   type ServerMember,
   serviceNameOf,
-  settingText,
 } from '../setup';
 import { addressChooserOf } from './addressing';
 import { announcedHost, isWrongMachineAddress, wrongMachineAddressProblem } from './announcements';
-import { asProblems, type CheckContext, EXIT_FINDINGS } from './check-context';
+import { SERVER_EXIT_RULES, type StartCheckContext, toMemberProblems } from './check-context';
 import { isOnExternalNetwork } from './exposure';
-import { ignoredReplicaVariable, isClusterNode, isNamedLikeMaster, isSetupHelper } from './groups';
-import { type ConfiguredLink, configuredLinksIn, isLinkIncomplete } from './links';
-import { mayFailOver } from './quorum';
 import {
+  findIneffectiveReplicaVariable,
+  isClusterEnabledMember,
+  isNamedLikeMaster,
+  isSetupHelper,
+} from './groups';
+import { type ConfiguredMasterLink, configuredMasterLinksIn, isLinkIncomplete } from './links';
+import { mayHaveReplicaToPromote } from './quorum';
+import {
+  connectedPeerAddresses,
   findServiceByHost,
-  isDecidedByFiles,
+  isHostDecidedByFiles,
   isUnresolvableHost,
   mainPortOf,
   sharedNetworks,
-  workingAddresses,
 } from './reach';
-import { whyUnknown } from './unset-variables';
+import { whyValueUnknown } from './unset-variables';
 
 const LINK_FINDINGS = [
   'repoint',
@@ -50,13 +55,18 @@ const LINK_FINDINGS = [
   'idle-sentinel',
 ] as const;
 
-export function linkProblems(context: CheckContext, master: ComposeMember): ComposeProblem[] {
-  const links = configuredLinksIn(context);
+export function masterLinkProblems(context: StartCheckContext, master: ComposeMember): ComposeProblem[] {
+  const links = configuredMasterLinksIn(context);
   const addressChooser = addressChooserOf(context);
-  const problems = links.flatMap((link) => asProblems(link.member, linkProblem(context, link, master)));
-  const isByName = ({ member, destination }: ConfiguredLink) =>
+  const problems = links.flatMap((link) => toMemberProblems(link.member, linkProblem(context, link, master)));
+  const linksToMasterByName = ({ member, destination }: ConfiguredMasterLink) =>
     destination?.kind === 'name' && destination.member === master && member !== master;
-  if (context.isLive && addressChooser.avoidsNames && !addressChooser.doLookupsBlock && links.some(isByName))
+  if (
+    context.isLive &&
+    addressChooser.avoidsHostnames &&
+    !addressChooser.doDnsLookupsBlock &&
+    links.some(linksToMasterByName)
+  )
     context.unchecked.push(
       text(
         'whether looking up “{0}” would block a failover once that service has stopped',
@@ -65,11 +75,11 @@ export function linkProblems(context: CheckContext, master: ComposeMember): Comp
     );
   const assignsFixedAddress = ({ changes }: ComposeProblem) =>
     changes.some((change) => change.kind === 'key' && change.path.at(-1) === 'ipv4_address');
-  if (!addressChooser.avoidsNames || !problems.some(assignsFixedAddress)) return problems;
+  if (!addressChooser.avoidsHostnames || !problems.some(assignsFixedAddress)) return problems;
   // The master gets a fixed address so that no lookup of its name can block a failover. Any link that kept the name
   // would still block, so those change too.
   const nameLinkChanges = links
-    .filter(isByName)
+    .filter(linksToMasterByName)
     .filter(({ member }) => !problems.some((one) => one.member === member))
     .flatMap((link) => repointChanges(context, link, master, true));
   return problems.map((one) =>
@@ -77,12 +87,15 @@ export function linkProblems(context: CheckContext, master: ComposeMember): Comp
   );
 }
 
-const missingValueProblem = ({ name, written }: ConfiguredLink, master?: ComposeMember): ProblemDetails => ({
+const missingValueProblem = (
+  { name, written }: ConfiguredMasterLink,
+  master?: ComposeMember,
+): ComposeProblemDetails => ({
   rule: 'missing-value',
   setting: name,
   what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
   span: written?.span,
-  causes: EXIT_FINDINGS,
+  causes: SERVER_EXIT_RULES,
   advice:
     master &&
     text(
@@ -93,22 +106,22 @@ const missingValueProblem = ({ name, written }: ConfiguredLink, master?: Compose
 });
 
 /** Whether the files do not tell where a link leads. If so, the link is noted as not checked. */
-function isUndecided(context: CheckContext, link: ConfiguredLink): boolean {
-  const why = whyUndecided(context, link);
+function noteIfDestinationUnknown(context: StartCheckContext, link: ConfiguredMasterLink): boolean {
+  const why = whyDestinationUnknown(context, link);
   if (why) context.unchecked.push(text('the master of {0} ({1})', serviceNameOf(link.member), why));
   return why !== undefined;
 }
 
-function whyUndecided(context: CheckContext, link: ConfiguredLink): Text | undefined {
+function whyDestinationUnknown(context: StartCheckContext, link: ConfiguredMasterLink): Text | undefined {
   const { member, written, host, destination, address } = link;
   const { isLive } = context;
-  if (written && !destination) return whyUnknown(written.values);
+  if (written && !destination) return whyValueUnknown(written.values);
   if (destination?.kind === 'unknown')
-    return isServer(destination.service)
+    return isServerMember(destination.service)
       ? text('a variable is not set')
       : text('it is not known what {0} starts', serviceNameOf(destination.service));
   const isUnknownName =
-    destination?.kind === 'nowhere' && !isIpAddress(host) && !isDecidedByFiles(context, member, host);
+    destination?.kind === 'nowhere' && !isIpAddress(host) && !isHostDecidedByFiles(context, member, host);
   if (!isLive && isUnknownName && isOnExternalNetwork(member, context))
     return text('{0} may belong to another project on the external network', host);
   return destination?.kind === 'outside' && !isLive ? text('{0} is outside the project', address) : undefined;
@@ -119,10 +132,10 @@ function whyUndecided(context: CheckContext, link: ConfiguredLink): Text | undef
  * server.
  */
 function shadowedNameProblem(
-  context: CheckContext,
-  link: ConfiguredLink,
+  context: StartCheckContext,
+  link: ConfiguredMasterLink,
   master: ComposeMember,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { member, name, written, host, destination } = link;
   const isShadowed =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
@@ -144,20 +157,20 @@ function shadowedNameProblem(
 
 /** Checks a link among services of which none is evidently the master. */
 export function masterlessLinkProblem(
-  context: CheckContext,
-  link: ConfiguredLink,
-): ProblemDetails | undefined {
+  context: StartCheckContext,
+  link: ConfiguredMasterLink,
+): ComposeProblemDetails | undefined {
   const { member, written, host, destination, address } = link;
   if (isLinkIncomplete(member, written)) return missingValueProblem(link);
-  if (!written || isUndecided(context, link)) return undefined;
+  if (!written || noteIfDestinationUnknown(context, link)) return undefined;
   const isInRing = context.data.every((one) =>
-    configuredLinksIn(context).some((other) => other.member === one && other.destination?.member),
+    configuredMasterLinksIn(context).some((other) => other.member === one && other.destination?.member),
   );
   if (destination?.member && destination.member !== member && !isInRing) return undefined;
   return {
     rule: 'master-address',
     setting: link.name,
-    isUncertain: !isDecidedByFiles(context, member, host),
+    isUncertain: !isHostDecidedByFiles(context, member, host),
     what: (names) => text('{0} would look for the master at {1}, which leads to no master', names, address),
     span: written.span,
     advice: text('Use the name of the master’s service, and the port on which it listens in its container.'),
@@ -165,24 +178,24 @@ export function masterlessLinkProblem(
 }
 
 function linkProblem(
-  context: CheckContext,
-  link: ConfiguredLink,
+  context: StartCheckContext,
+  link: ConfiguredMasterLink,
   master: ComposeMember,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { member, name, written, address, destination } = link;
-  const common = { setting: name, span: written?.span, causes: LINK_FINDINGS };
+  const commonDetails = { setting: name, span: written?.span, causes: LINK_FINDINGS };
   if (isLinkIncomplete(member, written)) return missingValueProblem(link, master);
   const shadowProblem = shadowedNameProblem(context, link, master);
   if (shadowProblem) return shadowProblem;
-  if (isUndecided(context, link)) return undefined;
+  if (noteIfDestinationUnknown(context, link)) return undefined;
   if (member === master)
     return (
       written && {
-        ...common,
+        ...commonDetails,
         rule: 'conflicting-master',
         what: (names) =>
           text('{0} would start as a replica of {1}, although it is the master', names, address),
-        changes: isScaled(member, context.setup) ? [] : [changeSetting(member, name)],
+        changes: isServiceScaled(member, context.setup) ? [] : [createSettingChange(member, name)],
       }
     );
   const target = correctTargetOf(context, link, master);
@@ -199,8 +212,8 @@ function linkProblem(
   )
     return wrongMachineAddressProblem(context, addressSetting);
   const isMaster = member.node !== undefined && observedRole(member.node) === 'master';
-  const connects = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
-  if (connects && isMaster && context.hasOwnData(member, target))
+  const reachesTarget = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
+  if (reachesTarget && isMaster && context.wouldLoseKeysAsReplica(member, target))
     return {
       rule: 'data-loss',
       setting: name,
@@ -214,26 +227,29 @@ function linkProblem(
       losesData: true,
       advice: text(
         'Use {0} before you stop the project. If it is meant to stay a master, remove its “replicaof”.',
-        userAction('backUp'),
+        userActionTitle('backUp'),
       ),
     };
-  if (connects && destination.kind !== 'assigned' && !lookupMayStall(context, link, target)) return undefined;
-  if (mayBeIntended(context, link)) return undefined;
-  return withLinkFix(context, link, target, { ...common, ...wrongLinkProblem(context, link, target) });
+  if (reachesTarget && destination.kind !== 'assigned' && !lookupMayStall(context, link, target))
+    return undefined;
+  if (mayLinkBeIntended(context, link)) return undefined;
+  return withLinkFix(context, link, target, { ...commonDetails, ...wrongLinkProblem(context, link, target) });
 }
 
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
-function mayBeIntended(
-  context: CheckContext,
-  { member, written, address, destination }: ConfiguredLink,
+function mayLinkBeIntended(
+  context: StartCheckContext,
+  { member, written, address, destination }: ConfiguredMasterLink,
 ): boolean {
   const { node } = member;
   if (!node) return false;
-  const troubles = context.troublesOf(member);
-  const isWorkingAddress = workingAddresses(node).some(({ host, port }) => `${host}:${port}` === address);
-  const isStoppedWithoutTrouble = node.answer.kind === 'notRunning' && troubles.length === 0;
-  if (destination?.kind === 'outside' && (isWorkingAddress || isStoppedWithoutTrouble)) return true;
-  const shouldReplicate = troubles.some(
+  const seriousFindings = context.seriousFindingsOf(member);
+  const isWorkingAddress = connectedPeerAddresses(node).some(
+    ({ host, port }) => `${host}:${port}` === address,
+  );
+  const isStoppedWithoutFindings = node.answer.kind === 'notRunning' && seriousFindings.length === 0;
+  if (destination?.kind === 'outside' && (isWorkingAddress || isStoppedWithoutFindings)) return true;
+  const shouldReplicate = seriousFindings.some(
     ({ remedy }) => remedy.kind === 'action' && remedy.repair.kind === 'repoint',
   );
   return !written && observedRole(node) === 'master' && !shouldReplicate;
@@ -241,18 +257,23 @@ function mayBeIntended(
 
 /** Adds the changes that correct a link, or only advice where they would lose data or rest on a guess. */
 function withLinkFix(
-  context: CheckContext,
-  link: ConfiguredLink,
+  context: StartCheckContext,
+  link: ConfiguredMasterLink,
   target: ComposeMember,
-  problem: ProblemDetails,
-): ProblemDetails {
+  problem: ComposeProblemDetails,
+): ComposeProblemDetails {
   const { member, name, written, destination } = link;
   const addressChooser = addressChooserOf(context);
   const host = written?.values[0];
-  if (!member.start.isSentinel && context.hasOwnData(member, target))
+  if (!member.start.isSentinel && context.wouldLoseKeysAsReplica(member, target))
     return { ...problem, advice: text('It has data of its own, so repair the running servers first.') };
   const pointsAtTarget = destination?.member === target;
-  if (!context.isLive && problem.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
+  if (
+    !context.isLive &&
+    problem.isUncertain &&
+    !pointsAtTarget &&
+    !isEvidentlyIntendedMaster(context, link, target)
+  )
     return {
       ...problem,
       advice: text(
@@ -264,7 +285,7 @@ function withLinkFix(
     };
   const joinChanges =
     pointsAtTarget && destination.kind === 'apart' && host && !isIpAddress(host.value)
-      ? addressChooser.joinNetwork(member, target)
+      ? addressChooser.joinNetworkChanges(member, target)
       : undefined;
   // A server that saves its state would write the address again.
   const network = sharedNetworks(context, member, target)[0]?.name ?? '';
@@ -282,7 +303,7 @@ function withLinkFix(
     ...problem,
     changes,
     risk:
-      context.isLive || isOnlyMaster(context, link, target)
+      context.isLive || isOnlyPossibleMaster(context, link, target)
         ? undefined
         : text('Check that {0} is the master that you mean.', serviceNameOf(target)),
     ...(lookupMayStall(context, link, target) && { causes: ['slow-lookups', 'unresolved-name'] }),
@@ -297,14 +318,14 @@ function withLinkFix(
 }
 
 /** Whether a link names a server, or no other could be meant. */
-function isOnlyMaster(
-  context: CheckContext,
-  { member, host }: ConfiguredLink,
+function isOnlyPossibleMaster(
+  context: StartCheckContext,
+  { member, host }: ConfiguredMasterLink,
   master: ComposeMember,
 ): boolean {
   const mayBeMaster = (one: ComposeMember): boolean =>
-    isServer(one)
-      ? !one.start.isSentinel && !effectiveSetting(one.start, 'replicaof') && !isClusterNode(one)
+    isServerMember(one)
+      ? !one.start.isSentinel && !effectiveSetting(one.start, 'replicaof') && !isClusterEnabledMember(one)
       : seemsToRunRedis(one) && !isSetupHelper(one);
   const { members, inactiveMembers = [] } = context.setup;
   return (
@@ -314,34 +335,34 @@ function isOnlyMaster(
 }
 
 const lookupMayStall = (
-  context: CheckContext,
-  { member, destination }: ConfiguredLink,
+  context: StartCheckContext,
+  { member, destination }: ConfiguredMasterLink,
   target: ComposeMember,
 ): boolean =>
   destination?.kind === 'name' &&
-  (addressChooserOf(context).doLookupsBlock || mayFailLookup(context, member, target));
+  (addressChooserOf(context).doDnsLookupsBlock || mayFailLookup(context, member, target));
 
 /** Without servers, nobody can try a lookup. Before Redis 6.2, a sentinel makes only one, at its start. */
-function mayFailLookup(context: CheckContext, member: ServerMember, master: ComposeMember): boolean {
+function mayFailLookup(context: StartCheckContext, member: ServerMember, master: ComposeMember): boolean {
   if (context.isLive || !member.start.isSentinel) return false;
   const { dependsOn, resolvedValues } = member.service;
   const mayWaitForMaster =
     dependsOn.size > 0 || resolvedValues.has('restart') || member.start.isBehindShell !== false;
   return context.supports(member, 'sentinelHostnames')
-    ? mayFailOver(context)
+    ? mayHaveReplicaToPromote(context)
     : !mayWaitForMaster && member.service !== master.service;
 }
 
 /** Whether the files show that an address which depends on the machine was meant to lead to a service. */
-function isEvidentMaster(
-  context: CheckContext,
-  { member, written }: ConfiguredLink,
+function isEvidentlyIntendedMaster(
+  context: StartCheckContext,
+  { member, written }: ConfiguredMasterLink,
   master: ComposeMember,
 ): boolean {
-  if (!written) return ignoredReplicaVariable(member) !== undefined;
+  if (!written) return findIneffectiveReplicaVariable(member) !== undefined;
   const port = Number(written.values[1]?.value);
   const isPublished = master.service.ports.some(({ published }) => published === port);
-  const isLinked = configuredLinksIn(context).some(({ destination }) => destination?.member === master);
+  const isLinked = configuredMasterLinksIn(context).some(({ destination }) => destination?.member === master);
   return (
     (isPublished || port === mainPortOf(master)) &&
     (isLinked || isNamedLikeMaster(master) || context.shape === 'sentinel')
@@ -350,8 +371,8 @@ function isEvidentMaster(
 
 /** The master, unless a replica follows another replica on purpose. */
 function correctTargetOf(
-  context: CheckContext,
-  { member, destination }: ConfiguredLink,
+  context: StartCheckContext,
+  { member, destination }: ConfiguredMasterLink,
   master: ComposeMember,
 ): ComposeMember {
   const linkedMember = destination?.member;
@@ -365,20 +386,20 @@ function correctTargetOf(
 }
 
 function wrongLinkProblem(
-  context: CheckContext,
-  link: ConfiguredLink,
+  context: StartCheckContext,
+  link: ConfiguredMasterLink,
   target: ComposeMember,
-): ProblemDetails {
+): ComposeProblemDetails {
   const { member, written, host, address, destination } = link;
   const targetName = serviceNameOf(target);
   if (!written && member.start.isSentinel)
     return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, targetName) };
   if (!written) {
-    const variable = ignoredReplicaVariable(member);
+    const variable = findIneffectiveReplicaVariable(member);
     return variable
       ? {
           rule: 'missing-replicaof',
-          span: spanOf(member.service.environment.get(variable) ?? []),
+          span: sourceSpanOf(member.service.environment.get(variable) ?? []),
           what: (names) =>
             text(
               '{0} would not replicate {1}, because only Bitnami’s images read {2}',
@@ -397,7 +418,7 @@ function wrongLinkProblem(
   if (destination?.member !== target)
     return {
       rule: 'master-address',
-      isUncertain: !isDecidedByFiles(context, member, host),
+      isUncertain: !isHostDecidedByFiles(context, member, host),
       what: (names) =>
         text(
           '{0} would look for the master at {1}, which does not lead to the service {2}',
@@ -427,10 +448,10 @@ function wrongLinkProblem(
 
 /** A link that names its master by a host name whose DNS lookup may fail or hang. */
 function blockingLookupProblem(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ServerMember,
   masterName: string,
-): ProblemDetails {
+): ComposeProblemDetails {
   if (!context.isLive && !context.supports(member, 'sentinelHostnames'))
     return {
       rule: 'hostname-lookup',
@@ -461,12 +482,12 @@ function blockingLookupProblem(
 }
 
 function repointChanges(
-  context: CheckContext,
-  { member, name, written, host }: ConfiguredLink,
+  context: StartCheckContext,
+  { member, name, written, host }: ConfiguredMasterLink,
   target: ComposeMember,
   avoidsName: boolean,
 ): ServiceChange[] {
-  const address = addressChooserOf(context).findAddress(member, target, { avoidsName });
+  const address = addressChooserOf(context).findStableAddress(member, target, { avoidsName });
   if (!address) return [];
   const { answer } = member.node ?? {};
   const runningQuorum = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
@@ -478,11 +499,12 @@ function repointChanges(
 }
 
 /** Since Redis 6.2, a sentinel exits at once if it is given a host name without `sentinel resolve-hostnames yes`. */
-export function resolveHostnamesProblems(context: CheckContext): ComposeProblem[] {
+export function sentinelResolveHostnamesProblems(context: StartCheckContext): ComposeProblem[] {
   const announcedHosts = context.nodes.flatMap(
-    (one) => settingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
+    (one) =>
+      effectiveSettingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
   );
-  return configuredLinksIn(context).flatMap(({ member, written, destination }) => {
+  return configuredMasterLinksIn(context).flatMap(({ member, written, destination }) => {
     // A name that leads nowhere has to change anyway.
     const monitoredHost =
       destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
@@ -490,16 +512,16 @@ export function resolveHostnamesProblems(context: CheckContext): ComposeProblem[
       (one) => one && !one.includes('?') && !isIpAddress(one),
     );
     const mayResolve =
-      settingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
+      effectiveSettingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
       !context.supports(member, 'sentinelHostnames');
     if (!member.start.isSentinel || !host || mayResolve) return [];
-    return asProblems(member, {
+    return toMemberProblems(member, {
       rule: 'sentinel-resolve-hostnames',
-      isUncertain: versionInTag(member.baseImage) === undefined,
+      isUncertain: versionInImageTag(member.baseImage) === undefined,
       what: (names) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
       span: written?.span,
-      changes: [changeSetting(member, 'sentinel resolve-hostnames', ['yes'])],
-      causes: [...EXIT_FINDINGS, 'unreachable-replica'],
+      changes: [createSettingChange(member, 'sentinel resolve-hostnames', ['yes'])],
+      causes: [...SERVER_EXIT_RULES, 'unreachable-replica'],
     });
   });
 }

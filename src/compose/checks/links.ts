@@ -1,12 +1,12 @@
 import { memoizeByObject } from '../../core/model/util/collections';
-import { isKnownWord } from '../../core/startup/unknown-text';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
 import { directivesNamed, type EffectiveSetting, effectiveSetting } from '../read/service-start';
 import { monitoredMasterNames, type ServerMember } from '../setup';
-import type { CheckContext } from './check-context';
-import { type AddressTarget, resolveAddress } from './reach';
+import type { StartCheckContext } from './check-context';
+import { type AddressDestination, resolveComposeAddress } from './reach';
 
 /** How a replica or a sentinel names its master. */
-export interface ConfiguredLink {
+export interface ConfiguredMasterLink {
   readonly member: ServerMember;
   /** `replicaof`, or `sentinel monitor` with the master's name. */
   readonly name: string;
@@ -18,22 +18,22 @@ export interface ConfiguredLink {
    * Where the address would lead after the next start; undefined if there is no such setting, or if a script decides
    * it.
    */
-  readonly destination: AddressTarget | undefined;
+  readonly destination: AddressDestination | undefined;
 }
 
 export const isLinkIncomplete = ({ start }: ServerMember, setting: EffectiveSetting | undefined): boolean =>
   setting !== undefined && setting.values.length < (start.isSentinel ? 3 : 2) && setting.isKnown;
 
-export const configuredLinksIn = memoizeByObject(readLinks);
+export const configuredMasterLinksIn = memoizeByObject(readLinks);
 
-function readLinks(context: CheckContext): ConfiguredLink[] {
-  const linkOf = (member: ServerMember, name: string): ConfiguredLink => {
+function readLinks(context: StartCheckContext): ConfiguredMasterLink[] {
+  const linkOf = (member: ServerMember, name: string): ConfiguredMasterLink => {
     const setting = effectiveSetting(member.start, name);
     const [host, port] = setting?.values ?? [];
     const isAddressKnown =
-      host && port && isKnownWord(host) && isKnownWord(port) && !isLinkIncomplete(member, setting);
+      host && port && isFullyKnownWord(host) && isFullyKnownWord(port) && !isLinkIncomplete(member, setting);
     const destination = isAddressKnown
-      ? resolveAddress(context, member, host.value, Number(port.value))
+      ? resolveComposeAddress(context, member, host.value, Number(port.value))
       : undefined;
     const address = `${host?.value}:${port?.value}`;
     return { member, name, written: setting, host: host?.value ?? '', address, destination };

@@ -1,26 +1,35 @@
 /** Whether replicas and sentinels could log in to their master after the next start. */
 
 import { text } from '../../core/model/text';
-import type { Word } from '../../core/startup/traced';
-import { isKnownWord } from '../../core/startup/unknown-text';
-import { changeSetting } from '../change';
+import type { TracedWord } from '../../core/startup/traced';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
+import { createSettingChange } from '../change';
 import type { ComposeProblem } from '../problem';
 import { directivesNamed, effectiveSetting } from '../read/service-start';
-import { type ComposeMember, isServer, type ServerMember, serviceNameOf, settingText } from '../setup';
-import { accessOf, type CheckContext, checkEachMember, valueDefinitionOf } from './check-context';
-import { createsClusterReplicas } from './create-command';
-import { workingAddresses } from './reach';
-import type { NextStartRoles } from './roles';
-import { whyUnknown } from './unset-variables';
 import {
-  type LoginLink,
-  loginOfPasswordOwner,
-  loginOfRepair,
+  type ComposeMember,
+  effectiveSettingText,
+  isServerMember,
+  type ServerMember,
+  serviceNameOf,
+} from '../setup';
+import { authRulesOf, checkEachMember, type StartCheckContext, valueDefinitionOf } from './check-context';
+import { createsClusterReplicas } from './create-command';
+import { connectedPeerAddresses } from './reach';
+import type { NextStartRoles } from './roles';
+import { whyValueUnknown } from './unset-variables';
+import {
+  findLoginOfUserWithPassword,
+  findWorkingRunningLogin,
+  loginThatRepairWouldSet,
+  type MasterLoginLink,
   type RequiredLogin,
-  runningLogin,
 } from './user-logins';
 
-export function loginProblems(context: CheckContext, roles: NextStartRoles | undefined): ComposeProblem[] {
+export function masterLoginProblems(
+  context: StartCheckContext,
+  roles: NextStartRoles | undefined,
+): ComposeProblem[] {
   const anyOtherNode = (member: ComposeMember) => context.data.find((one) => one !== member);
   // The nodes of a cluster may have different passwords. What counts is the other node of the shard.
   const upstreamOf = (member: ComposeMember) => context.upstreamOf(member);
@@ -33,7 +42,7 @@ export function loginProblems(context: CheckContext, roles: NextStartRoles | und
   const { links, master } = roles;
   const hasSentinels = context.shape === 'sentinel';
   const passwordMismatches =
-    hasSentinels && master && isServer(master) ? differentPasswordProblems(context, master) : [];
+    hasSentinels && master && isServerMember(master) ? differentPasswordProblems(context, master) : [];
   const problems = links.map(({ member, name, destination }) => {
     if (member.start.isSentinel) return loginProblem(context, member, name.split(' ')[2], master);
     if (member !== master) {
@@ -46,7 +55,7 @@ export function loginProblems(context: CheckContext, roles: NextStartRoles | und
     const isLoginLost =
       member.node?.evidence?.config?.masterLogin?.fingerprint &&
       !effectiveSetting(member.start, 'masterauth') &&
-      !context.wasAdvised(member, 'masterauth');
+      !context.wasSettingChangedOnAdvice(member, 'masterauth');
     const successor = context.data.find(
       (one) => one !== member && !passwordMismatches.some((problem) => problem.member === one),
     );
@@ -54,13 +63,19 @@ export function loginProblems(context: CheckContext, roles: NextStartRoles | und
       ? loginProblem(context, member, undefined, successor, true)
       : undefined;
   });
-  const openReplicaWarnings =
-    hasSentinels && !context.isLive && master && isServer(master) ? openReplicaProblems(context, master) : [];
-  return [...passwordMismatches, ...openReplicaWarnings, ...problems.filter((one) => one !== undefined)];
+  const passwordlessReplicaWarnings =
+    hasSentinels && !context.isLive && master && isServerMember(master)
+      ? passwordlessReplicaProblems(context, master)
+      : [];
+  return [
+    ...passwordMismatches,
+    ...passwordlessReplicaWarnings,
+    ...problems.filter((one) => one !== undefined),
+  ];
 }
 
 /** Sentinels have one password for a master and its replicas. Which one clients use is for the owner to say. */
-function differentPasswordProblems(context: CheckContext, master: ServerMember): ComposeProblem[] {
+function differentPasswordProblems(context: StartCheckContext, master: ServerMember): ComposeProblem[] {
   const masterPassword = effectiveSetting(master.start, 'requirepass');
   if (hasAclUsers(master) || masterPassword?.isKnown === false) return [];
   return checkEachMember(context.data, (member) => {
@@ -90,11 +105,11 @@ function differentPasswordProblems(context: CheckContext, master: ServerMember):
 }
 
 /** A server without a password rejects the login that the other nodes send to their master. */
-function openReplicaProblems(context: CheckContext, master: ServerMember): ComposeProblem[] {
+function passwordlessReplicaProblems(context: StartCheckContext, master: ServerMember): ComposeProblem[] {
   if (!effectiveSetting(master.start, 'requirepass')?.isKnown || hasAclUsers(master)) return [];
   const replicasWithoutPassword = context.data
     .filter((member) => !effectiveSetting(member.start, 'requirepass') && !hasAclUsers(member))
-    .filter((member) => settingText(member, 'replica-priority') !== '0');
+    .filter((member) => effectiveSettingText(member, 'replica-priority') !== '0');
   return checkEachMember(replicasWithoutPassword, (member) => ({
     rule: 'different-passwords',
     isUncertain: true,
@@ -110,17 +125,21 @@ function openReplicaProblems(context: CheckContext, master: ServerMember): Compo
 }
 
 /** Whether a node is logged in to its master right now with the password that its files have. */
-function isLoggedInAsWritten(context: CheckContext, link: LoginLink, password: string): boolean {
+function isLoggedInWithFilePassword(
+  context: StartCheckContext,
+  link: MasterLoginLink,
+  password: string,
+): boolean {
   const { member, masterName } = link;
   const { node } = member;
-  if (!node || workingAddresses(node).length === 0) return false;
+  if (!node || connectedPeerAddresses(node).length === 0) return false;
   const isLinked =
     node.answer.kind !== 'data' ||
     (node.answer.replication.role === 'replica' && node.answer.replication.link === 'up');
-  const isRepaired = context.wasRepaired(member, 'masterauth', `sentinel auth-pass ${masterName}`);
+  const isRepaired = context.wasSettingRepaired(member, 'masterauth', `sentinel auth-pass ${masterName}`);
   const config = node.evidence?.config;
   if (!isLinked || isRepaired) return false;
-  return config ? config.masterLogin?.fingerprint === context.live.fingerprint(password) : true;
+  return config ? config.masterLogin?.fingerprint === context.live.hashPassword(password) : true;
 }
 
 const LOGIN_FINDINGS = [
@@ -133,48 +152,54 @@ const LOGIN_FINDINGS = [
 ] as const;
 
 /** The login that a replica or sentinel has in its files, with the names of its two settings. */
-function loginInFiles({ member, masterName, to }: LoginLink) {
+function loginInFiles({ member, masterName, to }: MasterLoginLink) {
   const [userSettingName, passwordSettingName] =
     masterName === undefined
       ? ['masteruser', 'masterauth']
       : [`sentinel auth-user ${masterName}`, `sentinel auth-pass ${masterName}`];
-  const user = settingText(member, userSettingName);
+  const user = effectiveSettingText(member, userSettingName);
   const password = effectiveSetting(member.start, passwordSettingName);
-  const isByUser = hasAclUsers(to, user ?? member.node?.evidence?.config?.masterLogin?.user);
-  return { userName: userSettingName, passwordName: passwordSettingName, user, password, isByUser };
+  const isDecidedByAclUsers = hasAclUsers(to, user ?? member.node?.evidence?.config?.masterLogin?.user);
+  return {
+    userName: userSettingName,
+    passwordName: passwordSettingName,
+    user,
+    password,
+    isByUser: isDecidedByAclUsers,
+  };
 }
 
 /** Whether two passwords are one variable, so that they are equal whatever its value is. */
-const isSameVariable = (words: readonly Word[]): boolean =>
+const isSameVariable = (words: readonly TracedWord[]): boolean =>
   words.length === 2 &&
   words.every(
     ({ chars }) => chars.length === 1 && chars[0]?.unset && chars[0].unset === words[0]?.chars[0]?.unset,
   );
 
 /** The login that a node needs at `to`; undefined if it cannot be told or does not matter. Notes what was not checked. */
-function requiredLogin(context: CheckContext, link: LoginLink): RequiredLogin | undefined {
+function requiredLogin(context: StartCheckContext, link: MasterLoginLink): RequiredLogin | undefined {
   const { member, masterName, to } = link;
   const { user, password, isByUser } = loginInFiles(link);
-  const fileLogin = password && { user, fingerprint: context.live.fingerprint(password.text) };
+  const fileLogin = password && { user, fingerprint: context.live.hashPassword(password.text) };
   const passwordWithoutUser = user === undefined ? password?.values[0] : undefined;
   const neededLogin =
-    (isByUser ? runningLogin(context, link) : undefined) ??
-    loginOfRepair(context, link, fileLogin) ??
-    (passwordWithoutUser && loginOfPasswordOwner(link, passwordWithoutUser)) ??
+    (isByUser ? findWorkingRunningLogin(context, link) : undefined) ??
+    loginThatRepairWouldSet(context, link, fileLogin) ??
+    (passwordWithoutUser && findLoginOfUserWithPassword(link, passwordWithoutUser)) ??
     (isByUser
       ? undefined
       : { user: undefined, password: effectiveSetting(to.start, 'requirepass')?.values[0] });
   const words = [neededLogin?.password, password?.values[0]].flatMap((one) =>
     typeof one === 'object' ? one : [],
   );
-  if (!words.every(isKnownWord) && !isSameVariable(words))
-    context.unchecked.push(text('the password of {0} ({1})', serviceNameOf(member), whyUnknown(words)));
+  if (!words.every(isFullyKnownWord) && !isSameVariable(words))
+    context.unchecked.push(text('the password of {0} ({1})', serviceNameOf(member), whyValueUnknown(words)));
   if (!neededLogin && !context.isLive)
     context.unchecked.push(text('the login of {0} (ACL users decide)', serviceNameOf(member)));
-  if (!neededLogin && context.troublesOf(member).length > 0)
+  if (!neededLogin && context.seriousFindingsOf(member).length > 0)
     context.unchecked.push(text('the login of {0} (none is known to work)', serviceNameOf(member)));
   // A sentinel ignores that its password was not needed.
-  if (!neededLogin || !words.every(isKnownWord) || (!neededLogin.password && masterName !== undefined))
+  if (!neededLogin || !words.every(isFullyKnownWord) || (!neededLogin.password && masterName !== undefined))
     return undefined;
   return neededLogin;
 }
@@ -183,27 +208,27 @@ function requiredLogin(context: CheckContext, link: LoginLink): RequiredLogin | 
  * Whether a password in the files stays. One that may work stays unless the master confirms what we have read of it,
  * and one that works is never removed.
  */
-function keepsPassword(
-  context: CheckContext,
-  link: LoginLink,
+function shouldKeepFilePassword(
+  context: StartCheckContext,
+  link: MasterLoginLink,
   password: string,
   neededLogin: RequiredLogin,
 ): boolean {
-  const isConfirmed = accessOf(link.to) !== undefined;
-  const isPasswordWorking = isLoggedInAsWritten(context, link, password);
-  const mayNeedPassword = context.isLive && accessOf(link.to)?.unnamed !== 'open';
+  const isConfirmed = authRulesOf(link.to) !== undefined;
+  const isPasswordWorking = isLoggedInWithFilePassword(context, link, password);
+  const mayNeedPassword = context.isLive && authRulesOf(link.to)?.unnamed !== 'open';
   return neededLogin.password ? isPasswordWorking && !isConfirmed : isPasswordWorking || mayNeedPassword;
 }
 
 /** @param isAfterFailover whether the node is the master, which logs in only once it has become a replica */
 function loginProblem(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ServerMember,
   masterName: string | undefined,
   master: ComposeMember | undefined,
   isAfterFailover = false,
 ): ComposeProblem | undefined {
-  if (!master || !isServer(master) || master === member) return undefined;
+  if (!master || !isServerMember(master) || master === member) return undefined;
   const link = { member, masterName, to: master };
   const { userName, passwordName, user, password, isByUser } = loginInFiles(link);
   const neededLogin = requiredLogin(context, link);
@@ -211,7 +236,7 @@ function loginProblem(
   const isUserRight = (user ?? 'default') === (neededLogin.user ?? 'default');
   const isPasswordRight = neededLogin.password !== 'hidden' && neededLogin.password?.value === password?.text;
   if (isUserRight && isPasswordRight) return undefined;
-  if (password && keepsPassword(context, link, password.text, neededLogin)) {
+  if (password && shouldKeepFilePassword(context, link, password.text, neededLogin)) {
     context.unchecked.push(
       text(
         'whether {0} could log in (its password is not the one that its master seems to have)',
@@ -221,12 +246,12 @@ function loginProblem(
     return undefined;
   }
   const secret =
-    typeof neededLogin.password === 'object' ? context.secretFor(neededLogin.password) : undefined;
+    typeof neededLogin.password === 'object' ? context.toComposeSecret(neededLogin.password) : undefined;
   const mayLoseData =
     masterName === undefined &&
     context.shape !== 'cluster' &&
     member !== context.currentMaster &&
-    context.hasOwnData(member, master);
+    context.wouldLoseKeysAsReplica(member, master);
   // The owner may have meant the master to have that password.
   const isGuess = !neededLogin.password && !context.isLive;
   const canChange = neededLogin.password !== 'hidden' && !mayLoseData && !isGuess;
@@ -264,8 +289,8 @@ function loginProblem(
       ? [
           ...(isUserRight
             ? []
-            : [changeSetting(member, userName, neededLogin.user ? [neededLogin.user] : undefined)]),
-          ...(isPasswordRight ? [] : [changeSetting(member, passwordName, secret && [secret])]),
+            : [createSettingChange(member, userName, neededLogin.user ? [neededLogin.user] : undefined)]),
+          ...(isPasswordRight ? [] : [createSettingChange(member, passwordName, secret && [secret])]),
         ]
       : [],
     advice: mayLoseData
@@ -294,6 +319,6 @@ export function hasAclUsers(member: ServerMember, user?: string): boolean {
   const isImpliedByRequirepass = (rules: readonly string[]) =>
     rules[1] === 'default' &&
     rules.includes('on') &&
-    rules.includes('nopass') === (settingText(member, 'requirepass') === undefined);
-  return settingText(member, 'aclfile') !== undefined || !users.every(isImpliedByRequirepass);
+    rules.includes('nopass') === (effectiveSettingText(member, 'requirepass') === undefined);
+  return effectiveSettingText(member, 'aclfile') !== undefined || !users.every(isImpliedByRequirepass);
 }

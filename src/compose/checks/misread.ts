@@ -4,35 +4,42 @@
  */
 
 import { text } from '../../core/model/text';
-import { plainWord, wordOf } from '../../core/startup/traced';
-import { unknownText } from '../../core/startup/unknown-text';
-import { isUnchangedSinceStart } from '../changed-since';
+import { toTracedWord, toUntracedWord } from '../../core/startup/traced';
+import { unknownArbitraryText } from '../../core/startup/unknown-text';
+import { isMemberUnchangedSinceStart } from '../changed-since';
 import { resolveContainerPath } from '../read/container-files';
 import { type ComposeServerStart, effectiveSetting, type TracedDirective } from '../read/service-start';
-import { dataFolder } from '../saved-data';
-import { type ComposeMember, type ComposeSetup, isServer, type ServerMember, settingText } from '../setup';
-import { accessOf, type LiveState } from './check-context';
+import { serverDataFolder } from '../saved-data';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  effectiveSettingText,
+  isServerMember,
+  type ServerMember,
+} from '../setup';
+import { authRulesOf, type LiveTopologyState } from './check-context';
 import { hasAclUsers } from './logins';
 import { settingsDifferingFromFiles } from './settings';
 
 /** By node id, the settings that are not as we have read them. */
 export type MisreadSettings = ReadonlyMap<string, readonly string[]>;
 
-export function findMisreadSettings(setup: ComposeSetup, live: LiveState): MisreadSettings {
-  const misread = new Map<string, string[]>();
-  for (const member of setup.members.filter(isServer)) {
+export function findMisreadSettings(setup: ComposeSetup, live: LiveTopologyState): MisreadSettings {
+  const misreadByNodeId = new Map<string, string[]>();
+  for (const member of setup.members.filter(isServerMember)) {
     if (member.node?.answer.kind !== 'data') continue;
     const names = contradictedSettings(member, live);
-    if (names.length > 0 && isUnchangedSinceStart(member, setup)) misread.set(member.node.id, names);
+    if (names.length > 0 && isMemberUnchangedSinceStart(member, setup))
+      misreadByNodeId.set(member.node.id, names);
   }
-  return misread;
+  return misreadByNodeId;
 }
 
-function contradictedSettings(member: ServerMember, live: LiveState): string[] {
+function contradictedSettings(member: ServerMember, live: LiveTopologyState): string[] {
   const { node, start } = member;
   const { changedSinceStart, settings = {}, configFile } = node?.evidence ?? {};
   // No repair and no failover changes these settings.
-  if (hasOtherPassword(member, live)) return ['requirepass'];
+  if (runsWithOtherPassword(member, live)) return ['requirepass'];
   if (differsFromRunning(start, 'cluster-enabled', 'no', settings['cluster-enabled']))
     return ['cluster-enabled'];
   if (start.command && configFile && resolveContainerPath('/', configFile) !== start.file?.path)
@@ -40,14 +47,18 @@ function contradictedSettings(member: ServerMember, live: LiveState): string[] {
   // A restarted container may have loaded what its server had saved in a file that we see only as it was at first.
   const mayHaveSaved = start.file?.mount === undefined && configFile !== '';
   if (!node || !changedSinceStart || (mayHaveSaved && !live.runs.get(node.id)?.isFirstRun)) return [];
-  if (!changedSinceStart.role && hasOtherMaster(member)) return ['replicaof'];
+  if (!changedSinceStart.role && runsWithOtherMaster(member)) return ['replicaof'];
   if (changedSinceStart.settings) return [];
   if (start.command && differsFromRunning(start, 'port', '6379', settings.port)) return ['port'];
   if (differsFromRunning(start, 'appendonly', 'no', settings.appendonly)) return ['appendonly'];
-  if (settings.save && settingText(member, 'save') === '') return ['save'];
+  if (settings.save && effectiveSettingText(member, 'save') === '') return ['save'];
   const isFolderKnown = effectiveSetting(start, 'dir')?.isKnown ?? true;
-  if (isFolderKnown && settings.dir !== undefined && settings.dir !== dataFolder(member)) return ['dir'];
-  return [...(hasOtherLogin(member, live) ? ['masterauth'] : []), ...settingsDifferingFromFiles(member)];
+  if (isFolderKnown && settings.dir !== undefined && settings.dir !== serverDataFolder(member))
+    return ['dir'];
+  return [
+    ...(runsWithOtherMasterLogin(member, live) ? ['masterauth'] : []),
+    ...settingsDifferingFromFiles(member),
+  ];
 }
 
 /**
@@ -76,29 +87,32 @@ function differsFromRunning(
   return (setting?.text.toLowerCase() ?? fallback) !== runningValue;
 }
 
-function hasOtherPassword(member: ServerMember, { fingerprint }: LiveState): boolean {
-  const access = accessOf(member);
+function runsWithOtherPassword(member: ServerMember, { hashPassword }: LiveTopologyState): boolean {
+  const access = authRulesOf(member);
   const setting = effectiveSetting(member.start, 'requirepass');
   if (!access || hasAclUsers(member) || setting?.isKnown === false) return false;
   if (!setting) return access.unnamed !== 'open';
   if (access.unnamed !== 'password') return true;
-  const accepted = (access.passwords ?? []).filter(({ user }) => user === 'default');
-  const fileFingerprint = fingerprint(setting.text);
+  const acceptedPasswords = (access.passwords ?? []).filter(({ user }) => user === 'default');
+  const fileFingerprint = hashPassword(setting.text);
   return (
     fileFingerprint !== undefined &&
-    accepted.length > 0 &&
-    !accepted.some((one) => one.fingerprint === fileFingerprint)
+    acceptedPasswords.length > 0 &&
+    !acceptedPasswords.some((one) => one.fingerprint === fileFingerprint)
   );
 }
 
-function hasOtherLogin({ node, start }: ServerMember, { fingerprint }: LiveState): boolean {
+function runsWithOtherMasterLogin(
+  { node, start }: ServerMember,
+  { hashPassword }: LiveTopologyState,
+): boolean {
   const config = node?.evidence?.config;
   const setting = effectiveSetting(start, 'masterauth');
   if (!config || setting?.isKnown === false) return false;
-  return config.masterLogin?.fingerprint !== (setting && fingerprint(setting.text));
+  return config.masterLogin?.fingerprint !== (setting && hashPassword(setting.text));
 }
 
-function hasOtherMaster({ node, start }: ServerMember): boolean {
+function runsWithOtherMaster({ node, start }: ServerMember): boolean {
   const setting = effectiveSetting(start, 'replicaof');
   if (node?.answer.kind !== 'data' || node.answer.cluster || setting?.isKnown === false) return false;
   const { replication } = node.answer;
@@ -110,16 +124,19 @@ function hasOtherMaster({ node, start }: ServerMember): boolean {
 }
 
 /** Returns the setup with the misread settings marked as unknown. */
-export function withoutMisread(setup: ComposeSetup, misread: MisreadSettings): ComposeSetup {
-  if (misread.size === 0) return setup;
+export function withMisreadSettingsUnknown(
+  setup: ComposeSetup,
+  misreadSettings: MisreadSettings,
+): ComposeSetup {
+  if (misreadSettings.size === 0) return setup;
   const members = setup.members.map((member): ComposeMember => {
-    const names = misread.get(member.node?.id ?? '');
-    if (!names || !isServer(member)) return member;
+    const names = misreadSettings.get(member.node?.id ?? '');
+    if (!names || !isServerMember(member)) return member;
     if (names.some((name) => BASIC_SETTINGS.includes(name)))
       return { ...member, start: { kind: 'script', why: text('a script decides'), span: undefined } };
     const unknownDirectives = names.map(
       (name): TracedDirective => ({
-        words: [...name.split(' ').map(plainWord), wordOf(unknownText([]))],
+        words: [...name.split(' ').map(toUntracedWord), toTracedWord(unknownArbitraryText([]))],
         origin: { kind: 'image' },
       }),
     );

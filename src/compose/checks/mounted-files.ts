@@ -4,21 +4,21 @@ import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/dire
 import { text } from '../../core/model/text';
 import { onlyItem } from '../../core/model/util/collections';
 import { containerBaseName } from '../../core/startup/container';
-import { imageNamed } from '../../core/startup/images';
+import { findKnownImageByName } from '../../core/startup/images';
 import type { SourceSpan } from '../../core/startup/traced';
-import { rewriteChange, type ServiceChange } from '../change';
-import type { ProblemDetails } from '../problem';
+import { createRewriteChange, type ServiceChange } from '../change';
+import type { ComposeProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
 import type { ServiceMount } from '../read/model';
 import { emptySpanAfter } from '../read/text-edit';
-import { type ComposeMember, isServer, type ServerMember } from '../setup';
-import { type CheckContext, EXIT_FINDINGS } from './check-context';
+import { type ComposeMember, isServerMember, type ServerMember } from '../setup';
+import { SERVER_EXIT_RULES, type StartCheckContext } from './check-context';
 
-export function notInContainerProblem(
+export function fileNotInContainerProblem(
   member: ComposeMember,
   path: string,
   span: SourceSpan | undefined,
-): ProblemDetails {
+): ComposeProblemDetails {
   const mountedConfig = member.service.mounts.find(({ target }) => target.endsWith('.conf'));
   return {
     rule: 'missing-file',
@@ -27,16 +27,16 @@ export function notInContainerProblem(
     advice: mountedConfig
       ? text('A file is mounted at {0}.', mountedConfig.target)
       : text('Mount the file there.'),
-    causes: EXIT_FINDINGS,
+    causes: SERVER_EXIT_RULES,
   };
 }
 
 /** Docker makes an empty folder of whatever a bind mount names and the machine lacks. */
-export function missingFileProblem(
-  { setup }: CheckContext,
+export function missingMountSourceProblem(
+  { setup }: StartCheckContext,
   member: ComposeMember,
   path: string,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { machine, members, projects } = setup;
   const mount = serviceMountAt(member.service, path);
   if (mount?.kind !== 'bind' || !machine.relative) return undefined;
@@ -51,7 +51,7 @@ export function missingFileProblem(
   const sameNameFiles = (machine.filesNamed?.(containerBaseName(relative(folder, source))) ?? []).filter(
     (file) => !mountedSources.includes(file),
   );
-  const mayBeWritten = members.some(
+  const mayBeWrittenByDependency = members.some(
     (otherMember) =>
       otherMember.service.name !== member.service.name &&
       member.service.dependsOn.has(otherMember.service.name) &&
@@ -64,7 +64,7 @@ export function missingFileProblem(
           !relative(otherMount.source, source).startsWith('..'),
       ),
   );
-  if (mayBeWritten) return undefined;
+  if (mayBeWrittenByDependency) return undefined;
   // The files of one missing folder are one problem.
   const parent = machine.resolve(source, '..');
   const isOutside = relative(folder, source).startsWith('..');
@@ -85,25 +85,32 @@ export function missingFileProblem(
       sameNameFiles.length > 0
         ? text('A file of that name is {0}.', sameNameFiles.slice(0, 3).map(displayPath).join(', '))
         : text('Create the file, or correct the mount.'),
-    causes: [...EXIT_FINDINGS, 'unread-config'],
+    causes: [...SERVER_EXIT_RULES, 'unread-config'],
   };
 }
 
 function remountChanges(member: ComposeMember, { written }: ServiceMount, path: string): ServiceChange[] {
   const source = path.startsWith('../') ? path : `./${path}`;
   if (!written || /[$:]/.test(source)) return [];
-  return [rewriteChange(member, written.span, source, text('mount {0} instead', source))];
+  return [createRewriteChange(member, written.span, source, text('mount {0} instead', source))];
 }
 
 interface UnusedConfigFile {
   readonly mount: ServiceMount;
   readonly isForSentinel: boolean;
   /** Whether the file would make the server a replica, a sentinel or a cluster node. */
-  readonly givesRole: boolean;
+  readonly setsServerRole: boolean;
 }
 
-function unusedFileOf({ setup }: CheckContext, member: ComposeMember): UnusedConfigFile | undefined {
-  if (!isServer(member) || member.start.file || imageNamed(member.baseImage)?.family !== 'official')
+function findUnusedConfigFile(
+  { setup }: StartCheckContext,
+  member: ComposeMember,
+): UnusedConfigFile | undefined {
+  if (
+    !isServerMember(member) ||
+    member.start.file ||
+    findKnownImageByName(member.baseImage)?.family !== 'official'
+  )
     return undefined;
   const [mount, ...otherMounts] = member.service.mounts.filter(
     ({ kind, target }) => kind === 'bind' && target.endsWith('.conf'),
@@ -121,41 +128,46 @@ function unusedFileOf({ setup }: CheckContext, member: ComposeMember): UnusedCon
   return {
     mount,
     isForSentinel,
-    givesRole:
+    setsServerRole:
       !hasRole &&
       (isForSentinel || isReplica || lastDirectiveArgs('cluster-enabled', directives)?.[0] === 'yes'),
   };
 }
 
 /** The official images read no file unless the command names it. */
-export function unusedConfigProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
-  const unusedFile = unusedFileOf(context, member);
+export function unusedConfigProblem(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
+  const unusedFile = findUnusedConfigFile(context, member);
   // A project that works without its files may not work with them.
-  if (!unusedFile || !context.setup.members.some((one) => unusedFileOf(context, one)?.givesRole))
+  if (!unusedFile || !context.setup.members.some((one) => findUnusedConfigFile(context, one)?.setsServerRole))
     return undefined;
   const { service, start } = member;
   const { target, span } = unusedFile.mount;
   const [program] = start.command ?? [];
-  const server = program?.value ?? '';
+  const serverProgram = program?.value ?? '';
   const changes: ServiceChange[] = [];
   if (!service.command && !service.entrypoint) {
-    const value = [server, target, ...(unusedFile.isForSentinel ? ['--sentinel'] : [])];
+    const value = [serverProgram, target, ...(unusedFile.isForSentinel ? ['--sentinel'] : [])];
     changes.push({ kind: 'key', service, path: ['command'], value, replacesStart: true });
   } else if (
-    program?.outerSpan &&
-    !program.isItem &&
+    program?.spanWithQuotes &&
+    !program.isYamlListItem &&
     !unusedFile.isForSentinel &&
     /^[\w./-]+$/.test(target)
   ) {
     const description = text('give the server {0}', target);
-    changes.push(rewriteChange(member, emptySpanAfter(program.outerSpan), ` ${target}`, description));
+    changes.push(
+      createRewriteChange(member, emptySpanAfter(program.spanWithQuotes), ` ${target}`, description),
+    );
   }
   return {
     rule: 'unused-config',
-    isUncertain: !unusedFile.givesRole,
+    isUncertain: !unusedFile.setsServerRole,
     what: (names) => text('{0} would ignore {1}, because the command does not name that file', names, target),
     span,
     changes,
-    advice: text('Make the file the first argument of {0}.', server),
+    advice: text('Make the file the first argument of {0}.', serverProgram),
   };
 }

@@ -7,44 +7,45 @@
 import { type Text, text } from '../../core/model/text';
 import { isWithinPath } from '../../core/model/util/is-within-path';
 import { containerBaseName } from '../../core/startup/container';
-import { imageNamed } from '../../core/startup/images';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { findKnownImageByName } from '../../core/startup/images';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { bindSourceOf, resolveContainerPath, serviceMountAt } from '../read/container-files';
-import { dataFolder } from '../saved-data';
-import { isScaled, type ServerMember, settingText } from '../setup';
-import { type CheckContext, checkEachMember } from './check-context';
+import { serverDataFolder } from '../saved-data';
+import { effectiveSettingText, isServiceScaled, type ServerMember } from '../setup';
+import { checkEachMember, type StartCheckContext } from './check-context';
 
-export const permissionProblems = (context: CheckContext): ComposeProblem[] =>
+export const filePermissionProblems = (context: StartCheckContext): ComposeProblem[] =>
   checkEachMember(context.nodes, (member) => [
     member.start.isSentinel ? sentinelFolderProblem(context, member) : bitnamiFolderProblem(context, member),
     ...unownedFolderProblems(context, member),
   ]);
 
-const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
-  imageNamed(member.baseImage)?.product === 'redis' && context.supports(member, 'selectiveEntryPoint');
+const isRedis8OrLater = (context: StartCheckContext, member: ServerMember): boolean =>
+  findKnownImageByName(member.baseImage)?.product === 'redis' &&
+  context.supports(member, 'selectiveEntryPoint');
 
 /** Whether the official entry point gives up root for the server. Before Redis 8, it does not for `redis-sentinel`. */
-function dropsRoot(context: CheckContext, member: ServerMember): boolean {
+function entryPointDropsRoot(context: StartCheckContext, member: ServerMember): boolean {
   const { service, baseImage } = member;
-  if (imageNamed(baseImage)?.family !== 'official') return false;
+  if (findKnownImageByName(baseImage)?.family !== 'official') return false;
   if (service.entrypoint || service.build || service.resolvedValues.has('user')) return false;
-  const server = `${imageNamed(baseImage)?.product}-server`;
+  const server = `${findKnownImageByName(baseImage)?.product}-server`;
   const program = service.command?.[0]?.value ?? server;
   return (
     program === server ||
     /^(?:-.*|.*\.conf)$/.test(program) ||
-    (isRedis8(context, member) && /redis-(?:server|sentinel)$/.test(program))
+    (isRedis8OrLater(context, member) && /redis-(?:server|sentinel)$/.test(program))
   );
 }
 
 /** Whether a sentinel is left with a mounted file that it may not write. */
-export function mayBeDeniedWrite(context: CheckContext, member: ServerMember): boolean {
+export function mayBeDeniedConfigWrite(context: StartCheckContext, member: ServerMember): boolean {
   const { file, folder } = member.start;
   const { machine } = context.setup;
-  if (context.isLive || file?.mount?.kind !== 'bind' || !dropsRoot(context, member)) return false;
+  if (context.isLive || file?.mount?.kind !== 'bind' || !entryPointDropsRoot(context, member)) return false;
   const source = bindSourceOf(file.mount, file.path, machine);
-  if (machine.isOpenToAll?.(source) !== false) return false;
-  if (!isRedis8(context, member)) return !isWithinPath(file.path, folder);
+  if (machine.isWritableByImageUser?.(source) !== false) return false;
+  if (!isRedis8OrLater(context, member)) return !isWithinPath(file.path, folder);
   // The image's entry point takes ownership of the folder of a sentinel's file, unless that has other files.
   return file.mount.target === file.path
     ? ['/', '/etc'].includes(resolveContainerPath(file.path, '..'))
@@ -52,12 +53,12 @@ export function mayBeDeniedWrite(context: CheckContext, member: ServerMember): b
 }
 
 /** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
-function takesOwnershipOfWorkingFolder(context: CheckContext, member: ServerMember): boolean {
+function takesOwnershipOfWorkingFolder(context: StartCheckContext, member: ServerMember): boolean {
   const { service } = member;
   const { folder } = member.start;
   const { machine } = context.setup;
   const mount = serviceMountAt(service, folder);
-  if (mount?.kind !== 'bind' || !isRedis8(context, member)) return true;
+  if (mount?.kind !== 'bind' || !isRedis8OrLater(context, member)) return true;
   const mountedNames = service.mounts
     .filter(({ target }) => target !== folder && isWithinPath(target, folder))
     .map(({ target }) => containerBaseName(target));
@@ -67,14 +68,14 @@ function takesOwnershipOfWorkingFolder(context: CheckContext, member: ServerMemb
 }
 
 /** The entry point makes its user the owner of the working folder, but of no other. */
-function unownedFolderProblems(context: CheckContext, member: ServerMember): ProblemDetails[] {
+function unownedFolderProblems(context: StartCheckContext, member: ServerMember): ComposeProblemDetails[] {
   const { service, start } = member;
   const { machine } = context.setup;
-  if (!dropsRoot(context, member)) return [];
-  const logfile = settingText(member, 'logfile');
+  if (!entryPointDropsRoot(context, member)) return [];
+  const logfile = effectiveSettingText(member, 'logfile');
   const folders = [
-    ...(logfile ? [resolveContainerPath(dataFolder(member), `${logfile}/..`)] : []),
-    ...(start.isSentinel ? [] : [dataFolder(member)]),
+    ...(logfile ? [resolveContainerPath(serverDataFolder(member), `${logfile}/..`)] : []),
+    ...(start.isSentinel ? [] : [serverDataFolder(member)]),
   ];
   const mounts = folders.flatMap((folder) =>
     isWithinPath(folder, start.folder) && takesOwnershipOfWorkingFolder(context, member)
@@ -82,7 +83,7 @@ function unownedFolderProblems(context: CheckContext, member: ServerMember): Pro
       : (serviceMountAt(service, folder) ?? []),
   );
   return [...new Set(mounts)]
-    .filter(({ kind, source }) => kind === 'bind' && machine.isOpenToAll?.(source) === false)
+    .filter(({ kind, source }) => kind === 'bind' && machine.isWritableByImageUser?.(source) === false)
     .map((mount) => ({
       rule: 'file-permissions',
       setting: mount.target,
@@ -102,29 +103,34 @@ function unownedFolderProblems(context: CheckContext, member: ServerMember): Pro
     }));
 }
 
-export const describeUnwritableFile = (names: string): Text =>
+export const describeUnwritableMountedFile = (names: string): Text =>
   text('{0} would exit on Linux, where the image’s user may not write the mounted file', names);
 
-function sentinelFolderProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
+function sentinelFolderProblem(
+  context: StartCheckContext,
+  member: ServerMember,
+): ComposeProblemDetails | undefined {
   const { file, command } = member.start;
   const { machine } = context.setup;
-  if (!command || !file?.isSaved || file.mount?.kind !== 'bind') return undefined;
+  if (!command || !file?.keepsSavedState || file.mount?.kind !== 'bind') return undefined;
   const sourceFor = ({ start }: ServerMember) =>
     start.file?.mount && bindSourceOf(start.file.mount, start.file.path, machine);
   const source = sourceFor(member) ?? '';
   const isShared =
-    isScaled(member, context.setup) ||
+    isServiceScaled(member, context.setup) ||
     context.sentinels.some((one) => one !== member && sourceFor(one) === source);
-  const isDenied = mayBeDeniedWrite(context, member);
+  const isDenied = mayBeDeniedConfigWrite(context, member);
   if (!isShared && !isDenied) return undefined;
   // Servers that save their roles need sentinels that remember them too.
-  const mayCopy = !context.data.some((one) => one.start.file?.isSaved && !isUnwritable(context, one));
+  const mayCopy = !context.data.some(
+    (one) => one.start.file?.keepsSavedState && !isConfigFileUnwritable(context, one),
+  );
   return {
     rule: isDenied ? 'file-permissions' : 'shared-data',
     isUncertain: true,
     what: (names) =>
       isDenied
-        ? describeUnwritableFile(names)
+        ? describeUnwritableMountedFile(names)
         : text('{0} would save to the same file as other sentinels, and so get their id at a restart', names),
     span: file.mount.span,
     changes: mayCopy ? [{ kind: 'copyFile', service: member.service }] : [],
@@ -132,26 +138,28 @@ function sentinelFolderProblem(context: CheckContext, member: ServerMember): Pro
   };
 }
 
-const isUnwritable = (
-  { setup: { machine } }: CheckContext,
+const isConfigFileUnwritable = (
+  { setup: { machine } }: StartCheckContext,
   { start: { file, folder } }: ServerMember,
 ): boolean =>
   file?.mount?.kind === 'bind' &&
   !isWithinPath(file.path, folder) &&
-  machine.isOpenToAll?.(bindSourceOf(file.mount, file.path, machine)) === false;
+  machine.isWritableByImageUser?.(bindSourceOf(file.mount, file.path, machine)) === false;
 
 /** The official images make their user the owner of the data folder. Bitnami's never run as root. */
 function bitnamiFolderProblem(
-  { setup: { machine } }: CheckContext,
+  { setup: { machine } }: StartCheckContext,
   member: ServerMember,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { service, start } = member;
-  const folder = dataFolder(member);
+  const folder = serverDataFolder(member);
   const mount = serviceMountAt(service, folder);
-  const writesAtStart = ['appendonly', 'cluster-enabled'].some((name) => settingText(member, name) === 'yes');
+  const writesAtStart = ['appendonly', 'cluster-enabled'].some(
+    (name) => effectiveSettingText(member, name) === 'yes',
+  );
   if (!start.variables || mount?.kind !== 'bind' || service.resolvedValues.has('user') || !writesAtStart)
     return undefined;
-  if (machine.isOpenToAll?.(mount.source) !== false) return undefined;
+  if (machine.isWritableByImageUser?.(mount.source) !== false) return undefined;
   return {
     rule: 'file-permissions',
     what: (names) =>

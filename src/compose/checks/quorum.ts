@@ -3,17 +3,23 @@
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
 import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
-import { imageNamed } from '../../core/startup/images';
-import { isKnownWord } from '../../core/startup/unknown-text';
-import { changeSetting } from '../change';
+import { findKnownImageByName } from '../../core/startup/images';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
+import { createSettingChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
 import type { ComposeProblem } from '../problem';
 import { effectiveSetting } from '../read/service-start';
-import { type ComposeMember, type ComposeSetup, isServer, joinServiceNames, serviceNameOf } from '../setup';
-import type { CheckContext } from './check-context';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  isServerMember,
+  joinServiceNames,
+  serviceNameOf,
+} from '../setup';
+import type { StartCheckContext } from './check-context';
 import { isNamedLikeReplica } from './groups';
-import { type ConfiguredLink, configuredLinksIn } from './links';
-import { isOnHost } from './reach';
+import { type ConfiguredMasterLink, configuredMasterLinksIn } from './links';
+import { isOnHostNetwork } from './reach';
 
 /** Whether `--scale` can start several containers of the service. */
 const canBeScaled = ({ service }: ComposeMember): boolean =>
@@ -26,45 +32,48 @@ const canBeScaled = ({ service }: ComposeMember): boolean =>
  * Whether there may be a replica to promote. Libraries test discovery with sentinels that have none, and an obstacle to
  * a failover is no problem there.
  */
-export const mayFailOver = ({ data, setup }: CheckContext): boolean =>
+export const mayHaveReplicaToPromote = ({ data, setup }: StartCheckContext): boolean =>
   data.some(({ start }) => effectiveSetting(start, 'replicaof')) ||
   data.length > 1 ||
-  setup.members.some((one) => !isServer(one) && seemsToRunRedis(one) && isNamedLikeReplica(one));
+  setup.members.some((one) => !isServerMember(one) && seemsToRunRedis(one) && isNamedLikeReplica(one));
 
 const sentinelsIn = memoizeByObject(({ members }: ComposeSetup) =>
-  members.filter(isServer).filter(({ start }) => start.isSentinel),
+  members.filter(isServerMember).filter(({ start }) => start.isSentinel),
 );
 
-export function quorumProblems(context: CheckContext): ComposeProblem[] {
+export function quorumProblems(context: StartCheckContext): ComposeProblem[] {
   const { members } = context.setup;
   // If the sentinels are running, the live diagnosis reports a quorum that is too high, and its repair goes into the files.
-  if (context.isLive || !mayFailOver(context)) return [];
+  if (context.isLive || !mayHaveReplicaToPromote(context)) return [];
   const sentinels = sentinelsIn(context.setup);
-  const countFor = (name: string): number =>
+  const sentinelCountFor = (name: string): number =>
     sentinels.reduce(
       (sum, { start, service }) => sum + (effectiveSetting(start, name) ? service.scale : 0),
       0,
     );
-  const counts = new Map<string, number>();
-  const problems = configuredLinksIn(context)
+  const sentinelCounts = new Map<string, number>();
+  const problems = configuredMasterLinksIn(context)
     .filter(({ member, destination }) => member.start.isSentinel && destination?.kind !== 'outside')
-    .flatMap((link) => quorumTooHighProblem(context, link, getOrCreate(counts, link.name, countFor)) ?? []);
+    .flatMap(
+      (link) =>
+        quorumTooHighProblem(context, link, getOrCreate(sentinelCounts, link.name, sentinelCountFor)) ?? [],
+    );
   if (problems.length === 0) return [];
   // Any service whose start is unknown may be another sentinel, and so may one of another profile.
   const possibleSentinels = [
     ...members.filter(
       (one) =>
-        !isServer(one) &&
-        ((imageNamed(one.baseImage) && one.service.unsetVariables.length > 0) ||
+        !isServerMember(one) &&
+        ((findKnownImageByName(one.baseImage) && one.service.unsetVariables.length > 0) ||
           /sentinel/i.test(
             `${serviceNameOf(one)} ${one.baseImage} ${one.service.resolvedValues.get('command')}`,
           )),
     ),
     ...(context.setup.inactiveMembers ?? []).filter(
       (one) =>
-        isServer(one) &&
+        isServerMember(one) &&
         one.start.isSentinel &&
-        [...counts.keys()].some((name) => effectiveSetting(one.start, name)),
+        [...sentinelCounts.keys()].some((name) => effectiveSetting(one.start, name)),
     ),
   ];
   if (possibleSentinels.length === 0) return problems;
@@ -79,17 +88,17 @@ export function quorumProblems(context: CheckContext): ComposeProblem[] {
 }
 
 function quorumTooHighProblem(
-  context: CheckContext,
-  { member, name, written, destination }: ConfiguredLink,
+  context: StartCheckContext,
+  { member, name, written, destination }: ConfiguredMasterLink,
   sentinelCount: number,
 ): ComposeProblem | undefined {
   const [host, port, quorum] = written?.values ?? [];
-  if (!host || !port || !quorum || !isKnownWord(quorum) || !(Number(quorum.value) > sentinelCount))
+  if (!host || !port || !quorum || !isFullyKnownWord(quorum) || !(Number(quorum.value) > sentinelCount))
     return undefined;
   const isScalable = context.sentinels.length === 1 && canBeScaled(member);
   // Sentinels on other machines can find a master by the address of its machine.
-  const mayHaveOthers =
-    isOnHost(context, member) ||
+  const mayHaveSentinelsElsewhere =
+    isOnHostNetwork(context, member) ||
     (destination?.kind !== 'name' &&
       !destination?.member?.service.networks.some(({ address }) => address === host.value));
   const majority = String(majorityOf(sentinelCount));
@@ -101,13 +110,13 @@ function quorumTooHighProblem(
     value: scale,
   } as const;
   const lowerQuorumChanges =
-    mayHaveOthers || !isKnownWord(host) || !isKnownWord(port)
+    mayHaveSentinelsElsewhere || !isFullyKnownWord(host) || !isFullyKnownWord(port)
       ? []
-      : [changeSetting(member, name, [host.value, port.value, majority])];
+      : [createSettingChange(member, name, [host.value, port.value, majority])];
   return {
     rule: 'sentinel-quorum',
     setting: name,
-    isUncertain: isScalable || mayHaveOthers,
+    isUncertain: isScalable || mayHaveSentinelsElsewhere,
     what: (names) =>
       text(
         '{0} would never fail over, because the quorum is {1} and “up” starts only {2} sentinels',
@@ -116,8 +125,8 @@ function quorumTooHighProblem(
         sentinelCount,
       ),
     member,
-    span: quorum.outerSpan ?? written?.span,
-    changes: isScalable && !member.start.file?.isSaved ? [scaleChange] : lowerQuorumChanges,
+    span: quorum.spanWithQuotes ?? written?.span,
+    changes: isScalable && !member.start.file?.keepsSavedState ? [scaleChange] : lowerQuorumChanges,
     advice: text('Start more sentinels, or lower the quorum to {0}.', majority),
   };
 }

@@ -1,8 +1,8 @@
 /** Where an address in the user's files would lead after the next start. */
 
 import {
-  isBoundLocally,
-  isHostAlias,
+  isBoundToLoopbackOnly,
+  isDockerHostAlias,
   isIpAddress,
   isLocalhost,
   isPublicAddress,
@@ -11,22 +11,22 @@ import { isInSubnet } from '../../core/model/addresses/subnets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { findNodeAt } from '../../core/model/topology';
 import { memoizeByObject } from '../../core/model/util/collections';
-import { imageNamed } from '../../core/startup/images';
-import { allServices } from '../read/compare-readings';
+import { findKnownImageByName } from '../../core/startup/images';
+import { allServicesOfProject } from '../read/compare-readings';
 import { hasUnknownPart } from '../read/interpolate';
 import type { ComposeService, ServicePort } from '../read/model';
 import {
   type ComposeMember,
-  findMember,
+  composeNetworksIn,
+  effectiveSettingText,
+  findMemberOfService,
   indexMembersBy,
-  isServer,
-  networksIn,
+  isServerMember,
   type ServerMember,
-  settingText,
 } from '../setup';
-import type { CheckContext } from './check-context';
+import type { StartCheckContext } from './check-context';
 
-export type AddressTarget =
+export type AddressDestination =
   /** `assigned`: by an address that the engine chose, and may give to another container. */
   | { readonly kind: 'name' | 'fixed' | 'assigned'; readonly member: ComposeMember }
   /** The address names this service, but the two share no network. */
@@ -36,12 +36,12 @@ export type AddressTarget =
   /** The address is that of a service whose ports are not known, or may be one that a variable decides. */
   | { readonly kind: 'unknown'; readonly service: ComposeMember; readonly member?: undefined };
 
-export const listeningPortsOf = memoizeByObject(readPorts);
+export const listeningPortsOf = memoizeByObject(readListeningPorts);
 
-function readPorts(member: ComposeMember): number[] {
-  if (!isServer(member)) return member.node ? [member.node.port] : [];
-  const plainPort = settingText(member, 'port') ?? (member.start.isSentinel ? '26379' : '6379');
-  const ports = [plainPort, settingText(member, 'tls-port')].map(Number).filter((port) => port > 0);
+function readListeningPorts(member: ComposeMember): number[] {
+  if (!isServerMember(member)) return member.node ? [member.node.port] : [];
+  const plainPort = effectiveSettingText(member, 'port') ?? (member.start.isSentinel ? '26379' : '6379');
+  const ports = [plainPort, effectiveSettingText(member, 'tls-port')].map(Number).filter((port) => port > 0);
   // Bitnami's variables for TLS are not read.
   return member.node && (member.start.variables ? member.node.tls : ports.length === 0)
     ? [member.node.port]
@@ -55,22 +55,22 @@ export function mainPortOf(member: ComposeMember): number {
 }
 
 export const busPortOf = (member: ServerMember): number =>
-  Number(settingText(member, 'cluster-port')) || mainPortOf(member) + 10_000;
+  Number(effectiveSettingText(member, 'cluster-port')) || mainPortOf(member) + 10_000;
 
 /** The entries of `ports` that lead to a server, which may be those of the service whose network it shares. */
-export const mappedPorts = (context: CheckContext, member: ComposeMember): ServicePort[] =>
-  networkOwner(context, member.service).ports.filter(({ target }) =>
+export const portMappingsOf = (context: StartCheckContext, member: ComposeMember): ServicePort[] =>
+  networkOwnerServiceOf(context, member.service).ports.filter(({ target }) =>
     listeningPortsOf(member).includes(target),
   );
 
 /** The service whose networks a service uses. */
-export function networkOwner(
-  { setup }: Pick<CheckContext, 'setup'>,
+export function networkOwnerServiceOf(
+  { setup }: Pick<StartCheckContext, 'setup'>,
   service: ComposeService,
 ): ComposeService {
   const name = /^service:(.+)/.exec(service.networkMode)?.[1];
   if (name === undefined) return service;
-  return findMember(setup, { project: service.project, name })?.service ?? service;
+  return findMemberOfService(setup, { project: service.project, name })?.service ?? service;
 }
 
 const dnsNamesOf = (owner: ComposeService, { node }: ComposeMember): string[] => [
@@ -80,7 +80,7 @@ const dnsNamesOf = (owner: ComposeService, { node }: ComposeMember): string[] =>
 ];
 
 const membersByHost = indexMembersBy((member, setup) => {
-  const owner = networkOwner({ setup }, member.service);
+  const owner = networkOwnerServiceOf({ setup }, member.service);
   return [
     ...dnsNamesOf(owner, member).flatMap((name) => [
       name,
@@ -91,40 +91,52 @@ const membersByHost = indexMembersBy((member, setup) => {
   ].map((host) => host.toLowerCase());
 });
 
-const membersByNetworkOwner = indexMembersBy(({ service }, setup) => [networkOwner({ setup }, service).name]);
+const membersByNetworkOwner = indexMembersBy(({ service }, setup) => [
+  networkOwnerServiceOf({ setup }, service).name,
+]);
 
 /** The members that a name or an address may lead to. */
-const candidatesAt = (context: CheckContext, from: ComposeMember, host: string): readonly ComposeMember[] =>
-  networkOwner(context, from.service).links.has(host)
+const candidatesAt = (
+  context: StartCheckContext,
+  from: ComposeMember,
+  host: string,
+): readonly ComposeMember[] =>
+  networkOwnerServiceOf(context, from.service).links.has(host)
     ? context.setup.members
     : membersByHost(context.setup, host.toLowerCase());
 
-export const isOnHost = (context: Pick<CheckContext, 'setup'>, { service }: ComposeMember): boolean =>
-  networkOwner(context, service).networkMode === 'host';
+export const isOnHostNetwork = (
+  context: Pick<StartCheckContext, 'setup'>,
+  { service }: ComposeMember,
+): boolean => networkOwnerServiceOf(context, service).networkMode === 'host';
 
 /** The networks of `to` that `from` can use. The host reaches all of them. */
 export function sharedNetworks(
-  context: CheckContext,
+  context: StartCheckContext,
   from: ComposeMember,
   to: ComposeMember,
 ): ComposeService['networks'] {
-  const sourceNetworks = networkOwner(context, from.service).networks;
-  return networkOwner(context, to.service).networks.filter(
-    ({ name }) => isOnHost(context, from) || sourceNetworks.some((one) => one.name === name),
+  const sourceNetworks = networkOwnerServiceOf(context, from.service).networks;
+  return networkOwnerServiceOf(context, to.service).networks.filter(
+    ({ name }) => isOnHostNetwork(context, from) || sourceNetworks.some((one) => one.name === name),
   );
 }
 
-export const shareNoNetwork = (context: CheckContext, a: ComposeMember, b: ComposeMember): boolean =>
-  [a, b].every(({ service }) => networkOwner(context, service).networks.length > 0) &&
+export const membersShareNoNetwork = (
+  context: StartCheckContext,
+  a: ComposeMember,
+  b: ComposeMember,
+): boolean =>
+  [a, b].every(({ service }) => networkOwnerServiceOf(context, service).networks.length > 0) &&
   sharedNetworks(context, a, b).length === 0;
 
-export function resolveAddress(
-  context: CheckContext,
+export function resolveComposeAddress(
+  context: StartCheckContext,
   from: ComposeMember,
   writtenHost: string,
   port: number,
-): AddressTarget {
-  const ownerOf = (member: ComposeMember) => networkOwner(context, member.service);
+): AddressDestination {
+  const ownerOf = (member: ComposeMember) => networkOwnerServiceOf(context, member.service);
   const extraHost = ownerOf(from).extraHosts.get(writtenHost);
   const host = extraHost === 'host-gateway' ? 'host.docker.internal' : (extraHost ?? writtenHost);
   const listensOnPort = (one: ComposeMember): boolean => listeningPortsOf(one).includes(port);
@@ -134,24 +146,27 @@ export function resolveAddress(
   const firstMatch = (
     kind: 'name' | 'fixed' | 'assigned',
     test: (member: ComposeMember) => unknown,
-  ): AddressTarget | undefined => {
+  ): AddressDestination | undefined => {
     const matches = candidates.filter(listensOnPort).filter(test);
-    const member = matches.find((one) => one.node && !shareNoNetwork(context, from, one)) ?? matches[0];
-    return member && { kind: shareNoNetwork(context, from, member) ? 'apart' : kind, member };
+    const member =
+      matches.find((one) => one.node && !membersShareNoNetwork(context, from, one)) ?? matches[0];
+    return member && { kind: membersShareNoNetwork(context, from, member) ? 'apart' : kind, member };
   };
-  const resolveOnHost = (): AddressTarget => {
+  const resolveOnHost = (): AddressDestination => {
     const publishingMember = context.setup.members.find((one) =>
-      mappedPorts(context, one).some(
+      portMappingsOf(context, one).some(
         ({ hostIp, published }) =>
-          published === port && (isOnHost(context, from) || !isBoundLocally([hostIp]) || isHostAlias(host)),
+          published === port &&
+          (isOnHostNetwork(context, from) || !isBoundToLoopbackOnly([hostIp]) || isDockerHostAlias(host)),
       ),
     );
     const member =
-      context.setup.members.find((one) => listensOnPort(one) && isOnHost(context, one)) ?? publishingMember;
+      context.setup.members.find((one) => listensOnPort(one) && isOnHostNetwork(context, one)) ??
+      publishingMember;
     return member ? { kind: 'fixed', member } : { kind: 'outside' };
   };
   if (isLocalhost(host)) {
-    if (isOnHost(context, from)) return resolveOnHost();
+    if (isOnHostNetwork(context, from)) return resolveOnHost();
     const sharesNetworkStack = (one: ComposeMember): boolean => ownerOf(one) === ownerOf(from);
     const unreadMember = candidates.find(
       (one) =>
@@ -159,44 +174,47 @@ export function resolveAddress(
         !context.isLive &&
         one.start.kind === 'script' &&
         sharesNetworkStack(one) &&
-        (hasUnknownPart(one.baseImage) || imageNamed(one.baseImage)),
+        (hasUnknownPart(one.baseImage) || findKnownImageByName(one.baseImage)),
     );
     return (
       firstMatch('fixed', sharesNetworkStack) ??
       (unreadMember ? { kind: 'unknown', service: unreadMember } : { kind: 'nowhere' })
     );
   }
-  const isAlias = isHostAlias(host) && (extraHost !== undefined || context.live.hasHostAlias);
-  if (isAlias || hostAddressesOf(context).includes(host)) return resolveOnHost();
+  const isDefinedHostAlias =
+    isDockerHostAlias(host) && (extraHost !== undefined || context.live.hasDockerHostAlias);
+  if (isDefinedHostAlias || hostAddressesOf(context).includes(host)) return resolveOnHost();
   const match = isIpAddress(host)
     ? (firstMatch('fixed', (one) => ownerOf(one).networks.some(({ address }) => address === host)) ??
       firstMatch('assigned', ({ node }) =>
         node?.evidence?.container?.networks.some(({ address }) => address === host),
       ))
-    : firstMatch('name', (one) => isKnownByName(context, from, host, one));
+    : firstMatch('name', (one) => resolvesNameToMember(context, from, host, one));
   if (match) return match;
   // Whatever else works now, such as a link or a name of the host, is taken to go on working.
   const member = context.memberOf(nodeAtWorkingAddress(context, host, port));
   const isInternal = [...context.live.networks.values()].some(({ subnet }) => isInSubnet(host, subnet));
   if (member && !isInternal) return { kind: 'fixed', member };
   const service = findServiceByHost(context, from, host);
-  if (service && !isServer(service) && !service.node) return { kind: 'unknown', service };
+  if (service && !isServerMember(service) && !service.node) return { kind: 'unknown', service };
   const possibleMember = service
     ? undefined
-    : context.setup.members.find((one) => mayOwnHost(one.service, host, context));
+    : context.setup.members.find((one) => mayGetHostFromUnsetVariable(one.service, host, context));
   if (possibleMember) return { kind: 'unknown', service: possibleMember };
-  const mayBeOutside = isIpAddress(host) ? isPublicAddress(host) : host.includes('.') && !isHostAlias(host);
+  const mayBeOutside = isIpAddress(host)
+    ? isPublicAddress(host)
+    : host.includes('.') && !isDockerHostAlias(host);
   return { kind: mayBeOutside ? 'outside' : 'nowhere' };
 }
 
 /** Whether a variable that is not set may give a service a name or an address, or its network a gateway. */
-function mayOwnHost(
+function mayGetHostFromUnsetVariable(
   { unsetVariables, hostnames, networks }: ComposeService,
   host: string,
-  { setup }: CheckContext,
+  { setup }: StartCheckContext,
 ): boolean {
   if (unsetVariables.length === 0) return false;
-  const networkValues = networksIn(setup).flatMap(({ subnet, gateway }) => [subnet, gateway]);
+  const networkValues = composeNetworksIn(setup).flatMap(({ subnet, gateway }) => [subnet, gateway]);
   if (isIpAddress(host))
     return [...networks.map(({ address }) => address), ...networkValues].some(hasUnknownPart);
   return [...hostnames, ...networks.flatMap(({ aliases }) => aliases)].filter(hasUnknownPart).some((name) =>
@@ -208,9 +226,9 @@ function mayOwnHost(
 }
 
 /** The addresses at which a container finds the machine. */
-function hostAddressesOf({ live, setup, isLive }: CheckContext): string[] {
-  const declaredGateways = networksIn(setup).flatMap(
-    ({ subnet, gateway }) => gateway ?? (subnet ? firstAddress(subnet) : []),
+function hostAddressesOf({ live, setup, isLive }: StartCheckContext): string[] {
+  const declaredGateways = composeNetworksIn(setup).flatMap(
+    ({ subnet, gateway }) => gateway ?? (subnet ? firstAddressOfSubnet(subnet) : []),
   );
   return [
     ...[...live.networks.values()].map(({ gateway }) => gateway),
@@ -221,24 +239,25 @@ function hostAddressesOf({ live, setup, isLive }: CheckContext): string[] {
 
 const DEFAULT_BRIDGE_GATEWAY = '172.17.0.1';
 
-const firstAddress = (subnet: string): string =>
+const firstAddressOfSubnet = (subnet: string): string =>
   subnet.replace(/(\d+)\/\d+$/, (_, last: string) => String(Number(last) + 1));
 
 /** The service that has a name or a fixed address, on whichever port. */
 export const findServiceByHost = (
-  context: CheckContext,
+  context: StartCheckContext,
   from: ComposeMember,
   host: string,
 ): ComposeMember | undefined =>
   candidatesAt(context, from, host).find((one) =>
     isIpAddress(host)
       ? one.service.networks.some(({ address }) => address === host)
-      : one.service === networkOwner(context, one.service) && isKnownByName(context, from, host, one),
+      : one.service === networkOwnerServiceOf(context, one.service) &&
+        resolvesNameToMember(context, from, host, one),
   );
 
 /** Whether the files alone show where a host name leads, whichever machine runs them. */
-export function isDecidedByFiles(context: CheckContext, from: ComposeMember, host: string): boolean {
-  if (isLocalhost(host)) return !isOnHost(context, from);
+export function isHostDecidedByFiles(context: StartCheckContext, from: ComposeMember, host: string): boolean {
+  if (isLocalhost(host)) return !isOnHostNetwork(context, from);
   if (findServiceByHost(context, from, host) || /^\$|[<>{}]/.test(host)) return true;
   // The names of containers depend on the project's name, and on the version of Compose.
   const isContainerName = context.setup.members.some(
@@ -249,9 +268,9 @@ export function isDecidedByFiles(context: CheckContext, from: ComposeMember, hos
 }
 
 /** Whether a host name is one that only Docker could resolve, and that nothing in these projects has. */
-export function isUnresolvableHost({ setup, runningNodes }: CheckContext, host: string): boolean {
+export function isUnresolvableHost({ setup, runningNodes }: StartCheckContext, host: string): boolean {
   if (!/^[a-z][\w-]+$/i.test(host) || isLocalhost(host)) return false;
-  const services = setup.projects.flatMap(allServices);
+  const services = setup.projects.flatMap(allServicesOfProject);
   const mayDefineHost = ({
     hostnames,
     networks,
@@ -262,7 +281,7 @@ export function isUnresolvableHost({ setup, runningNodes }: CheckContext, host: 
     [...hostnames, ...networks.flatMap(({ aliases }) => aliases), ...extraHosts.keys()].includes(host) ||
     networkMode === 'host' ||
     ['links', 'external_links'].some((key) => resolvedValues.get(key)?.includes(host));
-  const hasExternalNetwork = networksIn(setup).some(({ isExternal }) => isExternal);
+  const hasExternalNetwork = composeNetworksIn(setup).some(({ isExternal }) => isExternal);
   return (
     !hasExternalNetwork &&
     !services.some(mayDefineHost) &&
@@ -271,14 +290,14 @@ export function isUnresolvableHost({ setup, runningNodes }: CheckContext, host: 
 }
 
 /** Whether one service knows another by a name. The engine ignores the case of names. */
-function isKnownByName(
-  context: CheckContext,
+function resolvesNameToMember(
+  context: StartCheckContext,
   from: ComposeMember,
   host: string,
   member: ComposeMember,
 ): boolean {
-  const caller = networkOwner(context, from.service);
-  const service = networkOwner(context, member.service);
+  const caller = networkOwnerServiceOf(context, from.service);
+  const service = networkOwnerServiceOf(context, member.service);
   if (caller.links.get(host) === service.name) return true;
   if (caller.networks.length === 0 || service.networks.length === 0) return false;
   const lowerCaseHost = host.toLowerCase();
@@ -290,7 +309,7 @@ function isKnownByName(
 }
 
 /** The addresses by which a node is connected to its master, or to the other nodes of its cluster. */
-export function workingAddresses({
+export function connectedPeerAddresses({
   answer,
 }: NodeSnapshot): { readonly host: string; readonly port: number }[] {
   if (answer.kind === 'sentinel')
@@ -309,12 +328,12 @@ export function workingAddresses({
 }
 
 function nodeAtWorkingAddress(
-  { live: { topology } }: CheckContext,
+  { live: { topology } }: StartCheckContext,
   host: string,
   port: number,
 ): NodeSnapshot | undefined {
   const isUsed = topology?.nodes
-    .flatMap(workingAddresses)
+    .flatMap(connectedPeerAddresses)
     .some((one) => one.host === host && one.port === port);
   return topology && isUsed ? findNodeAt(topology, host, port) : undefined;
 }

@@ -2,31 +2,31 @@
 
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { mostCommon, onlyItem } from '../../core/model/util/collections';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
-import { dataFolder, keepsData, lacksAof } from '../saved-data';
-import { type ComposeMember, isServer, joinServiceNames, serviceNameOf } from '../setup';
-import { asProblems, type CheckContext } from './check-context';
-import { linkProblems, masterlessLinkProblem } from './link-problems';
-import { type ConfiguredLink, configuredLinksIn } from './links';
+import { lacksConfiguredAofFile, nextContainerKeepsKeys, serverDataFolder } from '../saved-data';
+import { type ComposeMember, isServerMember, joinServiceNames, serviceNameOf } from '../setup';
+import { type StartCheckContext, toMemberProblems } from './check-context';
+import { masterLinkProblems, masterlessLinkProblem } from './link-problems';
+import { type ConfiguredMasterLink, configuredMasterLinksIn } from './links';
 
 export interface NextStartRoles {
-  readonly links: readonly ConfiguredLink[];
+  readonly links: readonly ConfiguredMasterLink[];
   /** The node that would be master at the next start, with the files as they are. */
   readonly predictedMaster: ComposeMember | undefined;
   /** The node that should be master. */
   readonly master: ComposeMember | undefined;
 }
 
-export function predictRoles(context: CheckContext): NextStartRoles {
-  const links = configuredLinksIn(context);
+export function predictRoles(context: StartCheckContext): NextStartRoles {
+  const links = configuredMasterLinksIn(context);
   const { currentMaster } = context;
   if (!context.isLive) return { links, predictedMaster: context.group.master, master: context.group.master };
   // A server that a script starts is taken to keep its role.
   const startsAsMaster = (member: ComposeMember): boolean =>
-    isServer(member)
+    isServerMember(member)
       ? !member.start.isSentinel && !effectiveSetting(member.start, 'replicaof')
       : member === currentMaster;
   const linkedMasters = links.flatMap(({ destination }) => destination?.member ?? []).filter(startsAsMaster);
@@ -36,41 +36,49 @@ export function predictRoles(context: CheckContext): NextStartRoles {
     (currentMaster && startsAsMaster(currentMaster) ? currentMaster : onlyItem(masters));
   if (!currentMaster || !predictedMaster)
     return { links, predictedMaster, master: currentMaster ?? predictedMaster };
-  const isRemembered = links.some(
-    ({ member, destination }) => member.start.file?.isSaved && destination?.member === currentMaster,
+  const isCurrentMasterSavedInFiles = links.some(
+    ({ member, destination }) => member.start.file?.keepsSavedState && destination?.member === currentMaster,
   );
-  const savesData =
-    isServer(currentMaster) && keepsData(currentMaster) && isOutdated(context, predictedMaster);
+  const onlyCurrentMasterKeepsData =
+    isServerMember(currentMaster) &&
+    nextContainerKeepsKeys(currentMaster) &&
+    wouldStartWithOutdatedData(context, predictedMaster);
   return {
     links,
     predictedMaster,
-    master: startsAsMaster(currentMaster) || isRemembered || savesData ? currentMaster : predictedMaster,
+    master:
+      startsAsMaster(currentMaster) || isCurrentMasterSavedInFiles || onlyCurrentMasterKeepsData
+        ? currentMaster
+        : predictedMaster,
   };
 }
 
 /** Whether a node would start without keys that the present master has. */
-function isOutdated(context: CheckContext, member: ComposeMember): boolean {
+function wouldStartWithOutdatedData(context: StartCheckContext, member: ComposeMember): boolean {
   const hasKeys = context.currentMaster?.node !== undefined && keyCountOf(context.currentMaster.node) > 0;
-  return hasKeys && !(context.isInSync(member) && isServer(member) && keepsData(member));
+  return hasKeys && !(context.isInSync(member) && isServerMember(member) && nextContainerKeepsKeys(member));
 }
 
-export function roleProblems(context: CheckContext, roles: NextStartRoles): ComposeProblem[] {
+export function roleProblems(context: StartCheckContext, roles: NextStartRoles): ComposeProblem[] {
   const { links, predictedMaster, master } = roles;
   if (!master)
     return context.isLive
       ? []
-      : links.flatMap((link) => asProblems(link.member, masterlessLinkProblem(context, link)));
-  const problems = linkProblems(context, master);
+      : links.flatMap((link) => toMemberProblems(link.member, masterlessLinkProblem(context, link)));
+  const problems = masterLinkProblems(context, master);
   if (!predictedMaster || predictedMaster === master)
-    return [...problems, ...asProblems(master, emptyStartProblem(context, master))];
+    return [...problems, ...toMemberProblems(master, masterStartsEmptyProblem(context, master))];
   // Swapping roles means removing `replicaof` from one service and adding it to another. Doing only one of these would
   // leave two masters or none, so every node has to be editable (see `cannotEditAll`).
-  const losesData = isOutdated(context, predictedMaster) && isServer(master) && keepsData(master);
+  const losesData =
+    wouldStartWithOutdatedData(context, predictedMaster) &&
+    isServerMember(master) &&
+    nextContainerKeepsKeys(master);
   const hasUnreadNode = context.runningNodes.some(
     ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),
   );
   const cannotEditAll = hasUnreadNode || problems.some(({ changes }) => changes.length === 0);
-  return asProblems(predictedMaster, {
+  return toMemberProblems(predictedMaster, {
     rule: losesData ? 'data-loss' : 'conflicting-master',
     setting: serviceNameOf(master),
     what: (names) =>
@@ -99,17 +107,24 @@ const failBackAdvice = (master: ComposeMember): Text =>
   text(
     'Before you stop the project, make {0} a replica of the present master, and then use {1} to make it master again.',
     serviceNameOf(master),
-    userAction('failover'),
+    userActionTitle('failover'),
   );
 
 /** A master that starts empty empties its replicas. */
-function emptyStartProblem(context: CheckContext, master: ComposeMember): ProblemDetails | undefined {
+function masterStartsEmptyProblem(
+  context: StartCheckContext,
+  master: ComposeMember,
+): ComposeProblemDetails | undefined {
   const replicasWithData = context.data.filter(
-    (one) => one !== master && keepsData(one) && (!context.isLive || (one.node && keyCountOf(one.node) > 0)),
+    (one) =>
+      one !== master &&
+      nextContainerKeepsKeys(one) &&
+      (!context.isLive || (one.node && keyCountOf(one.node) > 0)),
   );
-  if (!isServer(master) || replicasWithData.length === 0 || lacksAof(master)) return undefined;
+  if (!isServerMember(master) || replicasWithData.length === 0 || lacksConfiguredAofFile(master))
+    return undefined;
   const isBehind = context.currentMaster !== undefined && !context.isInSync(master);
-  if (keepsData(master) && !isBehind) return undefined;
+  if (nextContainerKeepsKeys(master) && !isBehind) return undefined;
   return {
     rule: 'data-loss',
     setting: joinServiceNames(replicasWithData),
@@ -117,14 +132,14 @@ function emptyStartProblem(context: CheckContext, master: ComposeMember): Proble
     what: (names) => describeOutdatedMaster(names, replicasWithData),
     losesData: true,
     advice: !context.isLive
-      ? text('Let {0} save its data to a volume at {1}.', serviceNameOf(master), dataFolder(master))
-      : keepsData(master)
+      ? text('Let {0} save its data to a volume at {1}.', serviceNameOf(master), serverDataFolder(master))
+      : nextContainerKeepsKeys(master)
         ? failBackAdvice(master)
         : text(
             'Use {0} first. Then let {1} save its data to a volume at {2}, and restore the backup.',
-            userAction('backUp'),
+            userActionTitle('backUp'),
             serviceNameOf(master),
-            dataFolder(master),
+            serverDataFolder(master),
           ),
   };
 }

@@ -6,29 +6,30 @@
 import {
   isModuleSetting,
   KNOWN_SETTINGS,
-  MANY_VALUES,
   NEWEST_KNOWN_VERSIONS,
-  valuesOfLaterReleases,
+  OPEN_ENDED_VALUE_COUNT,
+  settingValuesOfLaterReleases,
 } from '../../core/model/config/known-settings';
-import { supports } from '../../core/model/images/server-capabilities';
-import { isVersionAtLeast, parseRelease, versionInTag } from '../../core/model/images/server-version';
+import { serverSupports } from '../../core/model/images/server-capabilities';
+import { isVersionAtLeast, parseRelease, versionInImageTag } from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
-import { spanOf } from '../../core/startup/traced';
+import { sourceSpanOf } from '../../core/startup/traced';
 import { BUS_PROTECTION_DIRECTIVE } from '../../topologies/server-config/cluster-bus';
 import type { ServiceChange } from '../change';
-import type { ProblemDetails } from '../problem';
-import { directivesNamed, settingName, type TracedDirective } from '../read/service-start';
+import type { ComposeProblemDetails } from '../problem';
+import { directivesNamed, settingNameOfDirective, type TracedDirective } from '../read/service-start';
 import { closestKnownSetting, splitDirective } from '../setting-spelling';
 import type { ServerMember } from '../setup';
-import { EXIT_FINDINGS } from './check-context';
+import { SERVER_EXIT_RULES } from './check-context';
 
 /** The table begins with Redis 6.2. Older servers have other names, and take any text for some numbers. */
-const isOlderThanTable = ({ baseImage }: ServerMember): boolean => (versionInTag(baseImage)?.major ?? 6) < 6;
+const isOlderThanKnownSettings = ({ baseImage }: ServerMember): boolean =>
+  (versionInImageTag(baseImage)?.major ?? 6) < 6;
 
 /** The last version that the table covers, such as `Redis 8.8`, if the image may be newer than that. */
-function tableEndIfImageNewer({ baseImage }: ServerMember): string | undefined {
-  const version = versionInTag(baseImage);
+function lastKnownVersionIfImageNewer({ baseImage }: ServerMember): string | undefined {
+  const version = versionInImageTag(baseImage);
   const product = version?.product ?? (/valkey[^/]*$/.test(baseImage) ? 'valkey' : 'redis');
   const [major, minor] = NEWEST_KNOWN_VERSIONS[product];
   if (version && !isVersionAtLeast(version, major, minor + 1)) return undefined;
@@ -40,52 +41,61 @@ export const invalidSettingProblem = (
   why: Text,
   advice: Text | undefined,
   changes: readonly ServiceChange[] = [],
-): ProblemDetails => ({
+): ComposeProblemDetails => ({
   rule: 'invalid-setting',
   // A line with too few or too many values may have a password where a name belongs.
-  setting: line && (/pass/.test(splitDirective(line).name) ? splitDirective(line).name : settingName(line)),
+  setting:
+    line &&
+    (/pass/.test(splitDirective(line).name) ? splitDirective(line).name : settingNameOfDirective(line)),
   what: (names) => text('{0} would exit, because {1}', names, why),
-  span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
+  span:
+    line && sourceSpanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
   changes,
   advice,
-  causes: EXIT_FINDINGS,
+  causes: SERVER_EXIT_RULES,
 });
 
-const describePossibleExit = (names: string, why: Text, tableEnd: string): Text =>
+const describePossibleExit = (names: string, why: Text, lastKnownVersion: string): Text =>
   text(
     '{0} may exit, because {1}. Settings are known only up to {2}, and the image may be newer',
     names,
     why,
-    tableEnd,
+    lastKnownVersion,
   );
 
 /** Undefined if some version takes these values, or if the name is unknown. */
-export function wrongValuesProblem(member: ServerMember, line: TracedDirective): ProblemDetails | undefined {
+export function wrongSettingValuesProblem(
+  member: ServerMember,
+  line: TracedDirective,
+): ComposeProblemDetails | undefined {
   const { name, values } = splitDirective(line);
   const { counts, words: listedWords, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
   const allowedWords = listedWords && [
     ...listedWords,
-    ...valuesOfLaterReleases(name, versionInTag(member.baseImage)),
+    ...settingValuesOfLaterReleases(name, versionInImageTag(member.baseImage)),
   ];
-  const tableEnd = tableEndIfImageNewer(member);
+  const lastKnownVersion = lastKnownVersionIfImageNewer(member);
   const [first = ''] = values;
   // Since Redis 7, several values may be quoted as one.
   const isQuoted =
     values.length === 1 && first.includes(' ') && counts?.join() !== '1' && !name.includes(' ');
   if (!counts || isQuoted) return undefined;
   /** A server after the end of the table, which the image may have, could take the values. */
-  const invalidUnlessNewer = (why: Text, advice: Text): ProblemDetails => ({
+  const invalidUnlessNewer = (why: Text, advice: Text): ComposeProblemDetails => ({
     ...invalidSettingProblem(line, why, advice),
-    ...(tableEnd && { isUncertain: true, what: (names) => describePossibleExit(names, why, tableEnd) }),
+    ...(lastKnownVersion && {
+      isUncertain: true,
+      what: (names) => describePossibleExit(names, why, lastKnownVersion),
+    }),
   });
-  if (values.length > Math.max(...counts) && !counts.includes(MANY_VALUES))
+  if (values.length > Math.max(...counts) && !counts.includes(OPEN_ENDED_VALUE_COUNT))
     return invalidUnlessNewer(
       text('“{0}” has too many values', name),
       text('Put each setting on a line of its own, and quote a value that has spaces.'),
     );
   // The checks of links report a master's missing address, with the one that is meant.
-  const isLink = /^(?:replicaof|slaveof|sentinel monitor)$/.test(name);
-  if (values.length < Math.min(...counts) && !isLink) {
+  const isMasterLinkSetting = /^(?:replicaof|slaveof|sentinel monitor)$/.test(name);
+  if (values.length < Math.min(...counts) && !isMasterLinkSetting) {
     const why = text('“{0}” has too few values', name);
     const advice =
       name.includes(' ') && Math.min(...counts) > 1
@@ -93,7 +103,7 @@ export function wrongValuesProblem(member: ServerMember, line: TracedDirective):
         : text('Give the option a value. A variable may be empty.');
     return values.length > 0 ? invalidUnlessNewer(why, advice) : invalidSettingProblem(line, why, advice);
   }
-  if (isOlderThanTable(member)) return undefined;
+  if (isOlderThanKnownSettings(member)) return undefined;
   const why = text('“{0}” does not take this value', name);
   if (allowedWords && !allowedWords.some((word) => word.toLowerCase() === first.toLowerCase()))
     return invalidUnlessNewer(why, text('Use one of these: {0}.', allowedWords.join(', ')));
@@ -131,17 +141,20 @@ const SPECIAL_VALUE_CHECKS: Readonly<
   // Before Redis 7, a server skips such a line.
   save: (values, { baseImage }) =>
     values.join('') !== '' &&
-    supports(versionInTag(baseImage), 'strictSaveDirective') &&
+    serverSupports(versionInImageTag(baseImage), 'strictSaveDirective') &&
     (values.length % 2 === 1 || values.some((one) => !/^\d+$/.test(one)))
       ? text('Give pairs of seconds and changes, as in “save 900 1”.')
       : undefined,
 };
 
 /** A warning, because an image of that tag may have been built with more. */
-export function newerSettingProblem(member: ServerMember, line: TracedDirective): ProblemDetails | undefined {
+export function settingNewerThanImageProblem(
+  member: ServerMember,
+  line: TracedDirective,
+): ComposeProblemDetails | undefined {
   const { name } = splitDirective(line);
   const { major = 0, minor = 0 } = parseRelease(KNOWN_SETTINGS.get(name)?.after ?? '') ?? {};
-  const version = versionInTag(member.baseImage);
+  const version = versionInImageTag(member.baseImage);
   if (version?.product !== 'redis' || isVersionAtLeast(version, major, minor + 1) || major === 0)
     return undefined;
   return {
@@ -154,7 +167,7 @@ export function newerSettingProblem(member: ServerMember, line: TracedDirective)
         member.baseImage,
         name,
       ),
-    span: spanOf(line.words[0]?.chars ?? []),
+    span: sourceSpanOf(line.words[0]?.chars ?? []),
     advice: text('Remove it, or use the image for which the file was written.'),
   };
 }
@@ -163,26 +176,27 @@ export function newerSettingProblem(member: ServerMember, line: TracedDirective)
 export function unknownSettingProblem(
   member: ServerMember,
   line: TracedDirective,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { name, values } = splitDirective(line);
   const isKnown = KNOWN_SETTINGS.has(name) || name === 'sentinel' || name === BUS_PROTECTION_DIRECTIVE;
-  if (isKnown || (isModuleSetting(name) && values.length > 0) || isOlderThanTable(member)) return undefined;
+  if (isKnown || (isModuleSetting(name) && values.length > 0) || isOlderThanKnownSettings(member))
+    return undefined;
   const closestName = closestKnownSetting(name);
   if (!closestName && directivesNamed(member.start, 'loadmodule').length > 0) return undefined;
   // A name that resembles none, or that of a password, may be or contain a password.
   const mayQuoteName = closestName !== undefined && !isSecretName(closestName.replace(/^sentinel /, ''));
-  const tableEnd = tableEndIfImageNewer(member);
+  const lastKnownVersion = lastKnownVersionIfImageNewer(member);
   const why = mayQuoteName ? text('the setting “{0}” is unknown', name) : text('this setting is unknown');
   return {
     rule: 'unknown-setting',
     setting: closestName,
     what: (names) =>
-      tableEnd
-        ? describePossibleExit(names, why, tableEnd)
+      lastKnownVersion
+        ? describePossibleExit(names, why, lastKnownVersion)
         : mayQuoteName
           ? text('{0} would probably exit, because no known version has the setting “{1}”', names, name)
           : text('{0} would probably exit, because no known version has this setting', names),
-    span: spanOf(line.words[name.includes(' ') ? 1 : 0]?.chars ?? []),
+    span: sourceSpanOf(line.words[name.includes(' ') ? 1 : 0]?.chars ?? []),
     advice: closestName
       ? text('Did you mean “{0}”?', closestName)
       : text('Remove it, unless a newer server or a module has it.'),

@@ -1,23 +1,23 @@
 /** Settings that are right only in the memory of the running servers, or that a repair would change there. */
 
-import { isBoundLocally } from '../../core/model/addresses/addresses';
+import { isBoundToLoopbackOnly } from '../../core/model/addresses/addresses';
 import { parseConfigNumber } from '../../core/model/config/directives';
 import type { MonitoredMasterEvidence } from '../../core/model/observed/evidence/sentinel';
 import type { SettingName } from '../../core/model/observed/evidence/settings';
-import { isOwnersChoice } from '../../core/model/rules/owners-choice';
+import { isAboutDeliberateSetting } from '../../core/model/rules/owners-choice';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { planRepair } from '../../diagnosis/repair-plans/plan-repair';
 import { plannedSettings } from '../../diagnosis/repair-plans/planned-settings';
-import { plansIn } from '../../diagnosis/repair-plans/repair-plan';
-import { changeSetting } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { repairPlansIn } from '../../diagnosis/repair-plans/repair-plan';
+import { createSettingChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { effectiveSetting } from '../read/service-start';
-import { monitoredMasterNames, type ServerMember, serviceNameOf, settingText } from '../setup';
+import { effectiveSettingText, monitoredMasterNames, type ServerMember, serviceNameOf } from '../setup';
 import { announcesMachineAddress } from './announcements';
-import { type CheckContext, checkEachMember } from './check-context';
+import { checkEachMember, type StartCheckContext } from './check-context';
 
 interface ComparedSetting {
   readonly name: string;
@@ -38,12 +38,12 @@ const reportedSetting = (name: SettingName, defaultValue: string | undefined): C
  * the files.
  */
 const ignoringValues = (
-  compared: ComparedSetting,
+  comparedSetting: ComparedSetting,
   isHarmful: (value: string) => boolean,
 ): ComparedSetting => ({
-  ...compared,
+  ...comparedSetting,
   runningValueOf: (node) => {
-    const value = compared.runningValueOf(node);
+    const value = comparedSetting.runningValueOf(node);
     return isHarmful(String(value)) ? undefined : value;
   },
 });
@@ -53,7 +53,7 @@ const replicaFacts = ({ answer }: NodeSnapshot) =>
 
 /** The settings of data nodes that repairs change, or that decide whether nodes find each other. */
 const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
-  ignoringValues(reportedSetting('bind', undefined), (value) => isBoundLocally(value.split(' '))),
+  ignoringValues(reportedSetting('bind', undefined), (value) => isBoundToLoopbackOnly(value.split(' '))),
   ignoringValues(reportedSetting('protected-mode', undefined), (value) => value === 'yes'),
   reportedSetting('min-replicas-to-write', '0'),
   reportedSetting('replica-announce-ip', ''),
@@ -101,7 +101,7 @@ const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
 /** The default is 1 MB in Redis, and 10 MB in Valkey. */
 const DEFAULT_BACKLOG_BYTES = 1024 * 1024;
 
-function sentinelSettings(masterName: string): ComparedSetting[] {
+function comparedSentinelSettings(masterName: string): ComparedSetting[] {
   const monitoredSetting = (
     setting: string,
     defaultValue: string | undefined,
@@ -133,10 +133,10 @@ const SETTING_REPAIRS: readonly RepairKind[] = [
  * The values that the repairs of the present findings would set, by node id and setting. Advice and choices count only
  * if named.
  */
-function plannedValues({ live }: CheckContext): Map<string, { value: string; finding: Finding }> {
+function plannedRepairValues({ live }: StartCheckContext): Map<string, { value: string; finding: Finding }> {
   const relevantFindings = live.findings.filter(
     (candidate) =>
-      (candidate.severity !== 'info' && !isOwnersChoice(candidate)) ||
+      (candidate.severity !== 'info' && !isAboutDeliberateSetting(candidate)) ||
       live.repaired.some(({ id }) => id === candidate.id),
   );
   const entries = relevantFindings.flatMap((finding) => {
@@ -145,7 +145,7 @@ function plannedValues({ live }: CheckContext): Map<string, { value: string; fin
       repair && live.topology && SETTING_REPAIRS.includes(repair.kind)
         ? planRepair(repair, live.topology, new Map())
         : undefined;
-    const settings = result?.kind === 'repair' ? plansIn(result).flatMap(plannedSettings) : [];
+    const settings = result?.kind === 'repair' ? repairPlansIn(result).flatMap(plannedSettings) : [];
     return settings
       .filter(({ isPassword }) => !isPassword)
       .map(
@@ -163,40 +163,43 @@ const normalizeValue = (value: string): string =>
     .map((word) => parseConfigNumber(word) ?? word)
     .join(' ');
 
-export function settingProblems(context: CheckContext): ComposeProblem[] {
-  const plannedByKey = plannedValues(context);
+export function runtimeSettingProblems(context: StartCheckContext): ComposeProblem[] {
+  const plannedByKey = plannedRepairValues(context);
   return checkEachMember(context.nodes, (member) => {
     const { node, start } = member;
     // The settings that we have changed to hold off a failover are not meant to last.
     if (!node || node.evidence?.hold) return [];
     const comparedSettings = start.isSentinel
-      ? monitoredMasterNames(node).flatMap(sentinelSettings)
+      ? monitoredMasterNames(node).flatMap(comparedSentinelSettings)
       : DATA_NODE_SETTINGS;
     // Say a node announces an outdated IP of the host. A live repair just clears that setting,
     // but the files must not follow suit: clients outside Docker need the correct IP there.
-    const isForClients = ({ name }: ComparedSetting) =>
+    const isAnnouncementForClients = ({ name }: ComparedSetting) =>
       /announce-(ip|(bus-|tls-)?port)$/.test(name) && announcesMachineAddress(member, context);
     return comparedSettings
-      .filter((one) => !isForClients(one))
-      .flatMap((compared): ProblemDetails | [] => {
-        const plannedValue = plannedByKey.get(`${node.id} ${compared.name}`);
+      .filter((one) => !isAnnouncementForClients(one))
+      .flatMap((comparedSetting): ComposeProblemDetails | [] => {
+        const plannedValue = plannedByKey.get(`${node.id} ${comparedSetting.name}`);
         const problem = runtimeChangeProblem(
           member,
-          compared,
-          plannedValue?.value ?? compared.runningValueOf(node),
+          comparedSetting,
+          plannedValue?.value ?? comparedSetting.runningValueOf(node),
         );
         if (!problem) return [];
         if (plannedValue)
-          return { ...problem, causes: [plannedValue.finding.rule] as ProblemDetails['causes'] };
-        if (context.wasAdvised(member, compared.name) && !context.wasRepaired(member, compared.name))
+          return { ...problem, causes: [plannedValue.finding.rule] as ComposeProblemDetails['causes'] };
+        if (
+          context.wasSettingChangedOnAdvice(member, comparedSetting.name) &&
+          !context.wasSettingRepaired(member, comparedSetting.name)
+        )
           return [];
-        if (mayAdoptRunningValue(context, member, compared.name, problem))
+        if (mayAdoptRunningValue(context, member, comparedSetting.name, problem))
           return { ...problem, isRuntimeDifference: true };
         context.differences.push(
           text(
             'why {0} runs with “{1}”, unlike its files',
             serviceNameOf(member),
-            `${compared.name} ${compared.runningValueOf(node) || '""'}`,
+            `${comparedSetting.name} ${comparedSetting.runningValueOf(node) || '""'}`,
           ),
         );
         return [];
@@ -214,10 +217,10 @@ const OWNER_CHOICE_SETTINGS =
  * overwritten.
  */
 function mayAdoptRunningValue(
-  context: CheckContext,
+  context: StartCheckContext,
   member: ServerMember,
   name: string,
-  problem: ProblemDetails,
+  problem: ComposeProblemDetails,
 ): boolean {
   const isJustRepaired = context.live.repaired.some(
     ({ remedy, nodes }) =>
@@ -225,7 +228,7 @@ function mayAdoptRunningValue(
       SETTING_REPAIRS.includes(remedy.repair.kind) &&
       nodes.includes(member.node?.id ?? ''),
   );
-  if (isJustRepaired || context.wasRepaired(member, name)) return true;
+  if (isJustRepaired || context.wasSettingRepaired(member, name)) return true;
   const removesSetting = problem.changes?.some((change) => change.kind === 'setting' && !change.values);
   return !removesSetting && !(OWNER_CHOICE_SETTINGS.test(name) && effectiveSetting(member.start, name));
 }
@@ -244,11 +247,11 @@ function runtimeChangeProblem(
   member: ServerMember,
   { name, defaultValue }: ComparedSetting,
   value: string | number | undefined,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   if (value === undefined) return undefined;
   const wantedValue = String(value);
   // There are several ways to say “all addresses”.
-  if (name === 'bind' && /(?:^| )(?:0\.0\.0\.0|\*)(?: |$)/.test(settingText(member, name) ?? ''))
+  if (name === 'bind' && /(?:^| )(?:0\.0\.0\.0|\*)(?: |$)/.test(effectiveSettingText(member, name) ?? ''))
     return undefined;
   // In a file, the quorum is the last word of the monitor line.
   const isQuorum = name.startsWith('sentinel quorum');
@@ -280,7 +283,11 @@ function runtimeChangeProblem(
         : text('{0} would start with “{1}” instead of {2}', names, startSetting, wantedText),
     span: setting?.span,
     changes: [
-      changeSetting(member, directive, isUnset ? undefined : [...leadingValues, ...wantedValue.split(' ')]),
+      createSettingChange(
+        member,
+        directive,
+        isUnset ? undefined : [...leadingValues, ...wantedValue.split(' ')],
+      ),
     ],
   };
 }

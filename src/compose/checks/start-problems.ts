@@ -1,64 +1,72 @@
 import { KNOWN_SETTINGS } from '../../core/model/config/known-settings';
 import { text } from '../../core/model/text';
 import { keyCountOf } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { resolveContainerPath } from '../../core/startup/container';
-import { imageNamed } from '../../core/startup/images';
-import { type SourceSpan, spanOf, textOf, type Word } from '../../core/startup/traced';
-import type { StartFault } from '../../core/startup/unknown';
-import { rewriteChange, type ServiceChange } from '../change';
-import type { ComposeProblem, ProblemDetails } from '../problem';
+import { findKnownImageByName } from '../../core/startup/images';
+import {
+  type SourceSpan,
+  sourceSpanOf,
+  type TracedWord,
+  tracedTextToString,
+} from '../../core/startup/traced';
+import type { StartMistake } from '../../core/startup/unknown';
+import { createRewriteChange, type ServiceChange } from '../change';
+import type { ComposeProblem, ComposeProblemDetails } from '../problem';
 import { bindSourceOf, serviceMountAt } from '../read/container-files';
-import type { ComposeMachine } from '../read/model';
-import { lineBreakOf, lineStart } from '../read/text-edit';
+import type { ComposeFileSystem } from '../read/model';
+import { lineBreakOf, lineStartOffset } from '../read/text-edit';
 import { toPlainYaml, yamlNodeAt } from '../read/yaml-tree';
-import { type ComposeMember, isServer, type ServerMember } from '../setup';
-import { type CheckContext, checkEachMember, EXIT_FINDINGS } from './check-context';
-import { missingFileProblem, notInContainerProblem, unusedConfigProblem } from './mounted-files';
+import { type ComposeMember, isServerMember, type ServerMember } from '../setup';
+import { checkEachMember, SERVER_EXIT_RULES, type StartCheckContext } from './check-context';
+import { fileNotInContainerProblem, missingMountSourceProblem, unusedConfigProblem } from './mounted-files';
 import { invalidSettingProblem } from './setting-forms';
 
-export const startCommandProblems = (context: CheckContext): ComposeProblem[] =>
-  checkEachMember([...context.group.members, ...context.group.helpers], (member) =>
-    protectKeys(member, startProblemOf(context, member)),
+export const startCommandProblems = (context: StartCheckContext): ComposeProblem[] =>
+  checkEachMember([...context.group.members, ...context.group.setupHelpers], (member) =>
+    leaveToUserIfHasKeys(member, startProblemOf(context, member)),
   );
 
 /**
  * Leaves the changes to the user if the server has keys: the settings that it has lacked so far may make it a replica,
  * or have it load other files.
  */
-function protectKeys(
+function leaveToUserIfHasKeys(
   { node }: ComposeMember,
-  problem: ProblemDetails | undefined,
-): ProblemDetails | undefined {
+  problem: ComposeProblemDetails | undefined,
+): ComposeProblemDetails | undefined {
   if (!problem?.changes || !node || keyCountOf(node) === 0) return problem;
   const manualReason = text(
     'It has keys, which it may lose with other settings. Use {0} first.',
-    userAction('backUp'),
+    userActionTitle('backUp'),
   );
   return { ...problem, changes: problem.changes.map((change) => ({ ...change, isForUser: manualReason })) };
 }
 
-function startProblemOf(context: CheckContext, member: ComposeMember): ProblemDetails | undefined {
+function startProblemOf(
+  context: StartCheckContext,
+  member: ComposeMember,
+): ComposeProblemDetails | undefined {
   const commandProblem = missingShellProblem(member) ?? notExecutableProblem(context, member);
   if (commandProblem) return commandProblem;
-  if (isServer(member)) return unusedConfigProblem(context, member) ?? missingPasswordProblem(member);
+  if (isServerMember(member)) return unusedConfigProblem(context, member) ?? missingPasswordProblem(member);
   const { start } = member;
   if (start.kind === 'unreadable')
     return start.isAbsent
-      ? notInContainerProblem(member, start.path, start.span)
-      : missingFileProblem(context, member, start.path);
+      ? fileNotInContainerProblem(member, start.path, start.span)
+      : missingMountSourceProblem(context, member, start.path);
   if (start.kind !== 'script') return undefined;
   const { fault, span } = start;
   switch (fault?.kind) {
     case 'unreadFile':
-      return missingFileProblem(context, member, fault.path);
+      return missingMountSourceProblem(context, member, fault.path);
     case 'lineBreak':
       return span && lineBreakProblem(context, member, span);
     case 'byteOrderMark':
       return span && byteOrderMarkProblem(context, member, span);
     case 'noValue':
       if (!KNOWN_SETTINGS.has(fault.option.replace(/^--/, '').toLowerCase()))
-        return joinedValueProblem(span, fault.option);
+        return valueJoinedToOptionProblem(span, fault.option);
       return context.isLive ? undefined : missingValueProblem(member, span, fault);
     case 'replacedMount':
       return context.isLive ? undefined : replacedMountProblem(span, fault.path);
@@ -72,7 +80,7 @@ function startProblemOf(context: CheckContext, member: ComposeMember): ProblemDe
         what: (names) => text('{0} would not start, because its script has Windows line ends', names),
         span,
         advice: text('Save the script with LF line ends, and add “*.sh eol=lf” to .gitattributes.'),
-        causes: EXIT_FINDINGS,
+        causes: SERVER_EXIT_RULES,
       };
     default:
       return undefined;
@@ -81,18 +89,18 @@ function startProblemOf(context: CheckContext, member: ComposeMember): ProblemDe
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
 function byteOrderMarkProblem(
-  { setup: { machine } }: CheckContext,
+  { setup: { machine } }: StartCheckContext,
   member: ComposeMember,
   span: SourceSpan,
-): ProblemDetails {
+): ComposeProblemDetails {
   const why = text('its configuration file begins with a byte order mark');
   const advice = text('Save the file as UTF-8, without a byte order mark.');
-  const removal = rewriteChange(member, span, '', text('remove the byte order mark'));
-  const changes = machine.troubleWith?.(span.file) === 'utf16' ? [] : [removal];
+  const removal = createRewriteChange(member, span, '', text('remove the byte order mark'));
+  const changes = machine.fileProblemOf?.(span.file) === 'utf16' ? [] : [removal];
   return { ...invalidSettingProblem(undefined, why, advice, changes), span };
 }
 
-const replacedMountProblem = (span: SourceSpan | undefined, path: string): ProblemDetails => ({
+const replacedMountProblem = (span: SourceSpan | undefined, path: string): ComposeProblemDetails => ({
   rule: 'file-permissions',
   setting: path,
   // The script may go on without that command.
@@ -105,10 +113,10 @@ const replacedMountProblem = (span: SourceSpan | undefined, path: string): Probl
 
 /** A here-document needs its line breaks, which YAML keeps only in a `|` block. */
 function foldedHeredocProblem(
-  { setup }: CheckContext,
+  { setup }: StartCheckContext,
   member: ComposeMember,
   span: SourceSpan | undefined,
-): ProblemDetails {
+): ComposeProblemDetails {
   const start = span?.scalar?.start ?? -1;
   const isFolded = span && setup.machine.read(span.file)?.[start] === '>';
   const description = text('begin the block with “|” instead of “>”');
@@ -118,15 +126,15 @@ function foldedHeredocProblem(
       text('{0} would not get its here-document, because YAML folds those lines into one', names),
     span,
     changes: isFolded
-      ? [rewriteChange(member, { file: span.file, start, end: start + 1 }, '|', description)]
+      ? [createRewriteChange(member, { file: span.file, start, end: start + 1 }, '|', description)]
       : [],
     advice: text('Write the script in a block that begins with “|”.'),
-    causes: EXIT_FINDINGS,
+    causes: SERVER_EXIT_RULES,
   };
 }
 
 /** An option that has no value, and that no server knows. It is not quoted: it may end in a password. */
-function joinedValueProblem(span: SourceSpan | undefined, option: string): ProblemDetails {
+function valueJoinedToOptionProblem(span: SourceSpan | undefined, option: string): ComposeProblemDetails {
   const [optionName = ''] = option.replace(/^--/, '').toLowerCase().split('=');
   const isKnown = KNOWN_SETTINGS.has(optionName);
   const why = isKnown
@@ -144,15 +152,15 @@ function joinedValueProblem(span: SourceSpan | undefined, option: string): Probl
 const missingValueProblem = (
   member: ComposeMember,
   span: SourceSpan | undefined,
-  { option, isLast }: StartFault & { kind: 'noValue' },
-): ProblemDetails => ({
+  { option, isLast }: StartMistake & { kind: 'noValue' },
+): ComposeProblemDetails => ({
   rule: 'missing-value',
   setting: option,
   // A variable with an empty default is meant to be set. And a few options, such as `--bind`, need no value.
   isUncertain:
     !isLast ||
     !/^--(?:requirepass|masterauth|port|replicaof|slaveof|cluster-)/.test(option) ||
-    mayUseShell(member),
+    hasDollarInDefinition(member),
   what: (names) =>
     isLast
       ? text('{0} would exit, because a value is missing after “{1}”', names, option)
@@ -161,14 +169,14 @@ const missingValueProblem = (
   advice: text('Give the option a value. A variable may be empty.'),
 });
 
-const mayUseShell = ({ service }: ComposeMember): boolean =>
+const hasDollarInDefinition = ({ service }: ComposeMember): boolean =>
   service.definitions.some((map) => JSON.stringify(toPlainYaml(map)).includes('$'));
 
 /** Compose starts no shell for a command, and drops what follows `&&`, `;` or `|`. */
-function missingShellProblem(member: ComposeMember): ProblemDetails | undefined {
+function missingShellProblem(member: ComposeMember): ComposeProblemDetails | undefined {
   const { service, start } = member;
   const { key, chars = [] } = service.droppedCommand ?? {};
-  if (!key || !/(?:redis|valkey)-(?:server|sentinel)|--cluster\s+create/.test(textOf(chars)))
+  if (!key || !/(?:redis|valkey)-(?:server|sentinel)|--cluster\s+create/.test(tracedTextToString(chars)))
     return undefined;
   const node = service.definitions.map((map) => yamlNodeAt(map, key)).findLast(Boolean);
   // A shell would end a command at a line break, and the entry point would get it as an argument.
@@ -184,28 +192,29 @@ function missingShellProblem(member: ComposeMember): ProblemDetails | undefined 
       text(
         '{0} would run only the beginning of the command, because no shell reads “{1}”',
         names,
-        /^[;&|<>]+/.exec(textOf(chars))?.[0] ?? '',
+        /^[;&|<>]+/.exec(tracedTextToString(chars))?.[0] ?? '',
       ),
-    span: spanOf(chars.slice(0, 2)),
+    span: sourceSpanOf(chars.slice(0, 2)),
     changes: canWrap
       ? [{ kind: 'key', service, path: [key], value: ['sh', '-c', script], replacesStart: true }]
       : [],
     advice: text('Give the whole command to “sh -c”, as one argument.'),
-    causes: ['cluster-never-created', ...EXIT_FINDINGS],
+    causes: ['cluster-never-created', ...SERVER_EXIT_RULES],
   };
 }
 
 /** Checks a mounted script that is started by its name. */
 function notExecutableProblem(
-  { setup: { machine } }: CheckContext,
+  { setup: { machine } }: StartCheckContext,
   member: ComposeMember,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const { service } = member;
   const key = service.entrypoint ? 'entrypoint' : 'command';
   const [program] = service[key] ?? [];
   const path = resolveContainerPath('/usr/local/bin', program?.value ?? '');
   const mount = program && !program.value.startsWith('.') ? serviceMountAt(service, path) : undefined;
-  const isRunByName = key === 'entrypoint' || (!service.build && imageNamed(member.baseImage) !== undefined);
+  const isRunByName =
+    key === 'entrypoint' || (!service.build && findKnownImageByName(member.baseImage) !== undefined);
   if (!program || mount?.kind !== 'bind' || !isRunByName || path.endsWith('.conf')) return undefined;
   const source = bindSourceOf(mount, path, machine);
   const content = machine.read(source);
@@ -216,30 +225,32 @@ function notExecutableProblem(
     // Windows shows every file as executable.
     isUncertain: true,
     what: (names) => text('{0} would not start, because {1} is not executable', names, program.value),
-    span: program.outerSpan,
+    span: program.spanWithQuotes,
     changes: shell ? startWithShellChanges(shell, member, program, path, machine) : [],
     advice: text('Run “chmod +x” on it, and commit that.'),
-    causes: EXIT_FINDINGS,
+    causes: SERVER_EXIT_RULES,
   };
 }
 
 function startWithShellChanges(
   shell: string,
   member: ComposeMember,
-  { outerSpan, isItem }: Word,
+  { spanWithQuotes, isYamlListItem }: TracedWord,
   path: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
 ): ServiceChange[] {
-  if (!outerSpan || !/^[\w./-]+$/.test(path)) return [];
-  const separator = isItem ? itemSeparator(machine.read(outerSpan.file) ?? '', outerSpan) : ' ';
+  if (!spanWithQuotes || !/^[\w./-]+$/.test(path)) return [];
+  const separator = isYamlListItem
+    ? itemSeparator(machine.read(spanWithQuotes.file) ?? '', spanWithQuotes)
+    : ' ';
   const description = text('start the script with {0}', shell);
-  const span = { ...outerSpan, scalar: undefined };
-  return [rewriteChange(member, span, shell + separator + path, description)];
+  const span = { ...spanWithQuotes, scalar: undefined };
+  return [createRewriteChange(member, span, shell + separator + path, description)];
 }
 
 /** The text that separates an item of a list from a new item before it. */
 function itemSeparator(content: string, { start }: SourceSpan): string {
-  const linePrefix = content.slice(lineStart(content, start), start);
+  const linePrefix = content.slice(lineStartOffset(content, start), start);
   return /^\s*-\s+$/.test(linePrefix) ? lineBreakOf(content) + linePrefix : ', ';
 }
 
@@ -248,10 +259,10 @@ const CONTINUATION_LINES = /^(?:[ \t]*\r?\n\s*(?:--?\w|[\w.${}-]+:[\d$])[^\r\n#]
 
 /** YAML folds the lines of a `>` block only if they are indented alike. */
 function lineBreakProblem(
-  { setup, group }: CheckContext,
+  { setup, group }: StartCheckContext,
   member: ComposeMember,
   span: SourceSpan,
-): ProblemDetails | undefined {
+): ComposeProblemDetails | undefined {
   const content = setup.contentOf(span.file);
   const start = content.slice(0, span.start).trimEnd().length;
   if (!content.slice(start, span.start).includes('\n')) return undefined;
@@ -266,20 +277,23 @@ function lineBreakProblem(
     rule: 'line-break',
     // A server that loses `--maxmemory` to the line break still does its job. One that loses `--replicaof` does not.
     isUncertain:
-      !group.helpers.includes(member) && !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
+      !group.setupHelpers.includes(member) &&
+      !/--(?:replicaof|slaveof|sentinel|cluster-enabled)\b/.test(lines),
     what: (names) =>
       text('{0} would run a command without its last arguments, because a line break ends it', names),
     span,
-    changes: canJoin ? [rewriteChange(member, linesSpan, joined, text('join the lines of the command'))] : [],
+    changes: canJoin
+      ? [createRewriteChange(member, linesSpan, joined, text('join the lines of the command'))]
+      : [],
     advice: text('Write the command on one line.'),
-    causes: ['cluster-never-created', 'not-in-cluster', ...EXIT_FINDINGS],
+    causes: ['cluster-never-created', 'not-in-cluster', ...SERVER_EXIT_RULES],
   };
 }
 
 /** Bitnami's scripts refuse to start a server without a password, unless they are allowed to. */
-function missingPasswordProblem(member: ServerMember): ProblemDetails | undefined {
+function missingPasswordProblem(member: ServerMember): ComposeProblemDetails | undefined {
   const { variables, isSentinel } = member.start;
-  if (!variables?.isUsualBuild || variables.allowsEmptyPassword || isSentinel || member.node)
+  if (!variables?.hasStandardScriptPaths || variables.allowsEmptyPassword || isSentinel || member.node)
     return undefined;
   if (variables.tracedValue('PASSWORD').some(({ char }) => char !== '')) return undefined;
   const name = `${variables.image.product.toUpperCase()}_PASSWORD`;

@@ -3,17 +3,17 @@
 import { type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import type { ComposeProblem } from '../problem';
-import { allServices } from '../read/compare-readings';
+import { allServicesOfProject } from '../read/compare-readings';
 import { hasUnknownPart } from '../read/interpolate';
 import type { ComposeProject } from '../read/model';
 import { yamlNodeAt } from '../read/yaml-tree';
-import { type CheckContext, checkEachMember } from './check-context';
+import { checkEachMember, type StartCheckContext } from './check-context';
 
 const serviceNamesIn = memoizeByObject(
-  (project: ComposeProject) => new Set(allServices(project).map(({ name }) => name)),
+  (project: ComposeProject) => new Set(allServicesOfProject(project).map(({ name }) => name)),
 );
 
-export function undefinedReferenceProblems({ setup, group }: CheckContext): ComposeProblem[] {
+export function undefinedReferenceProblems({ setup, group }: StartCheckContext): ComposeProblem[] {
   const [project] = setup.projects;
   if (!project) return [];
   const serviceNames = serviceNamesIn(project);
@@ -23,10 +23,10 @@ export function undefinedReferenceProblems({ setup, group }: CheckContext): Comp
       ? text('If you mean that container, write the name of its service: {0}.', intendedService.name)
       : text('Define it, or add the file that does with “-f”.');
   };
-  return checkEachMember([...group.members, ...group.helpers], (member) => {
+  return checkEachMember([...group.members, ...group.setupHelpers], (member) => {
     const { networks, dependsOn, definitions } = member.service;
     const networksSpan = definitions.map((map) => yamlNodeAt(map, 'networks')).findLast(Boolean)?.span;
-    const missing = [
+    const undefinedReferences = [
       ...networks
         .filter(({ key }) => !project.networks.some((one) => one.key === key))
         .map(({ key }) => ({ name: key, span: networksSpan })),
@@ -34,7 +34,7 @@ export function undefinedReferenceProblems({ setup, group }: CheckContext): Comp
         .filter(([name]) => !serviceNames.has(name))
         .map(([name, { span }]) => ({ name, span })),
     ];
-    return missing
+    return undefinedReferences
       .filter(({ name }) => !hasUnknownPart(name))
       .map(({ name, span }) => ({
         rule: 'undefined-reference',

@@ -2,16 +2,16 @@
 
 import { type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
-import type { Word } from '../../core/startup/traced';
+import type { TracedWord } from '../../core/startup/traced';
 import type { ServiceChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
 import type { ComposeProblem } from '../problem';
 import { hasUnknownPart } from '../read/interpolate';
 import { LINT_RULE_INFO } from '../rules';
-import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
-import type { CheckContext } from './check-context';
+import { type ComposeMember, type ComposeSetup, isServerMember } from '../setup';
+import type { StartCheckContext } from './check-context';
 import { isSetupHelper } from './groups';
-import { networkOwner } from './reach';
+import { networkOwnerServiceOf } from './reach';
 
 /** Whether a change would write the placeholder of an unknown value. */
 function writesUnknownValue(change: ServiceChange): boolean {
@@ -29,35 +29,36 @@ const hasUnreadServer = memoizeByObject(({ members }: ComposeSetup) =>
   members.some(
     (one) =>
       (one.service.unsetVariables.length > 0 || one.service.missingEnvFile) &&
-      !isServer(one) &&
+      !isServerMember(one) &&
       seemsToRunRedis(one) &&
       !isSetupHelper(one),
   ),
 );
 
 export function withoutGuessedProblems(
-  context: CheckContext,
+  context: StartCheckContext,
   problems: readonly ComposeProblem[],
 ): ComposeProblem[] {
-  const { members, helpers } = context.group;
+  const { members, setupHelpers } = context.group;
   const keysWithUnsetVariables = (someMembers: readonly ComposeMember[]): Set<string> =>
     new Set(
       someMembers
-        .flatMap(({ service }) => [service, networkOwner(context, service)])
+        .flatMap(({ service }) => [service, networkOwnerServiceOf(context, service)])
         .flatMap(({ unsetVariables }) => unsetVariables.map(({ usedIn }) => usedIn)),
     );
-  const groupKeys = keysWithUnsetVariables([...members, ...helpers]);
+  const groupUnsetKeys = keysWithUnsetVariables([...members, ...setupHelpers]);
   return problems.flatMap((problem) => {
     const { rule, changes, isUncertain, member } = problem;
     const { set = [], toFix = [], ofOneServer, addresses } = LINT_RULE_INFO[rule].needs;
-    const unsetKeys = ofOneServer ? keysWithUnsetVariables([member]) : groupKeys;
-    const isAddressInDoubt =
+    const unsetKeys = ofOneServer ? keysWithUnsetVariables([member]) : groupUnsetKeys;
+    const isAddressUncertain =
       addresses && (hasUnreadServer(context.setup) || (isUncertain && unsetKeys.has('ports')));
-    const isDoubtful = isAddressInDoubt || toFix.some((key) => unsetKeys.has(key));
-    if ((isDoubtful && isUncertain) || set.some((key) => unsetKeys.has(key))) return [];
-    const isWithheld =
-      changes.length > 0 && (isDoubtful || (unsetKeys.size > 0 && changes.some(writesUnknownValue)));
-    return isWithheld
+    const dependsOnUnsetVariable = isAddressUncertain || toFix.some((key) => unsetKeys.has(key));
+    if ((dependsOnUnsetVariable && isUncertain) || set.some((key) => unsetKeys.has(key))) return [];
+    const isFixWithheld =
+      changes.length > 0 &&
+      (dependsOnUnsetVariable || (unsetKeys.size > 0 && changes.some(writesUnknownValue)));
+    return isFixWithheld
       ? {
           ...problem,
           changes: [],
@@ -68,7 +69,7 @@ export function withoutGuessedProblems(
 }
 
 /** Says why a value is unknown, for the list of things that were not checked. */
-export const whyUnknown = (words: readonly Word[]): Text =>
+export const whyValueUnknown = (words: readonly TracedWord[]): Text =>
   words.some(({ chars }) => chars.some(({ isUnknown, unset }) => isUnknown && unset))
     ? text('a variable is not set')
     : text('a script decides');

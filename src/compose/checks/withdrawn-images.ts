@@ -3,9 +3,9 @@
  * https://github.com/bitnami/containers/issues/83267
  */
 
-import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
+import { isVersionAtLeast, versionInImageTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
-import { spansOf, withoutEmptyMarks } from '../../core/startup/traced';
+import { editableSpansOf, withoutEmptyValuePlaceholders } from '../../core/startup/traced';
 import type { ComposeProblem } from '../problem';
 import type { ComposeMember } from '../setup';
 
@@ -17,8 +17,8 @@ const WITHDRAWN_IMAGE_PATTERN =
   /^(?:(?:index\.|registry-1\.)?docker\.io\/)?bitnami\/(?:(?:redis|valkey)(?:-cluster|-sentinel)?|redis-exporter):\d[\w.-]*$/;
 
 /** The copy ends with Redis 8.2 and Valkey 8.1. */
-function hasFrozenCopy(image: string): boolean {
-  const version = versionInTag(image);
+function hasBitnamiLegacyCopy(image: string): boolean {
+  const version = versionInImageTag(image);
   if (!version || image.includes('exporter')) return true;
   return !isVersionAtLeast(version, 8, version.product === 'redis' ? 3 : 2);
 }
@@ -27,9 +27,11 @@ function hasFrozenCopy(image: string): boolean {
 export function withdrawnImageProblem(member: ComposeMember): ComposeProblem | undefined {
   const { service, baseImage } = member;
   if (!WITHDRAWN_IMAGE_PATTERN.test(baseImage)) return undefined;
-  const legacyImage = hasFrozenCopy(baseImage) ? baseImage.replace('bitnami/', 'bitnamilegacy/') : undefined;
+  const legacyImage = hasBitnamiLegacyCopy(baseImage)
+    ? baseImage.replace('bitnami/', 'bitnamilegacy/')
+    : undefined;
   const namespaceIndex = baseImage.indexOf('bitnami/');
-  const namespaceChars = withoutEmptyMarks(service.imageChars).slice(
+  const namespaceChars = withoutEmptyValuePlaceholders(service.imageChars).slice(
     namespaceIndex,
     namespaceIndex + 'bitnami'.length,
   );
@@ -38,7 +40,7 @@ export function withdrawnImageProblem(member: ComposeMember): ComposeProblem | u
     rule: 'withdrawn-image',
     member,
     isUncertain: true,
-    span: isInComposeFile ? spansOf(namespaceChars).at(-1) : undefined,
+    span: isInComposeFile ? editableSpansOf(namespaceChars).at(-1) : undefined,
     what: (names) =>
       legacyImage
         ? text(

@@ -6,19 +6,19 @@ import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ServiceChange } from '../change';
-import { tryRead } from '../read/limits';
+import { undefinedOnFailure } from '../read/limits';
 import { directivesNamed } from '../read/service-start';
 import { applyTextEdits, type TextEdit } from '../read/text-edit';
 import {
   type ComposeMember,
   type ComposeSetup,
   type ComposeSources,
-  findMember,
+  findMemberOfService,
   isSameService,
   readComposeSetup,
 } from '../setup';
 import { type EditCandidate, EditCandidateFinder } from './edit-candidates';
-import { isChangeApplied, serviceKeyOf, sideEffectOf } from './edit-effects';
+import { describeEditSideEffect, isChangeApplied, serviceKeyOfChange } from './edit-effects';
 
 /** The files with some edits. */
 export interface PatchDraft {
@@ -27,11 +27,11 @@ export interface PatchDraft {
   readonly files: ReadonlyMap<string, string>;
 }
 
-export class DraftEditor {
+export class PatchDraftEditor {
   /** The files that an edit would have needed, but that may not be written. */
   readonly unwritableFiles = new Set<string>();
   /** Why the latest changes were not made. It completes “because …”. */
-  obstacle: Text | undefined;
+  lastObstacle: Text | undefined;
 
   constructor(readonly sources: ComposeSources) {}
 
@@ -45,12 +45,12 @@ export class DraftEditor {
     plannedChanges: readonly ServiceChange[],
   ): PatchDraft | undefined {
     const stepsOf = (someChanges: readonly ServiceChange[]) =>
-      someChanges.flatMap((change) => expandChange(change, original.setup));
+      someChanges.flatMap((change) => expandChangeForImage(change, original.setup));
     const allowedChanges = stepsOf(plannedChanges);
     const steps = stepsOf(changes);
     let draft = this.#applyAtOnce(original, steps, allowedChanges) ?? original;
     for (const step of steps) {
-      this.obstacle = undefined;
+      this.lastObstacle = undefined;
       const nextDraft = this.#applyStep(draft, step, allowedChanges);
       if (!nextDraft) return undefined;
       draft = nextDraft;
@@ -84,7 +84,9 @@ export class DraftEditor {
     const nextDraft = second && this.#applyEdits(draft, edits);
     if (!first || !nextDraft || !includedSteps.every((step) => isChangeApplied(step, nextDraft.setup)))
       return undefined;
-    return sideEffectOf(edits, first, draft.setup, nextDraft.setup, allowedChanges) ? undefined : nextDraft;
+    return describeEditSideEffect(edits, first, draft.setup, nextDraft.setup, allowedChanges)
+      ? undefined
+      : nextDraft;
   }
 
   #applyStep(
@@ -93,9 +95,9 @@ export class DraftEditor {
     allowedChanges: readonly ServiceChange[],
   ): PatchDraft | undefined {
     if (isChangeApplied(step, draft.setup)) return draft;
-    const direct = this.#applyFirstSafeCandidate(draft, step, allowedChanges);
-    if (direct || step.kind === 'rewrite') return direct;
-    const key = serviceKeyOf(step);
+    const directlyEditedDraft = this.#applyFirstSafeCandidate(draft, step, allowedChanges);
+    if (directlyEditedDraft || step.kind === 'rewrite') return directlyEditedDraft;
+    const key = serviceKeyOfChange(step);
     const detachedDraft = this.#detachKey(draft, key, ({ service }) => isSameService(service, step.service));
     const editedAfterDetach =
       detachedDraft &&
@@ -103,7 +105,7 @@ export class DraftEditor {
       this.#applyFirstSafeCandidate(detachedDraft, step, allowedChanges);
     if (editedAfterDetach) return editedAfterDetach;
     // The service may itself be the anchor that others merge.
-    const { anchor } = findMember(draft.setup, step.service)?.service.definitions[0] ?? {};
+    const { anchor } = findMemberOfService(draft.setup, step.service)?.service.definitions[0] ?? {};
     const mergesAnchor = ({ service }: ComposeMember) =>
       service.definitions.some(({ items }) =>
         items.some((one) => one.key === '<<' && one.value.anchor === anchor),
@@ -121,7 +123,7 @@ export class DraftEditor {
   ): PatchDraft | undefined {
     const candidate = draft.setup.members
       .filter(shouldDetach)
-      .flatMap((member) => new EditCandidateFinder(draft.setup, member).detach(key));
+      .flatMap((member) => new EditCandidateFinder(draft.setup, member).editsToDetachKey(key));
     return candidate.length > 0 ? this.#applyEdits(draft, candidate) : draft;
   }
 
@@ -133,9 +135,15 @@ export class DraftEditor {
     for (const candidate of candidatesFor(step, draft.setup)) {
       const nextDraft = this.#applyEdits(draft, candidate);
       if (!nextDraft || (step.kind !== 'rewrite' && !isChangeApplied(step, nextDraft.setup))) continue;
-      const sideEffect = sideEffectOf(candidate, step, draft.setup, nextDraft.setup, allowedChanges);
+      const sideEffect = describeEditSideEffect(
+        candidate,
+        step,
+        draft.setup,
+        nextDraft.setup,
+        allowedChanges,
+      );
       if (!sideEffect) return nextDraft;
-      this.obstacle ??= sideEffect;
+      this.lastObstacle ??= sideEffect;
     }
     return undefined;
   }
@@ -143,17 +151,17 @@ export class DraftEditor {
   /** Undefined if a file may not be written, or could no longer be read. */
   #applyEdits(draft: PatchDraft, candidate: EditCandidate): PatchDraft | undefined {
     const { machine } = this.sources;
-    const forbidden = candidate.filter(({ file }) => !machine.mayWrite(file));
-    for (const { file } of forbidden) this.unwritableFiles.add(file);
-    if (forbidden.length > 0) {
-      this.obstacle ??= text('the file is outside the project, or cannot be written');
+    const forbiddenEdits = candidate.filter(({ file }) => !machine.mayWrite(file));
+    for (const { file } of forbiddenEdits) this.unwritableFiles.add(file);
+    if (forbiddenEdits.length > 0) {
+      this.lastObstacle ??= text('the file is outside the project, or cannot be written');
       return undefined;
     }
     const files = new Map(draft.files);
     for (const edits of groupBy(candidate, ({ file }) => file))
       files.set(edits[0].file, applyTextEdits(draft.setup.contentOf(edits[0].file), edits));
     const read = (file: string) => files.get(file) ?? machine.read(file);
-    return tryRead(() => ({
+    return undefinedOnFailure(() => ({
       files,
       setup: readComposeSetup({ ...this.sources, machine: { ...machine, read } }),
     }));
@@ -161,15 +169,15 @@ export class DraftEditor {
 }
 
 function candidatesFor(step: ServiceChange, setup: ComposeSetup): EditCandidate[] {
-  const member = findMember(setup, step.service);
+  const member = findMemberOfService(setup, step.service);
   return member
     ? new EditCandidateFinder(setup, member).candidatesFor(step).filter(({ length }) => length > 0)
     : [];
 }
 
 /** A setting of an image that is configured by variables is changed through those. */
-export function expandChange(change: ServiceChange, setup: ComposeSetup): ServiceChange[] {
-  const { start, service } = findMember(setup, change.service) ?? {};
+export function expandChangeForImage(change: ServiceChange, setup: ComposeSetup): ServiceChange[] {
+  const { start, service } = findMemberOfService(setup, change.service) ?? {};
   const variables = start?.kind === 'server' ? start.variables : undefined;
   if (change.kind !== 'setting' || !variables || start?.kind !== 'server' || !service) return [change];
   const { origin } = directivesNamed(start, change.name).at(-1) ?? {};

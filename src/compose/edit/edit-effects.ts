@@ -3,26 +3,26 @@
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { textOf } from '../../core/startup/traced';
-import { revealValue, type ServiceChange } from '../change';
+import { tracedTextToString } from '../../core/startup/traced';
+import { revealSettingValue, type ServiceChange } from '../change';
 import { seemsToRunRedis } from '../is-redis';
-import { copiesPassword } from '../passwords';
-import { mayMount } from '../read/container-files';
+import { editCopiesPassword } from '../passwords';
+import { mayMountFile } from '../read/container-files';
 import { declaredImageOf } from '../read/dockerfile';
 import type { ComposeService } from '../read/model';
-import { effectiveSetting, settingName } from '../read/service-start';
+import { effectiveSetting, settingNameOfDirective } from '../read/service-start';
 import { toPlainYaml, yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
 import {
   type ComposeMember,
   type ComposeSetup,
-  findMember,
+  findMemberOfService,
   isSameService,
-  isServer,
+  isServerMember,
   projectOfService,
 } from '../setup';
 import { type EditCandidate, sentinelCopyPath } from './edit-candidates';
 
-export function serviceKeyOf(change: ServiceChange): string {
+export function serviceKeyOfChange(change: ServiceChange): string {
   if (change.kind === 'variable') return 'environment';
   if (change.kind === 'localPort') return 'ports';
   if (change.kind === 'image') return 'image';
@@ -35,7 +35,7 @@ const scalarsAsText = (_: string, value: unknown): unknown =>
   typeof value === 'boolean' || typeof value === 'number' ? String(value) : value;
 
 export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boolean {
-  const member = findMember(setup, change.service);
+  const member = findMemberOfService(setup, change.service);
   if (!member) return false;
   const { service, start } = member;
   switch (change.kind) {
@@ -43,12 +43,15 @@ export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boo
       return (
         start.kind === 'server' &&
         JSON.stringify(effectiveSetting(start, change.name)?.values.map(({ value }) => value)) ===
-          JSON.stringify(change.values?.map(revealValue))
+          JSON.stringify(change.values?.map(revealSettingValue))
       );
     case 'variable':
-      return textOf(service.environment.get(change.name) ?? []) === revealValue(change.value ?? '');
+      return (
+        tracedTextToString(service.environment.get(change.name) ?? []) ===
+        revealSettingValue(change.value ?? '')
+      );
     case 'key': {
-      const roots = projectOfService(setup, service)?.roots ?? [];
+      const roots = projectOfService(setup, service)?.yamlRoots ?? [];
       const node = (change.isTop ? roots : service.definitions)
         .map((map) => yamlNodeAt(map, ...change.path))
         .findLast(Boolean);
@@ -81,23 +84,23 @@ export function isChangeApplied(change: ServiceChange, setup: ComposeSetup): boo
 }
 
 /** The meaning of a service, in parts that can change one by one. */
-function aspectsOf({ service, start }: ComposeMember): Map<string, string> {
+function comparableAspectsOf({ service, start }: ComposeMember): Map<string, string> {
   const aspects = new Map(service.resolvedValues);
-  const isByVariables = start.kind !== 'server' || start.variables !== undefined;
+  const isConfiguredByVariables = start.kind !== 'server' || start.variables !== undefined;
   aspects.delete('environment');
-  for (const [name, value] of isByVariables ? service.environment : [])
-    if (textOf(value) !== '') aspects.set(`variable ${name}`, textOf(value));
+  for (const [name, value] of isConfiguredByVariables ? service.environment : [])
+    if (tracedTextToString(value) !== '') aspects.set(`variable ${name}`, tracedTextToString(value));
   if (start.kind !== 'server') return aspects;
   // The effect of a server's command, and of the variables in it, is already covered by its settings.
   aspects.delete('command');
   aspects.delete('entrypoint');
   aspects.set('file', start.file?.path ?? '');
   const relevantDirectives = start.directives.filter(
-    ({ origin }) => !isByVariables || origin.kind === 'line',
+    ({ origin }) => !isConfiguredByVariables || origin.kind === 'line',
   );
-  for (const sameSetting of groupBy(relevantDirectives, settingName))
+  for (const sameSetting of groupBy(relevantDirectives, settingNameOfDirective))
     aspects.set(
-      `setting ${settingName(sameSetting[0])}`,
+      `setting ${settingNameOfDirective(sameSetting[0])}`,
       JSON.stringify(sameSetting.map(({ words }) => words.map(({ value }) => value))),
     );
   return aspects;
@@ -114,36 +117,40 @@ function affectsAspect(change: ServiceChange, aspect: string): boolean {
     case 'copyFile':
       return aspect === 'file';
     default:
-      return aspect === serviceKeyOf(change);
+      return aspect === serviceKeyOfChange(change);
   }
 }
 
 /** The services of inactive profiles, unless they are among the members. */
-const unreadInactive = ({ projects }: ComposeSetup): ComposeService[] =>
+const unreadInactiveServices = ({ projects }: ComposeSetup): ComposeService[] =>
   projects.flatMap(({ inactiveServices, isCheckout }) => (isCheckout ? [] : inactiveServices));
 
 /** Whether an edited file is mounted by a node whose settings are unknown, so that nobody can tell what it would change there. */
-function reachesUnknownServer(setup: ComposeSetup, candidate: EditCandidate): boolean {
+function editsFileOfUnreadServer(setup: ComposeSetup, candidate: EditCandidate): boolean {
   const { members, projects } = setup;
-  const projectFiles = projects.flatMap(({ roots, variableFiles }) => [
-    ...roots.map(({ span }) => span.file),
+  const projectFiles = projects.flatMap(({ yamlRoots, variableFiles }) => [
+    ...yamlRoots.map(({ span }) => span.file),
     ...variableFiles,
   ]);
   const files = candidate.map(({ file }) => file).filter((file) => !projectFiles.includes(file));
   const unreadServices = members
-    .filter((one) => !isServer(one) && (one.node || (seemsToRunRedis(one) && one.start.kind !== 'creator')))
+    .filter(
+      (one) => !isServerMember(one) && (one.node || (seemsToRunRedis(one) && one.start.kind !== 'creator')),
+    )
     .map(({ service }) => service);
-  const inactive = unreadInactive(setup).filter((one) =>
+  const inactiveServers = unreadInactiveServices(setup).filter((one) =>
     /redis|valkey/i.test(declaredImageOf(one, setup.machine).base),
   );
-  return [...unreadServices, ...inactive].some((service) => files.some((file) => mayMount(service, file)));
+  return [...unreadServices, ...inactiveServers].some((service) =>
+    files.some((file) => mayMountFile(service, file)),
+  );
 }
 
 /** Nobody can tell what an edit does to a value that has an unknown part. */
-const keepsUnknownText = (before: ComposeSetup, after: ComposeSetup): boolean =>
+const keepsValuesWithUnsetVariables = (before: ComposeSetup, after: ComposeSetup): boolean =>
   before.members.every(({ service }) =>
     service.unsetVariables.every(({ name, containingValue }) =>
-      findMember(after, service)?.service.unsetVariables.some(
+      findMemberOfService(after, service)?.service.unsetVariables.some(
         (one) => one.name === name && one.containingValue === containingValue,
       ),
     ),
@@ -157,18 +164,18 @@ function changesNothingElse(
 ): boolean {
   // A service of an inactive profile may share an anchor or a variable with the others.
   const inactiveFingerprint = (setup: ComposeSetup): string =>
-    JSON.stringify(unreadInactive(setup).map(({ resolvedValues }) => [...resolvedValues]));
+    JSON.stringify(unreadInactiveServices(setup).map(({ resolvedValues }) => [...resolvedValues]));
   const isAsIntended = (old: string | undefined, current: string | undefined): boolean =>
     old === current ||
     allowedChanges.some(
       (change) =>
         change.kind === 'setting' &&
         change.deadHost !== undefined &&
-        old?.replaceAll(change.deadHost, revealValue(change.values?.[0] ?? '')) === current,
+        old?.replaceAll(change.deadHost, revealSettingValue(change.values?.[0] ?? '')) === current,
     );
   if (!isAsIntended(inactiveFingerprint(before), inactiveFingerprint(after))) return false;
   return before.members.every((member) => {
-    const memberAfter = findMember(after, member.service);
+    const memberAfter = findMemberOfService(after, member.service);
     const memberChanges = allowedChanges.filter(({ service }) => isSameService(service, member.service));
     if (
       step.replacesStart &&
@@ -176,8 +183,8 @@ function changesNothingElse(
     )
       return true;
     if (memberAfter?.start.kind !== member.start.kind) return false;
-    const oldAspects = aspectsOf(member);
-    const newAspects = aspectsOf(memberAfter);
+    const oldAspects = comparableAspectsOf(member);
+    const newAspects = comparableAspectsOf(memberAfter);
     return [...new Set([...oldAspects.keys(), ...newAspects.keys()])].every(
       (aspect) =>
         isAsIntended(oldAspects.get(aspect), newAspects.get(aspect)) ||
@@ -187,7 +194,7 @@ function changesNothingElse(
 }
 
 /** Describes what an edit does besides the allowed changes. The text completes “because …”. */
-export function sideEffectOf(
+export function describeEditSideEffect(
   edits: EditCandidate,
   step: ServiceChange,
   before: ComposeSetup,
@@ -196,18 +203,19 @@ export function sideEffectOf(
 ): Text | undefined {
   if (!changesNothingElse(before, after, allowedChanges, step))
     return text('the edit would change another service or setting too');
-  if (!step.replacesStart && reachesUnknownServer(before, edits))
+  if (!step.replacesStart && editsFileOfUnreadServer(before, edits))
     return text('a server whose settings are unknown may read the same file');
-  if (!keepsUnknownText(before, after)) return text('that text contains a variable that is not set');
-  return copiesPassword(before, after) ? text('a password would be copied to another file') : undefined;
+  if (!keepsValuesWithUnsetVariables(before, after))
+    return text('that text contains a variable that is not set');
+  return editCopiesPassword(before, after) ? text('a password would be copied to another file') : undefined;
 }
 
 /** The members that mean something else after some edits. */
-export const changedMembers = (before: ComposeSetup, after: ComposeSetup): ComposeMember[] =>
+export const membersChangedBetween = (before: ComposeSetup, after: ComposeSetup): ComposeMember[] =>
   before.members.filter((member) => {
-    const memberAfter = findMember(after, member.service);
+    const memberAfter = findMemberOfService(after, member.service);
     return (
       memberAfter?.start.kind !== member.start.kind ||
-      !deepEqual([...aspectsOf(member)], [...aspectsOf(memberAfter)])
+      !deepEqual([...comparableAspectsOf(member)], [...comparableAspectsOf(memberAfter)])
     );
   });

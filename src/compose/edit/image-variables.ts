@@ -1,6 +1,6 @@
-import { revealValue, type ServiceSettingChange, type SettingValue } from '../change';
+import { type ComposeSettingValue, revealSettingValue, type ServiceSettingChange } from '../change';
 import { declaredImageOf } from '../read/dockerfile';
-import type { ComposeMachine } from '../read/model';
+import type { ComposeFileSystem } from '../read/model';
 import { effectiveSetting } from '../read/service-start';
 import type { ComposeMember } from '../setup';
 
@@ -8,20 +8,20 @@ import type { ComposeMember } from '../setup';
  * The variables of a Dockerfile's `ENV` from which a setting has the values that are to change, with their new values.
  * The Compose file can override those, so that the image's script keeps using them.
  */
-export function imageVariablesFor(
+export function imageVariableOverridesFor(
   { service, start }: ComposeMember,
   { name, values = [] }: ServiceSettingChange,
-  machine: ComposeMachine,
-): [name: string, value: SettingValue][] {
+  machine: ComposeFileSystem,
+): [name: string, value: ComposeSettingValue][] {
   const oldValues =
     start.kind === 'server' && service.build ? effectiveSetting(start, name)?.values : undefined;
   if (oldValues?.length !== values.length) return [];
   const imageEnv = declaredImageOf(service, machine).defaults?.env ?? [];
-  return oldValues.flatMap(({ value: currentValue, chars }, i): [string, SettingValue][] => {
+  return oldValues.flatMap(({ value: currentValue, chars }, i): [string, ComposeSettingValue][] => {
     const value = values[i] ?? '';
     const variable = chars[0]?.variable ?? '';
     const isFromImage =
       imageEnv.includes(`${variable}=${currentValue}`) && !service.environment.has(variable);
-    return isFromImage && currentValue !== revealValue(value) ? [[variable, value]] : [];
+    return isFromImage && currentValue !== revealSettingValue(value) ? [[variable, value]] : [];
   });
 }

@@ -1,11 +1,11 @@
 import { structuredPatch } from 'diff';
-import { MASK, maskSecrets } from '../../core/model/mask';
+import { maskSecrets, SECRET_MASK } from '../../core/model/mask';
 import type { PatchedFile } from '../../core/model/observed/next-start';
-import { spansOf, textOf } from '../../core/startup/traced';
+import { editableSpansOf, tracedTextToString } from '../../core/startup/traced';
 import { createPasswordMask, passwordsInSetup } from '../passwords';
 import { strayCharsInEnvFile } from '../read/env-file';
 import { hasInvisibleChar, visibleTextOf } from '../read/invisible';
-import { applyTextEdits, lineEnd, lineStart } from '../read/text-edit';
+import { applyTextEdits, lineEndOffset, lineStartOffset } from '../read/text-edit';
 import type { ComposeSetup } from '../setup';
 
 /**
@@ -21,19 +21,21 @@ export function maskedDiff(
   // Where only the name of a variable is corrected, its value is none of our business.
   const correctedNames = new Set(
     (isEnvFile ? strayCharsInEnvFile(before, path) : []).map(({ start }) =>
-      variableNameIn(before.slice(lineStart(before, start), lineEnd(before, start))),
+      variableNameIn(before.slice(lineStartOffset(before, start), lineEndOffset(before, start))),
     ),
   );
   const [maskedBefore = [], maskedAfter = []] = setups.map((setup, i) =>
     maskedLines(path, i === 0 ? before : after, setup, maskKnownPasswords).map((line) =>
-      correctedNames.has(variableNameIn(line)) ? line.replace(/(?<=[=:]).+/, MASK) : line,
+      correctedNames.has(variableNameIn(line)) ? line.replace(/(?<=[=:]).+/, SECRET_MASK) : line,
     ),
   );
   const linesBefore = before.split('\n');
   const linesAfter = after.split('\n');
   // Every line of a file for variables may be a secret of another program.
-  const context = isEnvFile ? 0 : 1;
-  const { hunks } = structuredPatch(name, name, before, after, undefined, undefined, { context });
+  const contextLineCount = isEnvFile ? 0 : 1;
+  const { hunks } = structuredPatch(name, name, before, after, undefined, undefined, {
+    context: contextLineCount,
+  });
   return [
     `--- a/${name}`,
     `+++ b/${name}`,
@@ -41,7 +43,7 @@ export function maskedDiff(
       let oldIndex = oldStart - 1;
       let newIndex = newStart - 1;
       /** The removed lines that the next added ones may replace. */
-      let removed: { readonly maskedLine: string; readonly line: string }[] = [];
+      let removedLines: { readonly maskedLine: string; readonly line: string }[] = [];
       const formatRange = (start: number, count: number) => `${count === 0 ? start - 1 : start},${count}`;
       const firstChangedIndex = oldIndex + lines.findIndex((line) => !line.startsWith(' '));
       const service = serviceAtLine(
@@ -57,17 +59,17 @@ export function maskedDiff(
           if (line.startsWith('+')) {
             const maskedLine = withoutLikelyPasswords(maskedAfter[newIndex] ?? '');
             const addedLine = linesAfter[newIndex++] ?? '';
-            const replacedLine = removed.find((one) => one.maskedLine === maskedLine);
-            removed = removed.filter((one) => one !== replacedLine);
-            return `+${replacedLine ? withChangesMarked(maskedLine, replacedLine.line, addedLine) : maskedLine}`;
+            const replacedLine = removedLines.find((one) => one.maskedLine === maskedLine);
+            removedLines = removedLines.filter((one) => one !== replacedLine);
+            return `+${replacedLine ? withChangedPasswordsFlagged(maskedLine, replacedLine.line, addedLine) : maskedLine}`;
           }
-          const shown = withoutLikelyPasswords(maskedBefore[oldIndex] ?? '');
-          removed = line.startsWith('-')
-            ? [...removed, { maskedLine: shown, line: linesBefore[oldIndex] ?? '' }]
+          const maskedOldLine = withoutLikelyPasswords(maskedBefore[oldIndex] ?? '');
+          removedLines = line.startsWith('-')
+            ? [...removedLines, { maskedLine: maskedOldLine, line: linesBefore[oldIndex] ?? '' }]
             : [];
           oldIndex++;
           if (line.startsWith(' ')) newIndex++;
-          return `${line[0]}${shown}`;
+          return `${line[0]}${maskedOldLine}`;
         }),
       ];
     }),
@@ -83,22 +85,24 @@ const variableNameIn = (line: string): string =>
  * Marks the passwords that have changed, because two passwords look the same once they are masked.
  * @param maskedLine both lines, masked
  */
-function withChangesMarked(maskedLine: string, before: string, after: string): string {
-  const [start = '', ...parts] = maskedLine.split(MASK);
+function withChangedPasswordsFlagged(maskedLine: string, before: string, after: string): string {
+  const [start = '', ...parts] = maskedLine.split(SECRET_MASK);
   const maskedPartsIn = (line: string): string[] => {
     let offset = start.length;
     return parts.map((part, i) => {
       const end = i === parts.length - 1 ? line.length - part.length : line.indexOf(part, offset);
-      const hidden = line.slice(offset, end);
+      const maskedPart = line.slice(offset, end);
       offset = end + part.length;
-      return hidden;
+      return maskedPart;
     });
   };
   const oldSecrets = maskedPartsIn(before);
   const newSecrets = maskedPartsIn(after);
   return (
     start +
-    parts.map((part, i) => `${MASK}${oldSecrets[i] === newSecrets[i] ? '' : '(changed)'}${part}`).join('')
+    parts
+      .map((part, i) => `${SECRET_MASK}${oldSecrets[i] === newSecrets[i] ? '' : '(changed)'}${part}`)
+      .join('')
   );
 }
 
@@ -128,34 +132,39 @@ function maskedLines(
 ): string[] {
   const edits = passwordsInSetup(setup)
     .flatMap((chars) => {
-      const span = spansOf(chars).at(-1);
+      const span = editableSpansOf(chars).at(-1);
       const source = span?.file === file ? content.slice(span.start, span.end) : '';
       const isReference =
-        chars[0]?.variable !== undefined && source !== textOf(chars) && /^\$+\{?\w+\}?$/.test(source);
+        chars[0]?.variable !== undefined &&
+        source !== tracedTextToString(chars) &&
+        /^\$+\{?\w+\}?$/.test(source);
       return span && source !== '' && !isReference ? span : [];
     })
-    .map((span) => ({ ...span, text: content.slice(span.start, span.end).replace(/[^\r\n]+/g, MASK) }));
+    .map((span) => ({
+      ...span,
+      text: content.slice(span.start, span.end).replace(/[^\r\n]+/g, SECRET_MASK),
+    }));
   return applyTextEdits(content, edits).split('\n').map(maskKnownPasswords);
 }
 
 /** Matches a reference to a variable, or text that is masked already. */
-const REFERENCE_OR_MASK = new RegExp(String.raw`\$+(?:\{\w+\}|[A-Z_][A-Z_\d]*\b)|${MASK}`, 'g');
+const REFERENCE_OR_MASK = new RegExp(String.raw`\$+(?:\{\w+\}|[A-Z_][A-Z_\d]*\b)|${SECRET_MASK}`, 'g');
 
 /** Masks what looks like a password, unless that would only hide a reference to a variable or the punctuation around it. */
 function withoutLikelyPasswords(line: string): string {
-  if (!hasInvisibleChar(line)) return withoutPlainPasswords(line);
+  if (!hasInvisibleChar(line)) return withoutVisiblePasswords(line);
   // An invisible character may hide the name that marks a password, or be a part of the password.
-  const visibleText = visibleTextOf(withoutPlainPasswords(line));
-  const masked = withoutPlainPasswords(visibleText);
-  if (masked === visibleText) return withoutPlainPasswords(line);
-  const maskIndex = masked.indexOf(MASK);
+  const visibleText = visibleTextOf(withoutVisiblePasswords(line));
+  const masked = withoutVisiblePasswords(visibleText);
+  if (masked === visibleText) return withoutVisiblePasswords(line);
+  const maskIndex = masked.indexOf(SECRET_MASK);
   let end = 0;
   for (let length = 0; length < maskIndex && end < line.length; end++)
     length += visibleTextOf(line.charAt(end)).length;
   return line.slice(0, end) + masked.slice(maskIndex);
 }
 
-function withoutPlainPasswords(line: string): string {
+function withoutVisiblePasswords(line: string): string {
   const words = line.split(/(\s+)/);
   const masked = maskSecrets(line).split(/(\s+)/);
   if (masked.length !== words.length) return masked.join('');

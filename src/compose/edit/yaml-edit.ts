@@ -1,6 +1,13 @@
 /** Adds to and removes from YAML in the style of what is there, without printing the document anew. */
 import { doubleQuoted } from '../../core/model/quoting';
-import { addLines, indentAt, lineStart, type ReadFile, removeLines, type TextEdit } from '../read/text-edit';
+import {
+  editToAddLinesAfter,
+  editToRemoveLines,
+  indentAt,
+  lineStartOffset,
+  type ReadFile,
+  type TextEdit,
+} from '../read/text-edit';
 import {
   type PlainYaml,
   toPlainYaml,
@@ -53,33 +60,35 @@ const indentStepOf = (content: string): string =>
   /^[^\s#].*:.*\r?\n(?:\s*(?:#.*)?\n)*( +)\S/m.exec(content)?.[1] ?? '  ';
 
 /** Adds the entries of a map to a map, or the items of a list to a list. */
-export function addYamlEntries(target: YamlMap | YamlList, value: PlainYaml, read: ReadFile): TextEdit {
+export function addYamlEntries(target: YamlMap | YamlList, value: PlainYaml, readFile: ReadFile): TextEdit {
   const { file, start, end } = target.span;
-  const content = read(file);
+  const content = readFile(file);
   const last = target.items.at(-1)?.whole;
   if (target.isFlow) {
     const offset = last?.end ?? end - 1;
     return { file, start: offset, end: offset, text: `${last ? ', ' : ''}${toFlowYaml(value).slice(1, -1)}` };
   }
-  const indent = ' '.repeat(content.slice(lineStart(content, start), start).replace('\uFEFF', '').length);
+  const indent = ' '.repeat(
+    content.slice(lineStartOffset(content, start), start).replace('\uFEFF', '').length,
+  );
   const lines = toBlockLines(value, indentStepOf(content)).map((line) => indent + line);
-  return addLines(target.span, indent === '' ? ['', ...lines] : lines, read);
+  return editToAddLinesAfter(target.span, indent === '' ? ['', ...lines] : lines, readFile);
 }
 
 /** Adds strings to a list, with the quotes that its last item has. */
-export function addYamlItems(target: YamlList, items: readonly string[], read: ReadFile): TextEdit {
-  const edit = addYamlEntries(target, items, read);
+export function addYamlItems(target: YamlList, items: readonly string[], readFile: ReadFile): TextEdit {
+  const edit = addYamlEntries(target, items, readFile);
   const { file, start = 0 } = target.items.at(-1)?.written ?? target.span;
-  const quote = read(file)[start];
+  const quote = readFile(file)[start];
   if (quote !== '"' && quote !== "'") return edit;
   const quoted = items.map((item) =>
     quote === '"' ? doubleQuoted(item) : `'${item.replaceAll("'", "''")}'`,
   );
   if (target.isFlow) return { ...edit, text: quoted.map((item) => `, ${item}`).join('') };
-  return addLines(
+  return editToAddLinesAfter(
     target.span,
-    quoted.map((item) => `${indentAt(read(file), start)}- ${item}`),
-    read,
+    quoted.map((item) => `${indentAt(readFile(file), start)}- ${item}`),
+    readFile,
   );
 }
 
@@ -87,14 +96,14 @@ export function addYamlItems(target: YamlList, items: readonly string[], read: R
 export function removeYamlItems(
   collection: YamlMap | YamlList,
   removedItems: readonly YamlItem[],
-  read: ReadFile,
+  readFile: ReadFile,
 ): TextEdit[] {
   const items: readonly YamlItem[] = collection.items;
   const first = removedItems[0];
   const last = removedItems.at(-1);
   if (!first || !last) return [];
   if (!collection.isFlow && removedItems.length < items.length)
-    return removedItems.map(({ whole }) => removeLines(whole, read));
+    return removedItems.map(({ whole }) => editToRemoveLines(whole, readFile));
   if (!collection.isFlow) return [{ ...collection.span, text: collection.kind === 'map' ? '{}' : '[]' }];
   const before = items[items.indexOf(first) - 1];
   const after = items[items.indexOf(last) + 1];
@@ -111,15 +120,15 @@ export const nestAtPath = (path: readonly string[], value: PlainYaml): PlainYaml
  * A copy of `old` with `value` at a path. A list of names becomes a map: `[front]` becomes `{front: {ipv4_address:
  * …}}`.
  */
-function withValue(
-  old: PlainYaml | undefined,
+function withValueAtPath(
+  oldValue: PlainYaml | undefined,
   [key, ...rest]: readonly string[],
   value: PlainYaml,
 ): PlainYaml {
   if (key === undefined) return value;
-  const map = old && typeof old === 'object' ? old : {};
+  const map = oldValue && typeof oldValue === 'object' ? oldValue : {};
   const entries = isList(map) ? Object.fromEntries(map.map((name) => [String(name), null])) : map;
-  return { ...entries, [key]: withValue(entries[key], rest, value) };
+  return { ...entries, [key]: withValueAtPath(entries[key], rest, value) };
 }
 
 /**
@@ -130,54 +139,57 @@ export function setYamlValue(
   map: YamlMap,
   path: readonly string[],
   value: PlainYaml,
-  read: ReadFile,
+  readFile: ReadFile,
 ): TextEdit[] {
   const [key = '', ...rest] = path;
   const entry = map.entries.get(key);
-  if (!entry) return [addYamlEntries(map, nestAtPath(path, value), read)];
-  const newValue = withValue(toPlainYaml(entry.value), rest, value);
-  if (!map.items.includes(entry)) return [addYamlEntries(map, { [key]: newValue }, read)];
+  if (!entry) return [addYamlEntries(map, nestAtPath(path, value), readFile)];
+  const newValue = withValueAtPath(toPlainYaml(entry.value), rest, value);
+  if (!map.items.includes(entry)) return [addYamlEntries(map, { [key]: newValue }, readFile)];
   const inner: YamlNode | undefined = entry.isAlias || rest.length === 0 ? undefined : entry.value;
-  if (inner?.kind === 'map') return setYamlValue(inner, rest, value, read);
+  if (inner?.kind === 'map') return setYamlValue(inner, rest, value, readFile);
   const item = inner?.kind === 'list' ? yamlNodeAt(inner, rest[0] ?? '') : undefined;
-  if (item?.kind === 'map') return setYamlValue(item, rest.slice(1), value, read);
+  if (item?.kind === 'map') return setYamlValue(item, rest.slice(1), value, readFile);
   const { file, start, end } = entry.whole;
-  const content = read(file);
+  const content = readFile(file);
   const indent = indentAt(content, start);
   const indentStep = indentStepOf(content);
   if (map.isFlow || (inner?.kind === 'list' && inner.isFlow))
     return [{ file, start, end, text: toFlowYaml({ [key]: newValue }).slice(1, -1) }];
-  if (inner?.kind === 'list') return namesAsMap(inner, rest, value, indent + indentStep, read);
+  if (inner?.kind === 'list')
+    return editsToTurnListIntoMap(inner, rest, value, indent + indentStep, readFile);
   const [line = '', ...lines] = toBlockLines({ [key]: newValue }, indentStep);
   return [
     { file, start, end, text: line },
-    addLines(
+    editToAddLinesAfter(
       entry.whole,
       lines.map((entryValue) => indent + entryValue),
-      read,
+      readFile,
     ),
   ];
 }
 
 /** Turns a list of names into a map, item by item, so that the comments between them stay. */
-function namesAsMap(
+function editsToTurnListIntoMap(
   list: YamlList,
   path: readonly string[],
   value: PlainYaml,
   indent: string,
-  read: ReadFile,
+  readFile: ReadFile,
 ): TextEdit[] {
   const [key = '', ...rest] = path;
-  const content = read(list.span.file);
+  const content = readFile(list.span.file);
   const indentStep = indentStepOf(content);
   const nestedLines =
     rest.length > 0
       ? toBlockLines(nestAtPath(rest, value), indentStep).map((line) => indent + indentStep + line)
       : [];
   const edits = list.items.flatMap(({ value: name, written }) => [
-    { ...written, start: lineStart(content, written.start), text: `${indent}${toPlainYaml(name)}:` },
-    ...(toPlainYaml(name) === key ? [addLines(written, nestedLines, read)] : []),
+    { ...written, start: lineStartOffset(content, written.start), text: `${indent}${toPlainYaml(name)}:` },
+    ...(toPlainYaml(name) === key ? [editToAddLinesAfter(written, nestedLines, readFile)] : []),
   ]);
   const isListed = list.items.some((item) => toPlainYaml(item.value) === key);
-  return isListed ? edits : [...edits, addLines(list.span, [`${indent}${key}:`, ...nestedLines], read)];
+  return isListed
+    ? edits
+    : [...edits, editToAddLinesAfter(list.span, [`${indent}${key}:`, ...nestedLines], readFile)];
 }

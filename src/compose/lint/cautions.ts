@@ -1,20 +1,20 @@
 /** The cautions that the owner of a project has to know before starting it with a fix. */
 
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { versionInTag } from '../../core/model/images/server-version';
+import { versionInImageTag } from '../../core/model/images/server-version';
 import type { ComposePatch } from '../../core/model/observed/next-start';
 import { render, type Text, type TextArg, text } from '../../core/model/text';
 import { firstOfEach } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { revealValue } from '../change';
-import { problemKey } from '../checks/check-context';
-import type { StartCheck } from '../checks/check-start';
-import { BACKUP_PROMISE } from '../describe-start';
-import type { FixResult } from '../fix-problems';
+import { revealSettingValue } from '../change';
+import { composeProblemKey } from '../checks/check-context';
+import type { StartCheckResult } from '../checks/check-start';
+import { BACKUP_BEFORE_PATCH_MESSAGE } from '../describe-start';
+import type { ComposeFixResult } from '../fix-problems';
 import type { ComposeProblem } from '../problem';
 import { effectiveSetting } from '../read/service-start';
-import { type ComposeSetup, findMember, isServer, joinServiceNames } from '../setup';
-import { keyLossRisk, membersEndangeredBy, SUBNET_RISK } from './fix-risk';
+import { type ComposeSetup, findMemberOfService, isServerMember, joinServiceNames } from '../setup';
+import { keyLossRisk, membersLosingKeysByFix, SUBNET_RISK } from './fix-risk';
 import type { LintFix } from './lint-result';
 
 const keyLossCaution = (names: TextArg): Text =>
@@ -32,7 +32,7 @@ export const isKeyLossCaution = ({ key }: Text): boolean =>
   key === keyLossCaution('').key || key === keyLossRisk('').key;
 
 /** The cautions of a fix and the risks of its problems, each said once. */
-export function costsOfFix({ fixed, cautions }: LintFix): Text[] {
+export function cautionsAndRisksOfFix({ fixed, cautions }: LintFix): Text[] {
   const isCoveredByCaution = (risk: Text): boolean =>
     isKeyLossCaution(risk)
       ? cautions.some(isKeyLossCaution)
@@ -42,60 +42,68 @@ export function costsOfFix({ fixed, cautions }: LintFix): Text[] {
 }
 
 /** The costs of a fix that we are about to apply ourselves, so that its owner need not make the backup. */
-export function withOurBackup(costs: readonly Text[]): Text[] {
+export function rewordCostsForAutomaticBackup(costs: readonly Text[]): Text[] {
   const reworded = costs.map((one) =>
     one.key === keyLossCaution('').key ? { ...one, key: keyLossRisk('').key } : one,
   );
-  return costs.some(isKeyLossCaution) ? [...reworded, BACKUP_PROMISE] : reworded;
+  return costs.some(isKeyLossCaution) ? [...reworded, BACKUP_BEFORE_PATCH_MESSAGE] : reworded;
 }
 
 /** Whether a fix costs keys that we know of, or a `down`. The user is asked before such a fix. */
 export const fixNeedsConsent = (fix: LintFix): boolean =>
-  costsOfFix(fix).some((one) => isKeyLossCaution(one) || isComposeDownCaution(one));
+  cautionsAndRisksOfFix(fix).some((one) => isKeyLossCaution(one) || isComposeDownCaution(one));
 
 /** The greatest cost of a fix in a few words. Undefined if there is none that the user has to agree to. */
-export function briefFixCost(fix: LintFix): Text | undefined {
-  const costs = costsOfFix(fix);
+export function describeFixCostBriefly(fix: LintFix): Text | undefined {
+  const costs = cautionsAndRisksOfFix(fix);
   if (costs.some(isKeyLossCaution)) return text('may delete keys');
   if (costs.some(isComposeDownCaution)) return text('adds a subnet');
   return fix.fixed.some(({ risk }) => risk) ? text('needs your review') : undefined;
 }
 
 /** The greatest cost of a running project's patch, in a few words. */
-export function briefPatchCost({ review, diff }: ComposePatch): Text | undefined {
-  if (review?.steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0))
+export function describePatchCostBriefly({ review, diff }: ComposePatch): Text | undefined {
+  if (
+    review?.steps.some(
+      ({ emptiedServices, nodesAtRiskOfDataLoss }) =>
+        emptiedServices.length + nodesAtRiskOfDataLoss.length > 0,
+    )
+  )
     return text('may delete keys');
   return /^\+.*\bsubnet"?:/m.test(diff) ? text('adds a subnet') : undefined;
 }
 
 /** An address that sentinels hand to clients, and that the author may have meant as that of a machine. */
-function replacedAddress(setup: ComposeSetup, fixedProblems: readonly ComposeProblem[]): string | undefined {
+function findReplacedClientAddress(
+  setup: ComposeSetup,
+  fixedProblems: readonly ComposeProblem[],
+): string | undefined {
   return fixedProblems
     .flatMap(({ changes }) => changes)
     .flatMap((change) => {
-      const member = findMember(setup, change.service);
+      const member = findMemberOfService(setup, change.service);
       if (change.kind !== 'setting' || !/^sentinel monitor |announce-ip$/.test(change.name)) return [];
       const host =
-        member && isServer(member)
+        member && isServerMember(member)
           ? effectiveSetting(member.start, change.name)?.values[0]?.value
           : undefined;
-      return host && host !== revealValue(change.values?.[0] ?? '') ? host : [];
+      return host && host !== revealSettingValue(change.values?.[0] ?? '') ? host : [];
     })
     .find((host) => isIpAddress(host) || isLocalhost(host));
 }
 
 export function cautionsOfFix(
-  initialCheck: StartCheck,
-  original: ComposeSetup,
-  { draft, check, fixedProblems }: FixResult,
+  initialCheck: StartCheckResult,
+  originalSetup: ComposeSetup,
+  { draft, check, fixedProblems }: ComposeFixResult,
 ): Text[] {
   const { members, projects } = draft.setup;
-  const remainingKeys = new Set(check.problems.map(problemKey));
+  const remainingKeys = new Set(check.problems.map(composeProblemKey));
   const newlyReplicating = initialCheck.problems
-    .filter((one) => !remainingKeys.has(problemKey(one)))
-    .flatMap((one) => membersEndangeredBy(one, initialCheck.groups))
-    .flatMap(({ service }) => findMember(draft.setup, service) ?? [])
-    .filter((one) => isServer(one) && effectiveSetting(one.start, 'replicaof'));
+    .filter((one) => !remainingKeys.has(composeProblemKey(one)))
+    .flatMap((one) => membersLosingKeysByFix(one, initialCheck.groups))
+    .flatMap(({ service }) => findMemberOfService(draft.setup, service) ?? [])
+    .filter((one) => isServerMember(one) && effectiveSetting(one.start, 'replicaof'));
   const changedFiles = [...draft.files.keys()].filter((file) => !projects[0]?.inputFiles.includes(file));
   const mayBeInImage = changedFiles.some((file) =>
     members.some(
@@ -104,7 +112,7 @@ export function cautionsOfFix(
   );
   const cautions: Text[] = [];
   if (newlyReplicating.length > 0) cautions.push(keyLossCaution(joinServiceNames(newlyReplicating)));
-  const replacedHost = replacedAddress(original, fixedProblems);
+  const replacedHost = findReplacedClientAddress(originalSetup, fixedProblems);
   if (replacedHost)
     cautions.push(
       text(
@@ -116,13 +124,14 @@ export function cautionsOfFix(
     cautions.push(text('If an image contains a changed file, start with “docker compose up --build”.'));
   if (
     fixedProblems.some(
-      ({ rule, member }) => rule === 'cluster-bus-protection' && versionInTag(member.baseImage)?.isFloating,
+      ({ rule, member }) =>
+        rule === 'cluster-bus-protection' && versionInImageTag(member.baseImage)?.isFloating,
     )
   )
     cautions.push(
       text('Run “docker compose pull” first. An old image with the same tag may reject the new setting.'),
     );
-  if (!deepEqual(projects[0]?.networks, original.projects[0]?.networks))
+  if (!deepEqual(projects[0]?.networks, originalSetup.projects[0]?.networks))
     cautions.push(SINGLE_COPY_CAUTION, COMPOSE_DOWN_CAUTION);
   return cautions;
 }

@@ -2,8 +2,8 @@
 
 import { render, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { type LiveState, problemKey } from '../checks/check-context';
-import { checkStart, type StartCheck } from '../checks/check-start';
+import { composeProblemKey, type LiveTopologyState } from '../checks/check-context';
+import { checkNextStart, type StartCheckResult } from '../checks/check-start';
 import { nodeAddressWords, parseNodeAddress } from '../checks/create-command';
 import { isSetupHelper } from '../checks/groups';
 import { withdrawnImageProblem } from '../checks/withdrawn-images';
@@ -18,17 +18,17 @@ import { type ComposeMember, type ComposeSetup, joinServiceNames, serviceNameOf 
 import { riskOfFix } from './fix-risk';
 import { missingVariableProblems } from './missing-variables';
 
-export interface FilesCheck extends StartCheck {
+export interface ProjectFilesCheckResult extends StartCheckResult {
   /** The profiles that start the services that were not checked, or some of them. */
   readonly uncheckedProfiles: readonly string[];
 }
 
-export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveState): FilesCheck {
+export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveTopologyState): ProjectFilesCheckResult {
   const setups = profileSetups(fullSetup);
-  const checks = setups.map((setup) => checkStart(setup, live));
+  const checks = setups.map((setup) => checkNextStart(setup, live));
   const groups = checks.flatMap((one) => one.groups);
-  const isAccepted = (problem: ComposeProblem): boolean => isProblemIgnored(problem, fullSetup, live.ignored);
-  const variableProblems = missingVariableProblems(groups, fullSetup, isAccepted);
+  const isIgnored = (problem: ComposeProblem): boolean => isProblemIgnored(problem, fullSetup, live.ignored);
+  const variableProblems = missingVariableProblems(groups, fullSetup, isIgnored);
   const imageProblems = dedupeProblems(
     setups.flatMap(({ members }) => members.flatMap((one) => withdrawnImageProblem(one) ?? [])),
   );
@@ -43,18 +43,18 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveState): Fil
   return {
     groups,
     problems: [
-      ...variableProblems.filter((one) => !isAccepted(one)),
+      ...variableProblems.filter((one) => !isIgnored(one)),
       ...[
         ...dedupeProblems(checks.flatMap(({ problems }) => problems)),
-        ...imageProblems.filter((one) => !isAccepted(one)),
+        ...imageProblems.filter((one) => !isIgnored(one)),
       ].map((one) => ({
         ...one,
         risk: canBePatched(one) ? riskOfFix(one, groups) : undefined,
       })),
     ],
-    ignored: [
-      ...[...variableProblems, ...imageProblems].filter(isAccepted),
-      ...checks.flatMap(({ ignored }) => ignored),
+    ignoredProblems: [
+      ...[...variableProblems, ...imageProblems].filter(isIgnored),
+      ...checks.flatMap(({ ignoredProblems }) => ignoredProblems),
     ],
     unchecked: [
       ...checks.flatMap(({ unchecked }) => unchecked),
@@ -69,7 +69,7 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveState): Fil
       (groups.length === 0 ? skippedMembers[0]?.service.profiles.slice(0, 1) : undefined) ??
       leastCheckedSetup?.projects[0]?.profiles ??
       [],
-    harms: checks.flatMap(({ harms }) => harms),
+    harmfulProblems: checks.flatMap(({ harmfulProblems }) => harmfulProblems),
     outlook: [],
     differences: [],
     dataKeeping: [],
@@ -78,7 +78,7 @@ export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveState): Fil
 
 /** A service may have the same problem with several profiles. It is an error if it is one with any of them. */
 const dedupeProblems = (problems: readonly ComposeProblem[]): ComposeProblem[] =>
-  groupBy(problems, (one) => `${problemKey(one)} ${one.span?.start}`).map(
+  groupBy(problems, (one) => `${composeProblemKey(one)} ${one.span?.start}`).map(
     (duplicates) => duplicates.find(({ isUncertain }) => !isUncertain) ?? duplicates[0],
   );
 
@@ -93,11 +93,11 @@ function profileSetups(fullSetup: ComposeSetup): ComposeSetup[] {
   const optionalMembers = fullSetup.members.filter(
     (one) => project.inactiveServices.includes(one.service) && (seemsToRunRedis(one) || isSetupHelper(one)),
   );
-  const choices = [
+  const profileChoices = [
     project.profiles,
     ...[...new Set(optionalMembers.flatMap(({ service }) => service.profiles))].map((one) => [one]),
   ];
-  const setups = choices.map((profiles) =>
+  const setups = profileChoices.map((profiles) =>
     withNeededProfiles(setupWithProfiles(profiles, project, fullSetup), project, fullSetup),
   );
   return firstOfEach(setups, ({ members }) => joinServiceNames(members));
@@ -108,8 +108,10 @@ function setupWithProfiles(
   project: ComposeProject,
   fullSetup: ComposeSetup,
 ): ComposeSetup {
-  const active = new Set(profiles);
-  const members = fullSetup.members.filter(({ service }) => isEnabledByProfiles(service.profiles, active));
+  const activeProfiles = new Set(profiles);
+  const members = fullSetup.members.filter(({ service }) =>
+    isEnabledByProfiles(service.profiles, activeProfiles),
+  );
   const inactiveMembers = fullSetup.members.filter((one) => !members.includes(one));
   const services = members.map(({ service }) => service);
   return {
@@ -129,7 +131,9 @@ function withNeededProfiles(
   fullSetup: ComposeSetup,
 ): ComposeSetup {
   const definedHosts = new Set(setup.members.flatMap(hostsOf));
-  const missingHosts = new Set(setup.members.flatMap(hostsNamedBy).filter((host) => !definedHosts.has(host)));
+  const missingHosts = new Set(
+    setup.members.flatMap(hostsReferencedBy).filter((host) => !definedHosts.has(host)),
+  );
   const [profile] =
     setup.inactiveMembers?.find((one) => hostsOf(one).some((host) => missingHosts.has(host)))?.service
       .profiles ?? [];
@@ -143,7 +147,7 @@ const hostsOf = ({ service: { hostnames, networks } }: ComposeMember): string[] 
   ...networks.flatMap(({ aliases, address }) => (address ? [...aliases, address] : aliases)),
 ];
 
-function hostsNamedBy({ start }: ComposeMember): string[] {
+function hostsReferencedBy({ start }: ComposeMember): string[] {
   if (start.kind === 'creator')
     return nodeAddressWords(start.launch).map((word) => parseNodeAddress(word).host);
   if (start.kind !== 'server') return [];

@@ -6,13 +6,18 @@ import { text } from '../../core/model/text';
 import { listFilesBelow } from '../projects/files-below';
 import { ProjectFiles } from '../projects/project-files';
 import { findMisindentedService, findTopLevelService } from '../read/file-layout';
-import { tryRead } from '../read/limits';
+import { undefinedOnFailure } from '../read/limits';
 import { readYaml, yamlNodeAt } from '../read/yaml-tree';
-import { defaultProject, type ProjectChoice } from './project-choice';
-import { includedFilesOf, isComposeFileName, projectOfFile, seemsToHaveTopology } from './project-of-file';
+import { type ComposeProjectChoice, defaultProjectOfFolder } from './project-choice';
+import {
+  includedFilesOf,
+  isComposeFileName,
+  projectOfFile,
+  textSeemsToDefineTopology,
+} from './project-of-file';
 
 /** The files, folders and options that select projects. All paths are absolute. */
-export interface ProjectSelection {
+export interface ComposeProjectSelection {
   /** Files and folders. */
   readonly paths: readonly string[];
   /** The files of one project, as Compose's `-f` names them. */
@@ -23,8 +28,8 @@ export interface ProjectSelection {
   readonly profiles?: readonly string[] | undefined;
 }
 
-export interface FoundProject {
-  readonly choice: ProjectChoice;
+export interface ComposeProjectSearchHit {
+  readonly choice: ComposeProjectChoice;
   /**
    * False if a search has found the project, and it shows no sign of a topology, nor invalid YAML beside Redis. Such a
    * project need not be readable.
@@ -33,16 +38,16 @@ export interface FoundProject {
 }
 
 /** A Compose file whose project cannot be read. */
-export interface UnreadableProject extends Pick<FoundProject, 'isRelevant'> {
+export interface UnreadableProject extends Pick<ComposeProjectSearchHit, 'isRelevant'> {
   readonly file: string;
   readonly failure: Failure;
 }
 
 export interface ProjectSearchResult {
-  readonly projects: readonly FoundProject[];
+  readonly projects: readonly ComposeProjectSearchHit[];
   readonly unreadable: readonly UnreadableProject[];
   /** Files that are no projects by themselves, and of which it is unknown what they belong to. */
-  readonly fragments: readonly string[];
+  readonly fragmentFiles: readonly string[];
   /** Files that a search has found, and that define no services. */
   readonly emptyFiles: readonly string[];
   /** Files that seem to define a topology, but do not have the name of a Compose file. */
@@ -54,20 +59,20 @@ export interface ProjectSearchResult {
 const SEARCH_LIMITS = { depth: 32, entries: 500_000 };
 
 /** Starts no process. @throws Failure if a path does not exist */
-export function findProjects(selection: ProjectSelection, log: Log): ProjectSearchResult {
+export function findComposeProjects(selection: ComposeProjectSelection, log: Log): ProjectSearchResult {
   const { paths, files = [], envFiles = [], profiles: chosenProfiles, shellFolder } = selection;
-  const machine = new ProjectFiles([], log);
+  const projectFiles = new ProjectFiles([], log);
   for (const path of [...paths, ...files, ...envFiles])
-    if ((machine.kindOf(path) ?? 'absent') === 'absent')
+    if ((projectFiles.kindOf(path) ?? 'absent') === 'absent')
       throw new Failure(text('{0} is missing or cannot be read', path));
-  const namedFiles = new Set([...files, ...paths.filter((path) => machine.kindOf(path) === 'file')]);
+  const namedFiles = new Set([...files, ...paths.filter((path) => projectFiles.kindOf(path) === 'file')]);
   const mentionsRedis = (file: string): boolean =>
-    namedFiles.has(file) || /redis|valkey/i.test(machine.read(file) ?? 'redis');
+    namedFiles.has(file) || /redis|valkey/i.test(projectFiles.read(file) ?? 'redis');
   const isRelevant = (file: string): boolean => {
-    const content = machine.read(file);
-    if (namedFiles.has(file) || content === undefined || seemsToHaveTopology(content)) return true;
+    const content = projectFiles.read(file);
+    if (namedFiles.has(file) || content === undefined || textSeemsToDefineTopology(content)) return true;
     if (!mentionsRedis(file)) return false;
-    const roots = tryRead(() => readYaml(file, content));
+    const roots = undefinedOnFailure(() => readYaml(file, content));
     // Not worth an error: a template with `{{ … }}`, which is not meant to be valid YAML,
     // and a version 1 file (without `services:`) in a subfolder, which is probably a leftover.
     return roots
@@ -75,15 +80,15 @@ export function findProjects(selection: ProjectSelection, log: Log): ProjectSear
           roots.some((root) => findTopLevelService(root) ?? findMisindentedService(root))
       : !/\{\{|\{%|<%|\{#/.test(content);
   };
-  const projects = new Map<string, FoundProject>();
+  const projects = new Map<string, ComposeProjectSearchHit>();
   const unreadable: UnreadableProject[] = [];
   const fragments: string[] = [];
   const emptyFiles: string[] = [];
   const truncatedFolders: string[] = [];
   const unusuallyNamedFiles: string[] = [];
-  const addProject = (choice: ProjectChoice, file: string): void => {
+  const addProject = (choice: ComposeProjectChoice, file: string): void => {
     const key = choice.files.join('\n');
-    if (choice.files.every((one) => definesNoServices(one, machine))) {
+    if (choice.files.every((one) => definesNoServices(one, projectFiles))) {
       if (namedFiles.has(file))
         throw new Failure(text('{0} is not a Compose file, because it defines no services', file));
       emptyFiles.push(file);
@@ -107,14 +112,14 @@ export function findProjects(selection: ProjectSelection, log: Log): ProjectSear
         .map((file) => dirname(file));
       return [
         ...[folder, ...foldersWithEnvFile].flatMap((one) =>
-          filesInComposeFileVariable(one, machine, envFiles),
+          filesInComposeFileVariable(one, projectFiles, envFiles),
         ),
         ...listing.files.filter((file) => isComposeFileName(basename(file))),
       ].sort();
     });
   for (const file of new Set([...paths.filter((path) => namedFiles.has(path)), ...foundFiles])) {
     try {
-      const choice = projectOfFile(file, machine, envFiles);
+      const choice = projectOfFile(file, projectFiles, envFiles);
       if (choice) addProject(choice, file);
       else if (mentionsRedis(file)) fragments.push(file);
     } catch (failure) {
@@ -123,17 +128,17 @@ export function findProjects(selection: ProjectSelection, log: Log): ProjectSear
     }
   }
 
-  const includedByProject = [...projects.values()].map(({ choice }) => includedFilesOf(choice, machine));
+  const includedByProject = [...projects.values()].map(({ choice }) => includedFilesOf(choice, projectFiles));
   const includedFiles = new Set(includedByProject.flat());
   return {
     // A file that another extends is judged with that one. But if a.yml and b.yml extend each other, both stay.
     projects: [...projects.values()].filter(
       ({ choice }, index) =>
         !choice.files.every((file) => includedFiles.has(file)) ||
-        isMutuallyIncluded(choice, includedByProject[index] ?? [], machine),
+        isMutuallyIncluded(choice, includedByProject[index] ?? [], projectFiles),
     ),
     unreadable,
-    fragments: fragments.filter((file) => !includedFiles.has(file)),
+    fragmentFiles: fragments.filter((file) => !includedFiles.has(file)),
     emptyFiles,
     unusuallyNamedFiles: unusuallyNamedFiles.filter(
       (file) => !includedFiles.has(file) && !namedFiles.has(file) && !foundFiles.includes(file),
@@ -147,39 +152,43 @@ function isUnusualComposeFile(file: string, log: Log): boolean {
   // Each is read by itself, so that the YAML of a whole repository is not kept in memory.
   const content = new ProjectFiles([], log).read(file) ?? '';
   return (
-    /^services:/m.test(content) && /^[ \t]+(?:image|build):/m.test(content) && seemsToHaveTopology(content)
+    /^services:/m.test(content) &&
+    /^[ \t]+(?:image|build):/m.test(content) &&
+    textSeemsToDefineTopology(content)
   );
 }
 
 const isMutuallyIncluded = (
-  choice: ProjectChoice,
+  choice: ComposeProjectChoice,
   includedFiles: readonly string[],
-  machine: ProjectFiles,
+  projectFiles: ProjectFiles,
 ): boolean =>
   includedFiles
     .filter((includedFile) => /\.ya?ml$/i.test(includedFile))
     .flatMap((includedFile) =>
-      includedFilesOf({ ...choice, folder: dirname(includedFile), files: [includedFile] }, machine),
+      includedFilesOf({ ...choice, folder: dirname(includedFile), files: [includedFile] }, projectFiles),
     )
     .some((file) => choice.files.includes(file));
 
 /** The files of `COMPOSE_FILE`, which may have any name. */
 function filesInComposeFileVariable(
   folder: string,
-  machine: ProjectFiles,
+  projectFiles: ProjectFiles,
   envFiles: readonly string[],
 ): readonly string[] {
   const isListed =
-    machine.variables.COMPOSE_FILE ||
-    [join(folder, '.env'), ...envFiles].some((file) => machine.read(file)?.includes('COMPOSE_FILE'));
-  const files = isListed ? tryRead(() => defaultProject(folder, machine, envFiles).files) : [];
-  return (files ?? []).filter((file) => machine.kindOf(file) === 'file');
+    projectFiles.variables.COMPOSE_FILE ||
+    [join(folder, '.env'), ...envFiles].some((file) => projectFiles.read(file)?.includes('COMPOSE_FILE'));
+  const files = isListed
+    ? undefinedOnFailure(() => defaultProjectOfFolder(folder, projectFiles, envFiles).files)
+    : [];
+  return (files ?? []).filter((file) => projectFiles.kindOf(file) === 'file');
 }
 
 /** Also false if the file cannot be read, because linting it then says why. */
-function definesNoServices(file: string, machine: ProjectFiles): boolean {
-  const content = machine.read(file);
-  const roots = content === undefined ? undefined : tryRead(() => readYaml(file, content));
+function definesNoServices(file: string, projectFiles: ProjectFiles): boolean {
+  const content = projectFiles.read(file);
+  const roots = content === undefined ? undefined : undefinedOnFailure(() => readYaml(file, content));
   return (
     roots?.every(
       (root) => !yamlNodeAt(root, 'services') && !yamlNodeAt(root, 'include') && !findTopLevelService(root),

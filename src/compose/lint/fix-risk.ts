@@ -7,15 +7,21 @@
  */
 
 import { type Text, text } from '../../core/model/text';
-import type { TopologyGroup } from '../checks/check-context';
-import { clusterReplicasOption, isClusterCreator, isInScript } from '../checks/create-command';
-import { isClusterNode } from '../checks/groups';
+import type { ComposeTopologyGroup } from '../checks/check-context';
+import { clusterReplicasOption, isClusterCreateInScript, isClusterCreator } from '../checks/create-command';
+import { isClusterEnabledMember } from '../checks/groups';
 import { canBePatched } from '../fix-problems';
 import type { ComposeProblem } from '../problem';
 import { LINT_RULE_INFO, type LintRule, RUN_AS_ROOT_RISK, SENTINEL_FAILOVER_RISK } from '../rules';
-import { dataFolder, keepsFile } from '../saved-data';
+import { nextContainerKeepsFile, serverDataFolder } from '../saved-data';
 import { mayReplicate } from '../servers-at-stake';
-import { type ComposeMember, isSentinel, isServer, joinServiceNames, settingText } from '../setup';
+import {
+  type ComposeMember,
+  effectiveSettingText,
+  isSentinelMember,
+  isServerMember,
+  joinServiceNames,
+} from '../setup';
 
 /** The rules whose fix may turn a server that has run as a master into a replica, or give it other files. */
 const ROLE_CHANGING_RULES: readonly LintRule[] = [
@@ -33,11 +39,11 @@ export const SUBNET_RISK = text(
   'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
 );
 
-function mayHaveOwnKeys(member: ComposeMember): boolean {
-  if (isServer(member))
+function mayHaveUnreplicatedKeys(member: ComposeMember): boolean {
+  if (isServerMember(member))
     return (
-      keepsFile(member, dataFolder(member)) ||
-      settingText(member, 'replica-read-only')?.toLowerCase() === 'no'
+      nextContainerKeepsFile(member, serverDataFolder(member)) ||
+      effectiveSettingText(member, 'replica-read-only')?.toLowerCase() === 'no'
     );
   return member.service.mounts.some(
     ({ kind, target, isReadOnly }) => kind !== 'fresh' && !isReadOnly && !/\.(?:conf|sh)$/.test(target),
@@ -48,22 +54,24 @@ function mayHaveOwnKeys(member: ComposeMember): boolean {
  * The servers that may lose keys of their own once a problem is gone. Whatever lets a master start, or a replica reach it,
  * leads to a full synchronization.
  */
-export function membersEndangeredBy(
+export function membersLosingKeysByFix(
   { rule, member, isUncertain }: ComposeProblem,
-  groups: readonly TopologyGroup[],
+  groups: readonly ComposeTopologyGroup[],
 ): ComposeMember[] {
   const memberGroups = groups.filter(({ members }) => members.includes(member));
-  const isClustered = isServer(member) && isClusterNode(member);
+  const isClustered = isServerMember(member) && isClusterEnabledMember(member);
   const isAlreadyLinked = isUncertain && ['hostname-lookup', 'unstable-address', 'masterauth'].includes(rule);
-  if (memberGroups.length === 0 || isSentinel(member) || isClustered || isAlreadyLinked) return [];
+  if (memberGroups.length === 0 || isSentinelMember(member) || isClustered || isAlreadyLinked) return [];
   const relatedMembers = groups.flatMap((group) =>
-    group.members.filter((one) => memberGroups.includes(group) || !isServer(one) || !isServer(member)),
+    group.members.filter(
+      (one) => memberGroups.includes(group) || !isServerMember(one) || !isServerMember(member),
+    ),
   );
   const mayGetNewRole =
-    ROLE_CHANGING_RULES.includes(rule) && (rule === 'missing-replicaof' || mayHaveOwnKeys(member));
+    ROLE_CHANGING_RULES.includes(rule) && (rule === 'missing-replicaof' || mayHaveUnreplicatedKeys(member));
   return [
     ...(mayGetNewRole ? [member] : []),
-    ...relatedMembers.filter((one) => mayReplicate(one) && mayHaveOwnKeys(one)),
+    ...relatedMembers.filter((one) => mayReplicate(one) && mayHaveUnreplicatedKeys(one)),
   ];
 }
 
@@ -72,24 +80,29 @@ export function membersEndangeredBy(
  * or a cluster, and only gives the others slots. In a script, a login or a success would also reach the commands around
  * it.
  */
-const isPlainCreation = ({ member }: ComposeProblem): boolean =>
-  isClusterCreator(member) && !isInScript(member) && clusterReplicasOption(member.start.launch) === 0;
+const isClusterCreateWithoutReplicas = ({ member }: ComposeProblem): boolean =>
+  isClusterCreator(member) &&
+  !isClusterCreateInScript(member) &&
+  clusterReplicasOption(member.start.launch) === 0;
 
 /** Describes in a line what a problem's fix may cost. Undefined if the fix is safe. */
-export function riskOfFix(problem: ComposeProblem, groups: readonly TopologyGroup[]): Text | undefined {
+export function riskOfFix(
+  problem: ComposeProblem,
+  groups: readonly ComposeTopologyGroup[],
+): Text | undefined {
   const { rule, changes, isUncertain, risk } = problem;
   const { fix, safeFor } = LINT_RULE_INFO[rule];
   if (fix === 'none') throw new Error(`the rule ${rule} has a fix, but its record names no cost`);
-  if (safeFor && !isUncertain && isPlainCreation(problem)) return undefined;
-  const endangered = membersEndangeredBy(problem, groups);
+  if (safeFor && !isUncertain && isClusterCreateWithoutReplicas(problem)) return undefined;
+  const membersLosingKeys = membersLosingKeysByFix(problem, groups);
   const addsKey = (key: string): boolean =>
     changes.some((one) => one.kind === 'key' && one.path.includes(key));
-  if (endangered.length > 0) return keyLossRisk(joinServiceNames(endangered));
+  if (membersLosingKeys.length > 0) return keyLossRisk(joinServiceNames(membersLosingKeys));
   if (addsKey('ipam')) return SUBNET_RISK;
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
   if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
   if (changes.some(({ kind }) => kind === 'copyFile')) return RUN_AS_ROOT_RISK;
-  const cost = rule === 'master-address' && isSentinel(problem.member) ? SENTINEL_FAILOVER_RISK : fix;
+  const cost = rule === 'master-address' && isSentinelMember(problem.member) ? SENTINEL_FAILOVER_RISK : fix;
   return risk ? text('{0} {1}', cost, risk) : cost;
 }
 

@@ -1,9 +1,9 @@
-import { notePart, type ReportDocument, type ReportSection } from '../../core/document';
+import { noteReportPart, type ReportDocument, type ReportSection } from '../../core/document';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isPartialResult, type LintResult } from './lint-result';
+import { isPartialLintResult, type LintResult } from './lint-result';
 
 /** The check of a project as a report, including the facts that a list of problems leaves out. */
-export function lintDocument(
+export function lintReportDocument(
   name: string,
   result: LintResult,
   shortenPath: (file: string) => string,
@@ -20,25 +20,25 @@ export function lintDocument(
       text('Only what concerns the servers was checked; “docker compose config” checks the rest.'),
     );
   if (ignored > 0) lead.push(text('Problems ignored by comments: {0}.', ignored));
-  const rows = problems.map(({ place, rule, what, cure, withheld }) => [
+  const rows = problems.map(({ place, rule, what, cure, fixWithheldReason }) => [
     `${shortenPath(place.file)}:${place.line}`,
     rule,
     what,
-    joinTexts([withheld ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
+    joinTexts([fixWithheldReason ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
   ]);
   const head = [text('Line'), text('Rule'), text('Problem'), text('Cure')];
   const sections: ReportSection[] = [
     { title: text('Problems'), parts: rows.length > 0 ? [{ kind: 'grid', head, rows }] : [] },
-    { title: text('Not checked'), parts: notChecked.map(notePart) },
+    { title: text('Not checked'), parts: notChecked.map(noteReportPart) },
     {
       title: text('Check the rest on real servers'),
-      parts: isPartialResult(result)
+      parts: isPartialLintResult(result)
         ? [
-            notePart(text('Run these commands in the project’s folder:')),
+            noteReportPart(text('Run these commands in the project’s folder:')),
             { kind: 'commands', lines: [upCommand, 'redis-topology-lab status'] },
           ]
         : [],
     },
   ];
-  return { heading: name, lead, sections: sections.filter(({ parts }) => parts.length > 0) };
+  return { heading: name, introduction: lead, sections: sections.filter(({ parts }) => parts.length > 0) };
 }

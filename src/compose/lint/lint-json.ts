@@ -6,12 +6,12 @@ import type { FilePosition } from '../../core/model/file-location';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
 import { UnreadableFile } from '../read/limits';
-import { costsOfFix, isKeyLossCaution } from './cautions';
+import { cautionsAndRisksOfFix, isKeyLossCaution } from './cautions';
 import type { UnreadableProject } from './find-projects';
-import { isPartialResult, type LintFix, type LintProblem } from './lint-result';
-import type { FixOutcome, LintRun } from './lint-run';
+import { isPartialLintResult, type LintFix, type LintProblem } from './lint-result';
+import type { LintFixOutcome, LintRun } from './lint-run';
 
-export interface ProblemJson
+export interface LintProblemJson
   extends FilePosition,
     Pick<LintProblem, 'rule' | 'severity' | 'services' | 'mayBeFixed' | 'fixIsSafe'> {
   readonly setting?: string | undefined;
@@ -21,7 +21,7 @@ export interface ProblemJson
   readonly withheld?: string | undefined;
 }
 
-export interface FixJson {
+export interface LintFixJson {
   readonly written: boolean;
   /** Whether Compose has checked what was written. */
   readonly confirmed: boolean;
@@ -33,22 +33,22 @@ export interface FixJson {
   /** The unified diff, with masked passwords. */
   readonly diff: string;
   /** The fixed problems, with their positions before the fix. */
-  readonly fixed: readonly ProblemJson[];
+  readonly fixed: readonly LintProblemJson[];
   readonly cautions: readonly string[];
   /** If it was written: a sentence for each backup that was made first, or that the user has done without. */
   readonly backups?: readonly string[] | undefined;
 }
 
-export interface ProjectJson {
+export interface LintProjectJson {
   readonly folder: string;
   readonly files: readonly string[];
   readonly services: readonly string[];
-  readonly problems: readonly ProblemJson[];
+  readonly problems: readonly LintProblemJson[];
   readonly notChecked: readonly string[];
   /** If something was not checked: the commands that start the project, and examine its servers. */
   readonly checkCommands?: readonly string[] | undefined;
   readonly ignored: number;
-  readonly fix?: FixJson | undefined;
+  readonly fix?: LintFixJson | undefined;
 }
 
 export interface UnreadableFileJson {
@@ -59,7 +59,7 @@ export interface UnreadableFileJson {
 }
 
 export interface LintJson {
-  readonly projects: readonly ProjectJson[];
+  readonly projects: readonly LintProjectJson[];
   readonly unreadable: readonly UnreadableFileJson[];
   /** The unchecked files that belong to no project. */
   readonly notChecked: readonly string[];
@@ -75,7 +75,7 @@ const UNCONFIRMED_REASONS = {
     'Compose has not checked the changes, because it cannot read the project here even without them. “docker compose config” says why.',
 } as const;
 
-export const problemJsonKey = ({ file, line, column, rule, services, setting }: ProblemJson): string =>
+export const problemJsonKey = ({ file, line, column, rule, services, setting }: LintProblemJson): string =>
   [file, line, column, rule, services, setting].join('\n');
 
 /** @param base the folder from which paths start; undefined for absolute ones */
@@ -89,7 +89,7 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     );
     return formatFailure(new Failure({ ...what, args }, { why, next }), translate);
   };
-  const problemToJson = ({ place, ...problem }: LintProblem): ProblemJson => ({
+  const problemToJson = ({ place, ...problem }: LintProblem): LintProblemJson => ({
     rule: problem.rule,
     setting: problem.setting,
     severity: problem.severity,
@@ -100,11 +100,11 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     cure: problem.cure.map(renderText),
     mayBeFixed: problem.mayBeFixed,
     fixIsSafe: problem.fixIsSafe,
-    withheld: problem.withheld && renderText(problem.withheld),
+    withheld: problem.fixWithheldReason && renderText(problem.fixWithheldReason),
   });
-  const backupsOf = (outcome: FixOutcome): readonly Text[] =>
+  const backupsOf = (outcome: LintFixOutcome): readonly Text[] =>
     outcome.kind === 'written' ? outcome.backups : [];
-  const fixToJson = (outcome: FixOutcome): FixJson => ({
+  const fixToJson = (outcome: LintFixOutcome): LintFixJson => ({
     written: outcome.kind === 'written',
     confirmed: outcome.kind === 'written' && outcome.confirmation === 'confirmed',
     unconfirmed: outcome.kind === 'written' ? UNCONFIRMED_REASONS[outcome.confirmation] : undefined,
@@ -112,7 +112,7 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     files: outcome.fix.files.map(({ path }) => displayPath(path)),
     diff: base === undefined ? outcome.fix.diff : diffWithDisplayPaths(outcome.fix, displayPath),
     fixed: outcome.fix.fixed.map(problemToJson),
-    cautions: costsOfFix(outcome.fix)
+    cautions: cautionsAndRisksOfFix(outcome.fix)
       .filter((one) => backupsOf(outcome).length === 0 || !isKeyLossCaution(one))
       .map(renderText),
     backups: backupsOf(outcome).length > 0 ? backupsOf(outcome).map(renderText) : undefined,
@@ -133,15 +133,15 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     services: result.services,
     problems: result.problems.map(problemToJson),
     notChecked: result.notChecked.map(renderText),
-    checkCommands: isPartialResult(result)
+    checkCommands: isPartialLintResult(result)
       ? [lint.upCommand(base ?? lint.choice.folder), 'redis-topology-lab status']
       : undefined,
     ignored: result.ignored,
     fix: outcome && fixToJson(outcome),
   }));
   const unreadable = run.unreadable.filter(({ isRelevant }) => isRelevant).map(unreadableToJson);
-  const skipped = run.unreadable.filter(({ isRelevant }) => !isRelevant);
-  const countProblems = (severity: ProblemJson['severity']): number =>
+  const skippedProjects = run.unreadable.filter(({ isRelevant }) => !isRelevant);
+  const countProblems = (severity: LintProblemJson['severity']): number =>
     new Set(
       projects.flatMap(({ problems }) =>
         problems.filter((one) => one.severity === severity).map(problemJsonKey),
@@ -152,11 +152,11 @@ export function lintToJson(run: LintRun, base: string | undefined, translate?: T
     // If two projects use the same broken base.yml, both fail with the same error, which is listed once.
     unreadable: distinctBy(unreadable, (one) => JSON.stringify(one)),
     notChecked: [
-      ...run.fragments.map(
+      ...run.fragmentFiles.map(
         (file) =>
           `${displayPath(file)}, which is no project by itself; name it together with the files that it adds to`,
       ),
-      ...skipped.map(
+      ...skippedProjects.map(
         (one) =>
           `${displayPath(one.file)}, which cannot be read as a project (${unreadableToJson(one).message})`,
       ),

@@ -6,8 +6,8 @@ import type { PatchedFile, ServerToBackUp } from '../../core/model/observed/next
 import { type Text, text } from '../../core/model/text';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { PatchDraft } from '../edit/apply-changes';
-import { changedMembers } from '../edit/edit-effects';
-import { withIgnoreComments } from '../ignored';
+import { membersChangedBetween } from '../edit/edit-effects';
+import { filesWithIgnoreComments } from '../ignored';
 import { seemsToRunRedis } from '../is-redis';
 import type { ProjectCommand } from '../next-step';
 import { createPasswordMask } from '../passwords';
@@ -15,26 +15,26 @@ import { findComposeObjection } from '../projects/check-patch';
 import { formatProjectCommand } from '../projects/compose-command';
 import { ComposeCli, ComposeRejection, explicitProfilesOf } from '../projects/compose-config';
 import { listFilesBelow } from '../projects/files-below';
-import { localInterfaces } from '../projects/host-interfaces';
+import { localNetworkInterfaces } from '../projects/host-interfaces';
 import { ProjectFiles } from '../projects/project-files';
-import { mayMount } from '../read/container-files';
-import { tryRead } from '../read/limits';
-import type { ComposeProject, ProjectLabels } from '../read/model';
-import { readProject } from '../read/project';
+import { mayMountFile } from '../read/container-files';
+import { undefinedOnFailure } from '../read/limits';
+import type { ComposeProject, ComposeProjectLabels } from '../read/model';
+import { readComposeProject } from '../read/project';
 import type { LintRule } from '../rules';
-import { findServersAtStake } from '../servers-at-stake';
+import { findServersToBackUp } from '../servers-at-stake';
 import { type ComposeMember, serviceNameOf } from '../setup';
-import type { FixAttempt, FixScope, LintFix, LintProblem, LintResult } from './lint-result';
-import { Linter } from './linter';
-import { defaultProject, type ProjectChoice, projectLabelsOf } from './project-choice';
+import type { LintFix, LintFixAttempt, LintFixScope, LintProblem, LintResult } from './lint-result';
+import { ComposeLinter } from './linter';
+import { type ComposeProjectChoice, defaultProjectOfFolder, projectLabelsOf } from './project-choice';
 import { isComposeFileName, projectOfFile } from './project-of-file';
 
 export interface LintOptions {
   readonly ignore?: readonly LintRule[];
   /** The text of a file that an editor has open. */
-  readonly readUnsaved?: (file: string) => string | undefined;
+  readonly readUnsavedFile?: (file: string) => string | undefined;
   /** Other projects that a fix must not harm, besides those near its folder. */
-  readonly otherProjects?: readonly ProjectChoice[];
+  readonly otherProjects?: readonly ComposeProjectChoice[];
   readonly log: Log;
 }
 
@@ -44,33 +44,36 @@ export type ComposeConfirmation =
   | { readonly kind: 'confirmed' | 'noCompose' | 'incomplete' }
   | { readonly kind: 'rejected'; readonly objection: Text };
 
-export interface ProjectFixAttempt extends FixAttempt {
+export interface ProjectFixAttempt extends LintFixAttempt {
   /** Set if the only fix would harm another project, with that project's file. */
   readonly refused?: { readonly fix: LintFix; readonly file: string } | undefined;
 }
 
-const contentsOf = ({ files }: Pick<LintFix, 'files'>): Map<string, string> =>
+const patchedContentsOf = ({ files }: Pick<LintFix, 'files'>): Map<string, string> =>
   new Map(files.map(({ path, after }) => [path, after]));
 
 export class ProjectLint {
   readonly result: LintResult;
-  readonly #machine: ProjectFiles;
-  readonly #linter: Linter;
-  readonly #labels: ProjectLabels;
-  #neighbors: readonly ProjectLint[] | undefined;
+  readonly #projectFiles: ProjectFiles;
+  readonly #linter: ComposeLinter;
+  readonly #labels: ComposeProjectLabels;
+  #neighborProjects: readonly ProjectLint[] | undefined;
 
   /**
    * Starts no process.
    * @throws Failure if a file cannot be read; UnreadableFile if that is due to a position in the file
    */
   constructor(
-    readonly choice: ProjectChoice,
+    readonly choice: ComposeProjectChoice,
     private readonly options: LintOptions,
   ) {
-    const { ignore = [], readUnsaved, log } = options;
-    this.#machine = new ProjectFiles([{ folder: choice.folder }], log, readUnsaved);
-    this.#labels = projectLabelsOf(choice, this.#machine);
-    this.#linter = new Linter(this.#labels, this.#machine, { ignore, hostInterfaces: localInterfaces() });
+    const { ignore = [], readUnsavedFile, log } = options;
+    this.#projectFiles = new ProjectFiles([{ folder: choice.folder }], log, readUnsavedFile);
+    this.#labels = projectLabelsOf(choice, this.#projectFiles);
+    this.#linter = new ComposeLinter(this.#labels, this.#projectFiles, {
+      ignore,
+      hostInterfaces: localNetworkInterfaces(),
+    });
     this.result = this.#linter.result;
   }
 
@@ -78,19 +81,19 @@ export class ProjectLint {
   upCommand(shellFolder: string): string {
     const project = { ...this.#linter.project, shellFolder };
     const up: ProjectCommand = { program: 'compose', args: ['up', '-d'] };
-    return formatProjectCommand(up, ['docker', 'compose'], project, this.#machine);
+    return formatProjectCommand(up, ['docker', 'compose'], project, this.#projectFiles);
   }
 
   /** The files that the result depends on, also those that do not exist. */
   get inputFiles(): readonly string[] {
-    return this.#machine.requestedFiles;
+    return this.#projectFiles.requestedFiles;
   }
 
   /** Works out the edits. Starts no process, and writes nothing. */
-  planFix(scope: FixScope, { stopsAtFirst = false } = {}): ProjectFixAttempt {
+  planFix(scope: LintFixScope, { stopsAtFirst = false } = {}): ProjectFixAttempt {
     const firstAttempt = this.#linter.planFix(scope, { stopsAtFirstFix: stopsAtFirst });
     const { fix } = firstAttempt;
-    const harmedFile = fix && this.#findHarmedProject(contentsOf(fix), scope);
+    const harmedFile = fix && this.#findHarmedProject(patchedContentsOf(fix), scope);
     if (!fix || !harmedFile) return firstAttempt;
     // Asking the other projects after each edit is slow, so that is done only once one of them has objected.
     const findObjection = ({ files }: PatchDraft): Text | undefined => {
@@ -99,11 +102,16 @@ export class ProjectLint {
         ? undefined
         : text(
             'the project of {0} shares the file, and may not work with the edit',
-            this.#machine.displayNameOf(harmedProjectFile),
+            this.#projectFiles.displayNameOf(harmedProjectFile),
           );
     };
-    const carefulAttempt = this.#linter.planFix(scope, { findObjection, stopsAtFirstFix: stopsAtFirst });
-    return carefulAttempt.fix ? carefulAttempt : { ...carefulAttempt, refused: { fix, file: harmedFile } };
+    const attemptSparingOtherProjects = this.#linter.planFix(scope, {
+      findRejectionReason: findObjection,
+      stopsAtFirstFix: stopsAtFirst,
+    });
+    return attemptSparingOtherProjects.fix
+      ? attemptSparingOtherProjects
+      : { ...attemptSparingOtherProjects, refused: { fix, file: harmedFile } };
   }
 
   /**
@@ -111,73 +119,86 @@ export class ProjectLint {
    * nothing.
    * @throws Failure
    */
-  filesIgnoring({ id, rule, services }: LintProblem): PatchedFile[] | undefined {
-    const files = withIgnoreComments(this.#linter.setup, rule, services);
-    if (!files.every(({ path }) => this.#machine.mayWrite(path))) return undefined;
-    const { problems } = this.#withEditedFiles(contentsOf({ files })).result;
+  filesWithProblemIgnored({ id, rule, services }: LintProblem): PatchedFile[] | undefined {
+    const files = filesWithIgnoreComments(this.#linter.setup, rule, services);
+    if (!files.every(({ path }) => this.#projectFiles.mayWrite(path))) return undefined;
+    const { problems } = this.#withEditedFiles(patchedContentsOf({ files })).result;
     return problems.some((one) => one.id === id) ? undefined : files;
   }
 
   /** The servers whose data a fix may cost, also those of other projects that read its files. */
-  serversAtStakeIn(fix: LintFix): ServerToBackUp[] {
-    const editedFiles = contentsOf(fix);
-    const otherProjectsServers = (this.#neighbors ?? [])
+  serversToBackUpFor(fix: LintFix): ServerToBackUp[] {
+    const editedFiles = patchedContentsOf(fix);
+    const otherProjectsServers = (this.#neighborProjects ?? [])
       .filter(({ inputFiles }) => fix.files.some(({ path }) => inputFiles.includes(path)))
-      .flatMap((neighbor) => {
-        const after = tryRead(() => neighbor.#withEditedFiles(editedFiles)) ?? neighbor;
-        return findServersAtStake(neighbor.#linter.setup, after.#linter.setup);
+      .flatMap((otherProblem) => {
+        const after = undefinedOnFailure(() => otherProblem.#withEditedFiles(editedFiles)) ?? otherProblem;
+        return findServersToBackUp(otherProblem.#linter.setup, after.#linter.setup);
       });
-    return [...findServersAtStake(this.#linter.setup, this.#linter.setupAfter(fix)), ...otherProjectsServers];
+    return [
+      ...findServersToBackUp(this.#linter.setup, this.#linter.setupAfter(fix)),
+      ...otherProjectsServers,
+    ];
   }
 
   /** The last file of the first other project that some edited files would harm. */
-  #findHarmedProject(editedFiles: ReadonlyMap<string, string>, scope: FixScope): string | undefined {
+  #findHarmedProject(editedFiles: ReadonlyMap<string, string>, scope: LintFixScope): string | undefined {
     const { options } = this;
-    this.#neighbors ??= projectsNear(
+    this.#neighborProjects ??= projectsNear(
       this.choice,
       options.otherProjects ?? [],
-      new ProjectFiles([], options.log, options.readUnsaved),
-    ).flatMap((choice) => tryRead(() => new ProjectLint(choice, options)) ?? []);
+      new ProjectFiles([], options.log, options.readUnsavedFile),
+    ).flatMap((choice) => undefinedOnFailure(() => new ProjectLint(choice, options)) ?? []);
     const files = [...editedFiles.keys()];
-    const edit = { files, ownFiles: this.#linter.project.composeFiles, mustBeSafe: scope === 'safe' };
-    const harmedNeighbor = this.#neighbors.find((neighbor) => {
-      const isRead = files.some((file) => neighbor.inputFiles.includes(file));
-      const after = isRead ? tryRead(() => neighbor.#withEditedFiles(editedFiles)) : neighbor;
-      return !after || isHarmed(neighbor.#linter, after.#linter, edit);
+    const edit = {
+      files,
+      fixedProjectFiles: this.#linter.project.composeFiles,
+      mustBeSafe: scope === 'safe',
+    };
+    const harmedNeighbor = this.#neighborProjects.find((otherProblem) => {
+      const isRead = files.some((file) => otherProblem.inputFiles.includes(file));
+      const after = isRead
+        ? undefinedOnFailure(() => otherProblem.#withEditedFiles(editedFiles))
+        : otherProblem;
+      return !after || isProjectHarmedByEdit(otherProblem.#linter, after.#linter, edit);
     });
     return harmedNeighbor?.choice.files.at(-1);
   }
 
   /** This project with some edited files. @throws Failure */
   #withEditedFiles(editedFiles: ReadonlyMap<string, string>): ProjectLint {
-    const unsaved = (file: string): string | undefined =>
-      editedFiles.get(file) ?? this.options.readUnsaved?.(file);
-    return new ProjectLint(this.choice, { ...this.options, readUnsaved: unsaved });
+    const readEditedFile = (file: string): string | undefined =>
+      editedFiles.get(file) ?? this.options.readUnsavedFile?.(file);
+    return new ProjectLint(this.choice, { ...this.options, readUnsavedFile: readEditedFile });
   }
 
   /** Has Compose read the fixed files, in a copy. That starts a process, but needs no engine. @throws Failure */
   async confirmWithCompose(fix: LintFix): Promise<ComposeConfirmation> {
     const compose = new ComposeCli(createPasswordMask([this.#linter.setup, this.#linter.setupAfter(fix)]));
     const labels = { ...this.#labels, isCheckout: false };
-    const read = (file: string): string | undefined => contentsOf(fix).get(file) ?? this.#machine.read(file);
-    const before = tryRead(() => readProject(labels, this.#machine));
+    const readPatchedFile = (file: string): string | undefined =>
+      patchedContentsOf(fix).get(file) ?? this.#projectFiles.read(file);
+    const before = undefinedOnFailure(() => readComposeProject(labels, this.#projectFiles));
     if (!before) return { kind: 'incomplete' };
-    const after = readProject(labels, { ...this.#machine, read });
-    let resolved: ComposeProject | undefined;
+    const after = readComposeProject(labels, { ...this.#projectFiles, read: readPatchedFile });
+    let resolvedProject: ComposeProject | undefined;
     try {
-      resolved = await compose.resolve({ ...before, profiles: explicitProfilesOf(before) }, this.#machine);
+      resolvedProject = await compose.resolveProject(
+        { ...before, profiles: explicitProfilesOf(before) },
+        this.#projectFiles,
+      );
     } catch (error) {
       // What Compose rejects without the fix, such as a misspelled key or `${PASSWORD:?}`, is no fault of the fix.
       if (error instanceof ComposeRejection) return { kind: 'incomplete' };
       throw error;
     }
-    if (!resolved) return { kind: 'noCompose' };
+    if (!resolvedProject) return { kind: 'noCompose' };
     const objection = await findComposeObjection(
       fix.files,
       { before, after },
-      resolved,
+      resolvedProject,
       compose,
-      this.#machine,
+      this.#projectFiles,
     );
     return objection ? { kind: 'rejected', objection } : { kind: 'confirmed' };
   }
@@ -193,18 +214,19 @@ function repositoryRootOf(folder: string, machine: ProjectFiles): string {
 
 /** The other projects in and around a project's folder, whether or not the user has asked about them. */
 function projectsNear(
-  project: ProjectChoice,
-  knownProjects: readonly ProjectChoice[],
+  project: ComposeProjectChoice,
+  knownProjects: readonly ComposeProjectChoice[],
   machine: ProjectFiles,
-): ProjectChoice[] {
+): ComposeProjectChoice[] {
   const files = [...new Set([project.folder, repositoryRootOf(project.folder, machine)])]
     .flatMap((folder) => listFilesBelow(folder, machine.log, SEARCH_LIMITS).files)
     .filter((file) => isComposeFileName(basename(file)));
   const nearbyProjects = [...new Set(files)]
     .filter((file) => !knownProjects.some((one) => one.files.includes(file)))
-    .flatMap((file) => tryRead(() => projectOfFile(file, machine, project.envFiles)) ?? []);
-  const folderDefault = tryRead(() => defaultProject(project.folder, machine, project.envFiles)) ?? [];
-  return firstOfEach([knownProjects, folderDefault, nearbyProjects].flat(), ({ files }) =>
+    .flatMap((file) => undefinedOnFailure(() => projectOfFile(file, machine, project.envFiles)) ?? []);
+  const defaultFolderProject =
+    undefinedOnFailure(() => defaultProjectOfFolder(project.folder, machine, project.envFiles)) ?? [];
+  return firstOfEach([knownProjects, defaultFolderProject, nearbyProjects].flat(), ({ files }) =>
     files.join(),
   ).filter(({ files }) => files.length > 0 && files.join() !== project.files.join());
 }
@@ -212,11 +234,11 @@ function projectsNear(
 interface SharedEdit {
   readonly files: readonly string[];
   /** The Compose files of the project that is fixed. */
-  readonly ownFiles: readonly string[];
+  readonly fixedProjectFiles: readonly string[];
   readonly mustBeSafe: boolean;
 }
 
-const problemsOf = ({ result }: Linter, name: string): LintProblem[] =>
+const problemsOf = ({ result }: ComposeLinter, name: string): LintProblem[] =>
   result.problems.filter(({ services }) => services.includes(name));
 
 const isSameProblem = (a: LintProblem, b: LintProblem): boolean =>
@@ -226,41 +248,46 @@ const isSameProblem = (a: LintProblem, b: LintProblem): boolean =>
  * An edit may change a service of another project only to fix a problem that the service has there too. What is right
  * with one overlay may be wrong without it.
  */
-function isHarmed(before: Linter, after: Linter, { files, ownFiles, mustBeSafe }: SharedEdit): boolean {
-  const isInFixedProject = ({ service }: ComposeMember): boolean => ownFiles.includes(service.span.file);
+function isProjectHarmedByEdit(
+  before: ComposeLinter,
+  after: ComposeLinter,
+  { files, fixedProjectFiles, mustBeSafe }: SharedEdit,
+): boolean {
+  const isInFixedProject = ({ service }: ComposeMember): boolean =>
+    fixedProjectFiles.includes(service.span.file);
   const mayReadEditedFile = (candidate: ComposeMember): boolean =>
     !isInFixedProject(candidate) &&
     candidate.start.kind === 'script' &&
     seemsToRunRedis(candidate) &&
     files.some(
       (file) =>
-        !ownFiles.includes(file) &&
-        mayMount({ mounts: candidate.service.mounts.filter(({ kind }) => kind === 'bind') }, file),
+        !fixedProjectFiles.includes(file) &&
+        mayMountFile({ mounts: candidate.service.mounts.filter(({ kind }) => kind === 'bind') }, file),
     );
   if (after.setup.members.some(mayReadEditedFile)) return true;
-  const changed = changedMembers(before.setup, after.setup);
+  const changedMemberList = membersChangedBetween(before.setup, after.setup);
   return before.setup.members.some((member) => {
     const problemsBefore = problemsOf(before, serviceNameOf(member));
     const problemsAfter = problemsOf(after, serviceNameOf(member));
     const fixedProblems = problemsBefore.filter(
-      (one) => !problemsAfter.some((neighbor) => isSameProblem(one, neighbor)),
+      (one) => !problemsAfter.some((otherProblem) => isSameProblem(one, otherProblem)),
     );
     const newProblems = problemsAfter.filter(
       (one) =>
         !problemsBefore.some(
-          (neighbor) => isSameProblem(one, neighbor) && neighbor.severity === one.severity,
+          (otherProblem) => isSameProblem(one, otherProblem) && otherProblem.severity === one.severity,
         ),
     );
     // Fixing one error can reveal the next: with the right address, a replica may turn out to lack a password.
     // The edit has not caused that.
-    const isUncovered = isInFixedProject(member) && fixedProblems.length > 0;
+    const mayBeRevealedByFix = isInFixedProject(member) && fixedProblems.length > 0;
     if (
       newProblems.some(
-        ({ severity, rule }) => rule === 'master-address' || (severity === 'error' && !isUncovered),
+        ({ severity, rule }) => rule === 'master-address' || (severity === 'error' && !mayBeRevealedByFix),
       )
     )
       return true;
-    if (!changed.includes(member)) return false;
+    if (!changedMemberList.includes(member)) return false;
     if (mustBeSafe) return !fixedProblems.some(({ fixIsSafe }) => fixIsSafe);
     return (
       !isInFixedProject(member) &&

@@ -16,7 +16,7 @@ export interface LintResult {
 }
 
 /** Whether only running servers can complete the verdict. */
-export const isPartialResult = ({ notChecked, problems }: LintResult): boolean =>
+export const isPartialLintResult = ({ notChecked, problems }: LintResult): boolean =>
   notChecked.length > 0 || problems.some(({ setting }) => setting === 'variables');
 
 export interface LintProblem {
@@ -39,27 +39,30 @@ export interface LintProblem {
   /** The possible cost of a fix that is not safe, in a sentence. It is also the last line of `cure`. */
   readonly risk: Text | undefined;
   /** Why the fix was tried, but not made. */
-  readonly withheld?: Text;
+  readonly fixWithheldReason?: Text;
   /** How to fix the problem: each edit in words, or advice. */
   readonly cure: readonly Text[];
 }
 
 /** All problems, those with a safe fix, or one. */
-export type FixScope = 'all' | 'safe' | LintProblem;
+export type LintFixScope = 'all' | 'safe' | LintProblem;
 
-export interface FixAttempt {
+export interface LintFixAttempt {
   /** Undefined if no edit helps. */
   readonly fix: LintFix | undefined;
   /** By the id of a problem whose fix was tried in vain: a sentence that says why. */
-  readonly withheld: ReadonlyMap<string, Text>;
+  readonly withheldReasons: ReadonlyMap<string, Text>;
 }
 
 /** Adds the reason to each problem whose fix is withheld. */
-export const withWithheldReasons = (result: LintResult, withheld: FixAttempt['withheld']): LintResult => ({
+export const withWithheldReasons = (
+  result: LintResult,
+  withheld: LintFixAttempt['withheldReasons'],
+): LintResult => ({
   ...result,
   problems: result.problems.map((problem) => {
     const why = withheld.get(problem.id);
-    return why ? { ...problem, fixIsSafe: false, withheld: why } : problem;
+    return why ? { ...problem, fixIsSafe: false, fixWithheldReason: why } : problem;
   }),
 });
 

@@ -4,14 +4,14 @@ import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
 import type { ServerToBackUp } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { ProjectEngine } from '../projects/keep-data';
-import { assertFilesUnchanged, writePatch } from '../projects/write-patch';
-import { isBeyondLimit } from '../read/limits';
+import type { ProjectEngineAccess } from '../projects/keep-data';
+import { assertPatchInputsUnchanged, writeComposePatch } from '../projects/write-patch';
+import { isReadLimitFailure } from '../read/limits';
 import { UnknownPathFailure } from '../read/load';
 import {
-  findProjects,
+  type ComposeProjectSelection,
+  findComposeProjects,
   type ProjectSearchResult,
-  type ProjectSelection,
   type UnreadableProject,
 } from './find-projects';
 import {
@@ -21,15 +21,15 @@ import {
   ProjectLint,
 } from './lint-project';
 import {
-  type FixScope,
   type LintFix,
+  type LintFixScope,
   type LintProblem,
   type LintResult,
   withWithheldReasons,
 } from './lint-result';
 
 /** The outcome of a project's fix. */
-export type FixOutcome =
+export type LintFixOutcome =
   | { readonly kind: 'planned'; readonly fix: LintFix; readonly atStake: () => readonly ServerToBackUp[] }
   | {
       readonly kind: 'written';
@@ -44,20 +44,20 @@ export interface LintedProject {
   readonly lint: ProjectLint;
   /** The result for the files as they are at the end of the run. */
   readonly result: LintResult;
-  readonly outcome?: FixOutcome | undefined;
+  readonly outcome?: LintFixOutcome | undefined;
 }
 
-export type LintRunScope = Exclude<FixScope, LintProblem>;
+export type LintRunScope = Exclude<LintFixScope, LintProblem>;
 
 export interface LintRun extends Omit<ProjectSearchResult, 'projects'> {
   readonly projects: readonly LintedProject[];
   /** The gentlest scope in which a fix would change a file; set by `withNextFix`. */
-  readonly nextFix?: LintRunScope | undefined;
+  readonly suggestedFixScope?: LintRunScope | undefined;
 }
 
 /** Starts no process, and writes nothing. @throws Failure */
-export function lintProjects(selection: ProjectSelection, options: LintOptions): LintRun {
-  const searchResult = findProjects(selection, options.log);
+export function lintProjects(selection: ComposeProjectSelection, options: LintOptions): LintRun {
+  const searchResult = findComposeProjects(selection, options.log);
   const unreadable: UnreadableProject[] = [...searchResult.unreadable];
   const otherProjects = searchResult.projects.map(({ choice }) => choice);
   const projects = searchResult.projects.flatMap(({ choice, isRelevant }): LintedProject[] => {
@@ -78,7 +78,9 @@ export function lintProjects(selection: ProjectSelection, options: LintOptions):
     ...searchResult,
     projects,
     // A file that exceeds a limit may define a topology, however the file was found.
-    unreadable: unreadable.map((one) => (isBeyondLimit(one.failure) ? { ...one, isRelevant: true } : one)),
+    unreadable: unreadable.map((one) =>
+      isReadLimitFailure(one.failure) ? { ...one, isRelevant: true } : one,
+    ),
   };
 }
 
@@ -86,20 +88,20 @@ const hasFix = ({ result }: LintedProject, scope: LintRunScope): boolean =>
   result.problems.some(({ mayBeFixed, fixIsSafe }) => (scope === 'safe' ? fixIsSafe : mayBeFixed));
 
 /** Tries fixes until one edit succeeds, so that no command is suggested in vain. */
-export function withNextFix(run: LintRun): LintRun {
+export function withSuggestedFixScope(run: LintRun): LintRun {
   const projects = [...run.projects];
   for (const scope of ['safe', 'all'] as const)
     for (const [index, project] of run.projects.entries()) {
       if (!hasFix(project, scope)) continue;
-      const { fix, withheld } = project.lint.planFix(scope, { stopsAtFirst: true });
-      if (fix) return { ...run, projects, nextFix: scope };
+      const { fix, withheldReasons } = project.lint.planFix(scope, { stopsAtFirst: true });
+      if (fix) return { ...run, projects, suggestedFixScope: scope };
       if (scope === 'all')
-        projects[index] = { ...project, result: withWithheldReasons(project.lint.result, withheld) };
+        projects[index] = { ...project, result: withWithheldReasons(project.lint.result, withheldReasons) };
     }
   return { ...run, projects };
 }
 
-function refusalOutcome({ refused }: ProjectFixAttempt, scope: LintRunScope): FixOutcome | undefined {
+function refusalOutcome({ refused }: ProjectFixAttempt, scope: LintRunScope): LintFixOutcome | undefined {
   if (!refused || scope === 'safe') return undefined;
   const failure = new Failure(
     text('The patch would break the project of {0}, which shares its files', refused.file),
@@ -108,8 +110,8 @@ function refusalOutcome({ refused }: ProjectFixAttempt, scope: LintRunScope): Fi
 }
 
 /** Like {@link lintProjects}, with the fixes. Projects may share files, so each fix builds on those before it. */
-export function planFixes(
-  selection: ProjectSelection,
+export function planLintFixes(
+  selection: ComposeProjectSelection,
   options: LintOptions,
   scope: LintRunScope = 'all',
 ): LintRun {
@@ -119,19 +121,19 @@ export function planFixes(
   const patchedOptions: LintOptions = {
     ...options,
     otherProjects,
-    readUnsaved: (file) => patchedFiles.get(file),
+    readUnsavedFile: (file) => patchedFiles.get(file),
   };
   const projects = run.projects.map((project): LintedProject => {
     if (!hasFix(project, scope)) return project;
     const lint = new ProjectLint(project.lint.choice, patchedOptions);
     const attempt = lint.planFix(scope);
-    const { fix, withheld } = attempt;
+    const { fix, withheldReasons } = attempt;
     for (const { path, after } of fix?.files ?? []) patchedFiles.set(path, after);
     return {
       ...project,
-      result: withWithheldReasons(project.result, withheld),
+      result: withWithheldReasons(project.result, withheldReasons),
       outcome: fix
-        ? { kind: 'planned', fix, atStake: () => lint.serversAtStakeIn(fix) }
+        ? { kind: 'planned', fix, atStake: () => lint.serversToBackUpFor(fix) }
         : refusalOutcome(attempt, scope),
     };
   });
@@ -144,10 +146,10 @@ export function planFixes(
  * @param stopsServers whether running servers may be stopped with their backups
  * @throws Failure
  */
-export async function fixProjects(
-  selection: ProjectSelection,
+export async function writeLintFixes(
+  selection: ComposeProjectSelection,
   options: LintOptions,
-  engine: ProjectEngine,
+  engine: ProjectEngineAccess,
   operation: OperationContext,
   scope: LintRunScope = 'all',
   stopsServers = false,
@@ -161,7 +163,7 @@ export async function fixProjects(
       : lint;
   const attempts = new Map<
     LintedProject,
-    Pick<ProjectFixAttempt, 'withheld'> & Pick<LintedProject, 'outcome'>
+    Pick<ProjectFixAttempt, 'withheldReasons'> & Pick<LintedProject, 'outcome'>
   >();
   for (const project of run.projects.filter((one) => hasFix(one, scope))) {
     if (operation.signal.aborted) break;
@@ -171,12 +173,12 @@ export async function fixProjects(
       ? await writeFix(attempt.fix, lint, engine, operation, stopsServers)
       : refusalOutcome(attempt, scope);
     if (outcome?.kind === 'written') writtenFiles.push(...outcome.fix.files.map(({ path }) => path));
-    attempts.set(project, { outcome, withheld: attempt.withheld });
+    attempts.set(project, { outcome, withheldReasons: attempt.withheldReasons });
   }
   const projects = run.projects.map((project): LintedProject => {
-    const { outcome, withheld = new Map() } = attempts.get(project) ?? {};
+    const { outcome, withheldReasons = new Map() } = attempts.get(project) ?? {};
     const lint = currentLintOf(project);
-    return { lint, outcome, result: withWithheldReasons(lint.result, withheld) };
+    return { lint, outcome, result: withWithheldReasons(lint.result, withheldReasons) };
   });
   return { ...run, projects };
 }
@@ -184,10 +186,10 @@ export async function fixProjects(
 async function writeFix(
   fix: LintFix,
   lint: ProjectLint,
-  engine: ProjectEngine,
+  engine: ProjectEngineAccess,
   operation: OperationContext,
   stopsServers: boolean,
-): Promise<FixOutcome> {
+): Promise<LintFixOutcome> {
   try {
     const confirmation = await lint.confirmWithCompose(fix);
     throwIfCancelled(operation.signal);
@@ -195,12 +197,12 @@ async function writeFix(
     const { writeAfterBackups } = await import('../projects/keep-data');
     const backups = await writeAfterBackups(
       engine,
-      lint.serversAtStakeIn(fix),
+      lint.serversToBackUpFor(fix),
       operation,
-      () => writePatch(fix),
+      () => writeComposePatch(fix),
       {
         stopsServers,
-        check: () => assertFilesUnchanged(fix),
+        check: () => assertPatchInputsUnchanged(fix),
       },
     );
     return { kind: 'written', fix, confirmation: confirmation.kind, backups };

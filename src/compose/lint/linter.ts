@@ -3,35 +3,49 @@
 import { render, type Text, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { filePositionOf } from '../../core/startup/traced';
-import { type HostInterface, type LiveState, problemKey, stateWithoutServers } from '../checks/check-context';
-import type { StartCheck } from '../checks/check-start';
-import { describeRejectedChar, rejectedStrayChars, strayCharName } from '../checks/invisible-characters';
+import {
+  composeProblemKey,
+  type HostInterface,
+  type LiveTopologyState,
+  stateWithoutServers,
+} from '../checks/check-context';
+import type { StartCheckResult } from '../checks/check-start';
+import {
+  describeRejectedChar,
+  strayCharName,
+  strayCharsRejectedByCompose,
+} from '../checks/invisible-characters';
 import { describeFixTitle } from '../describe-change';
-import { buildPatch, describeManualFix, visibleSpanOf } from '../describe-problems';
-import { mergeByService } from '../describe-start';
+import { buildComposePatch, describeManualFix, visibleProblemSpanOf } from '../describe-problems';
+import { mergeTextsByService } from '../describe-start';
 import type { PatchDraft } from '../edit/apply-changes';
-import { changedMembers } from '../edit/edit-effects';
-import { canBePatched, type FixOptions, type FixResult, fixProblems } from '../fix-problems';
+import { membersChangedBetween } from '../edit/edit-effects';
+import {
+  type ComposeFixOptions,
+  type ComposeFixResult,
+  canBePatched,
+  fixComposeProblems,
+} from '../fix-problems';
 import { createPasswordMask, maskTextArgs } from '../passwords';
 import type { ComposeProblem } from '../problem';
 import { describeMisplacedServices } from '../read/file-layout';
 import { UnreadableFile } from '../read/limits';
 import { UnknownPathFailure } from '../read/load';
-import type { ComposeProject, ProjectLabels, UserFiles } from '../read/model';
+import type { ComposeProject, ComposeProjectLabels, EditableComposeFileSystem } from '../read/model';
 import type { LintRule } from '../rules';
 import {
   type ComposeMember,
   type ComposeSetup,
   type ComposeSources,
-  findMember,
+  findMemberOfService,
   joinServiceNames,
   readComposeSetup,
   serviceNameOf,
 } from '../setup';
 import { cautionsOfFix } from './cautions';
-import { checkProjectFiles, type FilesCheck } from './check-files';
+import { checkProjectFiles, type ProjectFilesCheckResult } from './check-files';
 import { hasSafeFix } from './fix-risk';
-import type { FixAttempt, FixScope, LintFix, LintProblem, LintResult } from './lint-result';
+import type { LintFix, LintFixAttempt, LintFixScope, LintProblem, LintResult } from './lint-result';
 
 export interface LintSettings {
   readonly ignore: readonly LintRule[];
@@ -53,8 +67,8 @@ function refuseOtherEncodings({ projects, machine, contentOf }: ComposeSetup): v
 }
 
 /** Without a server to judge, no problem could say that Compose rejects the project. @throws UnreadableFile */
-function refuseInvisible(setup: ComposeSetup): void {
-  const [strayChar] = rejectedStrayChars(setup);
+function refuseInvisibleCharacters(setup: ComposeSetup): void {
+  const [strayChar] = strayCharsRejectedByCompose(setup);
   if (strayChar)
     throw new UnreadableFile(
       describeRejectedChar(strayCharName(strayChar, setup)),
@@ -63,94 +77,106 @@ function refuseInvisible(setup: ComposeSetup): void {
     );
 }
 
-const checkedMembersOf = ({ groups }: StartCheck): ComposeMember[] =>
-  groups.flatMap(({ members, helpers }) => [...members, ...helpers]);
+const checkedMembersOf = ({ groups }: StartCheckResult): ComposeMember[] =>
+  groups.flatMap(({ members, setupHelpers }) => [...members, ...setupHelpers]);
 
-export class Linter {
+export class ComposeLinter {
   readonly result: LintResult;
   readonly setup: ComposeSetup;
   readonly #sources: ComposeSources;
-  readonly #live: LiveState;
-  readonly #check: FilesCheck;
+  readonly #liveState: LiveTopologyState;
+  readonly #check: ProjectFilesCheckResult;
   /** Each shown problem stands for one of each of its services. */
   readonly #problemsByLintProblem = new WeakMap<LintProblem, readonly ComposeProblem[]>();
   readonly #setupsAfterFix = new WeakMap<LintFix, ComposeSetup>();
 
   /** @throws Failure if a file cannot be read */
-  constructor(labels: ProjectLabels, machine: UserFiles, { ignore, hostInterfaces }: LintSettings) {
+  constructor(
+    labels: ComposeProjectLabels,
+    machine: EditableComposeFileSystem,
+    { ignore, hostInterfaces }: LintSettings,
+  ) {
     this.#sources = {
       projects: [{ ...labels, isCheckout: true }],
       containers: [],
       nodes: [],
       machine,
-      resolvedServices: [],
+      servicesResolvedByCompose: [],
     };
-    this.#live = { ...stateWithoutServers(hostInterfaces), ignored: ignore };
+    this.#liveState = { ...stateWithoutServers(hostInterfaces), ignored: ignore };
     this.setup = readComposeSetup(this.#sources);
     refuseOtherEncodings(this.setup);
-    this.#check = checkProjectFiles(this.setup, this.#live);
-    if (checkedMembersOf(this.#check).length === 0) refuseInvisible(this.setup);
+    this.#check = checkProjectFiles(this.setup, this.#liveState);
+    if (checkedMembersOf(this.#check).length === 0) refuseInvisibleCharacters(this.setup);
     const failure = checkedMembersOf(this.#check).find(({ service }) => service.failure)?.service.failure;
     if (failure && !(failure instanceof UnknownPathFailure)) throw failure;
     this.result = this.#toLintResult(this.#check, this.setup);
   }
 
   planFix(
-    scope: FixScope,
-    { findObjection, stopsAtFirstFix }: Pick<FixOptions, 'findObjection' | 'stopsAtFirstFix'> = {},
-  ): FixAttempt {
-    const fixResult = fixProblems(this.#sources, this.setup, this.#check, {
-      checkSetup: (setup) => checkProjectFiles(setup, this.#live),
+    scope: LintFixScope,
+    {
+      findRejectionReason,
+      stopsAtFirstFix,
+    }: Pick<ComposeFixOptions, 'findRejectionReason' | 'stopsAtFirstFix'> = {},
+  ): LintFixAttempt {
+    const fixResult = fixComposeProblems(this.#sources, this.setup, this.#check, {
+      checkSetup: (setup) => checkProjectFiles(setup, this.#liveState),
       mayFix: this.#problemFilterFor(scope),
-      inBatches: !stopsAtFirstFix,
-      findObjection: (draft) =>
-        (scope === 'safe' ? this.#objectToChangedApplication(draft) : undefined) ?? findObjection?.(draft),
+      fixesInBatches: !stopsAtFirstFix,
+      findRejectionReason: (draft) =>
+        (scope === 'safe' ? this.#describeChangeToOtherServices(draft) : undefined) ??
+        findRejectionReason?.(draft),
       stopsAtFirstFix,
     });
     const mask = createPasswordMask([this.setup, fixResult.draft.setup]);
     const withheld = new Map<string, Text>();
-    for (const key of fixResult.check.problems.map(problemKey)) {
-      const harm = fixResult.harms.get(key);
-      const obstacle = fixResult.obstacles.get(key);
+    for (const key of fixResult.check.problems.map(composeProblemKey)) {
+      const harm = fixResult.harmsByProblemKey.get(key);
+      const obstacle = fixResult.obstaclesByProblemKey.get(key);
       const why = harm
         ? text('This is not fixed, because then {0}.', harm)
         : obstacle && text('This is not fixed, because {0}.', obstacle);
       if (why) withheld.set(mask(key), maskTextArgs(why, mask));
     }
-    return { fix: this.#toLintFix(fixResult, mask), withheld };
+    return { fix: this.#toLintFix(fixResult, mask), withheldReasons: withheld };
   }
 
-  #problemFilterFor(scope: FixScope): (problem: ComposeProblem) => boolean {
+  #problemFilterFor(scope: LintFixScope): (problem: ComposeProblem) => boolean {
     if (scope === 'all') return () => true;
     if (scope === 'safe') return hasSafeFix;
-    const keys = new Set(this.#problemsByLintProblem.get(scope)?.map(problemKey));
-    const knownKeys = new Set(this.#check.problems.map(problemKey));
+    const keys = new Set(this.#problemsByLintProblem.get(scope)?.map(composeProblemKey));
+    const initialProblemKeys = new Set(this.#check.problems.map(composeProblemKey));
     // A sentinel that is given its master's name must also be allowed to resolve it.
     return (problem) =>
-      keys.has(problemKey(problem)) ||
-      (problem.rule === 'sentinel-resolve-hostnames' && !knownKeys.has(problemKey(problem)));
+      keys.has(composeProblemKey(problem)) ||
+      (problem.rule === 'sentinel-resolve-hostnames' && !initialProblemKeys.has(composeProblemKey(problem)));
   }
 
   /** A corrected variable also reaches the other services that use it. */
-  #objectToChangedApplication({ setup }: PatchDraft): Text | undefined {
+  #describeChangeToOtherServices({ setup }: PatchDraft): Text | undefined {
     const checkedMembers = new Set(checkedMembersOf(this.#check));
-    const changed = changedMembers(this.setup, setup).filter((one) => !checkedMembers.has(one));
-    return changed.length > 0 ? text('the edit would also change {0}', joinServiceNames(changed)) : undefined;
+    const changedOtherMembers = membersChangedBetween(this.setup, setup).filter(
+      (one) => !checkedMembers.has(one),
+    );
+    return changedOtherMembers.length > 0
+      ? text('the edit would also change {0}', joinServiceNames(changedOtherMembers))
+      : undefined;
   }
 
-  #toLintFix(fixResult: FixResult, mask: (text: string) => string): LintFix | undefined {
-    const patch = buildPatch(this.setup, fixResult.draft);
+  #toLintFix(fixResult: ComposeFixResult, mask: (text: string) => string): LintFix | undefined {
+    const patch = buildComposePatch(this.setup, fixResult.draft);
     if (!patch) return undefined;
     const { setup } = fixResult.draft;
-    const remainingKeys = new Set(fixResult.check.problems.map(problemKey));
+    const remainingKeys = new Set(fixResult.check.problems.map(composeProblemKey));
     const isGone = (one: LintProblem) =>
-      !this.#problemsByLintProblem.get(one)?.some((part) => remainingKeys.has(problemKey(part)));
+      !this.#problemsByLintProblem.get(one)?.some((part) => remainingKeys.has(composeProblemKey(part)));
     const appliedChanges = fixResult.fixedProblems.flatMap(({ changes }) => changes);
     const fix: LintFix = {
       files: patch.files,
       diff: patch.diff,
       title: maskTextArgs(describeFixTitle(appliedChanges, this.setup), mask),
-      fixed: [...this.result.problems.filter(isGone), ...this.#uncoveredProblems(fixResult)],
+      fixed: [...this.result.problems.filter(isGone), ...this.#problemsRevealedByFix(fixResult)],
       result: this.#toLintResult(fixResult.check, setup),
       cautions: cautionsOfFix(this.#check, this.setup, fixResult),
     };
@@ -168,21 +194,21 @@ export class Linter {
     return { ...(this.setup.projects[0] as ComposeProject), profiles: this.#check.uncheckedProfiles };
   }
 
-  #toLintResult(check: StartCheck, setup: ComposeSetup): LintResult {
+  #toLintResult(check: StartCheckResult, setup: ComposeSetup): LintResult {
     const { machine } = setup;
     const mask = createPasswordMask([setup]);
     const maskText = (one: Text): Text => maskTextArgs(one, mask);
     // Each error is marked where it has to be corrected. A warning is said once, however many services have it.
     const groupKeyOf = (one: ComposeProblem): string => {
-      const { file, start } = visibleSpanOf(one, machine);
+      const { file, start } = visibleProblemSpanOf(one, machine);
       return `${one.rule} ${render(one.what(''))} ${one.isUncertain ? '' : `${file} ${start}`}`;
     };
     const problems = groupBy(check.problems, groupKeyOf).map((similarProblems) => {
       const [first] = similarProblems;
       const risk = similarProblems.find((one) => one.risk)?.risk;
-      const span = visibleSpanOf(first, machine);
+      const span = visibleProblemSpanOf(first, machine);
       const problem: LintProblem = {
-        id: mask(problemKey(first)),
+        id: mask(composeProblemKey(first)),
         rule: first.rule,
         setting: first.setting && mask(first.setting),
         severity: similarProblems.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
@@ -198,27 +224,29 @@ export class Linter {
       return problem;
     });
 
-    const unchecked = mergeByService(firstOfEach(check.unchecked, (one) => render(one)));
-    const misplacedServices = setup.projects.flatMap(({ roots }) => roots.flatMap(describeMisplacedServices));
+    const unchecked = mergeTextsByService(firstOfEach(check.unchecked, (one) => render(one)));
+    const misplacedServices = setup.projects.flatMap(({ yamlRoots }) =>
+      yamlRoots.flatMap(describeMisplacedServices),
+    );
     return {
       problems: problems.toSorted(
         ({ place: a }, { place: b }) =>
           a.file.localeCompare(b.file) || a.line - b.line || a.column - b.column,
       ),
       notChecked: [...unchecked, ...misplacedServices].map(maskText),
-      ignored: new Set(check.ignored.map(groupKeyOf)).size,
+      ignored: new Set(check.ignoredProblems.map(groupKeyOf)).size,
       services: [...new Set(checkedMembersOf(check).map(serviceNameOf))],
     };
   }
 
   /** The problems that showed only in the course of a fix. Their lines have moved since, so each is shown at its service. */
-  #uncoveredProblems({ fixedProblems, draft }: FixResult): LintProblem[] {
+  #problemsRevealedByFix({ fixedProblems, draft }: ComposeFixResult): LintProblem[] {
     const { setup } = this;
-    const knownKeys = new Set(this.#check.problems.map(problemKey));
+    const initialProblemKeys = new Set(this.#check.problems.map(composeProblemKey));
     const problems = fixedProblems
-      .filter((one) => !knownKeys.has(problemKey(one)))
+      .filter((one) => !initialProblemKeys.has(composeProblemKey(one)))
       .flatMap((problem) => {
-        const member = findMember(setup, problem.member.service);
+        const member = findMemberOfService(setup, problem.member.service);
         return member ? { ...problem, member, span: undefined, changes: [], advice: undefined } : [];
       });
     const mask = createPasswordMask([draft.setup]);

@@ -1,11 +1,11 @@
 /** Names the variables and env files that a checkout lacks, once for the whole project. */
 
 import { type Text, text } from '../../core/model/text';
-import type { TopologyGroup } from '../checks/check-context';
+import type { ComposeTopologyGroup } from '../checks/check-context';
 import { wordsOfStart } from '../checks/host-alias';
 import type { ComposeProblem } from '../problem';
-import type { ComposeMachine, UnsetVariable } from '../read/model';
-import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
+import type { ComposeFileSystem, UnsetVariable } from '../read/model';
+import { type ComposeMember, type ComposeSetup, isServerMember } from '../setup';
 
 const SAMPLE_ENV_FILES = [
   '.env.example',
@@ -29,16 +29,16 @@ function relevantUnsetVariables({ service, start }: ComposeMember): UnsetVariabl
 }
 
 export function missingVariableProblems(
-  groups: readonly TopologyGroup[],
+  groups: readonly ComposeTopologyGroup[],
   setup: ComposeSetup,
-  isAccepted: (problem: ComposeProblem) => boolean,
+  isIgnored: (problem: ComposeProblem) => boolean,
 ): ComposeProblem[] {
   const members = new Set(
-    groups.flatMap(({ shape, members, helpers }) =>
-      [...members, ...helpers].filter((one) => shape !== 'none' || !isServer(one)),
+    groups.flatMap(({ shape, members, setupHelpers }) =>
+      [...members, ...setupHelpers].filter((one) => shape !== 'none' || !isServerMember(one)),
     ),
   );
-  const common = { rule: 'missing-value', isUncertain: true, changes: [] } as const;
+  const commonDetails = { rule: 'missing-value', isUncertain: true, changes: [] } as const;
   const { machine, projects } = setup;
   const folder = projects[0]?.folder ?? '';
   const envFileProblems = [...members].flatMap((member): ComposeProblem | [] => {
@@ -49,7 +49,7 @@ export function missingVariableProblems(
       (one) => machine.read(file.path + one) !== undefined,
     );
     return {
-      ...common,
+      ...commonDetails,
       setting: 'env_file',
       member,
       span: file.span,
@@ -58,7 +58,7 @@ export function missingVariableProblems(
     };
   });
   const problemOf = (member: ComposeMember, unsetNames: readonly string[]): ComposeProblem => ({
-    ...common,
+    ...commonDetails,
     setting: 'variables',
     member,
     span: relevantUnsetVariables(member)[0]?.span,
@@ -69,15 +69,19 @@ export function missingVariableProblems(
             'The variables {0} are not set, so nothing that depends on them was checked',
             unsetNames.join(', '),
           ),
-    advice: adviceFor(unsetNames, folder, machine),
+    advice: adviceForUnsetVariables(unsetNames, folder, machine),
   });
   const affectedMembers = [...members].filter((one) => relevantUnsetVariables(one).length > 0);
-  const reported = affectedMembers.filter((one) => !isAccepted(problemOf(one, [])));
-  const unset = [...new Set(reported.flatMap(relevantUnsetVariables).map(({ name }) => name))];
-  return [...envFileProblems, ...affectedMembers.map((one) => problemOf(one, unset))];
+  const reportedMembers = affectedMembers.filter((one) => !isIgnored(problemOf(one, [])));
+  const allUnsetNames = [...new Set(reportedMembers.flatMap(relevantUnsetVariables).map(({ name }) => name))];
+  return [...envFileProblems, ...affectedMembers.map((one) => problemOf(one, allUnsetNames))];
 }
 
-function adviceFor(unsetNames: readonly string[], folder: string, machine: ComposeMachine): Text {
+function adviceForUnsetVariables(
+  unsetNames: readonly string[],
+  folder: string,
+  machine: ComposeFileSystem,
+): Text {
   const sample = SAMPLE_ENV_FILES.find((file) => {
     const lines = (machine.read(machine.resolve(folder, file)) ?? '').matchAll(
       /^\uFEFF?[ \t]*(?:export )?(\w+)[ \t]*=/gm,

@@ -1,26 +1,29 @@
 import { basename, dirname } from 'node:path';
-import { findDefaultFiles, normalizeProjectName } from '../projects/project-defaults';
+import { findDefaultComposeFiles, normalizeProjectName } from '../projects/project-defaults';
 import { ProjectLoader } from '../read/load';
-import type { ComposeMachine, ProjectLabels } from '../read/model';
-import { readProject } from '../read/project';
+import type { ComposeFileSystem, ComposeProjectLabels } from '../read/model';
+import { readComposeProject } from '../read/project';
 
 /**
  * A project as Compose's options select it. All paths are absolute, and the folder is that of the first file. Without env
  * files, the folder's `.env` counts; without chosen profiles, those of `COMPOSE_PROFILES`.
  */
-export type ProjectChoice = Omit<ProjectLabels, 'name' | 'existing' | 'isCheckout'>;
+export type ComposeProjectChoice = Omit<
+  ComposeProjectLabels,
+  'name' | 'servicesWithContainers' | 'isCheckout'
+>;
 
 /**
  * The project that a plain `docker compose up` would start in a folder; without files if there is none.
  * @throws Failure if an env file cannot be read
  */
-export function defaultProject(
+export function defaultProjectOfFolder(
   folder: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   envFiles: readonly string[] = [],
-): ProjectChoice {
-  const { variable } = new ProjectLoader({ name: '', folder, files: [], envFiles }, machine);
-  const files = findDefaultFiles({ folder, variable }, machine);
+): ComposeProjectChoice {
+  const { getVariable } = new ProjectLoader({ name: '', folder, files: [], envFiles }, machine);
+  const files = findDefaultComposeFiles({ folder, getVariable }, machine);
   const projectFolder = files[0] === undefined ? folder : dirname(files[0]);
   if (projectFolder === folder) return { folder, files, envFiles };
   // Say .env has `COMPOSE_FILE=deploy/compose.yml`.
@@ -37,17 +40,20 @@ export function defaultProject(
 }
 
 /** The labels of a project, with the name that Compose would give it. @throws Failure */
-export function projectLabelsOf(choice: ProjectChoice, machine: ComposeMachine): ProjectLabels {
+export function projectLabelsOf(
+  choice: ComposeProjectChoice,
+  machine: ComposeFileSystem,
+): ComposeProjectLabels {
   const labels = {
     ...choice,
     name: normalizeProjectName(basename(choice.folder)) || 'project',
     isCheckout: true,
   };
-  const mayBeNamed = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
+  const mayDeclareName = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
     (file) => /^["']?name\b|COMPOSE_PROJECT_NAME/m.test(machine.read(file) ?? ''),
   );
-  const writtenName = mayBeNamed
-    ? readProject(labels, machine).declaredName
+  const writtenName = mayDeclareName
+    ? readComposeProject(labels, machine).declaredName
     : machine.variables.COMPOSE_PROJECT_NAME;
   return { ...labels, name: normalizeProjectName(writtenName ?? '') || labels.name };
 }

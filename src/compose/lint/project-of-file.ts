@@ -3,9 +3,9 @@ import { basename, dirname } from 'node:path';
 import { silentLog } from '../../core/model/log';
 import { listFilesBelow } from '../projects/files-below';
 import { DEFAULT_COMPOSE_FILES, DEFAULT_OVERRIDE_FILES } from '../projects/project-defaults';
-import { tryRead } from '../read/limits';
-import type { ComposeMachine } from '../read/model';
-import { readProject } from '../read/project';
+import { undefinedOnFailure } from '../read/limits';
+import type { ComposeFileSystem } from '../read/model';
+import { readComposeProject } from '../read/project';
 import {
   readYaml,
   type YamlMap,
@@ -14,14 +14,14 @@ import {
   yamlItemsOf,
   yamlNodeAt,
 } from '../read/yaml-tree';
-import { defaultProject, type ProjectChoice, projectLabelsOf } from './project-choice';
+import { type ComposeProjectChoice, defaultProjectOfFolder, projectLabelsOf } from './project-choice';
 
 /** Whether a file's name, without its folder, is a usual one for a Compose file. */
 export const isComposeFileName = (name: string): boolean =>
   /^(?:(?:docker-)?compose(?!r\.).*|.+[-.]compose)\.ya?ml$/i.test(name);
 
 /** A guess from the text, for a file that is not read as a project. */
-export const seemsToHaveTopology = (content: string): boolean =>
+export const textSeemsToDefineTopology = (content: string): boolean =>
   /redis|valkey/i.test(content) &&
   /replicaof|slaveof|sentinel|replication_mode|cluster-enabled|(?:redis|valkey)[-_]?(?:replica|slave|cluster)/i.test(
     content,
@@ -38,13 +38,13 @@ const MAX_PARENT_LEVELS = 3;
  */
 export function projectOfFile(
   file: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   envFiles: readonly string[] = [],
-): ProjectChoice | undefined {
+): ComposeProjectChoice | undefined {
   const folder = dirname(file);
-  const folderDefault = defaultProject(folder, machine, envFiles);
-  if (folderDefault.files.includes(file) && !isOverride(folderDefault.files[0] ?? file))
-    return findIncludingProject(file, dirname(folder), machine, envFiles) ?? folderDefault;
+  const defaultFolderProject = defaultProjectOfFolder(folder, machine, envFiles);
+  if (defaultFolderProject.files.includes(file) && !isOverrideFile(defaultFolderProject.files[0] ?? file))
+    return findIncludingProject(file, dirname(folder), machine, envFiles) ?? defaultFolderProject;
   return (
     findIncludingProject(file, folder, machine, envFiles) ??
     findIncludingSibling(file, machine, envFiles) ??
@@ -55,15 +55,15 @@ export function projectOfFile(
 /** A file with those that it is an overlay of, or alone if it needs none. */
 function projectWithBaseFiles(
   file: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   envFiles: readonly string[],
-): ProjectChoice | undefined {
+): ComposeProjectChoice | undefined {
   const folder = dirname(file);
-  const fileRoots = rootsOf(file, machine);
+  const fileRoots = yamlRootsOf(file, machine);
   const undefinedNames = undefinedNamesIn(fileRoots);
-  const isSelfContained = undefinedNames.length === 0 && !isOverride(file);
+  const isSelfContained = undefinedNames.length === 0 && !isOverrideFile(file);
   for (const base of possibleBasesOf(file, machine)) {
-    const roots = tryRead(() => base.flatMap((one) => rootsOf(one, machine)));
+    const roots = undefinedOnFailure(() => base.flatMap((one) => yamlRootsOf(one, machine)));
     // A broken base, such as compose.yml under compose.prod.yml, is reported when it is linted itself.
     if (!roots) continue;
     if (
@@ -80,30 +80,31 @@ function projectWithBaseFiles(
  * The files that a project takes in by `include` or `extends`, and that are linted with it. There are none if the
  * project cannot be read, because linting it then says why.
  */
-export function includedFilesOf(choice: ProjectChoice, machine: ComposeMachine): string[] {
+export function includedFilesOf(choice: ComposeProjectChoice, machine: ComposeFileSystem): string[] {
   if (!choice.files.some((file) => /\b(?:include|extends)\b/.test(machine.read(file) ?? ''))) return [];
-  const project = tryRead(() => readProject(projectLabelsOf(choice, machine), machine));
+  const project = undefinedOnFailure(() => readComposeProject(projectLabelsOf(choice, machine), machine));
   // If test.yml only `extends` a service of compose.yml, then compose.yml is still linted as a project of its own.
   const isOnlyExtended = (file: string): boolean =>
-    DEFAULT_COMPOSE_FILES.includes(basename(file)) && !project?.roots.some(({ span }) => span.file === file);
+    DEFAULT_COMPOSE_FILES.includes(basename(file)) &&
+    !project?.yamlRoots.some(({ span }) => span.file === file);
   return (project?.inputFiles ?? []).filter((file) => !choice.files.includes(file) && !isOnlyExtended(file));
 }
 
-const isOverride = (file: string): boolean => /\.override\.ya?ml$/i.test(file);
+const isOverrideFile = (file: string): boolean => /\.override\.ya?ml$/i.test(file);
 
-const rootsOf = (file: string, machine: ComposeMachine): readonly YamlMap[] =>
+const yamlRootsOf = (file: string, machine: ComposeFileSystem): readonly YamlMap[] =>
   readYaml(file, machine.read(file) ?? '');
 
 /** The default project of a folder, or of one above it, that lists, includes or extends a file. */
 function findIncludingProject(
   file: string,
   startFolder: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   envFiles: readonly string[],
-): ProjectChoice | undefined {
+): ComposeProjectChoice | undefined {
   for (let folder = startFolder, level = 0; level < MAX_PARENT_LEVELS; folder = dirname(folder), level++) {
-    const project = tryRead(() => defaultProject(folder, machine, envFiles));
-    if (!project || isOverride(project.files[0] ?? '')) continue;
+    const project = undefinedOnFailure(() => defaultProjectOfFolder(folder, machine, envFiles));
+    if (!project || isOverrideFile(project.files[0] ?? '')) continue;
     if (project.files.includes(file) || includedFilesOf(project, machine).includes(file)) return project;
   }
   return undefined;
@@ -112,16 +113,16 @@ function findIncludingProject(
 /** A project of the same folder that includes or extends a file, unless that does the same in return. */
 function findIncludingSibling(
   file: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   envFiles: readonly string[],
-): ProjectChoice | undefined {
+): ComposeProjectChoice | undefined {
   const mentions = (one: string, other: string): boolean =>
     machine.read(one)?.includes(basename(other)) ?? false;
   return listFilesBelow(dirname(file), silentLog, { depth: 0, entries: 1 })
     .files.filter(
       (other) => isComposeFileName(basename(other)) && mentions(other, file) && !mentions(file, other),
     )
-    .flatMap((other) => tryRead(() => projectWithBaseFiles(other, machine, envFiles)) ?? [])
+    .flatMap((other) => undefinedOnFailure(() => projectWithBaseFiles(other, machine, envFiles)) ?? [])
     .find((project) => includedFilesOf(project, machine).includes(file));
 }
 
@@ -129,7 +130,7 @@ function findIncludingSibling(
  * The files that a file may be an overlay of, the likeliest first: `a.yml` for `a.prod.yml`, then the default file. The
  * default override is for development, so it comes last.
  */
-function possibleBasesOf(file: string, machine: ComposeMachine): string[][] {
+function possibleBasesOf(file: string, machine: ComposeFileSystem): string[][] {
   const firstExisting = (names: readonly string[]): string[] =>
     names
       .map((name) => machine.resolve(dirname(file), name))
@@ -164,14 +165,14 @@ const namesIn = (node: YamlNode | undefined): string[] =>
 function undefinedNamesIn(roots: readonly YamlMap[]): string[] {
   if (roots.some((root) => yamlNodeAt(root, 'include'))) return [];
   const services = roots.flatMap((root) => yamlEntriesOf(yamlNodeAt(root, 'services')));
-  const startable = new Set(
+  const startableServices = new Set(
     services
       .filter(({ value }) => ['image', 'build', 'extends', 'provider'].some((key) => yamlNodeAt(value, key)))
       .map(({ key }) => key),
   );
   const networks = new Set(['default', ...keysAt(roots, 'networks')]);
   return services.flatMap(({ key, value }) => [
-    ...[key, ...namesIn(yamlNodeAt(value, 'depends_on'))].filter((name) => !startable.has(name)),
+    ...[key, ...namesIn(yamlNodeAt(value, 'depends_on'))].filter((name) => !startableServices.has(name)),
     ...namesIn(yamlNodeAt(value, 'networks')).filter((name) => !networks.has(name)),
   ]);
 }
@@ -180,9 +181,13 @@ const HOST_REFERENCE_PATTERN =
   /(?:(?:replicaof|slaveof|monitor\W+[\w-]+|_HOST)\W+([\w.-]+))|([\w.-]+):2?[67]\d{3}\b/gi;
 
 /** Whether a file, or a configuration file that it names, uses a host that only other files define. */
-function usesHostDefinedIn(otherRoots: readonly YamlMap[], file: string, machine: ComposeMachine): boolean {
+function usesHostDefinedIn(
+  otherRoots: readonly YamlMap[],
+  file: string,
+  machine: ComposeFileSystem,
+): boolean {
   const otherHosts = hostsOf(otherRoots);
-  const fileHosts = hostsOf(rootsOf(file, machine));
+  const fileHosts = hostsOf(yamlRootsOf(file, machine));
   const content = machine.read(file) ?? '';
   const configs = [...content.matchAll(/(?<![\w./-])\.[\w./-]+/g)]
     .filter(([path]) => path.endsWith('.conf'))

@@ -4,15 +4,21 @@ import { rmSync } from 'node:fs';
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
-import { causedBy, debugOnError, describeWithCause, Failure, onFailure } from '../../core/model/failure';
+import {
+  catchFailure,
+  causeOptionsOf,
+  debugOnError,
+  describeWithCause,
+  Failure,
+} from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
 import {
-  allServices,
+  allServicesOfProject,
   changedServiceKeys,
+  findUnintendedChangePaths,
   type ProjectBeforeAndAfter,
-  unintendedChanges,
 } from '../read/compare-readings';
 import type { ComposeProject } from '../read/model';
 import { isEnabledByProfiles } from '../read/project';
@@ -20,17 +26,17 @@ import { type ComposeCli, ComposeRejection, explicitProfilesOf } from './compose
 import type { ProjectFiles } from './project-files';
 
 /** The profiles to pass to Compose; undefined leaves the choice to `COMPOSE_PROFILES`. */
-type Profiles = readonly string[] | undefined;
+type ProfileChoice = readonly string[] | undefined;
 
 /**
  * Returns why a patch must not be applied to a project; undefined if Compose accepts it with each choice of profiles
  * with which it accepts the present files, and sees the same changes as we do.
- * @param resolved the present project as Compose resolves it with the active profiles
+ * @param resolvedProject the present project as Compose resolves it with the active profiles
  */
 export async function findComposeObjection(
   patchedFiles: readonly PatchedFile[],
   ourReadings: ProjectBeforeAndAfter,
-  resolved: ComposeProject,
+  resolvedProject: ComposeProject,
   compose: ComposeCli,
   machine: ProjectFiles,
 ): Promise<Text | undefined> {
@@ -45,14 +51,14 @@ export async function findComposeObjection(
   const folders = [
     folder,
     shellFolder,
-    ...allServices(ourReadings.after).flatMap(({ build }) => build?.context ?? []),
+    ...allServicesOfProject(ourReadings.after).flatMap(({ build }) => build?.context ?? []),
   ];
   const checkCopy = async (copy: ScratchProject): Promise<Text | undefined> => {
     for (const [index, profiles] of choicesOfProfiles(ourReadings).entries()) {
       const before =
         index === 0
-          ? resolved
-          : await compose.resolve({ ...ourReadings.before, profiles }, machine).catch(ignoreRejection);
+          ? resolvedProject
+          : await compose.resolveProject({ ...ourReadings.before, profiles }, machine).catch(ignoreRejection);
       if (!before) continue;
       const request = {
         name: ourReadings.after.name,
@@ -62,18 +68,18 @@ export async function findComposeObjection(
         envFiles: ourReadings.after.envFiles.map((file) => (files.has(file) ? copy.pathInCopy(file) : file)),
         profiles,
       };
-      const after = await compose.resolve(request, machine, copy.restorePaths);
+      const after = await compose.resolveProject(request, machine, copy.restorePaths);
       if (!after) throw new Failure(text('Compose can no longer be started'));
-      const active = new Set(profiles ?? ourReadings.after.defaultProfiles);
-      const paths = unintendedChanges(ourReadings, { before, after }, (one) =>
-        isEnabledByProfiles(one.profiles, active),
+      const activeProfiles = new Set(profiles ?? ourReadings.after.defaultProfiles);
+      const paths = findUnintendedChangePaths(ourReadings, { before, after }, (one) =>
+        isEnabledByProfiles(one.profiles, activeProfiles),
       );
       if (paths.length > 0)
         return text('Compose would not read the patched project as intended ({0})', paths.join(', '));
     }
     return undefined;
   };
-  return withScratchProject(files, folders, machine.log, checkCopy).catch(onFailure(asObjection));
+  return withScratchProject(files, folders, machine.log, checkCopy).catch(catchFailure(asObjection));
 }
 
 const asObjection = (failure: Failure): Text =>
@@ -87,12 +93,12 @@ function ignoreRejection(error: unknown): undefined {
 }
 
 /** The active profiles first; then the default ones, none, all and those of changed services, as far as they start other services. */
-function choicesOfProfiles({ before, after: project }: ProjectBeforeAndAfter): Profiles[] {
+function choicesOfProfiles({ before, after: project }: ProjectBeforeAndAfter): ProfileChoice[] {
   const changedServices = project.inactiveServices.filter((service) => {
     const oldService = before.inactiveServices.find(({ name }) => name === service.name);
     return !oldService || changedServiceKeys(oldService, service).length > 0;
   });
-  const services = allServices(project);
+  const services = allServicesOfProject(project);
   const choices = [
     explicitProfilesOf(project),
     undefined,
@@ -101,8 +107,8 @@ function choicesOfProfiles({ before, after: project }: ProjectBeforeAndAfter): P
     ...changedServices.map(({ profiles }) => profiles.slice(0, 1)),
   ];
   const startedServiceKeys = choices.map((profiles) => {
-    const active = new Set(profiles ?? project.defaultProfiles);
-    return services.map((service) => isEnabledByProfiles(service.profiles, active)).join();
+    const activeProfiles = new Set(profiles ?? project.defaultProfiles);
+    return services.map((service) => isEnabledByProfiles(service.profiles, activeProfiles)).join();
   });
   return choices.filter((_, i) => startedServiceKeys.indexOf(startedServiceKeys[i] ?? '') === i);
 }
@@ -155,7 +161,7 @@ export async function withScratchProject<T>(
 }
 
 function throwCopyFailure(cause: unknown): never {
-  throw new Failure(text('No temporary copy of the project could be made'), causedBy(cause));
+  throw new Failure(text('No temporary copy of the project could be made'), causeOptionsOf(cause));
 }
 
 /** Windows has a root for each drive and share. */

@@ -2,33 +2,37 @@
 
 import { type Engine, requestEngine } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
-import { errorMessage, onFailure } from '../../core/model/failure';
+import { catchFailure, errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { ComposePatch, PatchRolloutStep } from '../../core/model/observed/next-start';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { shellAccessOf } from '../../diagnosis/repair-plans/manual-steps';
-import { type ComposeProjectState, planNextStep } from '../next-step';
+import { type ComposeProjectState, planRolloutStep } from '../next-step';
 import type { ComposeProject } from '../read/model';
 import type { ComposeSetup } from '../setup';
 import { formatProjectCommand } from './compose-command';
 import { type ComposeCli, explicitProfilesOf } from './compose-config';
-import { CONFIG_HASH_LABEL, type EngineProjects, type LabeledContainer } from './project-containers';
+import {
+  CONFIG_HASH_LABEL,
+  type ComposeProjectsOnEngine,
+  type InspectedProjectContainer,
+} from './project-containers';
 
 /** A topology, and the projects that have started it. */
-export interface RunningProject {
+export interface RunningComposeTopology {
   readonly engine: Engine;
-  readonly engineProjects: EngineProjects;
+  readonly engineProjects: ComposeProjectsOnEngine;
   readonly topology: TopologySnapshot;
   readonly log: Log;
 }
 
 /** The commands to run after a patch: one step for each project that it changes. */
-export async function planStepsAfterPatch(
+export async function planPatchRolloutSteps(
   patch: ComposePatch,
   setups: { readonly before: ComposeSetup; readonly after: ComposeSetup },
-  runningProject: RunningProject,
+  runningProject: RunningComposeTopology,
   compose: ComposeCli,
 ): Promise<PatchRolloutStep[]> {
   const { engineProjects, topology } = runningProject;
@@ -36,7 +40,7 @@ export async function planStepsAfterPatch(
   const engineOptions = shellAccessOf(topology).docker?.slice(1);
   const steps: PatchRolloutStep[] = [];
   for (const [index, project] of setups.before.projects.entries()) {
-    const plannedStep = planNextStep(
+    const plannedStep = planRolloutStep(
       project.name,
       setups,
       patch,
@@ -58,19 +62,19 @@ export async function planStepsAfterPatch(
 
 async function readProjectState(
   project: ComposeProject,
-  runningProject: RunningProject,
+  runningProject: RunningComposeTopology,
   compose: ComposeCli,
 ): Promise<ComposeProjectState> {
   const { engine, engineProjects, topology, log } = runningProject;
   /** Without an answer, the commands name their services, and remove a network themselves. */
-  const logAndIgnore = onFailure((failure) => void log.debug(errorMessage(failure)));
+  const logAndIgnore = catchFailure((failure) => void log.debug(errorMessage(failure)));
   const containers = engineProjects.containers.filter((one) => one.project === project.name);
   const hashes = await compose
     .readConfigHashes({ ...project, profiles: explicitProfilesOf(project) })
     .catch(logAndIgnore);
   const imageIds = new Map<string, Promise<string | undefined>>();
   // Image ids are compared too: after a pull or a build, `redis:8` may be another image than the container runs.
-  const isUpToDate = async ({ service, configHash, imageName, imageId }: LabeledContainer) =>
+  const isUpToDate = async ({ service, configHash, imageName, imageId }: InspectedProjectContainer) =>
     configHash !== undefined &&
     hashes?.get(service) === configHash &&
     imageId ===

@@ -1,10 +1,10 @@
 /** The commands that a user can paste. Compose remembers none of the options that select a project. */
 import { basename, dirname, relative, sep } from 'node:path';
-import { powerShellString, quoteShellArg } from '../../core/model/quoting';
+import { quotePowerShellString, quoteShellArg } from '../../core/model/quoting';
 import type { ProjectCommand } from '../next-step';
-import type { ComposeMachine, ComposeProject } from '../read/model';
+import type { ComposeFileSystem, ComposeProject } from '../read/model';
 import { explicitProfilesOf } from './compose-config';
-import { findDefaultFiles, normalizeProjectName } from './project-defaults';
+import { findDefaultComposeFiles, normalizeProjectName } from './project-defaults';
 
 /**
  * Formats a command for the folder in which Compose was run.
@@ -15,7 +15,7 @@ export function formatProjectCommand(
   { program, args }: ProjectCommand,
   composeCommand: readonly string[],
   project: ComposeProject,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
   engineOptions: readonly string[] = [],
 ): string {
   const baseArgs =
@@ -24,11 +24,12 @@ export function formatProjectCommand(
 }
 
 /** The options that select a project, such as `-f` and `-p`, where they differ from Compose's defaults. */
-function projectOptions(project: ComposeProject, machine: ComposeMachine): string[] {
+function projectOptions(project: ComposeProject, machine: ComposeFileSystem): string[] {
   const { name, folder, files, envFiles, declaredName, shellFolder = folder } = project;
   const relativeToShell = (path: string) => relative(shellFolder, path).split(sep).join('/') || '.';
   const isSameList = (a: readonly string[], b: readonly string[]) => a.join('\n') === b.join('\n');
-  const areDefaultFiles = shellFolder === folder && isSameList(files, findDefaultFiles(project, machine));
+  const areDefaultFiles =
+    shellFolder === folder && isSameList(files, findDefaultComposeFiles(project, machine));
   const hasDefaultEnv = isSameList(envFiles, [machine.resolve(folder, '.env')]);
   const defaultName = normalizeProjectName(declaredName ?? basename(folder));
   return [
@@ -44,5 +45,5 @@ function quoteArgument(arg: string): string {
   if (/^[\w./=-]+$/.test(arg)) return arg;
   if (process.platform !== 'win32') return quoteShellArg(arg);
   // Only double quotes work in both PowerShell and cmd.
-  return /^[\p{L}\p{N} .:/_()-]+$/u.test(arg) ? `"${arg}"` : powerShellString(arg);
+  return /^[\p{L}\p{N} .:/_()-]+$/u.test(arg) ? `"${arg}"` : quotePowerShellString(arg);
 }

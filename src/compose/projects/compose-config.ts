@@ -5,8 +5,8 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
 import { timeLimits } from '../../core/time-limits';
-import type { ComposeMachine, ComposeProject, ProjectLabels } from '../read/model';
-import { readProject } from '../read/project';
+import type { ComposeFileSystem, ComposeProject, ComposeProjectLabels } from '../read/model';
+import { readComposeProject } from '../read/project';
 
 const COMPOSE_COMMANDS = [['docker', 'compose'], ['docker-compose']] as const;
 
@@ -18,7 +18,7 @@ const UNKNOWN_OPTION_PATTERN = /^usage:|unrecognized arguments/im;
 
 const CONFIG_OUTPUT_NAME = 'docker compose config';
 
-export interface ComposeConfigRequest extends ProjectLabels {
+export interface ComposeConfigRequest extends ComposeProjectLabels {
   /** The profiles to pass; undefined leaves the choice to `COMPOSE_PROFILES`. */
   readonly profiles: readonly string[] | undefined;
 }
@@ -52,12 +52,12 @@ export class ComposeCli {
    * @param restorePaths turns the paths of a copy of the project into those of the project
    * @throws ComposeRejection, Failure
    */
-  async resolve(
+  async resolveProject(
     request: ComposeConfigRequest,
-    { resolve }: Pick<ComposeMachine, 'resolve'>,
+    { resolve }: Pick<ComposeFileSystem, 'resolve'>,
     restorePaths = (output: string) => output,
   ): Promise<ComposeProject | undefined> {
-    const output = await this.#printProject(request, restorePaths);
+    const output = await this.#readResolvedConfig(request, restorePaths);
     if (output === undefined) return undefined;
     const content = restorePaths(output);
     const read = (file: string) => (file === CONFIG_OUTPUT_NAME ? content : undefined);
@@ -67,7 +67,7 @@ export class ComposeCli {
       files: [CONFIG_OUTPUT_NAME],
       envFiles: [],
     };
-    return readProject(labels, { resolve, read, variables: { COMPOSE_PROFILES: '*' } });
+    return readComposeProject(labels, { resolve, read, variables: { COMPOSE_PROFILES: '*' } });
   }
 
   /**
@@ -82,7 +82,7 @@ export class ComposeCli {
   }
 
   /** Compose's YAML loses some white space, so it is used only where there is no JSON. */
-  async #printProject(
+  async #readResolvedConfig(
     request: ComposeConfigRequest,
     restorePaths: (output: string) => string,
   ): Promise<string | undefined> {
@@ -92,7 +92,7 @@ export class ComposeCli {
     if (format.length === 0)
       throw new Failure(text('“docker compose config” failed'), { why: 'it printed no project' });
     this.#formatOptions = [];
-    return this.#printProject(request, restorePaths);
+    return this.#readResolvedConfig(request, restorePaths);
   }
 
   /** Runs `docker compose config`. The result is empty if Compose does not know one of the options. */

@@ -8,8 +8,8 @@ import type { Engine } from '../../core/docker/engine';
 import { hasImage } from '../../core/docker/images/images';
 import { hasVolume } from '../../core/docker/volumes/volumes';
 import { composeProjectOf, composeServiceOf } from '../../core/model/compose-labels';
-import type { DataFolder, KeptFile, ServerToBackUp } from '../../core/model/observed/next-start';
-import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
+import type { DataFolder, PersistentDataFile, ServerToBackUp } from '../../core/model/observed/next-start';
+import { isEmptyRdb } from '../../core/model/rdb/snapshot-fields';
 import { firstOfEach } from '../../core/model/util/collections';
 import { locateProjectFiles } from './label-paths';
 
@@ -28,22 +28,24 @@ export interface MountDataLocation {
   readonly folder: DataFolder;
 }
 
-export type DataLocation = ContainerDataLocation | MountDataLocation;
+export type ProjectDataLocation = ContainerDataLocation | MountDataLocation;
 
 /** @throws Failure, Cancelled */
 export async function findDataLocations(
   engine: Engine,
   servers: readonly ServerToBackUp[],
   signal: AbortSignal,
-): Promise<DataLocation[]> {
+): Promise<ProjectDataLocation[]> {
   const rows = await listAllContainers(engine, signal);
   const locations = await Promise.all(
     servers.flatMap((server) =>
-      namesOfProject(server, rows).map((project) => locationsOf(engine, server, project, rows, signal)),
+      namesOfProject(server, rows).map((project) =>
+        findServerDataLocations(engine, server, project, rows, signal),
+      ),
     ),
   );
   // Services, and projects in one folder, may share a container or a mount.
-  const locationKey = (location: DataLocation): string =>
+  const locationKey = (location: ProjectDataLocation): string =>
     location.kind === 'container' ? location.row.facts.id : location.folder.kept.map(hostPathOf).join();
   return firstOfEach(locations.flat(), locationKey);
 }
@@ -66,18 +68,18 @@ function namesOfProject({ project }: ServerToBackUp, rows: readonly ContainerRow
   ];
 }
 
-async function locationsOf(
+async function findServerDataLocations(
   engine: Engine,
   server: ServerToBackUp,
   project: string,
   rows: readonly ContainerRow[],
   signal: AbortSignal,
-): Promise<DataLocation[]> {
+): Promise<ProjectDataLocation[]> {
   const serviceRows = rows.filter(
     (row) =>
       composeServiceOf(row) === server.service && row.rawLabels['com.docker.compose.oneoff'] !== 'True',
   );
-  const locations: DataLocation[] = serviceRows
+  const locations: ProjectDataLocation[] = serviceRows
     .filter((row) => composeProjectOf(row) === project)
     .map((row) => ({ kind: 'container', name: row.facts.name, server, row }));
   const projectNames = namesOfProject(server, rows);
@@ -89,7 +91,7 @@ async function locationsOf(
     const files = folder.kept
       .map((file) => withProjectName(file, server.project.name, project))
       .filter(({ mount }) => !mountedNames.includes(basename(mount.source)));
-    const existence = await Promise.all(files.map((file) => mayExist(engine, server, file, signal)));
+    const existence = await Promise.all(files.map((file) => dataFileMayExist(engine, server, file, signal)));
     const existingFiles = files.filter((_, i) => existence[i]);
     if (existingFiles.length > 0)
       locations.push({
@@ -103,21 +105,22 @@ async function locationsOf(
 }
 
 /** Compose puts the project's name in front of that of a volume. */
-function withProjectName(file: KeptFile, defaultName: string, project: string): KeptFile {
+function withProjectName(file: PersistentDataFile, defaultName: string, project: string): PersistentDataFile {
   const { kind, source } = file.mount;
   if (kind !== 'volume' || !source.startsWith(`${defaultName}_`)) return file;
   return { ...file, mount: { ...file.mount, source: project + source.slice(defaultName.length) } };
 }
 
-const hostPathOf = ({ path, mount }: KeptFile): string => join(mount.source, path.slice(mount.target.length));
+const hostPathOf = ({ path, mount }: PersistentDataFile): string =>
+  join(mount.source, path.slice(mount.target.length));
 
 /** A snapshot without data has only its header and a few fields. */
 const MAX_EMPTY_SNAPSHOT_BYTES = 1024;
 
-async function mayExist(
+async function dataFileMayExist(
   engine: Engine,
   { images }: ServerToBackUp,
-  file: KeptFile,
+  file: PersistentDataFile,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { kind, source } = file.mount;
@@ -130,7 +133,7 @@ async function mayExist(
     const path = hostPathOf(file);
     const stats = await stat(path);
     if (!stats.isFile() || stats.size === 0) return false;
-    return stats.size > MAX_EMPTY_SNAPSHOT_BYTES || !isEmptySnapshot(await readFile(path));
+    return stats.size > MAX_EMPTY_SNAPSHOT_BYTES || !isEmptyRdb(await readFile(path));
   } catch (error) {
     // The engine can read what the server's user keeps from us.
     return !['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');

@@ -1,10 +1,10 @@
 import { networkInterfaces } from 'node:os';
 import type { Engine } from '../../core/docker/engine';
-import { listGateways } from '../../core/docker/networks/networks';
+import { listBridgeGateways } from '../../core/docker/networks/networks';
 import { distinctBy } from '../../core/model/util/collections';
 import type { HostInterface } from '../checks/check-context';
 
-export const localInterfaces = (): HostInterface[] =>
+export const localNetworkInterfaces = (): HostInterface[] =>
   Object.values(networkInterfaces()).flatMap(
     (addresses) =>
       addresses?.map(({ address, cidr }) => ({ address, subnet: cidr ?? `${address}/32` })) ?? [],
@@ -16,6 +16,6 @@ export const localInterfaces = (): HostInterface[] =>
  * @throws Failure
  */
 export async function hostInterfacesOf(engine: Engine): Promise<HostInterface[]> {
-  const interfaces = [...localInterfaces(), ...(await listGateways(engine))];
+  const interfaces = [...localNetworkInterfaces(), ...(await listBridgeGateways(engine))];
   return distinctBy(interfaces, (one) => one.address);
 }

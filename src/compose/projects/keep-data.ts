@@ -1,37 +1,37 @@
 /** Every fix and patch of Compose files is written through here, so that the next `up` deletes no data without a backup. */
 import { homedir } from 'node:os';
 import type { Application } from '../../core/application';
-import { type EngineEndpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/endpoint';
+import { type EngineEndpoint, mayEngineExistAt, resolveEngineEndpoint } from '../../core/docker/endpoint';
 import { type Engine, runWithTimeout } from '../../core/docker/engine';
 import { addChangesToFailure, describeWithCause, Failure } from '../../core/model/failure';
 import type { ServerToBackUp } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
-import { LossRefused } from '../../core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { MAX_TIMER_DELAY_MS } from '../../core/wait';
-import { type DataLocation, findDataLocations } from './data-locations';
+import { findDataLocations, type ProjectDataLocation } from './data-locations';
 
 /** The engine on which a project would have run. */
-export interface ProjectEngine {
+export interface ProjectEngineAccess {
   /** @returns undefined if the chosen engine does not exist, or is the built-in one @throws Failure */
   connect(): Promise<Engine | undefined>;
   /** Called only if the project has left something on the engine. */
-  application(): Promise<Application>;
+  getApplication(): Promise<Application>;
   /** For servers whose password is not in their configuration. */
   login?(): Promise<Login | undefined>;
 }
 
-export const projectEngineOf = (app: Application): ProjectEngine => ({
+export const projectEngineAccessOf = (app: Application): ProjectEngineAccess => ({
   connect: async () => ((await app.monitor.hasEngine()) ? app.monitor.connect() : undefined),
-  application: async () => app,
+  getApplication: async () => app,
 });
 
 /** Connects without a monitor, which would load far more code. The caller disposes of the engine. @throws Failure, Cancelled */
 export async function openEngine(endpoint: EngineEndpoint, signal: AbortSignal): Promise<Engine> {
-  const { connectEngine, pingEngine } = await import('../../core/docker/connect-engine');
-  const engine = connectEngine(endpoint);
+  const { createEngineClient, pingEngine } = await import('../../core/docker/connect-engine');
+  const engine = createEngineClient(endpoint);
   await pingEngine(engine, signal).catch((error: unknown) => {
     engine.dispose();
     throw error;
@@ -40,14 +40,14 @@ export async function openEngine(endpoint: EngineEndpoint, signal: AbortSignal):
 }
 
 /** @throws Failure, Cancelled */
-async function findLocationsOn(
-  source: ProjectEngine,
+async function findDataLocationsOnEngine(
+  engineAccess: ProjectEngineAccess,
   servers: readonly ServerToBackUp[],
   signal: AbortSignal,
-): Promise<DataLocation[]> {
+): Promise<ProjectDataLocation[]> {
   if (servers.length === 0) return [];
   // Connecting has its own time limits, but cannot be canceled.
-  const engine = await runWithTimeout(MAX_TIMER_DELAY_MS, signal, () => source.connect());
+  const engine = await runWithTimeout(MAX_TIMER_DELAY_MS, signal, () => engineAccess.connect());
   if (engine) return findDataLocations(engine, servers, signal);
   await assertNoDataOnDocker(servers, signal);
   return [];
@@ -55,8 +55,8 @@ async function findLocationsOn(
 
 /** Compose goes on using Docker while we use the built-in engine. @throws Failure, Cancelled */
 async function assertNoDataOnDocker(servers: readonly ServerToBackUp[], signal: AbortSignal): Promise<void> {
-  const endpoint = await resolveEndpoint({ env: process.env, home: homedir() });
-  if (!(await hasEngineAt(endpoint))) return;
+  const endpoint = await resolveEngineEndpoint({ env: process.env, home: homedir() });
+  if (!(await mayEngineExistAt(endpoint))) return;
   const engine = await openEngine(endpoint, signal);
   try {
     if ((await findDataLocations(engine, servers, signal)).length > 0)
@@ -69,7 +69,7 @@ async function assertNoDataOnDocker(servers: readonly ServerToBackUp[], signal: 
 }
 
 /** A fix was withheld, because running servers would lose what is written to them after their backups. */
-export class StopRefused extends Failure {
+export class ServerStopNotAllowed extends Failure {
   /** @param containers their names */
   constructor(readonly containers: readonly string[]) {
     const names = containers.join(', ');
@@ -99,10 +99,10 @@ export interface WriteAfterBackupsOptions {
  * @throws StopRefused; LossRefused if a backup is impossible; Cancelled; what `write` throws
  */
 export async function writeAfterBackups(
-  source: ProjectEngine,
+  engineAccess: ProjectEngineAccess,
   servers: readonly ServerToBackUp[],
   operation: OperationContext,
-  write: () => Promise<void>,
+  writeFiles: () => Promise<void>,
   { stopsServers = false, check }: WriteAfterBackupsOptions = {},
 ): Promise<Text[]> {
   const remarks: Text[] = [];
@@ -110,8 +110,8 @@ export async function writeAfterBackups(
     if (!(error instanceof Failure)) throw error;
     const problem = text('{0} ({1}).', what, describeWithCause(error));
     if (operation.acceptLoss) return void remarks.push(problem);
-    const acceptLossHint = text('To apply it without a backup, use {0}.', userAction('acceptLoss'));
-    throw new LossRefused(
+    const acceptLossHint = text('To apply it without a backup, use {0}.', userActionTitle('acceptLoss'));
+    throw new LossNotAcceptedFailure(
       text('{0} The fix could delete it at the next start, so no file was changed', problem),
       {
         next: error.next ? text('{0} {1}', error.next, acceptLossHint) : acceptLossHint,
@@ -120,23 +120,29 @@ export async function writeAfterBackups(
       },
     );
   };
-  const locations = await findLocationsOn(source, servers, operation.signal).catch((error: unknown) => {
-    skipBackupOrThrow(text('The project may have data on the engine, which could not be backed up'), error);
-    return [];
-  });
+  const locations = await findDataLocationsOnEngine(engineAccess, servers, operation.signal).catch(
+    (error: unknown) => {
+      skipBackupOrThrow(text('The project may have data on the engine, which could not be backed up'), error);
+      return [];
+    },
+  );
   if (locations.length === 0) {
     await check?.();
-    await write();
+    await writeFiles();
     return remarks;
   }
   const { ProjectBackups } = await import('./project-backups');
-  await using backups = new ProjectBackups(await source.application(), operation, await source.login?.());
+  await using backups = new ProjectBackups(
+    await engineAccess.getApplication(),
+    operation,
+    await engineAccess.login?.(),
+  );
   const containersToStop = await backups.findServersToStop(locations);
   if (containersToStop.length > 0 && !stopsServers && !operation.acceptLoss)
-    throw new StopRefused(containersToStop);
+    throw new ServerStopNotAllowed(containersToStop);
   try {
     if (stopsServers) await backups.blockWrites();
-    const failedLocations: DataLocation[] = [];
+    const failedLocations: ProjectDataLocation[] = [];
     for (const location of locations)
       await backups.backUp(location).catch((error: unknown) => {
         skipBackupOrThrow(text('The data of {0} could not be backed up', location.name), error);
@@ -145,7 +151,7 @@ export async function writeAfterBackups(
     await check?.();
     // In this order, a process that dies in between leaves no running server whose data the new files would delete.
     if (stopsServers) await backups.stopServers(failedLocations);
-    await write();
+    await writeFiles();
   } catch (error) {
     // The backup of a server without persistence is its only copy by now.
     if (backups.hasStoppedAny) throw addChangesToFailure(error, backups.remarks);
@@ -159,13 +165,13 @@ export async function writeAfterBackups(
  * Whether a patch needs a backup first, for callers that only read. It does if that cannot be found out.
  * @throws Cancelled
  */
-export async function needsBackup(
+export async function patchNeedsBackup(
   app: Application,
   servers: readonly ServerToBackUp[],
   operation: OperationContext,
 ): Promise<boolean> {
   try {
-    const locations = await findLocationsOn(projectEngineOf(app), servers, operation.signal);
+    const locations = await findDataLocationsOnEngine(projectEngineAccessOf(app), servers, operation.signal);
     if (locations.length === 0) return false;
     const { ProjectBackups } = await import('./project-backups');
     const backups = new ProjectBackups(app, operation);

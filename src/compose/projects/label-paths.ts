@@ -1,22 +1,22 @@
 import { existsSync } from 'node:fs';
 import type { PlatformPath } from 'node:path';
 import path from 'node:path';
-import type { ProjectLabels } from '../read/model';
+import type { ComposeProjectLabels } from '../read/model';
 
 /** Finds the files that Compose's labels name. Compose records paths as its own process saw them. */
-export interface PathLabels {
+export interface ComposePathLabels {
   readonly workingDir: string;
   readonly configFiles: string;
   readonly environmentFile: string;
 }
 
-export interface FileSystem {
+export interface FileSystemAccess {
   readonly path: PlatformPath;
   readonly exists: (file: string) => boolean;
 }
 
 /** Translates a path between the forms that Windows and WSL have for each other's paths. */
-function translateWslPath(labelPath: string, { path: { sep } }: FileSystem): string {
+function translateWslPath(labelPath: string, { path: { sep } }: FileSystemAccess): string {
   if (sep === '\\')
     return labelPath.replace(/^\/mnt\/([a-z])(?:\/|$)/, (_, drive: string) => `${drive.toUpperCase()}:\\`);
   const [prefix, drive] = /^(?:([a-z]):(?=\\)|\\\\wsl(?:\$|\.localhost)\\[^\\]+)/i.exec(labelPath) ?? [];
@@ -29,9 +29,9 @@ const pathsIn = (label: string): string[] =>
   label.split(/^([a-z]:|[\\/])/i.test(label) ? /,(?=[a-z]:|[\\/])/i : ',').filter(Boolean);
 
 export function locateProjectFiles(
-  { workingDir, configFiles, environmentFile }: PathLabels,
-  system: FileSystem = { path, exists: existsSync },
-): Pick<ProjectLabels, 'folder' | 'files' | 'envFiles'> {
+  { workingDir, configFiles, environmentFile }: ComposePathLabels,
+  system: FileSystemAccess = { path, exists: existsSync },
+): Pick<ComposeProjectLabels, 'folder' | 'files' | 'envFiles'> {
   const { resolve, basename, isAbsolute } = system.path;
   const folder = system.exists(workingDir) ? workingDir : translateWslPath(workingDir, system);
   const locate = (labelPath: string): string => {

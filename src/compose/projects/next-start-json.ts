@@ -1,15 +1,15 @@
-import type { ComposePatch, NextStart } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStartPrediction } from '../../core/model/observed/next-start';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import {
-  describeStartGaps,
-  describeStartObstacle,
+  describeNextStartObstacle,
   describeStepsAfterPatch,
+  describeUncheckedInNextStart,
   formatProblemLocations,
   patchedFileNames,
 } from '../describe-start';
 
 /** The next start as JSON for other programs. It has no file's content, and so no password. */
-export function nextStartToJson(nextStart: NextStart, translate?: Translate) {
+export function nextStartToJson(nextStart: NextStartPrediction, translate?: Translate) {
   const renderText = (one: Text) => render(one, translate);
   return {
     files: nextStart.files,
@@ -41,16 +41,16 @@ export function nextStartToJson(nextStart: NextStart, translate?: Translate) {
 const patchToJson = ({ files, diff, review }: ComposePatch) => ({
   files: files.map(({ path }) => path),
   diff,
-  checkedByCompose: review?.isConfirmed === true,
-  nextSteps: (review?.steps ?? []).map(({ folder, commands, emptied, atRisk }) => ({
+  checkedByCompose: review?.isCheckedByCompose === true,
+  nextSteps: (review?.steps ?? []).map(({ folder, commands, emptiedServices, nodesAtRiskOfDataLoss }) => ({
     folder,
     commands,
-    deletesKeysOf: [...emptied, ...atRisk],
+    deletesKeysOf: [...emptiedServices, ...nodesAtRiskOfDataLoss],
   })),
 });
 
 /** The next start and its patch as Markdown, for assistants and reports. */
-export function nextStartMarkdown(nextStart: NextStart, translate?: Translate): string[] {
+export function nextStartMarkdown(nextStart: NextStartPrediction, translate?: Translate): string[] {
   const renderText = (one: Text | undefined) => (one ? [render(one, translate)] : []);
   const { patch } = nextStart;
   const fence = '`'.repeat(Math.max(2, ...(patch?.diff.match(/`+/g) ?? []).map(({ length }) => length)) + 1);
@@ -62,7 +62,7 @@ export function nextStartMarkdown(nextStart: NextStart, translate?: Translate): 
       `- **${render(problem.what, translate)}** (${formatProblemLocations(problem)})`,
       ...problem.byHand.flatMap(renderText).map((line) => `  - ${line}`),
     ]),
-    ...[describeStartGaps(nextStart), describeStartObstacle(nextStart)]
+    ...[describeUncheckedInNextStart(nextStart), describeNextStartObstacle(nextStart)]
       .flatMap(renderText)
       .map((line) => `- ${line}`),
     ...(patch

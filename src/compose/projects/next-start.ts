@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import type { Application } from '../../core/application';
-import { describeWithCause, Failure, requireExisting } from '../../core/model/failure';
-import type { NextStart } from '../../core/model/observed/next-start';
-import type { Examination } from '../../core/model/rules/examination';
+import { describeWithCause, Failure, requireTopologyExists } from '../../core/model/failure';
+import type { NextStartPrediction } from '../../core/model/observed/next-start';
+import type { TopologyExamination } from '../../core/model/rules/examination';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { UnreadableFile } from '../read/limits';
-import { projectsOnEngine } from './project-containers';
+import { readComposeProjectsOnEngine } from './project-containers';
 
 /**
  * Predicts the result of `docker compose down` and `up` for a topology; undefined unless Compose has started it.
@@ -15,29 +15,29 @@ import { projectsOnEngine } from './project-containers';
  * @param repairedFindings the findings that a repair has just removed
  * @param ignoredRules the rules whose problems the user accepts
  */
-export async function nextStartOf(
+export async function predictNextStart(
   { monitor, log, isTrusted }: Pick<Application, 'monitor' | 'log' | 'isTrusted'>,
-  { topology, findings }: Examination,
+  { topology, findings }: TopologyExamination,
   repairedFindings: readonly Finding[] = [],
   ignoredRules: readonly string[] = [],
-): Promise<NextStart | undefined> {
+): Promise<NextStartPrediction | undefined> {
   if (topology.origin !== 'discovered') return undefined;
   let files: readonly string[] = [];
   try {
     const engine = await monitor.connect();
-    const engineProjects = await projectsOnEngine(engine, topology);
+    const engineProjects = await readComposeProjectsOnEngine(engine, topology);
     files = engineProjects.projects.flatMap((project) => project.files);
     if (files.length === 0) return undefined;
     if (!engine.local)
-      return unreadNextStart(
+      return uncheckedNextStart(
         files,
         text('The engine is on another machine, and its Compose files may be too'),
       );
     if (isTrusted?.() === false)
-      return unreadNextStart(files, text('Compose files are read only in a trusted workspace'));
+      return uncheckedNextStart(files, text('Compose files are read only in a trusted workspace'));
     const absentProject = engineProjects.projects.find((one) => ![one.folder, ...one.files].some(existsSync));
     if (absentProject)
-      return unreadNextStart(
+      return uncheckedNextStart(
         files,
         describeMissingFolder(engineProjects.originalFolders.get(absentProject.name) ?? absentProject.folder),
       );
@@ -49,7 +49,7 @@ export async function nextStartOf(
     );
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const nextStart = unreadNextStart(files, describeWithCause(error));
+    const nextStart = uncheckedNextStart(files, describeWithCause(error));
     return error instanceof UnreadableFile ? { ...nextStart, obstaclePlace: error.place } : nextStart;
   }
 }
@@ -58,22 +58,22 @@ export async function nextStartOf(
  * Like `nextStartOf`, right after an operation has changed a topology's roles. It does not wait for the nodes to
  * settle.
  */
-export async function nextStartAfterOperation(
+export async function predictNextStartAfterOperation(
   app: Application,
   { id, origin }: TopologySnapshot,
-): Promise<NextStart | undefined> {
+): Promise<NextStartPrediction | undefined> {
   if (origin !== 'discovered') return undefined;
   try {
     await app.monitor.queryNodes(id);
     const findings = await app.diagnostics.examine(id);
-    return await nextStartOf(app, {
-      topology: requireExisting(app.diagnostics.examinedTopology(id)),
+    return await predictNextStart(app, {
+      topology: requireTopologyExists(app.diagnostics.topologyWithEvidence(id)),
       findings,
     });
   } catch (error) {
     // The operation has succeeded all the same.
     if (!(error instanceof Failure)) throw error;
-    return unreadNextStart([], describeWithCause(error));
+    return uncheckedNextStart([], describeWithCause(error));
   }
 }
 
@@ -83,7 +83,7 @@ const describeMissingFolder = (folder: string): Text =>
     folder,
   );
 
-const unreadNextStart = (files: readonly string[], obstacle: Text): NextStart => ({
+const uncheckedNextStart = (files: readonly string[], obstacle: Text): NextStartPrediction => ({
   files,
   obstacle,
   isRead: false,

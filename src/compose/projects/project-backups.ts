@@ -6,12 +6,12 @@ import { startHelperContainer } from '../../core/docker/containers/helper-contai
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { engineErrorMessage } from '../../core/docker/engine-errors';
 import { hasImage } from '../../core/docker/images/images';
-import { readStartup, type Startup } from '../../core/docker/servers/read-startup';
+import { readServerStartup, type ServerStartup } from '../../core/docker/servers/read-startup';
 import { hasServerProcess } from '../../core/docker/servers/stop-server';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import type { Backup } from '../../core/model/backup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
-import { Failure, requireExisting, throwIfCancelled, warnOnError } from '../../core/model/failure';
+import { Failure, requireTopologyExists, throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { DataFolder } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -20,29 +20,29 @@ import type { Login } from '../../core/model/secrets';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { refusesOurPassword } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
 import { relistAllEngines } from '../../core/sessions/lookup';
-import { enterPassword } from '../../diagnosis/discovery/enter-password';
-import { safetyBackupName, totalKeys } from '../../topologies/backup/backup-layout';
+import { tryAndSaveLogin } from '../../diagnosis/discovery/enter-password';
+import { safetyBackupName, totalBackupKeys } from '../../topologies/backup/backup-layout';
 import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
-import { backUpNode, createBackup, discardBackup } from '../../topologies/backup/create-backup';
-import { type DataMasters, findKeyHolders } from '../../topologies/backup/data-masters';
-import { hasData } from '../../topologies/compare-data/non-key-data';
-import { findDataFiles, findSnapshot } from '../../topologies/newest-copy/data-files';
-import { startServerWithFiles } from '../../topologies/newest-copy/load-files';
+import { backUpNode, createBackup, tryDeleteBackup } from '../../topologies/backup/create-backup';
+import { findMastersHoldingKeys, type TopologyWithMasters } from '../../topologies/backup/data-masters';
+import { hasKeysFunctionsOrIndexes } from '../../topologies/compare-data/non-key-data';
+import { findNodeDataFiles, findRdbFile } from '../../topologies/newest-copy/data-files';
+import { startTemporaryServerWithNodeData } from '../../topologies/newest-copy/load-files';
 import { type ConnectedServer, queryInfo } from '../../topologies/nodes/keyspace';
 import type { NodeInTopology as ListedServer } from '../../topologies/nodes/node-handle';
-import { failWith, isExpectedError, wrapServerError } from '../../topologies/nodes/server-errors';
+import { isExpectedError, rethrowAsFailure, wrapServerError } from '../../topologies/nodes/server-errors';
 import { runOperation } from '../../topologies/run-operation';
 import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
-import type { ContainerDataLocation, DataLocation, MountDataLocation } from './data-locations';
-import { type RunningServer, selectServersToStop, stopServers } from './stop-servers';
+import type { ContainerDataLocation, MountDataLocation, ProjectDataLocation } from './data-locations';
+import { type RunningProjectServer, selectServersToStop, stopProjectServers } from './stop-servers';
 
 /** The newest files of a data folder, which may have data. */
-interface SavedData {
+interface SavedDataFiles {
   readonly container: ContainerFacts;
-  readonly startup: Startup;
+  readonly startup: ServerStartup;
   readonly files: DataFiles;
 }
 
@@ -55,19 +55,19 @@ interface CreatedBackup {
   readonly sourceName: string;
   readonly backup: Backup;
   /** Whether the backup's server goes on taking writes that the next start may delete. */
-  readonly isOvertaken?: boolean;
+  readonly missesLaterWrites?: boolean;
 }
 
 export class ProjectBackups implements AsyncDisposable {
   readonly #createdBackups: CreatedBackup[] = [];
   readonly #writeBlocks: WriteBlocks;
   /** The servers that would take writes after their backups, which the next start may delete. */
-  #serversToStop: readonly RunningServer[] = [];
+  #serversToStop: readonly RunningProjectServer[] = [];
   /** The names of the containers that were told to stop. */
   readonly #stoppedContainers: string[] = [];
   /** The ids of the nodes that are in the backup of their cluster. */
   readonly #backedUpNodeIds = new Set<string>();
-  #discovery: Promise<void> | undefined;
+  #discoveryPromise: Promise<void> | undefined;
 
   constructor(
     private readonly app: Application,
@@ -78,9 +78,14 @@ export class ProjectBackups implements AsyncDisposable {
   }
 
   get remarks(): Text[] {
-    const backups = this.#createdBackups.map(({ sourceName, backup, isOvertaken }) => {
-      const textArgs = [sourceName, backup.name, formatCount(totalKeys(backup)), userAction('restore')];
-      return isOvertaken
+    const backups = this.#createdBackups.map(({ sourceName, backup, missesLaterWrites }) => {
+      const textArgs = [
+        sourceName,
+        backup.name,
+        formatCount(totalBackupKeys(backup)),
+        userActionTitle('restore'),
+      ];
+      return missesLaterWrites
         ? text(
             'The data of {0} is in the backup “{1}”: {2} keys. It lacks what is written from now on. If the next start deletes the data, use {3}.',
             ...textArgs,
@@ -106,17 +111,17 @@ export class ProjectBackups implements AsyncDisposable {
    * @returns the names of their containers
    * @throws Failure, Cancelled
    */
-  async findServersToStop(locations: readonly DataLocation[]): Promise<string[]> {
-    const running: RunningServer[] = [];
+  async findServersToStop(locations: readonly ProjectDataLocation[]): Promise<string[]> {
+    const runningServers: RunningProjectServer[] = [];
     for (const location of locations.filter((one) => one.kind === 'container')) {
       // The backup of a server that cannot be asked fails too, and says why.
       const servers = await this.#findRunningServers(location).catch(
         warnOnError(this.app.log, location.name, isExpectedError),
       );
-      running.push(...(servers ?? []));
+      runningServers.push(...(servers ?? []));
     }
-    this.#serversToStop = await selectServersToStop(this.app.monitor, running).catch(
-      failWith(text('The backup was not created')),
+    this.#serversToStop = await selectServersToStop(this.app.monitor, runningServers).catch(
+      rethrowAsFailure(text('The backup was not created')),
     );
     return [...new Set(this.#serversToStop.map(({ location }) => location.name))];
   }
@@ -130,11 +135,11 @@ export class ProjectBackups implements AsyncDisposable {
   }
 
   /** Leaves out the servers whose backup has failed. @throws Failure */
-  async stopServers(failedLocations: readonly DataLocation[]): Promise<void> {
+  async stopServers(failedLocations: readonly ProjectDataLocation[]): Promise<void> {
     const { monitor } = this.app;
     const servers = this.#serversToStop.filter(({ location }) => !failedLocations.includes(location));
     if (servers.length === 0) return;
-    await stopServers(
+    await stopProjectServers(
       { monitor, operation: this.operation },
       servers,
       this.#writeBlocks,
@@ -147,21 +152,21 @@ export class ProjectBackups implements AsyncDisposable {
   }
 
   /** Only reads, and starts no container. @throws Failure, Cancelled */
-  async mayHaveData(location: DataLocation): Promise<boolean> {
+  async mayHaveData(location: ProjectDataLocation): Promise<boolean> {
     if (location.kind === 'mount') return true;
     const servers = await this.#findRunningServers(location).catch((error: unknown) => {
       throw wrapServerError(text('{0} could not be checked', location.name), error);
     });
-    if (servers) return servers.some(({ hasOwnData }) => hasOwnData);
+    if (servers) return servers.some(({ hasUnreplicatedData }) => hasUnreplicatedData);
     return (await this.#findSavedData(location, location.row.facts, location.server.folders)).length > 0;
   }
 
   /** Makes no backup of a server without data. @throws Failure, Cancelled */
-  async backUp(location: DataLocation): Promise<void> {
+  async backUp(location: ProjectDataLocation): Promise<void> {
     this.operation.step(text('Looking for data of {0}', location.name));
     const backupPromise =
       location.kind === 'mount' ? this.#backUpMount(location) : this.#backUpContainer(location);
-    await backupPromise.catch(failWith(text('The backup was not created')));
+    await backupPromise.catch(rethrowAsFailure(text('The backup was not created')));
     throwIfCancelled(this.operation.signal);
     // The engine sends no events for volumes.
     if (this.#createdBackups.length > 0) await this.app.monitor.relistAfterOperation();
@@ -170,16 +175,17 @@ export class ProjectBackups implements AsyncDisposable {
   async discard(): Promise<void> {
     const { monitor } = this.app;
     for (const { backup } of this.#createdBackups)
-      await discardBackup(monitor, await monitor.connect(), backup);
+      await tryDeleteBackup(monitor, await monitor.connect(), backup);
     if (this.#createdBackups.length > 0) await monitor.relistAfterOperation();
   }
 
   async #backUpContainer(location: ContainerDataLocation): Promise<void> {
-    const running = await this.#findRunningServers(location);
-    for (const server of running ?? []) if (server.hasOwnData) await this.#backUpRunning(server);
-    if (running) return;
-    for (const saved of await this.#findSavedData(location, location.row.facts, location.server.folders))
-      await this.#backUpSaved(location, saved);
+    const runningServers = await this.#findRunningServers(location);
+    for (const server of runningServers ?? [])
+      if (server.hasUnreplicatedData) await this.#backUpRunningServer(server);
+    if (runningServers) return;
+    for (const savedData of await this.#findSavedData(location, location.row.facts, location.server.folders))
+      await this.#backUpSavedFiles(location, savedData);
   }
 
   /**
@@ -187,7 +193,7 @@ export class ProjectBackups implements AsyncDisposable {
    * @returns undefined if no server runs there, so that only files can have data
    * @throws Failure if a server does not respond, because the data in its memory is then unknown
    */
-  async #findRunningServers(location: ContainerDataLocation): Promise<RunningServer[] | undefined> {
+  async #findRunningServers(location: ContainerDataLocation): Promise<RunningProjectServer[] | undefined> {
     const {
       name,
       row: { facts },
@@ -196,19 +202,19 @@ export class ProjectBackups implements AsyncDisposable {
     if (facts.state === 'paused')
       throw new Failure(text('{0} is paused', name), { next: text('Unpause it first.') });
     if (facts.state !== 'running') return undefined;
-    this.#discovery ??= relistAllEngines(sessions);
-    await this.#discovery;
+    this.#discoveryPromise ??= relistAllEngines(sessions);
+    await this.#discoveryPromise;
     const servers = await this.#queryServers(facts.id);
-    const unresponsive = servers.find(
+    const unresponsiveServer = servers.find(
       ({ node }) => node.answer.kind !== 'data' && node.intended !== 'sentinel',
     );
-    if (unresponsive || servers.length === 0) {
+    if (unresponsiveServer || servers.length === 0) {
       // A start script may still wait for something, or the server has just exited.
       if (!(await hasServerProcess(await monitor.connect(), facts.id, this.operation.signal)))
         return undefined;
-      throw unresponsiveFailure(name, unresponsive?.node);
+      throw unresponsiveFailure(name, unresponsiveServer?.node);
     }
-    const runningServers: RunningServer[] = [];
+    const runningServers: RunningProjectServer[] = [];
     for (const server of servers) {
       const { id, answer } = server.node;
       if (answer.kind !== 'data') continue;
@@ -216,10 +222,10 @@ export class ProjectBackups implements AsyncDisposable {
       // The replica's master has the same data, and is backed up if the fix endangers it.
       const isSyncedReplica =
         replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
-      const hasOwnData =
+      const hasUnreplicatedData =
         !isSyncedReplica &&
         (await mayHaveKeysOrModuleData({ name, connection: await monitor.connectionTo(id) }));
-      runningServers.push({ ...server, location, hasOwnData });
+      runningServers.push({ ...server, location, hasUnreplicatedData });
     }
     return runningServers;
   }
@@ -236,44 +242,46 @@ export class ProjectBackups implements AsyncDisposable {
     for (const { topology } of listServers()) await monitor.queryNodes(topology.id);
     const lockedNodeIds = listServers().flatMap(({ node }) => (refusesOurPassword(node) ? node.id : []));
     if (this.login && lockedNodeIds.length > 0)
-      await enterPassword(monitor, lockedNodeIds, this.login, this.operation);
+      await tryAndSaveLogin(monitor, lockedNodeIds, this.login, this.operation);
     return listServers();
   }
 
   /** A restore replaces all data, so the masters of a cluster go into one backup if they all respond. */
-  async #backUpRunning({ topology, node }: RunningServer): Promise<void> {
+  async #backUpRunningServer({ topology, node }: RunningProjectServer): Promise<void> {
     if (this.#backedUpNodeIds.has(node.id)) return;
     const { monitor } = this.app;
     const options = {
-      doing: text('Backing up the data of {0}', node.name),
+      progressTitle: text('Backing up the data of {0}', node.name),
       effects: {},
-      leavesNothing: true,
+      leavesNoUserChanges: true,
     };
     await runOperation(this.app, topology, options, this.operation, async (lockedOperation) => {
-      const cluster = await this.#clusterOf({ topology, node });
+      const cluster = await this.#findClusterMasters({ topology, node });
       const isPaused = (cluster?.masters ?? [node]).every((one) => this.#writeBlocks.has(one));
-      const isOvertaken =
+      const missesLaterWrites =
         this.#serversToStop.some((one) => one.node.id === node.id) && !this.#writeBlocks.has(node);
       if (!cluster) {
-        const backup = await backUpNode(monitor, topology, node, lockedOperation, { isPaused });
-        this.#createdBackups.push({ sourceName: node.name, backup, isOvertaken });
+        const backup = await backUpNode(monitor, topology, node, lockedOperation, {
+          areWritesPaused: isPaused,
+        });
+        this.#createdBackups.push({ sourceName: node.name, backup, missesLaterWrites });
         return;
       }
       const { saved: existingBackups } = await listBackups(await monitor.connect(), lockedOperation.signal);
       const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
       const backup = await createBackup({ monitor, operation: lockedOperation }, topology.id, name, {
         ...cluster,
-        isPaused,
+        areWritesPaused: isPaused,
       });
-      this.#createdBackups.push({ sourceName: topology.name, backup, isOvertaken });
+      this.#createdBackups.push({ sourceName: topology.name, backup, missesLaterWrites });
       for (const { id } of cluster.masters) this.#backedUpNodeIds.add(id);
     });
   }
 
-  async #clusterOf({ topology, node }: ListedServer): Promise<DataMasters | undefined> {
+  async #findClusterMasters({ topology, node }: ListedServer): Promise<TopologyWithMasters | undefined> {
     if (topology.shape !== 'cluster') return undefined;
     try {
-      const cluster = await findKeyHolders(this.app.monitor, topology.id);
+      const cluster = await findMastersHoldingKeys(this.app.monitor, topology.id);
       return cluster.masters.some(({ id }) => id === node.id) ? cluster : undefined;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
@@ -311,15 +319,15 @@ export class ProjectBackups implements AsyncDisposable {
     });
     if (!helper) return;
     try {
-      const { facts } = requireExisting(
+      const { facts } = requireTopologyExists(
         (await listAllContainers(engine, signal)).find((row) => row.facts.id === helper.id),
       );
       const paths = {
         snapshotFile: HELPER_MOUNT_ROOT + snapshotFile,
         appendOnlyManifest: HELPER_MOUNT_ROOT + appendOnlyManifest,
       };
-      for (const saved of await this.#findSavedData(location, facts, [paths]))
-        await this.#backUpSaved(location, saved);
+      for (const savedData of await this.#findSavedData(location, facts, [paths]))
+        await this.#backUpSavedFiles(location, savedData);
     } finally {
       await helper.release();
     }
@@ -327,12 +335,12 @@ export class ProjectBackups implements AsyncDisposable {
 
   /** A server may have been started with and without `appendonly`, so the newer kind of file counts. */
   async #findSavedData(
-    location: DataLocation,
+    location: ProjectDataLocation,
     container: ContainerFacts,
     folders: readonly DataFilePaths[],
-  ): Promise<SavedData[]> {
+  ): Promise<SavedDataFiles[]> {
     const engine = await this.app.monitor.connect();
-    const containerStartup = await readStartup(engine, container.id);
+    const containerStartup = await readServerStartup(engine, container.id);
     const baseStartup =
       location.kind === 'mount'
         ? { ...containerStartup, directives: location.server.modules }
@@ -341,10 +349,10 @@ export class ProjectBackups implements AsyncDisposable {
       ...(location.kind === 'mount' ? [] : [baseStartup]),
       ...folders.map((one) => ({ ...baseStartup, ...one })),
     ];
-    const savedData: SavedData[] = [];
+    const savedData: SavedDataFiles[] = [];
     for (const startup of startups) {
-      const appendOnly = await findDataFiles(engine, container.id, { ...startup, persistence: 'aof' });
-      const snapshot = await findSnapshot(engine, container.id, startup.snapshotFile);
+      const appendOnly = await findNodeDataFiles(engine, container.id, { ...startup, persistence: 'aof' });
+      const snapshot = await findRdbFile(engine, container.id, startup.snapshotFile);
       for (const files of [appendOnly, snapshot])
         if (files?.content === 'unknown') savedData.push({ container, startup, files });
     }
@@ -352,9 +360,9 @@ export class ProjectBackups implements AsyncDisposable {
     return firstOfEach(newestFirst, ({ files }) => posix.dirname(files.path));
   }
 
-  async #backUpSaved(
-    { name, server }: DataLocation,
-    { container, startup, files }: SavedData,
+  async #backUpSavedFiles(
+    { name, server }: ProjectDataLocation,
+    { container, startup, files }: SavedDataFiles,
   ): Promise<void> {
     const { monitor } = this.app;
     const engine = await monitor.connect();
@@ -380,12 +388,20 @@ export class ProjectBackups implements AsyncDisposable {
       nodes: [node],
       revision: 0,
     };
-    const standInServer = await startServerWithFiles(engine, node, startup, files, this.operation.signal);
+    const standInServer = await startTemporaryServerWithNodeData(
+      engine,
+      node,
+      startup,
+      files,
+      this.operation.signal,
+    );
     try {
       if (await mayHaveKeysOrModuleData(standInServer))
         this.#createdBackups.push({
           sourceName: name,
-          backup: await backUpNode(monitor, topology, node, this.operation, { standIn: standInServer }),
+          backup: await backUpNode(monitor, topology, node, this.operation, {
+            temporaryServer: standInServer,
+          }),
         });
     } finally {
       await standInServer.end();
@@ -394,13 +410,13 @@ export class ProjectBackups implements AsyncDisposable {
 }
 
 const mayHaveKeysOrModuleData = async (server: ConnectedServer): Promise<boolean> =>
-  hasUnknownModule(await queryInfo(server)) || hasData(server);
+  hasUnknownModule(await queryInfo(server)) || hasKeysFunctionsOrIndexes(server);
 
 function unresponsiveFailure(name: string, node: NodeSnapshot | undefined): Failure {
   if (!node) return new Failure(text('{0} runs a server that discovery has not found', name));
   if (refusesOurPassword(node))
     return new Failure(text('{0} needs a password', name), {
-      next: text('Use {0}.', userAction('enterPassword')),
+      next: text('Use {0}.', userActionTitle('enterPassword')),
     });
   const why = node.answer.kind === 'unreachable' ? node.answer.cause : undefined;
   return new Failure(text('{0} is not responding', name), { ...(why && { why }) });

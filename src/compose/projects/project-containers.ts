@@ -5,7 +5,7 @@ import { inspectImage } from '../../core/docker/images/images';
 import { composeProjectOf, composeServiceOf } from '../../core/model/compose-labels';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { firstOfEach, getOrCreate } from '../../core/model/util/collections';
-import type { ProjectLabels } from '../read/model';
+import type { ComposeProjectLabels } from '../read/model';
 import type { ProjectContainer } from '../setup';
 import { locateProjectFiles } from './label-paths';
 
@@ -14,23 +14,26 @@ const PROJECT_LABEL = 'com.docker.compose.project';
 /** A label of containers, and with newer versions of Compose also of networks. */
 export const CONFIG_HASH_LABEL = 'com.docker.compose.config-hash';
 
-export interface LabeledContainer extends ProjectContainer {
+export interface InspectedProjectContainer extends ProjectContainer {
   readonly configHash: string | undefined;
   readonly imageId: string;
   /** The paths on the machine that the container has mounted. */
-  readonly binds: readonly string[];
+  readonly bindMountSources: readonly string[];
 }
 
-export interface EngineProjects {
-  readonly projects: readonly ProjectLabels[];
+export interface ComposeProjectsOnEngine {
+  readonly projects: readonly ComposeProjectLabels[];
   /** All containers of the projects, including stopped ones and those that run no Redis. */
-  readonly containers: readonly LabeledContainer[];
+  readonly containers: readonly InspectedProjectContainer[];
   /** The folders of the projects that were started on the other side of WSL, as they are named there. */
   readonly originalFolders: ReadonlyMap<string, string>;
 }
 
 /** The Compose projects to which a topology's nodes belong, as far as they name their files. @throws Failure */
-export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapshot): Promise<EngineProjects> {
+export async function readComposeProjectsOnEngine(
+  engine: Engine,
+  { nodes }: TopologySnapshot,
+): Promise<ComposeProjectsOnEngine> {
   const rows = (await listAllContainers(engine)).filter(
     ({ rawLabels }) => rawLabels[`${PROJECT_LABEL}.config_files`],
   );
@@ -47,7 +50,7 @@ export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapsh
       newestRows.some((other) => composeProjectOf(other) === composeProjectOf(row)) &&
       row.rawLabels['com.docker.compose.oneoff'] !== 'True',
   );
-  const inspections = projectRows.map(async (row): Promise<LabeledContainer> => {
+  const inspections = projectRows.map(async (row): Promise<InspectedProjectContainer> => {
     const { Id, Config, Image, State, Mounts } = await inspectContainer(engine, row.facts.id);
     return {
       id: Id,
@@ -56,7 +59,7 @@ export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapsh
       imageName: Config.Image,
       imageId: Image,
       configHash: row.rawLabels[CONFIG_HASH_LABEL],
-      binds: (Mounts ?? []).filter(({ Type }) => Type === 'bind').map(({ Source }) => Source),
+      bindMountSources: (Mounts ?? []).filter(({ Type }) => Type === 'bind').map(({ Source }) => Source),
       image: await getOrCreate(images, Image, () => inspectImage(engine, Image)),
       created: { entrypoint: [Config.Entrypoint ?? []].flat(), cmd: Config.Cmd ?? [], env: Config.Env ?? [] },
       startedAt: engine.toLocalTime(Date.parse(State.StartedAt)),
@@ -64,7 +67,7 @@ export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapsh
     };
   });
   const inspectedContainers = await Promise.all(inspections);
-  const projects: ProjectLabels[] = [];
+  const projects: ComposeProjectLabels[] = [];
   const originalFolders = new Map<string, string>();
   for (const row of newestRows) {
     const name = composeProjectOf(row);
@@ -80,7 +83,9 @@ export async function projectsOnEngine(engine: Engine, { nodes }: TopologySnapsh
     projects.push({
       name,
       ...paths,
-      existing: inspectedContainers.filter(({ project }) => project === name).map(({ service }) => service),
+      servicesWithContainers: inspectedContainers
+        .filter(({ project }) => project === name)
+        .map(({ service }) => service),
     });
   }
   return {

@@ -1,6 +1,6 @@
 /** The defaults that Compose uses if no option says otherwise. */
 import { delimiter } from 'node:path';
-import type { ComposeMachine, ComposeProject } from '../read/model';
+import type { ComposeFileSystem, ComposeProject } from '../read/model';
 
 /** In the order in which Compose looks for them. */
 export const DEFAULT_COMPOSE_FILES = [
@@ -23,14 +23,14 @@ export const normalizeProjectName = (name: string): string =>
     .replace(/^[_-]+/, '');
 
 /** The files that Compose takes in the project's folder if none is named. */
-export function findDefaultFiles(
-  { folder, variable }: Pick<ComposeProject, 'folder' | 'variable'>,
-  machine: ComposeMachine,
+export function findDefaultComposeFiles(
+  { folder, getVariable }: Pick<ComposeProject, 'folder' | 'getVariable'>,
+  machine: ComposeFileSystem,
 ): string[] {
   const inFolder = (names: readonly string[]) => names.map((name) => machine.resolve(folder, name));
-  const composeFileVariable = variable('COMPOSE_FILE');
+  const composeFileVariable = getVariable('COMPOSE_FILE');
   if (composeFileVariable)
-    return inFolder(composeFileVariable.split(variable('COMPOSE_PATH_SEPARATOR') || delimiter));
+    return inFolder(composeFileVariable.split(getVariable('COMPOSE_PATH_SEPARATOR') || delimiter));
   return [DEFAULT_COMPOSE_FILES, DEFAULT_OVERRIDE_FILES].flatMap(
     (names) => inFolder(names).find((file) => machine.read(file) !== undefined) ?? [],
   );

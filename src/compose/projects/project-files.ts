@@ -10,29 +10,29 @@ import {
 import { homedir } from 'node:os';
 import { basename, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
-import { readImageFile, readPlainFile } from '../../core/docker/files/files';
+import { readFileIfUnchangedFromImage, readRegularFile } from '../../core/docker/files/files';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { getOrCreate } from '../../core/model/util/collections';
 import { isRecord } from '../../core/model/util/json';
 import { MAX_FILE_BYTES } from '../read/limits';
-import type { PathKind, ProjectLabels, UserFiles } from '../read/model';
-import { decodeFile, detectEncoding, encodeFile, type FileEncoding } from './encoding';
+import type { ComposeProjectLabels, EditableComposeFileSystem, PathKind } from '../read/model';
+import { decodeFile, detectFileEncoding, encodeFile, type FileEncoding } from './encoding';
 import { listFilesBelow } from './files-below';
 
 /** Files of images, cached because they can no longer be read once a repair has changed a container's copy. */
-const imageFiles = new Map<string, string>();
+const imageFileCache = new Map<string, string>();
 
 /** The ids of the users that run the server in the official images, and in Bitnami's. */
 const IMAGE_USER_IDS = [999, 1001];
 
-const isInside = (file: string, folder: string): boolean => {
+const isInsideFolder = (file: string, folder: string): boolean => {
   const path = relative(folder, file);
   return path.split(sep)[0] !== '..' && !isAbsolute(path);
 };
 
 /** The files of some Compose projects. Each is read once, so that all checks see the same. */
-export class ProjectFiles implements UserFiles {
+export class ProjectFiles implements EditableComposeFileSystem {
   readonly variables = process.env;
   readonly #contents = new Map<string, string | undefined>();
   readonly #encodings = new Map<string, FileEncoding>();
@@ -45,7 +45,7 @@ export class ProjectFiles implements UserFiles {
 
   /** @param readUnsaved the text of a file that an editor has open */
   constructor(
-    readonly projects: readonly Pick<ProjectLabels, 'folder'>[],
+    readonly projects: readonly Pick<ComposeProjectLabels, 'folder'>[],
     readonly log: Log,
     private readonly readUnsaved: (file: string) => string | undefined = () => undefined,
   ) {}
@@ -75,7 +75,7 @@ export class ProjectFiles implements UserFiles {
   readonly namesIn = (folder: string): string[] =>
     this.#tryFileOperation(folder, () => readdirSync(folder)) ?? [];
 
-  readonly isOpenToAll = (path: string): boolean =>
+  readonly isWritableByImageUser = (path: string): boolean =>
     this.#tryFileOperation(path, () => {
       const { mode, uid } = statSync(path);
       return (mode & 0o002) !== 0 || IMAGE_USER_IDS.includes(uid);
@@ -103,7 +103,7 @@ export class ProjectFiles implements UserFiles {
     return this.#contents.get(file);
   };
 
-  readonly troubleWith = (file: string): 'tooLarge' | 'unreadable' | 'utf16' | undefined => {
+  readonly fileProblemOf = (file: string): 'tooLarge' | 'unreadable' | 'utf16' | undefined => {
     this.read(file);
     return this.#encodings.get(file)?.startsWith('utf16') ? 'utf16' : this.#readProblems.get(file);
   };
@@ -111,8 +111,8 @@ export class ProjectFiles implements UserFiles {
   readonly invalidUtf8At = (file: string): number | undefined => {
     const content = this.read(file);
     if (content === undefined || this.#encodings.get(file) !== 'latin1') return undefined;
-    const [valid = ''] = encodeFile(content, 'latin1').toString('utf8').split('\uFFFD', 1);
-    return Buffer.byteLength(valid);
+    const [validPrefix = ''] = encodeFile(content, 'latin1').toString('utf8').split('\uFFFD', 1);
+    return Buffer.byteLength(validPrefix);
   };
 
   /** Some content in the encoding of a file that has been read. */
@@ -127,7 +127,8 @@ export class ProjectFiles implements UserFiles {
       // For root, the check above passes even after `chmod a-w`. Such a file is still meant to be left alone.
       const isProtected = (statSync(file).mode & 0o222) === 0;
       return (
-        !isProtected && this.projects.some(({ folder }) => isInside(realpathSync(file), realpathSync(folder)))
+        !isProtected &&
+        this.projects.some(({ folder }) => isInsideFolder(realpathSync(file), realpathSync(folder)))
       );
     }) ?? false;
 
@@ -142,7 +143,7 @@ export class ProjectFiles implements UserFiles {
   };
 
   /** Whether one of the files that were read on this machine has been saved with other content since. */
-  hasChanged(): boolean {
+  hasAnyFileChanged(): boolean {
     const freshFiles = new ProjectFiles(this.projects, this.log, this.readUnsaved);
     return [...this.#contents].some(
       ([file, content]) => !file.startsWith('container:') && freshFiles.read(file) !== content,
@@ -156,9 +157,11 @@ export class ProjectFiles implements UserFiles {
     const fetches = pendingFiles.map(async (file) => {
       const [, inImage, id = '', path = ''] = /^container:(image_)?(\w+):(.*)$/s.exec(file) ?? [];
       const content =
-        imageFiles.get(file) ??
-        (await (inImage ? readImageFile : readPlainFile)(engine, id, path))?.content.toString('utf8');
-      if (inImage && content !== undefined) imageFiles.set(file, content);
+        imageFileCache.get(file) ??
+        (
+          await (inImage ? readFileIfUnchangedFromImage : readRegularFile)(engine, id, path)
+        )?.content.toString('utf8');
+      if (inImage && content !== undefined) imageFileCache.set(file, content);
       this.#contents.set(file, content);
     });
     await Promise.all(fetches);
@@ -178,7 +181,7 @@ export class ProjectFiles implements UserFiles {
         return undefined;
       }
       const bytes = readFileSync(file);
-      this.#encodings.set(file, detectEncoding(bytes));
+      this.#encodings.set(file, detectFileEncoding(bytes));
       return decodeFile(bytes);
     } catch (error) {
       const isMissing = isRecord(error) && (error.code === 'ENOENT' || error.code === 'ENOTDIR');

@@ -3,25 +3,25 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
 import { readImageBuildTime } from '../../core/docker/images/images';
-import { hasHostAlias } from '../../core/docker/networks/host-alias';
+import { resolvesDockerHostAlias } from '../../core/docker/networks/host-alias';
 import { debugOnError, Failure, isFailure } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
-import type { ComposePatch, NextStart, PatchReview } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStartPrediction, PatchReview } from '../../core/model/observed/next-start';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, runIdOf } from '../../core/model/topology';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { readNetworkAddressesEntry } from '../../diagnosis/repair/network-addresses-entry';
-import { readRepairLines } from '../../diagnosis/repair/repair-record';
+import { readRepairRecordLines } from '../../diagnosis/repair/repair-record';
 import { describePendingBuilds } from '../built-files';
-import type { LiveState, ServerRunFacts } from '../checks/check-context';
+import type { LiveTopologyState, ServerRunFacts } from '../checks/check-context';
 import { createPasswordMask } from '../passwords';
 import { planNextStart } from '../plan-patch';
-import { differingServices } from '../read/compare-readings';
-import { tryRead } from '../read/limits';
-import type { ComposeMachine, ComposeProject, ComposeService, ProjectLabels } from '../read/model';
-import { isEnabledByProfiles, readProject } from '../read/project';
-import { findServersAtStake } from '../servers-at-stake';
+import { servicesComposeReadsDifferently } from '../read/compare-readings';
+import { undefinedOnFailure } from '../read/limits';
+import type { ComposeFileSystem, ComposeProject, ComposeProjectLabels, ComposeService } from '../read/model';
+import { isEnabledByProfiles, readComposeProject } from '../read/project';
+import { findServersToBackUp } from '../servers-at-stake';
 import {
   type ComposeMember,
   type ComposeSetup,
@@ -31,10 +31,10 @@ import {
   readComposeSetup,
 } from '../setup';
 import { findComposeObjection } from './check-patch';
-import { planStepsAfterPatch, type RunningProject } from './commands-after-patch';
+import { planPatchRolloutSteps, type RunningComposeTopology } from './commands-after-patch';
 import { ComposeCli, explicitProfilesOf } from './compose-config';
 import { hostInterfacesOf } from './host-interfaces';
-import type { EngineProjects, LabeledContainer } from './project-containers';
+import type { ComposeProjectsOnEngine, InspectedProjectContainer } from './project-containers';
 import { ProjectFiles } from './project-files';
 
 /**
@@ -42,40 +42,46 @@ import { ProjectFiles } from './project-files';
  * @throws Failure if the files cannot be read, or are not those of the containers
  */
 export async function readNextStart(
-  runningProject: RunningProject,
-  knownState: Pick<LiveState, 'findings' | 'repaired' | 'ignored'>,
+  runningProject: RunningComposeTopology,
+  diagnosisState: Pick<LiveTopologyState, 'findings' | 'repaired' | 'ignored'>,
   mayReadAgain = true,
-): Promise<NextStart> {
+): Promise<NextStartPrediction> {
   const { engine, engineProjects, topology, log } = runningProject;
   const machine = new ProjectFiles(engineProjects.projects, log);
   const projects = engineProjects.projects.map((labels) => withShellFolder(labels, engineProjects, machine));
-  const parsedProjects = projects.map((labels) => readProject(labels, machine));
+  const parsedProjects = projects.map((labels) => readComposeProject(labels, machine));
   const services = parsedProjects.flatMap((project) => project.services);
   const containers = await withBuildTimes(runningProject, services);
-  assertStillDefined(runningProject, services);
+  assertServicesStillDefined(runningProject, services);
   const networkNames = new Set(services.flatMap(({ networks }) => networks.map(({ name }) => name)));
-  const ownSources: ComposeSources = {
+  const parsedSources: ComposeSources = {
     projects,
     containers,
     machine,
     nodes: topology.nodes,
-    resolvedServices: [],
+    servicesResolvedByCompose: [],
   };
-  const compose = new ComposeCli((output) => createPasswordMask([readComposeSetup(ownSources)])(output));
-  const [resolved, networks] = await Promise.all([
+  const compose = new ComposeCli((output) => createPasswordMask([readComposeSetup(parsedSources)])(output));
+  const [resolvedProjects, networks] = await Promise.all([
     Promise.all(
-      parsedProjects.map((one) => compose.resolve({ ...one, profiles: explicitProfilesOf(one) }, machine)),
+      parsedProjects.map((one) =>
+        compose.resolveProject({ ...one, profiles: explicitProfilesOf(one) }, machine),
+      ),
     ),
     Promise.all([...networkNames].map((name) => readNetworkAddressesEntry(engine, name, log))),
   ]);
   // Compose may have read other files than we did, which would look like a difference between the two readings.
-  if (machine.hasChanged()) {
+  if (machine.hasAnyFileChanged()) {
     if (!mayReadAgain) throw new Failure(text('The files were changed while they were being read'));
-    return readNextStart(runningProject, knownState, false);
+    return readNextStart(runningProject, diagnosisState, false);
   }
-  const resolvedServices = resolved.flatMap((one) => one?.services ?? []);
-  const sources = { ...ownSources, resolvedServices: differingServices(services, resolvedServices) };
-  for (const { name } of sources.resolvedServices) log.debug(`Compose reads the service ${name} differently`);
+  const resolvedServices = resolvedProjects.flatMap((one) => one?.services ?? []);
+  const sources = {
+    ...parsedSources,
+    servicesResolvedByCompose: servicesComposeReadsDifferently(services, resolvedServices),
+  };
+  for (const { name } of sources.servicesResolvedByCompose)
+    log.debug(`Compose reads the service ${name} differently`);
   let before: ComposeSetup;
   let buildRemarks: Text[];
   do {
@@ -83,23 +89,26 @@ export async function readNextStart(
     buildRemarks = describePendingBuilds(before);
   } while (await machine.fetchContainerFiles(engine));
   const live = {
-    ...knownState,
+    ...diagnosisState,
     topology,
     networks: new Map(networks.flat()),
     hostInterfaces: await hostInterfacesOf(engine),
     runs: await readRunFacts(runningProject),
-    fingerprint: passwordFingerprint,
-    hasHostAlias: await hasHostAlias(engine),
-    isConfirmedByCompose: !resolved.includes(undefined),
+    hashPassword: passwordFingerprint,
+    hasDockerHostAlias: await resolvesDockerHostAlias(engine),
+    isConfirmedByCompose: !resolvedProjects.includes(undefined),
   };
   const unlistedServices = services.filter(
     (service) => !resolvedServices.some((one) => isSameService(one, service)),
   );
-  const gaps =
+  const uncheckedNotes =
     live.isConfirmedByCompose && unlistedServices.length > 0
       ? [text('whether Compose reads {0} the same way (it does not list that)', joinNames(unlistedServices))]
       : [];
-  const withOptionsAndGaps = <T extends ComposePatch['result']>(result: T, setup: ComposeSetup): T => {
+  const withOptionsAndUncheckedNotes = <T extends ComposePatch['result']>(
+    result: T,
+    setup: ComposeSetup,
+  ): T => {
     const neededOptions = [
       ...setup.projects.flatMap((one) => describeNeededOptions(one, containers)),
       ...buildRemarks,
@@ -108,17 +117,17 @@ export async function readNextStart(
       ...result,
       outlook: [...result.outlook, ...neededOptions],
       neededOptions,
-      notChecked: [...result.notChecked, ...gaps],
+      notChecked: [...result.notChecked, ...uncheckedNotes],
     };
   };
   const nextStart = planNextStart(sources, live);
   const { patch } = nextStart;
-  if (!patch) return withOptionsAndGaps(nextStart, before);
+  if (!patch) return withOptionsAndUncheckedNotes(nextStart, before);
 
-  const patchedRead = (file: string) =>
+  const readPatchedFile = (file: string) =>
     patch.files.find(({ path }) => path === file)?.after ?? machine.read(file);
-  const after = readComposeSetup({ ...sources, machine: { ...machine, read: patchedRead } });
-  for (const [index, composeReading] of resolved.entries()) {
+  const after = readComposeSetup({ ...sources, machine: { ...machine, read: readPatchedFile } });
+  for (const [index, composeReading] of resolvedProjects.entries()) {
     const ourReadings = {
       before: before.projects[index] as ComposeProject,
       after: after.projects[index] as ComposeProject,
@@ -128,17 +137,17 @@ export async function readNextStart(
       (await findComposeObjection(patch.files, ourReadings, composeReading, compose, machine));
     if (objection) {
       const withoutPatch = planNextStart(sources, live, { mayPatch: false });
-      return { ...withOptionsAndGaps(withoutPatch, before), obstacle: objection };
+      return { ...withOptionsAndUncheckedNotes(withoutPatch, before), obstacle: objection };
     }
   }
   const review: PatchReview = {
-    isConfirmed: live.isConfirmedByCompose,
+    isCheckedByCompose: live.isConfirmedByCompose,
     otherInputs: otherInputsOf(patch, after, machine),
-    steps: await planStepsAfterPatch(patch, { before, after }, runningProject, compose),
+    steps: await planPatchRolloutSteps(patch, { before, after }, runningProject, compose),
   };
-  const atStake = findServersAtStake(before, after, survivorsOf(review, before));
-  const result = withOptionsAndGaps(patch.result, after);
-  return { ...withOptionsAndGaps(nextStart, before), patch: { ...patch, review, atStake, result } };
+  const atStake = findServersToBackUp(before, after, membersKeepingKeys(review, before));
+  const result = withOptionsAndUncheckedNotes(patch.result, after);
+  return { ...withOptionsAndUncheckedNotes(nextStart, before), patch: { ...patch, review, atStake, result } };
 }
 
 const serviceOf = (
@@ -148,10 +157,10 @@ const serviceOf = (
 
 /** Goes by the image's name, which a build since the container's creation has moved to a newer image. */
 function withBuildTimes(
-  { engine, engineProjects, log }: RunningProject,
+  { engine, engineProjects, log }: RunningComposeTopology,
   services: ComposeService[],
-): Promise<LabeledContainer[]> {
-  const lookups = engineProjects.containers.map(async (container): Promise<LabeledContainer> => {
+): Promise<InspectedProjectContainer[]> {
+  const lookups = engineProjects.containers.map(async (container): Promise<InspectedProjectContainer> => {
     if (!serviceOf(container, services)?.build) return container;
     // Compose builds an image that is missing.
     const builtAt = await readImageBuildTime(engine, container.imageName).catch(
@@ -163,22 +172,28 @@ function withBuildTimes(
 }
 
 /** The running servers that keep their keys through the commands after a patch. */
-function survivorsOf({ steps }: PatchReview, { members }: ComposeSetup): ComposeMember[] {
-  const emptied = steps.flatMap((step) => step.emptied);
+function membersKeepingKeys({ steps }: PatchReview, { members }: ComposeSetup): ComposeMember[] {
+  const emptiedServices = steps.flatMap((step) => step.emptiedServices);
   return members.filter(
-    ({ node, service }) => node?.answer.kind === 'data' && !emptied.includes(service.name),
+    ({ node, service }) => node?.answer.kind === 'data' && !emptiedServices.includes(service.name),
   );
 }
 
 /** @throws Failure if the files no longer define a node's service with the image that its container has */
-function assertStillDefined({ topology, engineProjects }: RunningProject, services: ComposeService[]): void {
+function assertServicesStillDefined(
+  { topology, engineProjects }: RunningComposeTopology,
+  services: ComposeService[],
+): void {
   const nodeContainers = engineProjects.containers.filter(({ id }) =>
     topology.nodes.some((node) => node.container?.id === id),
   );
   for (const container of nodeContainers) {
     const { service, imageName } = container;
     const definition = serviceOf(container, services);
-    if (!definition || (definition.image !== '' && shortImage(definition.image) !== shortImage(imageName)))
+    if (
+      !definition ||
+      (definition.image !== '' && shortImageName(definition.image) !== shortImageName(imageName))
+    )
       throw new Failure(text('The files no longer define {0} with the image {1}', service, imageName));
   }
 }
@@ -187,7 +202,7 @@ function assertStillDefined({ topology, engineProjects }: RunningProject, servic
 function otherInputsOf(
   patch: ComposePatch,
   after: ComposeSetup,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
 ): PatchReview['otherInputs'] {
   return after.projects
     .flatMap(({ inputFiles }) => inputFiles)
@@ -203,14 +218,14 @@ function otherInputsOf(
  * containers' mounts show it.
  */
 function withShellFolder(
-  labels: ProjectLabels,
-  { containers }: EngineProjects,
-  machine: ComposeMachine,
-): ProjectLabels {
+  labels: ComposeProjectLabels,
+  { containers }: ComposeProjectsOnEngine,
+  machine: ComposeFileSystem,
+): ComposeProjectLabels {
   if (!labels.files.some((file) => /\$\{?PWD\b/.test(machine.read(file) ?? ''))) return labels;
-  const mountedPaths = new Set(containers.flatMap(({ binds }) => binds));
+  const mountedPaths = new Set(containers.flatMap(({ bindMountSources }) => bindMountSources));
   const countMatchingMounts = (shellFolder: string): number => {
-    const project = tryRead(() => readProject({ ...labels, shellFolder }, machine));
+    const project = undefinedOnFailure(() => readComposeProject({ ...labels, shellFolder }, machine));
     // An env file may be found only from the right folder.
     if (!project) return -1;
     const mounts = project.services.flatMap(({ mounts }) => mounts);
@@ -223,11 +238,11 @@ function withShellFolder(
   return { ...labels, shellFolder: folders[counts.indexOf(Math.max(...counts))] ?? labels.folder };
 }
 
-const shortImage = (image: string): string =>
+const shortImageName = (image: string): string =>
   image.replace(/^(docker\.io|localhost)\/(library\/)?|:latest$/g, '');
 
 // It needs the same reader of Compose files, and each further import() would split the bundle into more files.
-export { rejoinProject } from './rejoin-project';
+export { regroupSplitProject } from './rejoin-project';
 
 /** The options without which `up` would start less than there is now. */
 function describeNeededOptions(
@@ -236,9 +251,9 @@ function describeNeededOptions(
 ): Text[] {
   const countOf = ({ project, name }: ComposeService) =>
     containers.filter((one) => one.project === project && one.service === name).length;
-  const byDefault = new Set(defaultProfiles);
+  const defaultProfileSet = new Set(defaultProfiles);
   const optionalServices = services.filter(
-    (service) => countOf(service) > 0 && !isEnabledByProfiles(service.profiles, byDefault),
+    (service) => countOf(service) > 0 && !isEnabledByProfiles(service.profiles, defaultProfileSet),
   );
   const flags = profiles.map((profile) => `--profile ${profile}`).join(' ');
   return [
@@ -263,25 +278,29 @@ function describeNeededOptions(
  * The facts that distinguish a server that was reconfigured since its start from one whose files we have misread.
  * By node id, for the servers that respond.
  */
-async function readRunFacts({ engine, topology, log }: RunningProject): Promise<Map<string, ServerRunFacts>> {
-  const running = topology.nodes.filter(hasContainer).filter((node) => runIdOf(node) !== undefined);
-  const facts = running.map(async (node): Promise<[string, ServerRunFacts]> => {
+async function readRunFacts({
+  engine,
+  topology,
+  log,
+}: RunningComposeTopology): Promise<Map<string, ServerRunFacts>> {
+  const runningNodes = topology.nodes.filter(hasContainer).filter((node) => runIdOf(node) !== undefined);
+  const facts = runningNodes.map(async (node): Promise<[string, ServerRunFacts]> => {
     const { id } = node.container;
-    const [inspected, lines = [], parent] = await Promise.all([
+    const [inspectedContainer, lines = [], parent] = await Promise.all([
       inspectContainer(engine, id).catch(debugOnError(log, node.name, isFailure)),
-      readRepairLines(engine, id).catch(debugOnError(log, node.name, isFailure)),
+      readRepairRecordLines(engine, id).catch(debugOnError(log, node.name, isFailure)),
       readParentProcess(engine, id, node).catch(debugOnError(log, node.name, isFailure)),
     ]);
-    const namesFor = (reason: string): string[] => {
+    const settingsChangedFor = (reason: string): string[] => {
       const prefix = `${runIdOf(node)} ${reason} `;
       return lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
     };
-    const isFirstRun = inspected?.State.FinishedAt.startsWith('0001') === true;
+    const isFirstRun = inspectedContainer?.State.FinishedAt.startsWith('0001') === true;
     return [
       node.id,
       {
-        repaired: namesFor('repair'),
-        advisedSettings: namesFor('advice'),
+        repaired: settingsChangedFor('repair'),
+        advisedSettings: settingsChangedFor('advice'),
         isFirstRun,
         parentProcess: parent,
       },

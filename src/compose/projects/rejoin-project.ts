@@ -4,7 +4,7 @@ import { identifyingContainersOf } from '../../diagnosis/discovery/explicit-grou
 import { stateWithoutServers } from '../checks/check-context';
 import { findTopologyGroups } from '../checks/groups';
 import { readComposeSetup } from '../setup';
-import { projectsOnEngine } from './project-containers';
+import { readComposeProjectsOnEngine } from './project-containers';
 import { ProjectFiles } from './project-files';
 
 /**
@@ -13,23 +13,27 @@ import { ProjectFiles } from './project-files';
  * @returns whether it has done so
  * @throws Failure if the files cannot be read
  */
-export async function rejoinProject(
+export async function regroupSplitProject(
   { monitor, log }: Application,
   name: string,
-  parts: readonly [TopologySnapshot, ...TopologySnapshot[]],
+  splitTopologies: readonly [TopologySnapshot, ...TopologySnapshot[]],
 ): Promise<boolean> {
   const engine = await monitor.connect();
   if (!engine.local) return false;
-  const nodes = parts.flatMap((part) => part.nodes);
-  const { projects, containers } = await projectsOnEngine(engine, { ...parts[0], nodes });
+  const nodes = splitTopologies.flatMap((part) => part.nodes);
+  const { projects, containers } = await readComposeProjectsOnEngine(engine, {
+    ...splitTopologies[0],
+    nodes,
+  });
   if (projects.length !== 1 || projects[0]?.name !== name) return false;
   const machine = new ProjectFiles(projects, log);
-  const setup = readComposeSetup({ projects, containers, machine, nodes, resolvedServices: [] });
+  const setup = readComposeSetup({ projects, containers, machine, nodes, servicesResolvedByCompose: [] });
   const isOneTopology = findTopologyGroups(setup, stateWithoutServers([])).some(
     ({ shape, members }) =>
       shape !== 'none' &&
-      parts.every((part) => members.some(({ node }) => node && part.nodes.includes(node))),
+      splitTopologies.every((part) => members.some(({ node }) => node && part.nodes.includes(node))),
   );
-  if (isOneTopology) monitor.discovery.groupContainers(name, parts.flatMap(identifyingContainersOf));
+  if (isOneTopology)
+    monitor.discovery.groupContainers(name, splitTopologies.flatMap(identifyingContainersOf));
   return isOneTopology;
 }

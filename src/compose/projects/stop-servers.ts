@@ -1,12 +1,12 @@
 /** A running server would take writes after its backup, which the next `up` then deletes. So it is stopped with the backup. */
 
 import { basename } from 'node:path';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { stopServerContainer } from '../../core/docker/servers/stop-server';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { readDumpFileLocation } from '../../topologies/data-files/consistent-save';
 import type { NodeInTopology } from '../../topologies/nodes/node-handle';
 import type { Work } from '../../topologies/nodes/task';
@@ -14,10 +14,10 @@ import { settleAll } from '../../topologies/nodes/wait';
 import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { ContainerDataLocation } from './data-locations';
 
-export interface RunningServer extends NodeInTopology {
+export interface RunningProjectServer extends NodeInTopology {
   readonly location: ContainerDataLocation;
   /** Whether the server has data that its master, if any, does not have. */
-  readonly hasOwnData: boolean;
+  readonly hasUnreplicatedData: boolean;
 }
 
 /**
@@ -26,15 +26,19 @@ export interface RunningServer extends NodeInTopology {
  * @throws Failure, NoRoute, NoReply
  */
 export async function selectServersToStop(
-  monitor: NodeControl,
-  servers: readonly RunningServer[],
-): Promise<RunningServer[]> {
-  const endangered: RunningServer[] = [];
+  monitor: ServerAndContainerAccess,
+  servers: readonly RunningProjectServer[],
+): Promise<RunningProjectServer[]> {
+  const endangeredServers: RunningProjectServer[] = [];
   for (const server of servers)
-    if (server.hasOwnData && takesWrites(server) && !(await keepsItsKeys(monitor, server)))
-      endangered.push(server);
+    if (
+      server.hasUnreplicatedData &&
+      takesWrites(server) &&
+      !(await keepsKeysInNextContainer(monitor, server))
+    )
+      endangeredServers.push(server);
   return servers.filter((server) =>
-    endangered.some(
+    endangeredServers.some(
       (endangeredServer) =>
         endangeredServer.location === server.location ||
         (endangeredServer.topology.id === server.topology.id &&
@@ -48,10 +52,13 @@ function takesWrites({ node: { answer } }: NodeInTopology): boolean {
 }
 
 /** Whether the server that runs saves its data where, and in the way that, its next container will look for it. */
-async function keepsItsKeys(monitor: NodeControl, { node, location }: RunningServer): Promise<boolean> {
-  const { reloads, folders } = location.server;
+async function keepsKeysInNextContainer(
+  monitor: ServerAndContainerAccess,
+  { node, location }: RunningProjectServer,
+): Promise<boolean> {
+  const { reloadsFrom, folders } = location.server;
   const [folder] = folders;
-  if (!reloads || !folder || node.answer.kind !== 'data') return false;
+  if (!reloadsFrom || !folder || node.answer.kind !== 'data') return false;
   const mountedNames = (location.row.mountSources ?? []).map((source) => basename(source));
   if (!folder.kept.every(({ mount }) => mountedNames.includes(basename(mount.source)))) return false;
   const dumpFile = await readDumpFileLocation({
@@ -59,9 +66,9 @@ async function keepsItsKeys(monitor: NodeControl, { node, location }: RunningSer
     connection: await monitor.connectionTo(node.id),
   });
   if (`${dumpFile.folder}/${dumpFile.file}` !== folder.snapshotFile) return false;
-  if (reloads === 'aof') return node.answer.server.appendOnlyFile === true;
+  if (reloadsFrom === 'aof') return node.answer.server.appendOnlyFile === true;
   // A shell may keep the stop signal from the server, which is then killed before it can save.
-  const { runsOnlyServer } = await readStartup(await monitor.connect(), location.row.facts.id);
+  const { runsOnlyServer } = await readServerStartup(await monitor.connect(), location.row.facts.id);
   return dumpFile.hasSavePoints && runsOnlyServer === true;
 }
 
@@ -70,10 +77,10 @@ async function keepsItsKeys(monitor: NodeControl, { node, location }: RunningSer
  * @param stoppedNames gets the name of each container before it is told to stop
  * @throws Failure
  */
-export async function stopServers(
+export async function stopProjectServers(
   { monitor, operation }: Work,
-  servers: readonly RunningServer[],
-  blocks: WriteBlocks,
+  servers: readonly RunningProjectServer[],
+  writeBlocks: WriteBlocks,
   stoppedNames: string[],
 ): Promise<void> {
   const engine = await monitor.connect();
@@ -82,14 +89,17 @@ export async function stopServers(
     .map(({ location }) => location);
   const containers = firstOfEach(servers, ({ node }) => requireContainer(node).id);
   for (const hasMaster of [false, true]) {
-    const wave = containers.filter(({ location }) => masterLocations.includes(location) === hasMaster);
-    blocks.assertUnbroken();
+    const containersToStop = containers.filter(
+      ({ location }) => masterLocations.includes(location) === hasMaster,
+    );
+    writeBlocks.assertNoBlockLapsed();
     await settleAll(
-      wave.map(async ({ node, location }) => {
+      containersToStop.map(async ({ node, location }) => {
         operation.step(text('Stopping {0}, which may save its data first', location.name));
         stoppedNames.push(location.name);
         await stopServerContainer(engine, requireContainer(node).id);
-        for (const server of servers) if (server.location === location) await blocks.forget(server.node);
+        for (const server of servers)
+          if (server.location === location) await writeBlocks.endForStoppedNode(server.node);
       }),
     );
   }

@@ -1,16 +1,19 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { causedBy, Failure } from '../../core/model/failure';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
 import type { ComposePatch, PatchedFile } from '../../core/model/observed/next-start';
 import { text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
-import { decodeFile, detectEncoding, encodeFile } from './encoding';
+import { userActionTitle } from '../../core/model/user-actions';
+import { decodeFile, detectFileEncoding, encodeFile } from './encoding';
 
 /**
  * Changes all files of a patch, or none. They are written in place: a container that has mounted one would not see a
  * new file, and owners and links stay as they are.
  * @throws Failure
  */
-export async function writePatch({ files, review }: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
+export async function writeComposePatch({
+  files,
+  review,
+}: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
   // Fails if a file that is not patched, such as .env, has changed: the patch was made and checked with its old content.
   await Promise.all((review?.otherInputs ?? []).map(readUnchangedFile));
   const originals = await Promise.all(
@@ -18,7 +21,7 @@ export async function writePatch({ files, review }: Pick<ComposePatch, 'files' |
   );
   for (const [index, { file, bytes }] of originals.entries()) {
     try {
-      await writeFile(file.path, encodeFile(file.after, detectEncoding(bytes)));
+      await writeFile(file.path, encodeFile(file.after, detectFileEncoding(bytes)));
     } catch (error) {
       const restores = originals.slice(0, index + 1).map(async (original) => {
         if (!(await readFile(original.file.path)).equals(original.bytes))
@@ -28,7 +31,7 @@ export async function writePatch({ files, review }: Pick<ComposePatch, 'files' |
         status === 'rejected' ? (files[fileIndex]?.path ?? []) : [],
       );
       throw new Failure(text('{0} could not be written', file.path), {
-        ...causedBy(error),
+        ...causeOptionsOf(error),
         next:
           unrestoredPaths.length > 0
             ? text('Check these files, which could not be restored: {0}', unrestoredPaths.join(', '))
@@ -39,7 +42,7 @@ export async function writePatch({ files, review }: Pick<ComposePatch, 'files' |
 }
 
 /** @throws Failure if the patch no longer fits the files */
-export async function assertFilesUnchanged({
+export async function assertPatchInputsUnchanged({
   files,
   review,
 }: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
@@ -48,11 +51,11 @@ export async function assertFilesUnchanged({
 
 async function readUnchangedFile({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {
   const bytes = await readFile(path).catch((error: unknown) => {
-    throw new Failure(text('{0} is missing or cannot be read', path), causedBy(error));
+    throw new Failure(text('{0} is missing or cannot be read', path), causeOptionsOf(error));
   });
   if (decodeFile(bytes) !== before)
     throw new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {
-      next: text('Use {0} again to see the current plan.', userAction('repair')),
+      next: text('Use {0} again to see the current plan.', userActionTitle('repair')),
     });
   return bytes;
 }

@@ -1,5 +1,11 @@
 /** How Compose splits a `command` or an `entrypoint` that is written as one string. No shell takes part in that. */
-import { spanOf, type TracedChar, type TracedText, type Word, wordOf } from '../../core/startup/traced';
+import {
+  sourceSpanOf,
+  type TracedChar,
+  type TracedText,
+  type TracedWord,
+  toTracedWord,
+} from '../../core/startup/traced';
 
 const SPACES = ' \t\r\n';
 
@@ -9,16 +15,16 @@ const OPERATORS = ';&|<>';
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
 /** The words of a command. Compose rejects one with an unclosed quote or a bare parenthesis; this reads on. */
-export const splitCommand = (command: TracedText): Word[] => splitWords(command).words;
+export const splitComposeCommand = (command: TracedText): TracedWord[] => splitWords(command).words;
 
 /** The part of a command that Compose drops; empty if it keeps all. */
-export function droppedPartOf(command: TracedText): TracedText {
+export function droppedCommandPartOf(command: TracedText): TracedText {
   const { operator } = splitWords(command);
   return operator ? command.slice(command.indexOf(operator)) : [];
 }
 
-function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar } {
-  const words: Word[] = [];
+function splitWords(command: TracedText): { words: TracedWord[]; operator?: TracedChar } {
+  const words: TracedWord[] = [];
   /** The characters of the current word, without and with its quotes. */
   let chars: TracedChar[] = [];
   let rawChars: TracedChar[] = [];
@@ -26,24 +32,29 @@ function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar
   let closingChar = '';
   let backslash: TracedChar | undefined;
   /** Marks the position of the word's value, in case that is empty. */
-  let emptyMark: TracedChar | undefined;
+  let emptyValuePosition: TracedChar | undefined;
   const endWord = (): void => {
     if (rawChars.length > 0)
-      words.push(wordOf(chars.length > 0 || !emptyMark ? chars : [emptyMark], spanOf(rawChars)));
+      words.push(
+        toTracedWord(
+          chars.length > 0 || !emptyValuePosition ? chars : [emptyValuePosition],
+          sourceSpanOf(rawChars),
+        ),
+      );
     chars = [];
     rawChars = [];
-    emptyMark = undefined;
+    emptyValuePosition = undefined;
   };
   for (const tracedChar of command) {
     const { char } = tracedChar;
     const isQuoted = closingChar === '"' || closingChar === "'";
     if (char === '') {
-      if (isQuoted) emptyMark = tracedChar;
+      if (isQuoted) emptyValuePosition = tracedChar;
       continue;
     }
     if (closingChar === '' && !backslash && OPERATORS.includes(char)) {
-      const isDescriptor = char === '>' && chars.every((digit) => /\d/.test(digit.char));
-      if (!isDescriptor || chars.length === 0) endWord();
+      const followsFileDescriptor = char === '>' && chars.every((digit) => /\d/.test(digit.char));
+      if (!followsFileDescriptor || chars.length === 0) endWord();
       return { words, operator: tracedChar };
     }
     if (closingChar === '' && !backslash && SPACES.includes(char)) {
@@ -62,7 +73,7 @@ function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar
       closingChar = '';
     } else if (closingChar === '' && (char === '"' || char === "'")) {
       closingChar = char;
-      emptyMark ??= {
+      emptyValuePosition ??= {
         char: '',
         spans: tracedChar.spans.slice(0, 1).map((span) => ({ ...span, start: span.end })),
       };
@@ -77,6 +88,6 @@ function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar
 }
 
 function unescapeChar(backslash: TracedChar, next: TracedChar): TracedChar {
-  const span = spanOf([backslash, next]);
+  const span = sourceSpanOf([backslash, next]);
   return { ...next, char: ESCAPES[next.char] ?? next.char, spans: span ? [span] : [] };
 }

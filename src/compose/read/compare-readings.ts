@@ -1,12 +1,12 @@
 /** Compares our reading of a project with Compose's, and a project with its patched self. */
-import { textOf } from '../../core/startup/traced';
+import { tracedTextToString } from '../../core/startup/traced';
 import type { ComposeProject, ComposeService } from './model';
 
 /**
  * The values of a service that the checks use, by the key that decides each, in a form that does not depend on how they
  * are written.
  */
-export function comparableValues(service: ComposeService): Map<string, string> {
+export function comparableServiceValues(service: ComposeService): Map<string, string> {
   const { entrypoint, command, environment, mounts, networks, ports, dependsOn } = service;
   const values = {
     image: service.image,
@@ -14,13 +14,13 @@ export function comparableValues(service: ComposeService): Map<string, string> {
     command: command?.map(({ value }) => value),
     environment: [...environment]
       .filter(([name]) => name !== '')
-      .map(([name, value]) => `${name}=${textOf(value)}`)
+      .map(([name, value]) => `${name}=${tracedTextToString(value)}`)
       .sort(),
     working_dir: service.workingDir,
     // Compose does not print the content that comes from a variable.
     volumes: mounts
       .map(({ kind, source, target, isReadOnly, content, variable }) =>
-        [kind, source, target, isReadOnly, variable ?? textOf(content ?? [])].join(' '),
+        [kind, source, target, isReadOnly, variable ?? tracedTextToString(content ?? [])].join(' '),
       )
       .sort(),
     networks: networks.map(({ name, address, aliases }) => [name, address, ...aliases].join(' ')).sort(),
@@ -30,7 +30,9 @@ export function comparableValues(service: ComposeService): Map<string, string> {
     ports: ports.map(({ hostIp, published, target }) => `${hostIp} ${published} ${target}`).sort(),
     profiles: service.profiles,
     depends_on: [...dependsOn]
-      .map(([name, { condition, restarts }]) => `${name} ${condition} ${restarts}`)
+      .map(
+        ([name, { condition, restartsWithDependency }]) => `${name} ${condition} ${restartsWithDependency}`,
+      )
       .sort(),
     scale: service.scale,
   };
@@ -45,15 +47,16 @@ export const differingKeys = (a: ReadonlyMap<string, string>, b: ReadonlyMap<str
  * The services that Compose reads differently than we do. Compose is right, so they take the place of ours. They are
  * checked, but nothing leads from them to a line that could be changed.
  */
-export const differingServices = (
+export const servicesComposeReadsDifferently = (
   ourServices: readonly ComposeService[],
-  resolved: readonly ComposeService[],
+  resolvedServices: readonly ComposeService[],
 ): ComposeService[] =>
-  resolved.flatMap((service) => {
+  resolvedServices.flatMap((service) => {
     const ourService = ourServices.find(
       ({ name, project }) => name === service.name && project === service.project,
     );
-    return ourService && differingKeys(comparableValues(ourService), comparableValues(service)).length > 0
+    return ourService &&
+      differingKeys(comparableServiceValues(ourService), comparableServiceValues(service)).length > 0
       ? { ...service, span: ourService.span, definitions: [] }
       : [];
   });
@@ -64,7 +67,7 @@ const INLINED_KEYS = ['env_file', 'extends'];
 /** The keys of a service that differ in what they mean, or in how they are written. Extensions mean nothing. */
 const touchedKeys = (before: ComposeService, after: ComposeService): string[] => [
   ...new Set([
-    ...differingKeys(comparableValues(before), comparableValues(after)),
+    ...differingKeys(comparableServiceValues(before), comparableServiceValues(after)),
     ...differingKeys(before.resolvedValues, after.resolvedValues).filter(
       (key) => !INLINED_KEYS.includes(key) && !key.startsWith('x-'),
     ),
@@ -76,8 +79,8 @@ const touchedKeys = (before: ComposeService, after: ComposeService): string[] =>
  * list.
  */
 export function changedServiceKeys(before: ComposeService, after: ComposeService): string[] {
-  const oldValues = comparableValues(before);
-  const newValues = comparableValues(after);
+  const oldValues = comparableServiceValues(before);
+  const newValues = comparableServiceValues(after);
   return touchedKeys(before, after).filter(
     (key) => !oldValues.has(key) || oldValues.get(key) !== newValues.get(key),
   );
@@ -88,42 +91,42 @@ export interface ProjectBeforeAndAfter {
   readonly after: ComposeProject;
 }
 
-export const allServices = ({ services, inactiveServices }: ComposeProject): ComposeService[] => [
+export const allServicesOfProject = ({ services, inactiveServices }: ComposeProject): ComposeService[] => [
   ...services,
   ...inactiveServices,
 ];
 
 const serviceIn = (project: ComposeProject, name: string): ComposeService | undefined =>
-  allServices(project).find((service) => service.name === name);
+  allServicesOfProject(project).find((service) => service.name === name);
 
 /**
  * The paths at which a patch changes a project in another way for Compose than for us, such as
  * `services.cache.command`.
  * @param composeReadings what Compose has printed with some profiles
  */
-export function unintendedChanges(
+export function findUnintendedChangePaths(
   ourReadings: ProjectBeforeAndAfter,
   composeReadings: ProjectBeforeAndAfter,
   isEnabled: (service: ComposeService) => boolean,
 ): string[] {
   const services = [
-    ...allServices(composeReadings.before),
-    ...allServices(composeReadings.after),
-    ...allServices(ourReadings.after).filter(isEnabled),
+    ...allServicesOfProject(composeReadings.before),
+    ...allServicesOfProject(composeReadings.after),
+    ...allServicesOfProject(ourReadings.after).filter(isEnabled),
   ];
   const names = new Set(services.map(({ name }) => name));
   return [
     ...[...names].flatMap((name) =>
-      unintendedInService(name, ourReadings, composeReadings).map(
+      unintendedServiceKeys(name, ourReadings, composeReadings).map(
         (key) => `services.${name}${key && `.${key}`}`,
       ),
     ),
-    ...unintendedAtTop(ourReadings, composeReadings),
+    ...unintendedTopLevelKeys(ourReadings, composeReadings),
   ];
 }
 
 /** @returns keys, or an empty one for the service as a whole */
-function unintendedInService(
+function unintendedServiceKeys(
   name: string,
   ourReadings: ProjectBeforeAndAfter,
   composeReadings: ProjectBeforeAndAfter,
@@ -133,11 +136,12 @@ function unintendedInService(
   const composeOld = serviceIn(composeReadings.before, name);
   const composeNew = serviceIn(composeReadings.after, name);
   if (!ourNew || !composeNew || (composeOld && !ourOld)) return [''];
-  const disputedKeys = differingKeys(comparableValues(ourNew), comparableValues(composeNew));
+  const disputedKeys = differingKeys(comparableServiceValues(ourNew), comparableServiceValues(composeNew));
   if (!ourOld || !composeOld) return disputedKeys;
   const changedForCompose = touchedKeys(composeOld, composeNew);
   // Where we misread the service before, we cannot tell what a change should lead to.
-  const wasMisread = differingKeys(comparableValues(ourOld), comparableValues(composeOld)).length > 0;
+  const wasMisread =
+    differingKeys(comparableServiceValues(ourOld), comparableServiceValues(composeOld)).length > 0;
   if (wasMisread) return [...new Set([...changedForCompose, ...changedServiceKeys(ourOld, ourNew)])];
   const intendedKeys = touchedKeys(ourOld, ourNew);
   const surplusKeys = changedForCompose.filter((key) => !intendedKeys.includes(key));
@@ -146,7 +150,7 @@ function unintendedInService(
 }
 
 /** Compose prints only the networks, volumes, configs and secrets that its services use. */
-function unintendedAtTop(
+function unintendedTopLevelKeys(
   ourReadings: ProjectBeforeAndAfter,
   composeReadings: ProjectBeforeAndAfter,
 ): string[] {

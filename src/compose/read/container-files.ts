@@ -2,21 +2,25 @@
 
 import { getOrCreate } from '../../core/model/util/collections';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import { containerBaseName, type FileState, resolveContainerPath } from '../../core/startup/container';
-import { cachedFileContent, toFileContent } from '../../core/startup/content';
 import {
+  type ContainerFileState,
+  containerBaseName,
+  resolveContainerPath,
+} from '../../core/startup/container';
+import { cachedFileContent, toTracedFileContent } from '../../core/startup/content';
+import {
+  findKnownImageByName,
   type ImageDefaults,
-  imageNamed,
   type KnownImage,
   stockImageEntryKind,
 } from '../../core/startup/images';
 import { type DockerfileStep, declaredImageOf } from './dockerfile';
 import { hasUnknownPart } from './interpolate';
-import type { ComposeMachine, ComposeService, ServiceMount } from './model';
+import type { ComposeFileSystem, ComposeService, ServiceMount } from './model';
 
 export { type ImageDefaults, resolveContainerPath };
 
-/** The name under which {@link ComposeMachine.read} finds a file of a container. */
+/** The name under which {@link ComposeFileSystem.read} finds a file of a container. */
 export const containerFileName = (containerId: string, path: string): string =>
   `container:${containerId}:${path}`;
 
@@ -24,7 +28,7 @@ export const containerFileName = (containerId: string, path: string): string =>
 export const bindSourceOf = (
   { source, target }: ServiceMount,
   path: string,
-  machine: ComposeMachine,
+  machine: ComposeFileSystem,
 ): string => machine.resolve(source, `.${path.slice(target.length)}`);
 
 export const serviceMountAt = (
@@ -36,7 +40,7 @@ export const serviceMountAt = (
     .sort((a, b) => b.target.length - a.target.length)[0];
 
 /** Whether a service sees a file of the machine, or would with some value of a variable that is not set. */
-export const mayMount = ({ mounts }: Pick<ComposeService, 'mounts'>, file: string): boolean =>
+export const mayMountFile = ({ mounts }: Pick<ComposeService, 'mounts'>, file: string): boolean =>
   mounts.some(
     ({ kind, source }) =>
       hasUnknownPart(source) ||
@@ -49,12 +53,12 @@ export function isPathPersistent(service: ComposeService, path: string): boolean
   return mount !== undefined && mount.kind !== 'fresh' && !mount.isReadOnly;
 }
 
-export class ContainerFiles {
+export class ServiceContainerFiles {
   /** The service's image, or the one on which it is built. */
   readonly baseImage: string;
-  readonly #steps: readonly DockerfileStep[];
+  readonly #dockerfileSteps: readonly DockerfileStep[];
   readonly #stockImage: KnownImage | undefined;
-  readonly #files = new Map<string, FileState>();
+  readonly #files = new Map<string, ContainerFileState>();
 
   /**
    * @param containerId the id of the service's present container, through which volumes and the files of other users
@@ -64,52 +68,54 @@ export class ContainerFiles {
   constructor(
     readonly service: ComposeService,
     readonly containerId: string | undefined,
-    readonly machine: ComposeMachine,
+    readonly machine: ComposeFileSystem,
     private readonly emptyVolumes: readonly string[] = [],
   ) {
     const { base, steps } = declaredImageOf(service, machine);
     this.baseImage = base;
-    this.#steps = steps;
-    this.#stockImage = imageNamed(this.baseImage);
+    this.#dockerfileSteps = steps;
+    this.#stockImage = findKnownImageByName(this.baseImage);
   }
 
   /** A file as far as this machine's files tell. */
-  localFile(path: string): FileState {
+  localFileStateAt(path: string): ContainerFileState {
     return getOrCreate(this.#files, path, () => this.#findLocalFile(path));
   }
 
   /** A file as this machine's files tell, or else as the present container has it. */
-  file(path: string): FileState {
+  file(path: string): ContainerFileState {
     const { containerId } = this;
-    const local = this.localFile(path);
-    if (local.kind !== 'unseen' || containerId === undefined) return local;
+    const localState = this.localFileStateAt(path);
+    if (localState.kind !== 'unseen' || containerId === undefined) return localState;
     const mount = serviceMountAt(this.service, path);
-    if (mount?.kind === 'fresh' && mount.target === path) return local;
+    if (mount?.kind === 'fresh' && mount.target === path) return localState;
     const isMounted = mount !== undefined && mount.kind !== 'fresh';
     // A file of the image can be read, but not patched.
     return (
       this.#firstReadable([containerFileName(isMounted ? containerId : `image_${containerId}`, path)]) ??
-      local
+      localState
     );
   }
 
   readonly isReplaced = (path: string): boolean =>
     serviceMountAt(this.service, path) !== undefined ||
-    this.#steps.some((step) => step.kind === 'run' && mayChangeFile(step.commands, path)) ||
+    this.#dockerfileSteps.some((step) => step.kind === 'run' && mayChangeFile(step.commands, path)) ||
     this.#firstReadable(this.#copySourcesOf(path)) !== undefined;
 
-  #findLocalFile(path: string): FileState {
+  #findLocalFile(path: string): ContainerFileState {
     const { service, machine } = this;
     const mount = serviceMountAt(service, path);
     if (mount?.content)
-      return mount.target === path ? { kind: 'text', content: toFileContent(mount.content) } : UNSEEN_FILE;
+      return mount.target === path
+        ? { kind: 'text', content: toTracedFileContent(mount.content) }
+        : UNKNOWN_FILE_STATE;
 
     if (mount && mount.kind !== 'fresh' && !this.emptyVolumes.includes(mount.source)) {
       const hostPaths = mount.kind === 'bind' ? [bindSourceOf(mount, path, machine)] : [];
-      return this.#firstReadable(hostPaths) ?? UNSEEN_FILE;
+      return this.#firstReadable(hostPaths) ?? UNKNOWN_FILE_STATE;
     }
     // A secret whose source is not known, or the folder of a tmpfs or an anonymous volume.
-    if (mount?.target === path) return mount.kind === 'volume' ? { kind: 'folder' } : UNSEEN_FILE;
+    if (mount?.target === path) return mount.kind === 'volume' ? { kind: 'folder' } : UNKNOWN_FILE_STATE;
     const prefix = path === '/' ? '' : path;
     if (service.mounts.some(({ target }) => isWithinPath(target, prefix))) return { kind: 'folder' };
     const copy = this.#firstReadable(this.#copySourcesOf(path));
@@ -117,7 +123,7 @@ export class ContainerFiles {
     return { kind: this.#stateInStockImage(path) };
   }
 
-  #firstReadable(files: readonly string[]): FileState | undefined {
+  #firstReadable(files: readonly string[]): ContainerFileState | undefined {
     for (const file of files) {
       const text = this.machine.read(file);
       if (text !== undefined) return { kind: 'text', content: cachedFileContent(file, text) };
@@ -133,20 +139,20 @@ export class ContainerFiles {
     const { service } = this;
     const kind = this.#stockImage ? stockImageEntryKind(this.#stockImage, path) : 'unseen';
     if (kind !== 'absent') return kind;
-    const mayAdd = (step: DockerfileStep): boolean =>
+    const mayAddFile = (step: DockerfileStep): boolean =>
       step.kind === 'copy'
         ? isWithinPath(path, step.to === '/' ? '' : step.to) || isWithinPath(step.to, path)
         : !path.startsWith('/tmp/') || step.commands.some((one) => one.includes(containerBaseName(path)));
     const hasOtherMounts = service.volumesFrom.some((one) => one.startsWith('container:'));
     const isWorkingFolder = isWithinPath(service.workingDir ?? '', path);
-    return hasOtherMounts || isWorkingFolder || this.#steps.some(mayAdd) ? 'unseen' : 'absent';
+    return hasOtherMounts || isWorkingFolder || this.#dockerfileSteps.some(mayAddFile) ? 'unseen' : 'absent';
   }
 
   /** The files of the build context that the Dockerfile may copy to a path, unless it goes on to change them. */
   #copySourcesOf(path: string): string[] {
     const context = this.service.build?.context ?? '';
     let sources: string[] = [];
-    for (const step of this.#steps) {
+    for (const step of this.#dockerfileSteps) {
       if (step.kind === 'run') {
         if (mayChangeFile(step.commands, path)) sources = [];
       } else if (
@@ -166,7 +172,7 @@ export class ContainerFiles {
   }
 }
 
-const UNSEEN_FILE: FileState = { kind: 'unseen' };
+const UNKNOWN_FILE_STATE: ContainerFileState = { kind: 'unseen' };
 
 /** Whether a command names a file, or has a pattern that may match it. */
 function mentionsFile(command: string, path: string): boolean {

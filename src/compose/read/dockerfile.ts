@@ -2,8 +2,8 @@
 
 import { parseJson } from '../../core/model/util/json';
 import { resolveContainerPath } from '../../core/startup/container';
-import { type ImageDefaults, imageNamed } from '../../core/startup/images';
-import type { ComposeMachine, ComposeService, ServiceBuild } from './model';
+import { findKnownImageByName, type ImageDefaults } from '../../core/startup/images';
+import type { ComposeFileSystem, ComposeService, ServiceBuild } from './model';
 
 /** An instruction of the last stage of a Dockerfile. */
 export type DockerfileStep =
@@ -24,9 +24,9 @@ export interface DeclaredImage {
   readonly defaults: ImageDefaults | undefined;
 }
 
-export function declaredImageOf({ build, image }: ComposeService, machine: ComposeMachine): DeclaredImage {
-  if (!build) return { base: image, steps: [], defaults: imageNamed(image)?.defaults };
-  const stage = lastStage(machine.read(build.dockerfile) ?? '', build);
+export function declaredImageOf({ build, image }: ComposeService, machine: ComposeFileSystem): DeclaredImage {
+  if (!build) return { base: image, steps: [], defaults: findKnownImageByName(image)?.defaults };
+  const stage = readLastStage(machine.read(build.dockerfile) ?? '', build);
   return build.isLastStage ? stage : { ...stage, defaults: undefined };
 }
 
@@ -36,10 +36,10 @@ class BuildStage {
   folder: string;
   /** The stage's ENV and ARG values. */
   readonly variables = new Map<string, string>();
-  hasOwnCommand = false;
+  hasCmdInstruction = false;
 
   constructor(readonly base: string) {
-    this.defaults = imageNamed(base)?.defaults;
+    this.defaults = findKnownImageByName(base)?.defaults;
     this.folder = this.defaults?.workingDir ?? '/';
   }
 
@@ -48,7 +48,7 @@ class BuildStage {
   }
 
   /** A reference that cannot be expanded keeps its `$`. */
-  expand(source: string): string {
+  expandVariables(source: string): string {
     return source.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (reference, bare, braced, fallback) => {
       const value = this.variables.get(bare ?? braced);
       return fallback === undefined ? (value ?? reference) : value || fallback;
@@ -56,7 +56,7 @@ class BuildStage {
   }
 }
 
-function lastStage(dockerfile: string, { args }: ServiceBuild): DeclaredImage {
+function readLastStage(dockerfile: string, { args }: ServiceBuild): DeclaredImage {
   const globalScope = new BuildStage('');
   let stage = globalScope;
   const lines = dockerfile
@@ -67,11 +67,12 @@ function lastStage(dockerfile: string, { args }: ServiceBuild): DeclaredImage {
   for (const line of lines) {
     const [, keyword = '', argumentText = ''] = /^(\w+)\s+(.*)$/.exec(line.trim()) ?? [];
     const instruction = keyword.toUpperCase();
-    if (instruction === 'FROM') stage = new BuildStage(globalScope.expand(wordsOf(argumentText)[0] ?? ''));
+    if (instruction === 'FROM')
+      stage = new BuildStage(globalScope.expandVariables(wordsOf(argumentText)[0] ?? ''));
     else if (instruction === 'ARG') {
       const [, name = '', fallback] = /^(\w+)(?:=["']?([^"']*))?/.exec(argumentText) ?? [];
       const value = args.get(name) ?? fallback ?? globalScope.variables.get(name);
-      if (value !== undefined) stage.variables.set(name, stage.expand(value));
+      if (value !== undefined) stage.variables.set(name, stage.expandVariables(value));
     } else applyInstruction(stage, instruction, argumentText);
   }
   // The lines of a here-document are no instructions.
@@ -94,16 +95,16 @@ function commandOf(argumentText: string): string[] {
 function applyInstruction(stage: BuildStage, instruction: string, argumentText: string): void {
   switch (instruction) {
     case 'WORKDIR':
-      stage.folder = resolveContainerPath(stage.folder, stage.expand(argumentText));
+      stage.folder = resolveContainerPath(stage.folder, stage.expandVariables(argumentText));
       stage.changeDefaults({ workingDir: stage.folder });
       stage.steps.push({ kind: 'run', commands: [] });
       break;
     case 'RUN':
-      stage.steps.push({ kind: 'run', commands: stage.expand(argumentText).split(/&&|;/) });
+      stage.steps.push({ kind: 'run', commands: stage.expandVariables(argumentText).split(/&&|;/) });
       break;
     case 'ADD':
     case 'COPY': {
-      const words = wordsOf(stage.expand(argumentText));
+      const words = wordsOf(stage.expandVariables(argumentText));
       const to = words.at(-1) ?? '';
       stage.steps.push({
         kind: 'copy',
@@ -117,12 +118,15 @@ function applyInstruction(stage: BuildStage, instruction: string, argumentText: 
       setVariables(stage, argumentText);
       break;
     case 'CMD':
-      stage.hasOwnCommand = true;
+      stage.hasCmdInstruction = true;
       stage.changeDefaults({ cmd: commandOf(argumentText) });
       break;
     case 'ENTRYPOINT':
       // ENTRYPOINT resets the command of the base image.
-      stage.changeDefaults({ entrypoint: commandOf(argumentText), ...(!stage.hasOwnCommand && { cmd: [] }) });
+      stage.changeDefaults({
+        entrypoint: commandOf(argumentText),
+        ...(!stage.hasCmdInstruction && { cmd: [] }),
+      });
       break;
     case 'SHELL':
       stage.defaults = undefined;
@@ -137,7 +141,7 @@ function setVariables(stage: BuildStage, argumentText: string): void {
   const pairs = legacyPair ? [legacyPair] : [...argumentText.matchAll(ENV_PAIR_PATTERN)];
   if (pairs.map(([pairText]) => pairText).join('') !== argumentText) stage.defaults = undefined;
   const values = pairs.map(
-    ([, name = '', value = '']) => [name, stage.expand(value.replace(/^["']|["']$/g, ''))] as const,
+    ([, name = '', value = '']) => [name, stage.expandVariables(value.replace(/^["']|["']$/g, ''))] as const,
   );
   for (const [name, value] of values) {
     stage.variables.set(name, value);

@@ -1,18 +1,18 @@
 /** `.env` files, and those in `env_file`, as Compose parses them. */
 
 import { text } from '../../core/model/text';
-import { type TracedChar, type TracedText, traceFile } from '../../core/startup/traced';
-import { type InterpolationScope, interpolate, type VariableLookup } from './interpolate';
+import { type TracedChar, type TracedText, traceFileContent } from '../../core/startup/traced';
+import { type InterpolationScope, interpolateVariables, type VariableLookup } from './interpolate';
 import {
   hasInvisibleChar,
   INVISIBLE_CHARS,
   isInvisibleSpace,
-  type StrayChar,
+  type StrayInvisibleChar,
   strayCharsIn,
 } from './invisible';
-import { cachedByContent, tryRead, UnreadableFile } from './limits';
+import { memoizeByFileContent, UnreadableFile, undefinedOnFailure } from './limits';
 
-interface Assignment {
+interface EnvAssignment {
   readonly name: string;
   /** Undefined for a name alone, which passes a variable on. */
   readonly value: TracedText | undefined;
@@ -41,26 +41,30 @@ export function readEnvFile(
   const lookUp: VariableLookup = (name) => outerVariables(name) ?? variables.get(name);
   const assignments = isRaw ? rawAssignmentsIn(path, content) : parseEnvFile(path, content).assignments;
   for (const { name, value, isLiteral } of assignments) {
-    const resolved =
+    const resolvedValue =
       value && !isLiteral
-        ? interpolate(value, { ...scope, variables: lookUp })
+        ? interpolateVariables(value, { ...scope, variables: lookUp })
         : (value ?? outerVariables(name));
-    if (resolved) variables.set(name, resolved);
+    if (resolvedValue) variables.set(name, resolvedValue);
   }
 }
 
 /** An empty value keeps its position, so that it can be edited. */
-const orEmptyMark = (chars: TracedText, file: string, offset: number): TracedText =>
+const orEmptyValuePosition = (chars: TracedText, file: string, offset: number): TracedText =>
   chars.length > 0 ? chars : [{ char: '', spans: [{ file, start: offset, end: offset }] }];
 
-const rawAssignmentsIn = cachedByContent((file, content): Assignment[] => {
-  const assignments: Assignment[] = [];
+const rawAssignmentsIn = memoizeByFileContent((file, content): EnvAssignment[] => {
+  const assignments: EnvAssignment[] = [];
   for (const { 0: rawLine, index } of content.matchAll(/[^\n]+/g)) {
     const line = rawLine.trimStart().replace(/\r$/, '');
     if (line === '' || line.startsWith('#')) continue;
     const [name = ''] = line.split('=', 1);
     const start = index + rawLine.indexOf('=') + 1;
-    const value = orEmptyMark(traceFile(file, line.slice(name.length + 1), start), file, start);
+    const value = orEmptyValuePosition(
+      traceFileContent(file, line.slice(name.length + 1), start),
+      file,
+      start,
+    );
     assignments.push({ name, value: name === line ? undefined : value, isLiteral: true });
   }
   return assignments;
@@ -75,16 +79,16 @@ const NAME_PATTERN = new RegExp(
 const LEADING_SPACE_PATTERN = new RegExp(String.raw`[\s${INVISIBLE_CHARS}]*`, 'y');
 
 /** The invisible characters in and before the names, for which Compose rejects the file. It is read as it looks. */
-export function strayCharsInEnvFile(content: string, file: string): readonly StrayChar[] {
+export function strayCharsInEnvFile(content: string, file: string): readonly StrayInvisibleChar[] {
   if (!hasInvisibleChar(content)) return [];
   // A file that the project has been read without is raw, or belongs to a service that says why it was not read.
-  return tryRead(() => parseEnvFile(file, content).strayChars) ?? [];
+  return undefinedOnFailure(() => parseEnvFile(file, content).strayChars) ?? [];
 }
 
-const parseEnvFile = cachedByContent(
-  (file, content): { assignments: Assignment[]; strayChars: StrayChar[] } => {
-    const assignments: Assignment[] = [];
-    const strayChars: StrayChar[] = [];
+const parseEnvFile = memoizeByFileContent(
+  (file, content): { assignments: EnvAssignment[]; strayChars: StrayInvisibleChar[] } => {
+    const assignments: EnvAssignment[] = [];
+    const strayChars: StrayInvisibleChar[] = [];
     let offset = 0;
     const consume = (pattern: RegExp): RegExpExecArray | null => {
       pattern.lastIndex = offset;
@@ -145,9 +149,13 @@ const parseEnvFile = cachedByContent(
         const [beforeComment = ''] = (consume(/[^\n]*/y)?.[0] ?? '').split(' #', 1);
         // Unlike JavaScript, Compose does not take a byte order mark for white space.
         const { length } = beforeComment.replaceAll('\ufeff', '.').trimEnd();
-        value = traceFile(file, beforeComment.slice(0, length), valueStart);
+        value = traceFileContent(file, beforeComment.slice(0, length), valueStart);
       }
-      assignments.push({ name, value: orEmptyMark(value, file, valueStart), isLiteral: quote === "'" });
+      assignments.push({
+        name,
+        value: orEmptyValuePosition(value, file, valueStart),
+        isLiteral: quote === "'",
+      });
     }
     return { assignments, strayChars };
   },
@@ -173,7 +181,7 @@ function unescapeValue(file: string, rawValue: string, valueStart: number, quote
   for (const { 0: token, index } of rawValue.matchAll(tokenPattern)) {
     const replacement = quote === '"' ? unescapeInDoubleQuotes(token) : token.replace("\\'", "'");
     const start = valueStart + index;
-    if (replacement.length === token.length) chars.push(...traceFile(file, replacement, start));
+    if (replacement.length === token.length) chars.push(...traceFileContent(file, replacement, start));
     else
       for (const char of replacement)
         chars.push({ char, spans: [{ file, start, end: start + token.length }] });

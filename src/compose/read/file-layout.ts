@@ -30,15 +30,15 @@ const FREE_FORM_KEYS = [
 
 /** Names the entries that look like services, but stand next to `services:` or inside another service. */
 export function describeMisplacedServices(root: YamlMap): Text[] {
-  const outside = root.items
+  const outsideServicesNotes = root.items
     .filter((entry) => !NAMED_SECTIONS.includes(entry.key) && isService(entry))
     .map(({ key }) => text('{0}, which is not indented under “services:”', key));
-  const inside = yamlEntriesOf(yamlNodeAt(root, 'services')).flatMap((service) =>
+  const nestedServiceNotes = yamlEntriesOf(yamlNodeAt(root, 'services')).flatMap((service) =>
     yamlEntriesOf(service.value)
       .filter((entry) => !FREE_FORM_KEYS.includes(entry.key) && isService(entry))
       .map(({ key }) => text('{0}, which is indented as a setting of {1}', key, service.key)),
   );
-  return [...outside, ...inside];
+  return [...outsideServicesNotes, ...nestedServiceNotes];
 }
 
 /** A file that has lost its indentation can still be valid YAML, and would then seem to have no services. */

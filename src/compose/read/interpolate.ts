@@ -5,12 +5,12 @@ import {
   type SourceSpan,
   substituteVariable,
   type TracedText,
-  textOf,
+  tracedTextToString,
   unescapedChar,
-  withoutEmptyMarks,
+  withoutEmptyValuePlaceholders,
 } from '../../core/startup/traced';
-import { hasUnknownChars, unknownValue } from '../../core/startup/unknown-text';
-import { describeTooDeep, MAX_NESTING_DEPTH, type ReadBudget } from './limits';
+import { hasUnknownChars, unknownSingleValue } from '../../core/startup/unknown-text';
+import { describeNestingTooDeep, MAX_NESTING_DEPTH, type ProjectReadBudget } from './limits';
 
 export type VariableLookup = (name: string) => TracedText | undefined;
 
@@ -18,7 +18,7 @@ const REFERENCE_START_PATTERN = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]
 
 export interface InterpolationScope {
   readonly variables: VariableLookup;
-  readonly budget: ReadBudget;
+  readonly budget: ProjectReadBudget;
   /** Whether a variable that is not set is unknown. Otherwise it is empty, as for Compose. */
   readonly isUnsetUnknown?: boolean | undefined;
 }
@@ -30,17 +30,21 @@ export const hasUnknownPart = (value: string | undefined): boolean => value?.inc
  * A variable that is required but not set is no error: the user's shell may define it.
  * @throws UnreadableFile
  */
-export function interpolate(source: TracedText, scope: InterpolationScope, depth = 0): TracedText {
+export function interpolateVariables(source: TracedText, scope: InterpolationScope, depth = 0): TracedText {
   const { variables: lookUp, budget, isUnsetUnknown } = scope;
   if (!source.some(({ char }) => char === '$')) return source;
-  const chars = withoutEmptyMarks(source);
-  const sourceText = textOf(chars);
+  const chars = withoutEmptyValuePlaceholders(source);
+  const sourceText = tracedTextToString(chars);
   const parts: TracedText[] = [];
   let closingBraceIndexes: ReadonlyMap<number, number> | undefined;
   let position = 0;
-  for (const { 0: referenceStart, 1: bare, 2: braced, 3: operator = '}', index } of sourceText.matchAll(
-    REFERENCE_START_PATTERN,
-  )) {
+  for (const {
+    0: referenceStart,
+    1: bareName,
+    2: bracedName,
+    3: operator = '}',
+    index,
+  } of sourceText.matchAll(REFERENCE_START_PATTERN)) {
     if (index < position) continue;
     parts.push(chars.slice(position, index));
     position = index + referenceStart.length;
@@ -49,21 +53,21 @@ export function interpolate(source: TracedText, scope: InterpolationScope, depth
       continue;
     }
     const span: SourceSpan = chars[index]?.spans[0] ?? { file: '', start: 0, end: 0 };
-    const name = bare ?? braced;
+    const name = bareName ?? bracedName;
     if (operator !== '}') {
-      closingBraceIndexes ??= closingBraces(sourceText);
+      closingBraceIndexes ??= findClosingBraceIndexes(sourceText);
       position = (closingBraceIndexes.get(index + 1) ?? lastBraceInLine(sourceText, position)) + 1;
     }
     if (name === undefined || position === 0)
-      return budget.refuse(text('{0} has an invalid reference to a variable', span.file), span);
-    if (depth > MAX_NESTING_DEPTH) budget.refuse(describeTooDeep(span.file), span);
+      return budget.throwUnreadable(text('{0} has an invalid reference to a variable', span.file), span);
+    if (depth > MAX_NESTING_DEPTH) budget.throwUnreadable(describeNestingTooDeep(span.file), span);
     budget.spend(position - index, span);
     const value = lookUp(name);
     const isSet = value !== undefined && (!operator.startsWith(':') || value.some(({ char }) => char !== ''));
     const usesAlternative = operator.endsWith('-') ? !isSet : operator.endsWith('+') && isSet;
     const result = usesAlternative
-      ? interpolate(chars.slice(index + referenceStart.length, position - 1), scope, depth + 1)
-      : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownValue() : []));
+      ? interpolateVariables(chars.slice(index + referenceStart.length, position - 1), scope, depth + 1)
+      : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownSingleValue() : []));
     // Each character remembers every definition that it has come through.
     budget.spend(
       result.reduce((size, { spans }) => size + 1 + spans.length, 0),
@@ -83,7 +87,7 @@ export function interpolate(source: TracedText, scope: InterpolationScope, depth
  * The position of each closing brace, by that of its opening brace. Compose skips the character after an opening brace,
  * and stops at the end of a line.
  */
-function closingBraces(sourceText: string): Map<number, number> {
+function findClosingBraceIndexes(sourceText: string): Map<number, number> {
   const closingBraceIndexes = new Map<number, number>();
   let openIndexes: number[] = [];
   for (const { 0: char, index } of sourceText.matchAll(/\{[^\n]?|[}\n]/g)) {

@@ -44,7 +44,7 @@ export const hasInvisibleChar = (source: string): boolean => source.search(INVIS
 export const isInvisibleSpace = (char: string): boolean => char in INVISIBLE_SPACES;
 
 /** Such as `U+00A0 NO-BREAK SPACE`. */
-export const nameOfInvisible = (char: string): string =>
+export const invisibleCharName = (char: string): string =>
   `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')} ${UNICODE_NAMES[char]}`;
 
 /** Text as it looks. */
@@ -52,12 +52,12 @@ export const visibleTextOf = (source: string): string =>
   source.replace(INVISIBLE_PATTERN, (char) => (isInvisibleSpace(char) ? ' ' : ''));
 
 /** An invisible character, and what is meant in its place: a space or nothing. */
-export interface StrayChar extends OffsetRange {
+export interface StrayInvisibleChar extends OffsetRange {
   readonly text: string;
 }
 
 /** Each invisible character in a part of a file, as it looks. @param from the offset of that part */
-export const strayCharsIn = (part: string, from: number): StrayChar[] =>
+export const strayCharsIn = (part: string, from: number): StrayInvisibleChar[] =>
   [...part.matchAll(INVISIBLE_PATTERN)].map(({ 0: char, index }) => ({
     start: from + index,
     end: from + index + 1,

@@ -16,10 +16,10 @@ export const MAX_FILE_BYTES = MB;
 export const MAX_EXPANDED_CHARS = 4 * MB;
 
 /** The size that a value counts for besides its text: about what indentation and punctuation would take. */
-export const VALUE_OVERHEAD = 16;
+export const VALUE_OVERHEAD_CHARS = 16;
 
 /** The size that a Compose file counts for besides its values, each time that it is included or extended. */
-export const FILE_OVERHEAD = 2048;
+export const FILE_OVERHEAD_CHARS = 2048;
 
 /** The deepest nesting of collections in YAML, defaults in defaults, `extends`, `include` and `volumes_from`. */
 export const MAX_NESTING_DEPTH = 64;
@@ -27,7 +27,7 @@ export const MAX_NESTING_DEPTH = 64;
 /** The most services of a project that is linted. */
 export const MAX_SERVICES = 2000;
 
-export const describeTooLarge = (file: string): Text =>
+export const describeFileTooLarge = (file: string): Text =>
   text('{0} is larger than the limit of {1} MB', file, MAX_FILE_BYTES / MB);
 
 export const describeExpansionLimit = (file: string): Text =>
@@ -37,15 +37,15 @@ export const describeExpansionLimit = (file: string): Text =>
     MAX_EXPANDED_CHARS / MB,
   );
 
-export const describeTooDeep = (file: string): Text =>
+export const describeNestingTooDeep = (file: string): Text =>
   text('{0} refers to itself, or is nested deeper than the limit of {1} levels', file, MAX_NESTING_DEPTH);
 
 export const describeTooManyServices = (file: string): Text =>
   text('The project of {0} has more services than the limit of {1}', file, MAX_SERVICES);
 
 /** Whether reading stopped at a limit, so that it is unknown what the project has. */
-export const isBeyondLimit = ({ what }: Failure): boolean =>
-  [describeExpansionLimit, describeTooDeep, describeTooManyServices].some(
+export const isReadLimitFailure = ({ what }: Failure): boolean =>
+  [describeExpansionLimit, describeNestingTooDeep, describeTooManyServices].some(
     (limit) => limit('').key === what.key,
   );
 
@@ -54,33 +54,33 @@ export class UnreadableFile extends Failure {
   readonly place: FilePosition;
 
   constructor(what: Text, span: SourceSpan, content: string, reason?: string) {
-    const place = filePositionOf(span, content);
-    super(what, { why: `line ${place.line}, column ${place.column}${reason ? `: ${reason}` : ''}` });
-    this.place = place;
+    const position = filePositionOf(span, content);
+    super(what, { why: `line ${position.line}, column ${position.column}${reason ? `: ${reason}` : ''}` });
+    this.place = position;
   }
 }
 
 /** Counts the work of reading one project. */
-export class ReadBudget {
-  #spent = 0;
+export class ProjectReadBudget {
+  #spentChars = 0;
 
   constructor(private readonly read: (file: string) => string | undefined) {}
 
-  get spent(): number {
-    return this.#spent;
+  get spentChars(): number {
+    return this.#spentChars;
   }
 
-  get isSpent(): boolean {
-    return this.#spent > MAX_EXPANDED_CHARS;
+  get isExhausted(): boolean {
+    return this.#spentChars > MAX_EXPANDED_CHARS;
   }
 
   /** @throws UnreadableFile once the project has become too large */
   spend(size: number, span: SourceSpan): void {
-    this.#spent += size;
-    if (this.isSpent) this.refuse(describeExpansionLimit(span.file), span);
+    this.#spentChars += size;
+    if (this.isExhausted) this.throwUnreadable(describeExpansionLimit(span.file), span);
   }
 
-  refuse(what: Text, span: SourceSpan, reason?: string): never {
+  throwUnreadable(what: Text, span: SourceSpan, reason?: string): never {
     throw new UnreadableFile(what, span, this.read(span.file) ?? '', reason);
   }
 }
@@ -89,29 +89,31 @@ export class ReadBudget {
  * Remembers what was parsed last, by file and content: each attempted edit reads the whole project again, although
  * it changes one file.
  */
-export function cachedByContent<T>(
+export function memoizeByFileContent<T>(
   parse: (file: string, content: string) => T,
 ): (file: string, content: string) => T {
   const maxEntries = 64;
-  let recent: { readonly file: string; readonly content: string; readonly parsed: T }[] = [];
+  let recentEntries: { readonly file: string; readonly content: string; readonly parsed: T }[] = [];
   return (file, content) => {
-    const cached = recent.find((one) => one.file === file && one.content === content);
+    const cached = recentEntries.find((one) => one.file === file && one.content === content);
     const entry = cached ?? { file, content, parsed: parse(file, content) };
 
     let size = 0;
     let versions = 0;
-    recent = [entry, ...recent.filter((cacheEntry) => cacheEntry !== entry)].filter((cacheEntry, i) => {
-      size += cacheEntry.content.length;
-      // A fix goes through many versions of one file, and returns only to the latest.
-      if (cacheEntry.file === file && ++versions > 2) return false;
-      return i === 0 || (i < maxEntries && size <= MAX_FILE_BYTES);
-    });
+    recentEntries = [entry, ...recentEntries.filter((cacheEntry) => cacheEntry !== entry)].filter(
+      (cacheEntry, i) => {
+        size += cacheEntry.content.length;
+        // A fix goes through many versions of one file, and returns only to the latest.
+        if (cacheEntry.file === file && ++versions > 2) return false;
+        return i === 0 || (i < maxEntries && size <= MAX_FILE_BYTES);
+      },
+    );
     return entry.parsed;
   };
 }
 
 /** The result of a reading that is only tried: undefined if the files cannot be read. */
-export function tryRead<T>(read: () => T): T | undefined {
+export function undefinedOnFailure<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

@@ -3,15 +3,15 @@ import { distinctBy } from '../../core/model/util/collections';
 import { shortVolumeParts } from './mounts';
 import {
   type ComposeValue,
-  fieldAt,
-  itemsOf,
+  composeFieldAt,
+  interpolatedStringOf,
+  listItemsOf,
   mapFieldsOf,
-  resolveToPlain,
+  resolveToPlainYaml,
   stringFieldAt,
-  stringOf,
   valueKindOf,
-  withFields,
-  withItems,
+  withListItems,
+  withMapFields,
 } from './values';
 import type { YamlNode } from './yaml-tree';
 
@@ -20,37 +20,42 @@ type Merger = (base: ComposeValue, later: ComposeValue, path: readonly string[])
 const replaceValue: Merger = (_, later) => later;
 
 /** The entries of a map, or the items of a list. */
-export const sequenceOf = (value: ComposeValue | undefined): readonly ComposeValue[] =>
-  valueKindOf(value) === 'map' ? [...mapFieldsOf(value).values()] : itemsOf(value);
+export const entriesOrItemsOf = (value: ComposeValue | undefined): readonly ComposeValue[] =>
+  valueKindOf(value) === 'map' ? [...mapFieldsOf(value).values()] : listItemsOf(value);
 
-const appendItems: Merger = (base, later) => withItems(later, [...sequenceOf(base), ...sequenceOf(later)]);
+const appendItems: Merger = (base, later) =>
+  withListItems(later, [...entriesOrItemsOf(base), ...entriesOrItemsOf(later)]);
 
 /**
  * The text by which Compose recognizes a repeated list item. Undefined for a short form such as `./data:/data`:
  * Compose has expanded the earlier list by then, so a short form never equals one of its items.
  */
 function itemIdentity(item: ComposeValue, key: string): string | undefined {
-  if (key === 'environment') return [item.key, stringOf(item)].filter((one) => one !== undefined).join('=');
+  if (key === 'environment')
+    return [item.key, interpolatedStringOf(item)].filter((one) => one !== undefined).join('=');
   if (valueKindOf(item) !== 'map') return undefined;
-  return JSON.stringify([...mapFieldsOf(item)].map(([name, value]) => [name, resolveToPlain(value)]).sort());
+  return JSON.stringify(
+    [...mapFieldsOf(item)].map(([name, value]) => [name, resolveToPlainYaml(value)]).sort(),
+  );
 }
 
 /** Of the items with one name or target, the last counts. */
-function lastOfEach(items: readonly ComposeValue[], key: string): ComposeValue[] {
+function withoutOverriddenItems(items: readonly ComposeValue[], key: string): ComposeValue[] {
   const nameOf = (item: ComposeValue) =>
     key === 'environment'
       ? itemIdentity(item, key)?.split('=', 1)[0]
-      : (stringFieldAt(item, 'target') ?? shortVolumeParts(item)?.[1] ?? stringOf(item) ?? item);
+      : (stringFieldAt(item, 'target') ?? shortVolumeParts(item)?.[1] ?? interpolatedStringOf(item) ?? item);
   return distinctBy(items, nameOf);
 }
 
 /** An item that the earlier list already has keeps its position there, so it overrides nothing that follows it. */
 const appendNewItems: Merger = (base, later, [, , key = '']) => {
-  const items = [...sequenceOf(base)];
+  const items = [...entriesOrItemsOf(base)];
   const positions = new Map(items.map((item, i) => [itemIdentity(item, key), i]));
   positions.delete(undefined);
-  for (const item of sequenceOf(later)) items[positions.get(itemIdentity(item, key)) ?? items.length] = item;
-  return withItems(later, items);
+  for (const item of entriesOrItemsOf(later))
+    items[positions.get(itemIdentity(item, key)) ?? items.length] = item;
+  return withListItems(later, items);
 };
 
 /** The lists in which an item overrides an earlier one. */
@@ -60,42 +65,44 @@ function mergeMaps(
   base: ComposeValue,
   later: ComposeValue,
   path: readonly string[],
-  mergeEntry: Merger = mergeValues,
+  mergeEntry: Merger = mergeComposeValues,
 ): ComposeValue {
   const fields = mapFieldsOf(base);
   for (const [key, value] of mapFieldsOf(later)) {
     const earlier = fields.get(key);
     fields.set(key, earlier ? mergeEntry(earlier, value, [...path, key]) : value);
   }
-  return withFields(later, fields);
+  return withMapFields(later, fields);
 }
 
 /** A list of names as a map whose entries say nothing more. */
-export function namesAsMap(value: ComposeValue): ComposeValue {
+export function nameListAsMap(value: ComposeValue): ComposeValue {
   if (valueKindOf(value) !== 'list') return value;
-  return withFields(
+  return withMapFields(
     value,
-    new Map(itemsOf(value).map((item) => [stringOf(item) ?? '', withFields(item, new Map())])),
+    new Map(
+      listItemsOf(value).map((item) => [interpolatedStringOf(item) ?? '', withMapFields(item, new Map())]),
+    ),
   );
 }
 
 const buildAsMap = (value: ComposeValue): ComposeValue =>
-  valueKindOf(value) === 'scalar' ? withFields(value, new Map([['context', value]])) : value;
+  valueKindOf(value) === 'scalar' ? withMapFields(value, new Map([['context', value]])) : value;
 
 /** A name in a list stands for the default condition, which replaces an earlier one. */
 const mergeDependency: Merger = (base, later, path) => {
   if (later.node.kind === 'map') return mergeMaps(base, later, path);
-  const kept = [...mapFieldsOf(base)].filter(([key]) => key !== 'condition' && key !== 'required');
-  return withFields(later, new Map(kept));
+  const keptFields = [...mapFieldsOf(base)].filter(([key]) => key !== 'condition' && key !== 'required');
+  return withMapFields(later, new Map(keptFields));
 };
 
-const mergePools: Merger = (base, later, path) => {
-  const earlier = new Map(itemsOf(base).map((pool) => [stringFieldAt(pool, 'subnet'), pool]));
-  const pools = itemsOf(later).map((pool) => {
+const mergeIpamPools: Merger = (base, later, path) => {
+  const earlier = new Map(listItemsOf(base).map((pool) => [stringFieldAt(pool, 'subnet'), pool]));
+  const pools = listItemsOf(later).map((pool) => {
     const earlierPool = earlier.get(stringFieldAt(pool, 'subnet'));
     return earlierPool ? mergeMaps(earlierPool, pool, path) : pool;
   });
-  return withItems(later, pools);
+  return withListItems(later, pools);
 };
 
 const APPENDED_KEYS =
@@ -106,20 +113,24 @@ const MERGERS = new Map<string, Merger>([
   ...APPENDED_KEYS.split(' ').map((key): [string, Merger] => [`services.*.${key}`, appendItems]),
   ['networks.*.labels', appendItems],
   ['volumes.*.labels', appendItems],
-  ['networks.*.ipam.config', mergePools],
+  ['networks.*.ipam.config', mergeIpamPools],
   ...KEYED_LISTS.map((key): [string, Merger] => [`services.*.${key}`, appendNewItems]),
   ['services.*.command', replaceValue],
   ['services.*.entrypoint', replaceValue],
   ['services.*.healthcheck.test', replaceValue],
   ['services.*.build', (base, later, path) => mergeMaps(buildAsMap(base), buildAsMap(later), path)],
-  ['services.*.networks', (base, later, path) => mergeMaps(namesAsMap(base), namesAsMap(later), path)],
+  ['services.*.networks', (base, later, path) => mergeMaps(nameListAsMap(base), nameListAsMap(later), path)],
   [
     'services.*.depends_on',
-    (base, later, path) => mergeMaps(namesAsMap(base), namesAsMap(later), path, mergeDependency),
+    (base, later, path) => mergeMaps(nameListAsMap(base), nameListAsMap(later), path, mergeDependency),
   ],
 ]);
 
-export function mergeValues(base: ComposeValue, later: ComposeValue, path: readonly string[]): ComposeValue {
+export function mergeComposeValues(
+  base: ComposeValue,
+  later: ComposeValue,
+  path: readonly string[],
+): ComposeValue {
   const specialMerger = MERGERS.get(path.map((key, i) => (i === 1 ? '*' : key)).join('.'));
   if (specialMerger) return specialMerger(base, later, path);
   const kind = valueKindOf(later);
@@ -129,30 +140,30 @@ export function mergeValues(base: ComposeValue, later: ComposeValue, path: reado
 }
 
 /** A value without what a later definition of it marks with `!reset` or `!override`. */
-export function withoutReset(base: ComposeValue, later: YamlNode | undefined): ComposeValue {
+export function withoutResetFields(base: ComposeValue, later: YamlNode | undefined): ComposeValue {
   if (later?.kind !== 'map' || valueKindOf(base) !== 'map') return base;
-  const fields = mapFieldsOf(later.merged.reduce(withoutReset, base));
+  const fields = mapFieldsOf(later.merged.reduce(withoutResetFields, base));
   for (const { key, value } of later.items) {
     const earlier = fields.get(key);
     if (value.tag === '!reset' || value.tag === '!override') fields.delete(key);
-    else if (earlier) fields.set(key, withoutReset(earlier, value));
+    else if (earlier) fields.set(key, withoutResetFields(earlier, value));
   }
-  return withFields(base, fields);
+  return withMapFields(base, fields);
 }
 
-const LONG_FORMS = { networks: namesAsMap, depends_on: namesAsMap, build: buildAsMap };
+const LONG_FORMS = { networks: nameListAsMap, depends_on: nameListAsMap, build: buildAsMap };
 
 /** Compose writes out short forms after each file, so that the next can reset a part of them, and drops overridden items. */
-export function inLongForm(service: ComposeValue): ComposeValue {
+export function serviceInLongForm(service: ComposeValue): ComposeValue {
   const fields = mapFieldsOf(service);
   for (const [key, convert] of Object.entries(LONG_FORMS)) {
-    const value = fieldAt(service, key);
+    const value = composeFieldAt(service, key);
     if (value) fields.set(key, convert(value));
   }
   for (const key of KEYED_LISTS) {
     const value = fields.get(key);
     if (value && valueKindOf(value) === 'list')
-      fields.set(key, withItems(value, lastOfEach(itemsOf(value), key)));
+      fields.set(key, withListItems(value, withoutOverriddenItems(listItemsOf(value), key)));
   }
-  return withFields(service, fields);
+  return withMapFields(service, fields);
 }

@@ -1,17 +1,17 @@
 /** The parts of a Compose project, once its files are merged. */
 
 import type { Failure } from '../../core/model/failure';
-import type { SourceSpan, TracedText, Word } from '../../core/startup/traced';
+import type { SourceSpan, TracedText, TracedWord } from '../../core/startup/traced';
 import type { YamlMap, YamlNode } from './yaml-tree';
 
 /** The labels that Compose writes on a container about its project. Anyone else can write the same. */
-export interface ProjectLabels {
+export interface ComposeProjectLabels {
   readonly name: string;
   readonly folder: string;
   readonly files: readonly string[];
   readonly envFiles: readonly string[];
   /** The services that have containers. No label names the profiles, so these tell which were active. */
-  readonly existing?: readonly string[];
+  readonly servicesWithContainers?: readonly string[];
   /** The profiles given with `--profile`, where that is known. */
   readonly chosenProfiles?: readonly string[] | undefined;
   /** Where Compose was run, and so the value of `PWD`. By default, the project's folder. */
@@ -26,11 +26,11 @@ export interface ProjectLabels {
 export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'folder';
 
 /** The machine on which Compose runs. */
-export interface ComposeMachine {
+export interface ComposeFileSystem {
   /** Undefined if there is no such file, or if it cannot be read. */
   readonly read: (file: string) => string | undefined;
   /** The problem with a file that exists. A file in UTF-16 can be read all the same. */
-  readonly troubleWith?: (file: string) => 'tooLarge' | 'unreadable' | 'utf16' | undefined;
+  readonly fileProblemOf?: (file: string) => 'tooLarge' | 'unreadable' | 'utf16' | undefined;
   /** The offset of a file's first byte that is not UTF-8. Undefined if there is none, or if the file is in UTF-16. */
   readonly invalidUtf8At?: (file: string) => number | undefined;
   /** Undefined if that cannot be told. Docker leaves an empty folder where a mount has named a file that was not there. */
@@ -39,7 +39,7 @@ export interface ComposeMachine {
    * Whether the user of an image could write to the path. False if it does not exist, since Docker then creates it for
    * root.
    */
-  readonly isOpenToAll?: (path: string) => boolean;
+  readonly isWritableByImageUser?: (path: string) => boolean;
   /** Undefined where files have no such permission, as on Windows. */
   readonly isExecutable?: (file: string) => boolean | undefined;
   readonly namesIn?: (folder: string) => readonly string[];
@@ -51,7 +51,7 @@ export interface ComposeMachine {
 }
 
 /** The machine, with the functions that it takes to show and to change the files of a project. */
-export interface UserFiles extends ComposeMachine {
+export interface EditableComposeFileSystem extends ComposeFileSystem {
   /** Whether a file belongs to the project, and can be written. */
   readonly mayWrite: (file: string) => boolean;
   /** ms since 1970. */
@@ -60,10 +60,10 @@ export interface UserFiles extends ComposeMachine {
   readonly displayNameOf: (file: string) => string;
 }
 
-export interface ComposeProject extends ProjectLabels {
+export interface ComposeProject extends ComposeProjectLabels {
   /** The name that the project's variables or files give it, which `--project-name` overrides. */
   readonly declaredName: string | undefined;
-  readonly roots: readonly YamlMap[];
+  readonly yamlRoots: readonly YamlMap[];
   /** The services that `up` starts with the active profiles. */
   readonly services: readonly ComposeService[];
   /** The services of the other profiles. */
@@ -80,7 +80,7 @@ export interface ComposeProject extends ProjectLabels {
   /** All files that Compose opens to resolve the project, if they exist. */
   readonly inputFiles: readonly string[];
   /** The value of a variable in its own files. */
-  readonly variable: (name: string) => string | undefined;
+  readonly getVariable: (name: string) => string | undefined;
   /**
    * The resolved value of each top-level key except `services`, as JSON. Networks and the like have an entry each, as
    * in `networks.default`.
@@ -138,7 +138,7 @@ export interface ServiceDependency {
   readonly condition: string;
   readonly span: SourceSpan;
   /** Whether Compose restarts the service together with the one that it depends on. */
-  readonly restarts: boolean;
+  readonly restartsWithDependency: boolean;
 }
 
 export interface ServiceBuild {
@@ -172,8 +172,8 @@ export interface ComposeService {
   readonly image: string;
   readonly imageChars: TracedText;
   readonly build: ServiceBuild | undefined;
-  readonly entrypoint: readonly Word[] | undefined;
-  readonly command: readonly Word[] | undefined;
+  readonly entrypoint: readonly TracedWord[] | undefined;
+  readonly command: readonly TracedWord[] | undefined;
   readonly environment: ReadonlyMap<string, TracedText>;
   /** The part of the command that Compose drops: everything from the first shell operator on. */
   readonly droppedCommand: { readonly key: 'entrypoint' | 'command'; readonly chars: TracedText } | undefined;

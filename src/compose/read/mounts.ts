@@ -2,45 +2,53 @@
 
 import { distinctBy } from '../../core/model/util/collections';
 import { resolveContainerPath } from '../../core/startup/container';
-import { spanOf, withoutEmptyMarks } from '../../core/startup/traced';
+import { sourceSpanOf, withoutEmptyValuePlaceholders } from '../../core/startup/traced';
 import { hasUnknownPart } from './interpolate';
-import { describeTooDeep, MAX_NESTING_DEPTH, type ReadBudget, VALUE_OVERHEAD } from './limits';
-import type { ComposeMachine, ComposeService, ServiceMount } from './model';
 import {
-  booleanOf,
+  describeNestingTooDeep,
+  MAX_NESTING_DEPTH,
+  type ProjectReadBudget,
+  VALUE_OVERHEAD_CHARS,
+} from './limits';
+import type { ComposeFileSystem, ComposeService, ServiceMount } from './model';
+import {
   type ComposeValue,
-  fieldAt,
+  composeBooleanOf,
+  composeFieldAt,
   interpolatedCharsOf,
-  itemsOf,
+  interpolatedStringOf,
+  listItemsOf,
   stringFieldAt,
-  stringOf,
 } from './values';
 
 /** The parts of a project that the definition of a service refers to. */
-export interface ProjectContext {
+export interface ComposeProjectContext {
   readonly project: string;
   /** The merged files. */
-  readonly model: ComposeValue | undefined;
-  readonly machine: ComposeMachine;
+  readonly mergedDocument: ComposeValue | undefined;
+  readonly machine: ComposeFileSystem;
 }
 
 /** A network or a volume, as the engine knows it. */
 export function engineResourceOf(
-  { project, model }: ProjectContext,
+  { project, mergedDocument }: ComposeProjectContext,
   section: 'networks' | 'volumes',
   key: string,
 ): { name: string; isExternal: boolean } {
-  const external = fieldAt(model, section, key, 'external');
-  const isExternal = external?.node.kind === 'map' || booleanOf(external) === true;
-  const name = stringFieldAt(model, section, key, 'name') ?? stringFieldAt(external, 'name');
+  const external = composeFieldAt(mergedDocument, section, key, 'external');
+  const isExternal = external?.node.kind === 'map' || composeBooleanOf(external) === true;
+  const name = stringFieldAt(mergedDocument, section, key, 'name') ?? stringFieldAt(external, 'name');
   return { name: name ?? (isExternal ? key : `${project}_${key}`), isExternal };
 }
 
 const lastByTarget = (mounts: readonly ServiceMount[]): ServiceMount[] =>
   distinctBy(mounts, (mount) => mount.target);
 
-export function readServiceMounts(service: ComposeValue, projectContext: ProjectContext): ServiceMount[] {
-  const itemsAt = (key: string) => itemsOf(fieldAt(service, key));
+export function readServiceMounts(
+  service: ComposeValue,
+  projectContext: ComposeProjectContext,
+): ServiceMount[] {
+  const itemsAt = (key: string) => listItemsOf(composeFieldAt(service, key));
   const mounts = [
     ...itemsAt('volumes').map((one) => volumeMount(one, projectContext)),
     ...itemsAt('tmpfs').map(tmpfsMount),
@@ -57,14 +65,14 @@ const cleanPath = (path: string): string =>
 const tmpfsMount = (value: ComposeValue): ServiceMount => ({
   kind: 'fresh',
   source: '',
-  target: stringOf(value)?.split(':', 1)[0] ?? '',
+  target: interpolatedStringOf(value)?.split(':', 1)[0] ?? '',
   isReadOnly: false,
   span: value.node.span,
 });
 
 /** `source:target:mode`. A single letter before a colon is a drive, on every system. */
 export const shortVolumeParts = (value: ComposeValue): string[] | undefined =>
-  stringOf(value)?.match(/\p{L}:[^:]*|[^:]+/gu) ?? undefined;
+  interpolatedStringOf(value)?.match(/\p{L}:[^:]*|[^:]+/gu) ?? undefined;
 
 /**
  * An unknown source counts as a volume, since nobody can look into it. Its position keeps it apart from other unknown
@@ -75,83 +83,87 @@ const unknownSource = ({ node }: ComposeValue): Pick<ServiceMount, 'kind' | 'sou
   source: `?${node.span.start}`,
 });
 
-function volumeMount(value: ComposeValue, projectContext: ProjectContext): ServiceMount {
+function volumeMount(value: ComposeValue, projectContext: ComposeProjectContext): ServiceMount {
   const parts = shortVolumeParts(value);
   const source = parts ? parts.length > 1 && parts[0] : stringFieldAt(value, 'source');
   const mode = parts?.[2]?.split(',').findLast((option) => option === 'ro' || option === 'rw');
-  const common = {
+  const commonFields = {
     target: (parts ? (parts[1] ?? parts[0]) : stringFieldAt(value, 'target')) ?? '',
-    isReadOnly: parts ? mode === 'ro' : booleanOf(fieldAt(value, 'read_only')) === true,
+    isReadOnly: parts ? mode === 'ro' : composeBooleanOf(composeFieldAt(value, 'read_only')) === true,
     span: value.node.span,
   };
   const type =
     stringFieldAt(value, 'type') ?? (/^([./~]|\\\\|\p{L}:)/u.test(source || '') ? 'bind' : 'volume');
-  if (!source || type === 'tmpfs') return { ...common, kind: 'fresh', source: '' };
-  if (hasUnknownPart(source)) return { ...common, ...unknownSource(value) };
+  if (!source || type === 'tmpfs') return { ...commonFields, kind: 'fresh', source: '' };
+  if (hasUnknownPart(source)) return { ...commonFields, ...unknownSource(value) };
   if (type === 'bind') {
     const { folder } = value.scope;
-    const span = spanOf(
-      withoutEmptyMarks(interpolatedCharsOf(parts ? value : fieldAt(value, 'source')) ?? []).slice(
-        0,
-        source.length,
-      ),
+    const span = sourceSpanOf(
+      withoutEmptyValuePlaceholders(
+        interpolatedCharsOf(parts ? value : composeFieldAt(value, 'source')) ?? [],
+      ).slice(0, source.length),
     );
     return {
-      ...common,
+      ...commonFields,
       kind: 'bind',
       source: projectContext.machine.resolve(folder, source),
       written: span && { span, folder },
     };
   }
   if (type === 'volume')
-    return { ...common, kind: 'volume', source: engineResourceOf(projectContext, 'volumes', source).name };
-  return { ...common, kind: 'volume', source, isReadOnly: true };
+    return {
+      ...commonFields,
+      kind: 'volume',
+      source: engineResourceOf(projectContext, 'volumes', source).name,
+    };
+  return { ...commonFields, kind: 'volume', source, isReadOnly: true };
 }
 
 function configOrSecretMount(
   section: 'configs' | 'secrets',
   value: ComposeValue,
-  { model, machine }: ProjectContext,
+  { mergedDocument, machine }: ComposeProjectContext,
 ): ServiceMount {
-  const key = stringFieldAt(value, 'source') ?? stringOf(value) ?? '';
+  const key = stringFieldAt(value, 'source') ?? interpolatedStringOf(value) ?? '';
   const target = stringFieldAt(value, 'target') ?? key;
-  const definition = fieldAt(model, section, key);
-  const file = fieldAt(definition, 'file');
-  const variable = fieldAt(definition, 'environment');
+  const definition = composeFieldAt(mergedDocument, section, key);
+  const file = composeFieldAt(definition, 'file');
+  const variable = composeFieldAt(definition, 'environment');
   const content = variable
-    ? variable.scope.variables(stringOf(variable) ?? '')
-    : interpolatedCharsOf(fieldAt(definition, 'content'));
+    ? variable.scope.variables(interpolatedStringOf(variable) ?? '')
+    : interpolatedCharsOf(composeFieldAt(definition, 'content'));
   value.scope.budget.spend(content?.length ?? 0, value.whole);
   return {
     kind: file ? 'bind' : 'fresh',
-    source: file ? machine.resolve(file.scope.folder, stringOf(file) ?? '') : '',
+    source: file ? machine.resolve(file.scope.folder, interpolatedStringOf(file) ?? '') : '',
     target: target.startsWith('/') ? target : `${section === 'secrets' ? '/run/secrets' : ''}/${target}`,
     isReadOnly: file !== undefined,
     content,
-    variable: stringOf(variable),
+    variable: interpolatedStringOf(variable),
     isSecret: section === 'secrets',
     span: value.node.span,
-    ...(hasUnknownPart(stringOf(file)) && unknownSource(value)),
+    ...(hasUnknownPart(interpolatedStringOf(file)) && unknownSource(value)),
   };
 }
 
 /** The services with the mounts that `volumes_from` gives them. Compose drops a mode such as `:ro` there. */
 export function withInheritedMounts(
   services: readonly ComposeService[],
-  budget: ReadBudget,
+  budget: ProjectReadBudget,
 ): ComposeService[] {
   const byName = new Map(services.map((service) => [service.name, service]));
-  const allMounts = (service: ComposeService, depth: number): readonly ServiceMount[] => {
-    if (depth > MAX_NESTING_DEPTH) budget.refuse(describeTooDeep(service.span.file), service.span);
-    const inherited = service.volumesFrom.flatMap((from) => {
+  const mountsWithInherited = (service: ComposeService, depth: number): readonly ServiceMount[] => {
+    if (depth > MAX_NESTING_DEPTH)
+      budget.throwUnreadable(describeNestingTooDeep(service.span.file), service.span);
+    const inheritedMounts = service.volumesFrom.flatMap((from) => {
       const sourceService = byName.get(from.split(':', 1)[0] ?? '');
-      const mounts = sourceService ? allMounts(sourceService, depth + 1) : [];
-      budget.spend(VALUE_OVERHEAD * (1 + mounts.length), service.span);
+      const mounts = sourceService ? mountsWithInherited(sourceService, depth + 1) : [];
+      budget.spend(VALUE_OVERHEAD_CHARS * (1 + mounts.length), service.span);
       return mounts.filter(({ kind }) => kind !== 'fresh');
     });
-    return lastByTarget([...inherited, ...service.mounts]);
+    return lastByTarget([...inheritedMounts, ...service.mounts]);
   };
   return services.map((service) =>
-    service.volumesFrom.length > 0 ? { ...service, mounts: allMounts(service, 0) } : service,
+    service.volumesFrom.length > 0 ? { ...service, mounts: mountsWithInherited(service, 0) } : service,
   );
 }

@@ -1,54 +1,56 @@
 /** A Compose project as its files define it (compose-spec, "Services" and "Merge and override"). */
 
-import { textOf } from '../../core/startup/traced';
+import { tracedTextToString } from '../../core/startup/traced';
 import { NAMED_SECTIONS } from './file-layout';
 import { describeTooManyServices, MAX_SERVICES } from './limits';
 import { ProjectLoader } from './load';
-import type { ComposeMachine, ComposeNetwork, ComposeProject, ProjectLabels } from './model';
-import { engineResourceOf, type ProjectContext, withInheritedMounts } from './mounts';
-import { profilesOf, readComposeService } from './service';
+import type { ComposeFileSystem, ComposeNetwork, ComposeProject, ComposeProjectLabels } from './model';
+import { type ComposeProjectContext, engineResourceOf, withInheritedMounts } from './mounts';
+import { readComposeService, serviceProfilesOf } from './service';
 import {
   type ComposeValue,
-  fieldAt,
-  itemsOf,
+  composeFieldAt,
+  interpolatedStringsOf,
+  listItemsOf,
   mapFieldsOf,
-  resolveToPlain,
+  resolveToPlainYaml,
   stringFieldAt,
-  stringsOf,
   valueKindOf,
 } from './values';
 import { yamlEntriesOf, yamlNodeAt } from './yaml-tree';
 
 /** @throws Failure if one of its files cannot be read; UnreadableFile if that is due to a place in it */
-export function readProject(labels: ProjectLabels, machine: ComposeMachine): ComposeProject {
+export function readComposeProject(labels: ComposeProjectLabels, machine: ComposeFileSystem): ComposeProject {
   const loader = new ProjectLoader(labels, machine);
   const model = loader.load();
-  const projectContext: ProjectContext = { project: labels.name, model, machine };
-  const { variable } = loader;
-  const mergedServices = [...mapFieldsOf(fieldAt(model, 'services'))].filter(
+  const projectContext: ComposeProjectContext = { project: labels.name, mergedDocument: model, machine };
+  const { getVariable } = loader;
+  const mergedServices = [...mapFieldsOf(composeFieldAt(model, 'services'))].filter(
     ([, value]) => valueKindOf(value) === 'map',
   );
   const firstExcessSpan = labels.isCheckout ? mergedServices[MAX_SERVICES]?.[1].whole : undefined;
   if (firstExcessSpan)
-    loader.budget.refuse(
+    loader.budget.throwUnreadable(
       describeTooManyServices(firstExcessSpan.file),
       firstExcessSpan,
       `it has ${mergedServices.length}, which would take too long to check; split it into smaller projects`,
     );
-  const defaultProfiles = (variable('COMPOSE_PROFILES') ?? '').split(',').flatMap((one) => one.trim() || []);
+  const defaultProfiles = (getVariable('COMPOSE_PROFILES') ?? '')
+    .split(',')
+    .flatMap((one) => one.trim() || []);
   const profiles = activeProfiles(
-    new Map(mergedServices.map(([name, value]) => [name, profilesOf(value)])),
+    new Map(mergedServices.map(([name, value]) => [name, serviceProfilesOf(value)])),
     labels.chosenProfiles ?? defaultProfiles,
-    new Set(labels.existing),
+    new Set(labels.servicesWithContainers),
   );
   const serviceEntries = loader.roots.flatMap((root) => yamlEntriesOf(yamlNodeAt(root, 'services')));
   const entries = Map.groupBy(serviceEntries, ({ key }) => key);
   const servicesWithOwnMounts = mergedServices.flatMap(([name, value]) => {
     const [first, ...later] = entries.get(name) ?? [];
-    const isActive = isEnabledByProfiles(profilesOf(value), profiles);
+    const isActive = isEnabledByProfiles(serviceProfilesOf(value), profiles);
     return first
       ? readComposeService(
-          { name, merged: value, entries: [first, ...later], isActive },
+          { name, mergedValue: value, entries: [first, ...later], isActive },
           projectContext,
           loader,
         )
@@ -56,13 +58,13 @@ export function readProject(labels: ProjectLabels, machine: ComposeMachine): Com
   });
   const projectServices = withInheritedMounts(servicesWithOwnMounts, loader.budget);
   const labelFiles = mergedServices
-    .flatMap(([, value]) => itemsOf(fieldAt(value, 'label_file')))
-    .flatMap((item) => stringsOf(item).map((path) => machine.resolve(item.scope.folder, path)));
-  const networkKeys = new Set(['default', ...mapFieldsOf(fieldAt(model, 'networks')).keys()]);
+    .flatMap(([, value]) => listItemsOf(composeFieldAt(value, 'label_file')))
+    .flatMap((item) => interpolatedStringsOf(item).map((path) => machine.resolve(item.scope.folder, path)));
+  const networkKeys = new Set(['default', ...mapFieldsOf(composeFieldAt(model, 'networks')).keys()]);
   return {
     ...labels,
-    declaredName: loader.nameInVariable || stringFieldAt(model, 'name') || undefined,
-    roots: loader.roots,
+    declaredName: loader.projectNameFromVariable || stringFieldAt(model, 'name') || undefined,
+    yamlRoots: loader.roots,
     services: projectServices.filter((service) => isEnabledByProfiles(service.profiles, profiles)),
     inactiveServices: projectServices.filter((service) => !isEnabledByProfiles(service.profiles, profiles)),
     profiles: [...profiles],
@@ -71,7 +73,7 @@ export function readProject(labels: ProjectLabels, machine: ComposeMachine): Com
     composeFiles: [...loader.composeFiles],
     variableFiles: [...loader.variableFiles],
     inputFiles: [...new Set([...loader.composeFiles, ...loader.variableFiles, ...labelFiles])],
-    variable,
+    getVariable,
     resolvedValues: () => resolveTopLevelValues(model),
   };
 }
@@ -89,22 +91,29 @@ export const isEnabledByProfiles = (
 function activeProfiles(
   profilesByService: ReadonlyMap<string, readonly string[]>,
   defaults: readonly string[],
-  existing: ReadonlySet<string>,
+  servicesWithContainers: ReadonlySet<string>,
 ): Set<string> {
-  const costs = new Map<string, number>();
+  const costByProfile = new Map<string, number>();
   for (const [name, profiles] of profilesByService)
     for (const profile of profiles)
-      costs.set(profile, (costs.get(profile) ?? 0) + (existing.has(name) ? -1 : profilesByService.size));
-  const active = new Set(defaults);
+      costByProfile.set(
+        profile,
+        (costByProfile.get(profile) ?? 0) + (servicesWithContainers.has(name) ? -1 : profilesByService.size),
+      );
+  const activeProfileSet = new Set(defaults);
   for (const [name, profiles] of profilesByService) {
-    if (!existing.has(name) || isEnabledByProfiles(profiles, active)) continue;
-    active.add(profiles.reduce((best, one) => ((costs.get(one) ?? 0) < (costs.get(best) ?? 0) ? one : best)));
+    if (!servicesWithContainers.has(name) || isEnabledByProfiles(profiles, activeProfileSet)) continue;
+    activeProfileSet.add(
+      profiles.reduce((best, one) =>
+        (costByProfile.get(one) ?? 0) < (costByProfile.get(best) ?? 0) ? one : best,
+      ),
+    );
   }
-  return active;
+  return activeProfileSet;
 }
 
-function networkOf(key: string, projectContext: ProjectContext): ComposeNetwork {
-  const pools = itemsOf(fieldAt(projectContext.model, 'networks', key, 'ipam', 'config'));
+function networkOf(key: string, projectContext: ComposeProjectContext): ComposeNetwork {
+  const pools = listItemsOf(composeFieldAt(projectContext.mergedDocument, 'networks', key, 'ipam', 'config'));
   const pool = pools.find((one) => /[.?]/.test(stringFieldAt(one, 'subnet') ?? ''));
   return {
     key,
@@ -120,12 +129,15 @@ function networkOf(key: string, projectContext: ProjectContext): ComposeNetwork 
 function resolveTopLevelValues(model: ComposeValue | undefined): Map<string, string> {
   const resolvedValues = new Map<string, string>();
   for (const [key, value] of mapFieldsOf(model)) {
-    if (!NAMED_SECTIONS.includes(key)) resolvedValues.set(key, JSON.stringify(resolveToPlain(value)));
+    if (!NAMED_SECTIONS.includes(key)) resolvedValues.set(key, JSON.stringify(resolveToPlainYaml(value)));
     else if (key !== 'services')
       for (const [name, entry] of mapFieldsOf(value)) {
         const fromVariable = entry.scope.variables(stringFieldAt(entry, 'environment') ?? '') ?? [];
         entry.scope.budget.spend(fromVariable.length, entry.whole);
-        resolvedValues.set(`${key}.${name}`, JSON.stringify([resolveToPlain(entry), textOf(fromVariable)]));
+        resolvedValues.set(
+          `${key}.${name}`,
+          JSON.stringify([resolveToPlainYaml(entry), tracedTextToString(fromVariable)]),
+        );
       }
   }
   return resolvedValues;

@@ -2,18 +2,22 @@
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
 import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
-import { parseAssignment } from '../../core/startup/container';
+import { parseEnvAssignment } from '../../core/startup/container';
 import type { TracedDirective } from '../../core/startup/directives';
 import { findKnownImage, type ImageDefaults } from '../../core/startup/images';
-import { type KnownServer, type OtherStart, readStart } from '../../core/startup/read-start';
-import { plainWord, type SourceSpan, spanOf, type Word } from '../../core/startup/traced';
-import { isKnownWord } from '../../core/startup/unknown-text';
-import { ContainerFiles, isPathPersistent, serviceMountAt } from './container-files';
-import type { ComposeMachine, ComposeService, ServiceMount } from './model';
+import {
+  analyzeContainerStart,
+  type KnownServerStart,
+  type NonServerOrUnknownStart,
+} from '../../core/startup/read-start';
+import { type SourceSpan, sourceSpanOf, type TracedWord, toUntracedWord } from '../../core/startup/traced';
+import { isFullyKnownWord } from '../../core/startup/unknown-text';
+import { isPathPersistent, ServiceContainerFiles, serviceMountAt } from './container-files';
+import type { ComposeFileSystem, ComposeService, ServiceMount } from './model';
 
 export type { TracedDirective };
 
-export interface ComposeServerStart extends Omit<KnownServer, 'file'> {
+export interface ComposeServerStart extends Omit<KnownServerStart, 'file'> {
   readonly file: ServiceConfigFile | undefined;
 }
 
@@ -22,13 +26,13 @@ export interface ServiceConfigFile {
   /** The mount through which the server reads it; undefined if it is in the image, or if a script writes it. */
   readonly mount: ServiceMount | undefined;
   /** Whether the server saves its state there, for its next container to find. */
-  readonly isSaved: boolean;
+  readonly keepsSavedState: boolean;
 }
 
-export type ServiceStart = ComposeServerStart | OtherStart;
+export type ServiceStart = ComposeServerStart | NonServerOrUnknownStart;
 
 /** The facts that the engine has about a service. */
-export interface ServiceFacts {
+export interface ServiceEngineFacts {
   /** Undefined if no container has its image, and the table of images does not know its name. */
   readonly image: ImageDefaults | undefined;
   readonly containerId: string | undefined;
@@ -38,38 +42,38 @@ export interface ServiceFacts {
   readonly masterName?: string | undefined;
 }
 
-export function readServiceStart(
+export function readComposeServiceStart(
   service: ComposeService,
-  { image, containerId, emptyVolumes, masterName }: ServiceFacts,
-  machine: ComposeMachine,
+  { image, containerId, emptyVolumes, masterName }: ServiceEngineFacts,
+  machine: ComposeFileSystem,
 ): ServiceStart {
   if (!image) return { kind: 'script', why: text('its image is not known'), span: service.span };
-  const files = new ContainerFiles(service, containerId, machine, emptyVolumes);
+  const files = new ServiceContainerFiles(service, containerId, machine, emptyVolumes);
   const knownImage = findKnownImage(files.baseImage, image);
-  const start = readStart({
+  const start = analyzeContainerStart({
     command: [
-      ...(service.entrypoint ?? image.entrypoint.map(plainWord)),
-      ...(service.command ?? (service.entrypoint ? [] : image.cmd.map(plainWord))),
+      ...(service.entrypoint ?? image.entrypoint.map(toUntracedWord)),
+      ...(service.command ?? (service.entrypoint ? [] : image.cmd.map(toUntracedWord))),
     ],
-    environment: new Map([...image.env.map(parseAssignment), ...service.environment]),
+    environment: new Map([...image.env.map(parseEnvAssignment), ...service.environment]),
     folder: service.workingDir ?? (image.workingDir || '/'),
     image: knownImage,
     isRestart: false,
     masterName,
     // The scripts inside other images, such as a database's, are not worth fetching.
-    file: (path) => (knownImage || path.endsWith('.conf') ? files.file(path) : files.localFile(path)),
-    kindOf: (path) => files.localFile(path).kind,
+    file: (path) => (knownImage || path.endsWith('.conf') ? files.file(path) : files.localFileStateAt(path)),
+    entryKindAt: (path) => files.localFileStateAt(path).kind,
     mountAt: (path) => serviceMountAt(service, path),
     isReplaced: files.isReplaced,
   });
   if (start.kind !== 'server') return start;
   if (!start.file) return { ...start, file: undefined };
-  const { path, isWritten } = start.file;
-  const fileMount = isWritten ? undefined : serviceMountAt(service, path);
+  const { path, isWrittenByScript } = start.file;
+  const fileMount = isWrittenByScript ? undefined : serviceMountAt(service, path);
   const mount = fileMount?.kind === 'fresh' && !fileMount.content ? undefined : fileMount;
   const isSaved = mount !== undefined && mount.target !== path && isPathPersistent(service, path);
   // An image's own script decides what becomes of the file, so no patch may copy it elsewhere.
-  return { ...start, file: { path, mount: start.command ? mount : undefined, isSaved } };
+  return { ...start, file: { path, mount: start.command ? mount : undefined, keepsSavedState: isSaved } };
 }
 
 /** The directives that begin with these words, such as `sentinel monitor main`, under any spelling. */
@@ -86,7 +90,7 @@ export function directivesNamed({ directives }: ComposeServerStart, name: string
 
 /** A setting as the server takes it. */
 export interface EffectiveSetting extends TracedDirective {
-  readonly values: readonly Word[];
+  readonly values: readonly TracedWord[];
   /** Its values with spaces between them. */
   readonly text: string;
   /** False if a script, or a variable that is not set, decides a part of a value. */
@@ -111,12 +115,12 @@ function readSetting(start: ComposeServerStart, name: string): EffectiveSetting 
   const isUnset = values.length > 0 && name !== 'save' && /^(no one)?$/i.test(text);
   if (!directive || isUnset) return undefined;
   const locatedChars = directive.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0);
-  const span = spanOf(locatedChars) ?? locatedChars[0]?.spans[0];
-  return { ...directive, values, text, span, isKnown: values.every(isKnownWord) };
+  const span = sourceSpanOf(locatedChars) ?? locatedChars[0]?.spans[0];
+  return { ...directive, values, text, span, isKnown: values.every(isFullyKnownWord) };
 }
 
 /** The words that identify the setting that a directive is about. */
-export function settingName({ words }: TracedDirective): string {
+export function settingNameOfDirective({ words }: TracedDirective): string {
   const [name = '', setting = ''] = words.map(({ value }) => canonicalDirectiveName(value));
   if (name === 'user' || name === 'loadmodule') return `${name} ${words[1]?.value}`;
   if (name !== 'sentinel') return name;

@@ -1,72 +1,78 @@
 /** Interprets the merged definition of a service (compose-spec, "Services"). */
 
 import { distinctBy } from '../../core/model/util/collections';
-import { emptyMarkAfter, type TracedText, textOf, type Word, wordOf } from '../../core/startup/traced';
-import { unknownValue } from '../../core/startup/unknown-text';
-import { droppedPartOf, splitCommand } from './command-words';
-import { hasUnknownPart } from './interpolate';
-import { VALUE_OVERHEAD } from './limits';
-import type { ProjectLoader } from './load';
-import { sequenceOf } from './merge';
-import type { ComposeService, ServiceDependency, ServiceNetwork, ServicePort, UnsetVariable } from './model';
-import { engineResourceOf, type ProjectContext, readServiceMounts } from './mounts';
 import {
-  booleanOf,
+  emptyValuePlaceholderAfter,
+  type TracedText,
+  type TracedWord,
+  toTracedWord,
+  tracedTextToString,
+} from '../../core/startup/traced';
+import { unknownSingleValue } from '../../core/startup/unknown-text';
+import { droppedCommandPartOf, splitComposeCommand } from './command-words';
+import { hasUnknownPart } from './interpolate';
+import { VALUE_OVERHEAD_CHARS } from './limits';
+import type { ProjectLoader } from './load';
+import { entriesOrItemsOf } from './merge';
+import type { ComposeService, ServiceDependency, ServiceNetwork, ServicePort, UnsetVariable } from './model';
+import { type ComposeProjectContext, engineResourceOf, readServiceMounts } from './mounts';
+import {
   type ComposeValue,
-  fieldAt,
+  composeBooleanOf,
+  composeFieldAt,
   interpolatedCharsOf,
-  itemsOf,
+  interpolatedStringOf,
+  interpolatedStringsOf,
+  listItemsOf,
   mapFieldsOf,
-  resolveToPlain,
+  resolveToPlainYaml,
   stringFieldAt,
-  stringOf,
-  stringsOf,
   valueKindOf,
-  withFields,
+  withMapFields,
 } from './values';
 import type { YamlEntry } from './yaml-tree';
 
-export interface ServiceDefinition {
+export interface MergedServiceDefinition {
   readonly name: string;
-  readonly merged: ComposeValue;
+  readonly mergedValue: ComposeValue;
   /** Its entries in the project's files. */
   readonly entries: readonly [YamlEntry, ...YamlEntry[]];
   readonly isActive: boolean;
 }
 
-export const profilesOf = (service: ComposeValue): string[] => [
-  ...new Set(stringsOf(fieldAt(service, 'profiles'))),
+export const serviceProfilesOf = (service: ComposeValue): string[] => [
+  ...new Set(interpolatedStringsOf(composeFieldAt(service, 'profiles'))),
 ];
 
 /** @throws Failure */
 export function readComposeService(
-  definition: ServiceDefinition,
-  projectContext: ProjectContext,
+  definition: MergedServiceDefinition,
+  projectContext: ComposeProjectContext,
   loader: ProjectLoader,
 ): ComposeService {
   const { name, entries } = definition;
   const resolvedValues = new Map<string, string>();
-  const fields = mapFieldsOf(definition.merged);
+  const fields = mapFieldsOf(definition.mergedValue);
   for (const [key, value] of fields) {
-    const json = loader.readServicePart(name, () => JSON.stringify(resolveToPlain(value)));
+    const json = loader.readServicePart(name, () => JSON.stringify(resolveToPlainYaml(value)));
     if (json === undefined) fields.delete(key);
     else resolvedValues.set(key, json);
   }
-  const merged = withFields(definition.merged, fields);
+  const merged = withMapFields(definition.mergedValue, fields);
   const networkMode = stringFieldAt(merged, 'network_mode') ?? '';
   const networks = networkMode ? [] : networksOf(merged, projectContext);
-  const { environment, missingEnvFile } = environmentOf({ ...definition, merged }, loader);
+  const { environment, missingEnvFile } = environmentOf({ ...definition, mergedValue: merged }, loader);
   const mounts = readServiceMounts(merged, projectContext);
   resolvedValues.set(
     'environment',
-    JSON.stringify([...environment].map(([key, value]) => `${key}=${textOf(value)}`).sort()),
+    JSON.stringify([...environment].map(([key, value]) => `${key}=${tracedTextToString(value)}`).sort()),
   );
-  const networkSettings = [...mapFieldsOf(fieldAt(merged, 'networks'))].filter(
+  const networkSettings = [...mapFieldsOf(composeFieldAt(merged, 'networks'))].filter(
     ([, value]) => mapFieldsOf(value).size > 0,
   );
   resolvedValues.set(
     'networks',
-    JSON.stringify([networks, networkSettings.map(([key, value]) => [key, resolveToPlain(value)])]),
+    JSON.stringify([networks, networkSettings.map(([key, value]) => [key, resolveToPlainYaml(value)])]),
   );
   return {
     project: projectContext.project,
@@ -75,58 +81,66 @@ export function readComposeService(
     definitionSpans: entries.map(({ whole }) => whole),
     span: { ...entries[0].whole, end: entries[0].whole.start + name.length },
     image: stringFieldAt(merged, 'image') ?? '',
-    imageChars: interpolatedCharsOf(fieldAt(merged, 'image')) ?? [],
+    imageChars: interpolatedCharsOf(composeFieldAt(merged, 'image')) ?? [],
     build: buildOf(merged, projectContext),
-    entrypoint: wordsOf(fieldAt(merged, 'entrypoint')),
-    command: wordsOf(fieldAt(merged, 'command')),
+    entrypoint: wordsOf(composeFieldAt(merged, 'entrypoint')),
+    command: wordsOf(composeFieldAt(merged, 'command')),
     environment,
     droppedCommand: droppedCommandOf(merged),
     unsetVariables: loader.labels.isCheckout
       ? unsetVariablesOf(merged, { environment, mounts, networks }, projectContext)
       : [],
     missingEnvFile,
-    failure: loader.failures.get(name),
+    failure: loader.failuresByService.get(name),
     workingDir: stringFieldAt(merged, 'working_dir'),
     mounts,
     networkMode,
     networks,
     hostnames: [name, ...['container_name', 'hostname'].flatMap((key) => stringFieldAt(merged, key) ?? [])],
     links: linksOf(merged),
-    extraHosts: extraHostsOf(fieldAt(merged, 'extra_hosts')),
-    ports: portsOf(fieldAt(merged, 'ports')),
-    profiles: profilesOf(merged),
+    extraHosts: extraHostsOf(composeFieldAt(merged, 'extra_hosts')),
+    ports: portsOf(composeFieldAt(merged, 'ports')),
+    profiles: serviceProfilesOf(merged),
     dependsOn: dependenciesOf(merged),
     scale: scaleOf(merged),
-    volumesFrom: stringsOf(fieldAt(merged, 'volumes_from')),
+    volumesFrom: interpolatedStringsOf(composeFieldAt(merged, 'volumes_from')),
     resolvedValues,
   };
 }
 
-function buildOf(service: ComposeValue, { machine }: ProjectContext): ComposeService['build'] {
-  const build = fieldAt(service, 'build');
+function buildOf(service: ComposeValue, { machine }: ComposeProjectContext): ComposeService['build'] {
+  const build = composeFieldAt(service, 'build');
   if (valueKindOf(build) === 'null') return undefined;
-  const contextField = fieldAt(build, 'context');
-  const context = machine.resolve((contextField ?? service).scope.folder, stringOf(contextField) ?? '.');
-  const args = sequenceOf(fieldAt(build, 'args')).map(pairOf);
+  const contextField = composeFieldAt(build, 'context');
+  const context = machine.resolve(
+    (contextField ?? service).scope.folder,
+    interpolatedStringOf(contextField) ?? '.',
+  );
+  const args = entriesOrItemsOf(composeFieldAt(build, 'args')).map(nameAndValueOf);
   return {
     context,
     dockerfile: machine.resolve(context, stringFieldAt(build, 'dockerfile') ?? 'Dockerfile'),
-    args: new Map(args.flatMap(([name, value]) => (value ? [[name, textOf(value)] as const] : []))),
-    isLastStage: !fieldAt(build, 'target') && !fieldAt(build, 'dockerfile_inline'),
+    args: new Map(
+      args.flatMap(([name, value]) => (value ? [[name, tracedTextToString(value)] as const] : [])),
+    ),
+    isLastStage: !composeFieldAt(build, 'target') && !composeFieldAt(build, 'dockerfile_inline'),
   };
 }
 
 function droppedCommandOf(service: ComposeValue): ComposeService['droppedCommand'] {
   const parts = (['entrypoint', 'command'] as const).map((key) => {
-    const commandChars = interpolatedCharsOf(fieldAt(service, key)) ?? [];
-    return { key, chars: /[;&|<>]/.test(textOf(commandChars)) ? droppedPartOf(commandChars) : [] };
+    const commandChars = interpolatedCharsOf(composeFieldAt(service, key)) ?? [];
+    return {
+      key,
+      chars: /[;&|<>]/.test(tracedTextToString(commandChars)) ? droppedCommandPartOf(commandChars) : [],
+    };
   });
   return parts.find(({ chars }) => chars.length > 0);
 }
 
 const linksOf = (service: ComposeValue): Map<string, string> =>
   new Map(
-    stringsOf(fieldAt(service, 'links')).map((link) => {
+    interpolatedStringsOf(composeFieldAt(service, 'links')).map((link) => {
       const [name = '', alias = name] = link.split(':');
       return [alias, name];
     }),
@@ -137,61 +151,61 @@ function scaleOf(service: ComposeValue): number {
   return hasUnknownPart(scale) ? 1 : Number(scale ?? 1);
 }
 
-function wordsOf(value: ComposeValue | undefined): Word[] | undefined {
+function wordsOf(value: ComposeValue | undefined): TracedWord[] | undefined {
   if (valueKindOf(value) === 'list')
-    return itemsOf(value).map((item) => ({
-      ...wordOf(interpolatedCharsOf(item) ?? [], item.written),
-      isItem: true,
+    return listItemsOf(value).map((item) => ({
+      ...toTracedWord(interpolatedCharsOf(item) ?? [], item.written),
+      isYamlListItem: true,
     }));
   const chars = interpolatedCharsOf(value);
-  return chars && splitCommand(chars);
+  return chars && splitComposeCommand(chars);
 }
 
 /** An entry of a map, or `name=value` in a list. */
-function pairOf(item: ComposeValue): [string, TracedText | undefined] {
+function nameAndValueOf(item: ComposeValue): [string, TracedText | undefined] {
   if (item.key !== undefined) return [item.key, interpolatedCharsOf(item)];
   const chars = interpolatedCharsOf(item) ?? [];
   const equalsIndex = chars.findIndex(({ char }) => char === '=');
   const equalsSign = chars[equalsIndex];
-  if (!equalsSign) return [textOf(chars), undefined];
+  if (!equalsSign) return [tracedTextToString(chars), undefined];
   return [
-    textOf(chars.slice(0, equalsIndex)),
-    equalsIndex + 1 < chars.length ? chars.slice(equalsIndex + 1) : [emptyMarkAfter(equalsSign)],
+    tracedTextToString(chars.slice(0, equalsIndex)),
+    equalsIndex + 1 < chars.length ? chars.slice(equalsIndex + 1) : [emptyValuePlaceholderAfter(equalsSign)],
   ];
 }
 
 function environmentOf(
-  { name: service, merged, isActive }: ServiceDefinition,
+  { name: service, mergedValue, isActive }: MergedServiceDefinition,
   loader: ProjectLoader,
 ): Pick<ComposeService, 'environment' | 'missingEnvFile'> {
   const { machine } = loader;
   const { isCheckout } = loader.labels;
   const { variables } = loader.scope;
   const inlineVariables = new Map<string, TracedText | undefined>();
-  const environmentField = fieldAt(merged, 'environment');
-  for (const item of sequenceOf(environmentField)) {
-    const [name, inlineValue] = pairOf(item);
+  const environmentField = composeFieldAt(mergedValue, 'environment');
+  for (const item of entriesOrItemsOf(environmentField)) {
+    const [name, inlineValue] = nameAndValueOf(item);
     // In an included file, `- FOO` also sees the variables of the included project, but `FOO:` only those of the main one.
     const value =
       inlineValue ?? (valueKindOf(environmentField) === 'list' ? item.scope.variables : variables)(name);
     if (!inlineValue) loader.budget.spend(value?.length ?? 0, item.whole);
     const unknownChars =
       isCheckout && !value
-        ? unknownValue().map((one) => ({ ...one, unset: name, spans: [item.whole] }))
+        ? unknownSingleValue().map((one) => ({ ...one, unset: name, spans: [item.whole] }))
         : undefined;
     inlineVariables.set(name, value ?? unknownChars);
   }
-  const files = itemsOf(fieldAt(merged, 'env_file')).map((item) => ({
+  const files = listItemsOf(composeFieldAt(mergedValue, 'env_file')).map((item) => ({
     span: item.written,
-    path: machine.resolve(item.scope.folder, stringFieldAt(item, 'path') ?? stringOf(item) ?? ''),
+    path: machine.resolve(item.scope.folder, stringFieldAt(item, 'path') ?? interpolatedStringOf(item) ?? ''),
     isRaw: stringFieldAt(item, 'format') === 'raw',
-    isOptional: booleanOf(fieldAt(item, 'required')) === false,
+    isOptional: composeBooleanOf(composeFieldAt(item, 'required')) === false,
   }));
   const environment = new Map<string, TracedText>();
   const outerVariables = (name: string) => variables(name) ?? inlineVariables.get(name);
   const missingFiles = files.filter(
     ({ path, isOptional }) =>
-      isCheckout && !isOptional && machine.read(path) === undefined && !machine.troubleWith?.(path),
+      isCheckout && !isOptional && machine.read(path) === undefined && !machine.fileProblemOf?.(path),
   );
   for (const file of distinctBy(files, ({ path }) => path))
     if (missingFiles.includes(file)) loader.variableFiles.add(file.path);
@@ -205,8 +219,8 @@ function environmentOf(
 }
 
 function extraHostsOf(value: ComposeValue | undefined): Map<string, string> {
-  const hosts = sequenceOf(value).flatMap((item) =>
-    stringsOf(item).map((entry): [string, string] => {
+  const hosts = entriesOrItemsOf(value).flatMap((item) =>
+    interpolatedStringsOf(item).map((entry): [string, string] => {
       const separatorIndex = item.key === undefined ? entry.indexOf(entry.includes('=') ? '=' : ':') : -1;
       return [item.key ?? entry.slice(0, separatorIndex), withoutBrackets(entry.slice(separatorIndex + 1))];
     }),
@@ -216,24 +230,24 @@ function extraHostsOf(value: ComposeValue | undefined): Map<string, string> {
 
 const withoutBrackets = (address: string): string => address.replace(/^\[|\]$/g, '');
 
-function networksOf(service: ComposeValue, projectContext: ProjectContext): ServiceNetwork[] {
-  const networkFields = mapFieldsOf(fieldAt(service, 'networks'));
+function networksOf(service: ComposeValue, projectContext: ComposeProjectContext): ServiceNetwork[] {
+  const networkFields = mapFieldsOf(composeFieldAt(service, 'networks'));
   return (networkFields.size > 0 ? [...networkFields.keys()] : ['default']).map((key) => ({
     key,
     name: engineResourceOf(projectContext, 'networks', key).name,
     address: stringFieldAt(networkFields.get(key), 'ipv4_address'),
-    aliases: [...new Set(stringsOf(fieldAt(networkFields.get(key), 'aliases')))],
+    aliases: [...new Set(interpolatedStringsOf(composeFieldAt(networkFields.get(key), 'aliases')))],
   }));
 }
 
 /** Its TCP ports, each once. */
 function portsOf(value: ComposeValue | undefined): ServicePort[] {
-  const ports = itemsOf(value).flatMap(portsIn);
+  const ports = listItemsOf(value).flatMap(portsIn);
   return distinctBy(ports, (port) => `${port.hostIp} ${port.published} ${port.target}`);
 }
 
 function portsIn(item: ComposeValue): ServicePort[] {
-  const shortForm = stringOf(item)?.split(':');
+  const shortForm = interpolatedStringOf(item)?.split(':');
   const [containerPorts = '', protocol = 'tcp'] = shortForm
     ? (shortForm.at(-1)?.split('/') ?? [])
     : [stringFieldAt(item, 'target'), stringFieldAt(item, 'protocol')];
@@ -246,7 +260,7 @@ function portsIn(item: ComposeValue): ServicePort[] {
     !(firstTarget > 0 && firstTarget <= lastTarget && lastTarget < 65_536)
   )
     return [];
-  item.scope.budget.spend((lastTarget - firstTarget) * VALUE_OVERHEAD, item.whole);
+  item.scope.budget.spend((lastTarget - firstTarget) * VALUE_OVERHEAD_CHARS, item.whole);
   // With "7000-7005:6379", the engine picks one host port of the range, so the published port is unknown.
   const isFixed = firstPublished > 0 && lastPublished - firstPublished === lastTarget - firstTarget;
   return Array.from({ length: lastTarget - firstTarget + 1 }, (_, i) => ({
@@ -260,22 +274,22 @@ function portsIn(item: ComposeValue): ServicePort[] {
 function dependenciesOf(service: ComposeValue): Map<string, ServiceDependency> {
   const dependencies = new Map<string, ServiceDependency>();
   const defaultCondition = 'service_started';
-  for (const [name, value] of mapFieldsOf(fieldAt(service, 'depends_on')))
+  for (const [name, value] of mapFieldsOf(composeFieldAt(service, 'depends_on')))
     dependencies.set(name, {
       condition: stringFieldAt(value, 'condition') ?? defaultCondition,
       span: value.whole,
-      restarts: booleanOf(fieldAt(value, 'restart')) === true,
+      restartsWithDependency: composeBooleanOf(composeFieldAt(value, 'restart')) === true,
     });
   for (const key of ['links', 'network_mode', 'ipc', 'pid', 'uts', 'cgroup', 'volumes_from'])
-    for (const item of itemsOf(fieldAt(service, key))) {
-      const [first, second] = stringOf(item)?.split(':') ?? [];
+    for (const item of listItemsOf(composeFieldAt(service, key))) {
+      const [first, second] = interpolatedStringOf(item)?.split(':') ?? [];
       const isList = key === 'links' || key === 'volumes_from';
       const name = isList ? first !== 'container' && first : first === 'service' && second;
       if (name && !dependencies.has(name))
         dependencies.set(name, {
           condition: defaultCondition,
           span: item.written,
-          restarts: key !== 'volumes_from',
+          restartsWithDependency: key !== 'volumes_from',
         });
     }
   return dependencies;
@@ -305,7 +319,7 @@ const CHECKED_KEYS = [
 function interpolatedTextsIn(value: ComposeValue | undefined): TracedText[] {
   if (value?.node.kind === 'scalar' && valueKindOf(value) === 'scalar')
     return value.node.text.includes('$') ? [interpolatedCharsOf(value) ?? []] : [];
-  return [...mapFieldsOf(value).values(), ...itemsOf(value)].flatMap(interpolatedTextsIn);
+  return [...mapFieldsOf(value).values(), ...listItemsOf(value)].flatMap(interpolatedTextsIn);
 }
 
 const unsetVariablesIn = (
@@ -315,7 +329,7 @@ const unsetVariablesIn = (
 ): UnsetVariable[] =>
   texts.flatMap((chars) => {
     const unknownChars = chars.filter(({ isUnknown }) => isUnknown);
-    const containingValue = unknownChars.length > 0 ? textOf(chars) : '';
+    const containingValue = unknownChars.length > 0 ? tracedTextToString(chars) : '';
     return unknownChars.flatMap(({ unset: name, spans }) => {
       const span = spans.at(-1);
       return name && span ? { name, usedIn, isInEnvironment, containingValue, span } : [];
@@ -326,28 +340,35 @@ const unsetVariablesIn = (
 function unsetVariablesOf(
   service: ComposeValue,
   { environment, mounts, networks }: Pick<ComposeService, 'environment' | 'mounts' | 'networks'>,
-  { model }: ProjectContext,
+  { mergedDocument }: ComposeProjectContext,
 ): UnsetVariable[] {
-  const providedFiles = ['configs', 'secrets'].flatMap((section) =>
-    itemsOf(fieldAt(service, section)).map((item) =>
-      fieldAt(model, section, stringFieldAt(item, 'source') ?? stringOf(item) ?? '', 'file'),
+  const configAndSecretFiles = ['configs', 'secrets'].flatMap((section) =>
+    listItemsOf(composeFieldAt(service, section)).map((item) =>
+      composeFieldAt(
+        mergedDocument,
+        section,
+        stringFieldAt(item, 'source') ?? interpolatedStringOf(item) ?? '',
+        'file',
+      ),
     ),
   );
   return [
-    ...CHECKED_KEYS.flatMap((key) => unsetVariablesIn(key, interpolatedTextsIn(fieldAt(service, key)))),
+    ...CHECKED_KEYS.flatMap((key) =>
+      unsetVariablesIn(key, interpolatedTextsIn(composeFieldAt(service, key))),
+    ),
     ...unsetVariablesIn(
       'environment',
       [...environment.keys()].some(hasUnknownPart)
-        ? interpolatedTextsIn(fieldAt(service, 'environment'))
+        ? interpolatedTextsIn(composeFieldAt(service, 'environment'))
         : [],
     ),
-    ...unsetVariablesIn('scale', interpolatedTextsIn(fieldAt(service, 'deploy', 'replicas'))),
+    ...unsetVariablesIn('scale', interpolatedTextsIn(composeFieldAt(service, 'deploy', 'replicas'))),
     ...unsetVariablesIn(
       'networks',
-      networks.flatMap(({ key }) => interpolatedTextsIn(fieldAt(model, 'networks', key))),
+      networks.flatMap(({ key }) => interpolatedTextsIn(composeFieldAt(mergedDocument, 'networks', key))),
     ),
     ...unsetVariablesIn('configs', [
-      ...providedFiles.flatMap(interpolatedTextsIn),
+      ...configAndSecretFiles.flatMap(interpolatedTextsIn),
       ...mounts.map(({ content = [] }) => content),
     ]),
     ...[...environment].flatMap(([name, chars]) => unsetVariablesIn(name, [chars], true)),

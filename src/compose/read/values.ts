@@ -1,12 +1,12 @@
 /** The values of Compose files: YAML, with the variables and the folder that give it its meaning. */
 
 import { memoizeByObject } from '../../core/model/util/collections';
-import { type SourceSpan, type TracedText, textOf } from '../../core/startup/traced';
-import { type InterpolationScope, interpolate } from './interpolate';
+import { type SourceSpan, type TracedText, tracedTextToString } from '../../core/startup/traced';
+import { type InterpolationScope, interpolateVariables } from './interpolate';
 import type { PlainYaml, YamlEntry, YamlItem, YamlMap, YamlNode, YamlScalar } from './yaml-tree';
 
 /** An included file has variables and a folder of its own. */
-export interface FileScope extends InterpolationScope {
+export interface ComposeFileScope extends InterpolationScope {
   /** The folder from which relative paths start. */
   readonly folder: string;
 }
@@ -14,7 +14,7 @@ export interface FileScope extends InterpolationScope {
 export interface ComposeValue {
   /** The YAML of this value; if it was merged from several, that of the last. */
   readonly node: YamlNode;
-  readonly scope: FileScope;
+  readonly scope: ComposeFileScope;
   /** The span of the value, or of the alias that stands for it. */
   readonly written: SourceSpan;
   /** Where the value is, including its key. */
@@ -26,14 +26,18 @@ export interface ComposeValue {
   readonly items?: readonly ComposeValue[] | undefined;
 }
 
-export const rootValue = (node: YamlNode, scope: FileScope): ComposeValue => ({
+export const rootComposeValue = (node: YamlNode, scope: ComposeFileScope): ComposeValue => ({
   node,
   scope,
   written: node.span,
   whole: node.span,
 });
 
-const childValue = ({ value, written, whole }: YamlItem, scope: FileScope, key?: string): ComposeValue => ({
+const childValue = (
+  { value, written, whole }: YamlItem,
+  scope: ComposeFileScope,
+  key?: string,
+): ComposeValue => ({
   node: value,
   scope,
   written,
@@ -41,13 +45,16 @@ const childValue = ({ value, written, whole }: YamlItem, scope: FileScope, key?:
   key,
 });
 
-export const withFields = (value: ComposeValue, fields: ReadonlyMap<string, ComposeValue>): ComposeValue => ({
+export const withMapFields = (
+  value: ComposeValue,
+  fields: ReadonlyMap<string, ComposeValue>,
+): ComposeValue => ({
   ...value,
   fields,
   items: undefined,
 });
 
-export const withItems = (value: ComposeValue, items: readonly ComposeValue[]): ComposeValue => ({
+export const withListItems = (value: ComposeValue, items: readonly ComposeValue[]): ComposeValue => ({
   ...value,
   fields: undefined,
   items,
@@ -61,35 +68,41 @@ export function valueKindOf(value: ComposeValue | undefined): 'map' | 'list' | '
 }
 
 /** Compose drops an entry with `!reset` before it follows merge keys, so a merged entry of that name shows again. */
-const keptEntries: (map: YamlMap) => ReadonlyMap<string, YamlEntry> = memoizeByObject((map: YamlMap) => {
-  const directEntries = map.items.filter(({ key, value }) => key !== '<<' && value.tag !== '!reset');
-  const allEntries = [...map.merged.flatMap((other) => [...keptEntries(other).values()]), ...directEntries];
-  return new Map(allEntries.map((entry) => [entry.key, entry]));
-});
+const entriesWithoutReset: (map: YamlMap) => ReadonlyMap<string, YamlEntry> = memoizeByObject(
+  (map: YamlMap) => {
+    const directEntries = map.items.filter(({ key, value }) => key !== '<<' && value.tag !== '!reset');
+    const allEntries = [
+      ...map.merged.flatMap((other) => [...entriesWithoutReset(other).values()]),
+      ...directEntries,
+    ];
+    return new Map(allEntries.map((entry) => [entry.key, entry]));
+  },
+);
 
 /** A copy of a map's entries; none for anything else. */
 export function mapFieldsOf(value: ComposeValue | undefined): Map<string, ComposeValue> {
   if (value?.fields) return new Map(value.fields);
   const fields = new Map<string, ComposeValue>();
   if (value?.node.kind !== 'map' || value.items) return fields;
-  for (const [key, entry] of keptEntries(value.node)) fields.set(key, childValue(entry, value.scope, key));
+  for (const [key, entry] of entriesWithoutReset(value.node))
+    fields.set(key, childValue(entry, value.scope, key));
   return fields;
 }
 
-export function fieldAt(
+export function composeFieldAt(
   value: ComposeValue | undefined,
   ...path: readonly string[]
 ): ComposeValue | undefined {
   return path.reduce((current, key) => {
     if (current?.fields) return current.fields.get(key);
     const entry =
-      current?.node.kind === 'map' && !current.items ? keptEntries(current.node).get(key) : undefined;
+      current?.node.kind === 'map' && !current.items ? entriesWithoutReset(current.node).get(key) : undefined;
     return current && entry && childValue(entry, current.scope, key);
   }, value);
 }
 
 /** The items of a list, or a scalar that stands for a list of one. */
-export function itemsOf(value: ComposeValue | undefined): readonly ComposeValue[] {
+export function listItemsOf(value: ComposeValue | undefined): readonly ComposeValue[] {
   if (value?.items) return value.items;
   if (value && valueKindOf(value) === 'scalar') return [{ ...value, key: undefined }];
   if (value?.node.kind !== 'list' || value.fields) return [];
@@ -103,40 +116,40 @@ export function interpolatedCharsOf(value: ComposeValue | undefined): TracedText
   if (value?.node.kind !== 'scalar' || value.node.isNull) return undefined;
   const { node, scope } = value;
   const normalized = normalizeScalar(node);
-  if (normalized === node.text) return interpolate(node.chars, scope);
+  if (normalized === node.text) return interpolateVariables(node.chars, scope);
   const spans = (node.chars[0]?.spans ?? []).map((span) => ({ ...span, end: node.span.end }));
   return [...normalized].map((char) => ({ char, spans }));
 }
 
 /** @throws UnreadableFile */
-export function stringOf(value: ComposeValue | undefined): string | undefined {
+export function interpolatedStringOf(value: ComposeValue | undefined): string | undefined {
   if (value?.node.kind !== 'scalar' || value.node.isNull) return undefined;
   return value.node.text.includes('$')
-    ? textOf(interpolatedCharsOf(value) ?? [])
+    ? tracedTextToString(interpolatedCharsOf(value) ?? [])
     : normalizeScalar(value.node);
 }
 
 export const stringFieldAt = (
   value: ComposeValue | undefined,
   ...path: readonly string[]
-): string | undefined => stringOf(fieldAt(value, ...path));
+): string | undefined => interpolatedStringOf(composeFieldAt(value, ...path));
 
-export const stringsOf = (value: ComposeValue | undefined): string[] =>
-  itemsOf(value).flatMap((item) => stringOf(item) ?? []);
+export const interpolatedStringsOf = (value: ComposeValue | undefined): string[] =>
+  listItemsOf(value).flatMap((item) => interpolatedStringOf(item) ?? []);
 
 /** Undefined if it is not set. */
-export function booleanOf(value: ComposeValue | undefined): boolean | undefined {
-  const scalar = stringOf(value);
+export function composeBooleanOf(value: ComposeValue | undefined): boolean | undefined {
+  const scalar = interpolatedStringOf(value);
   return scalar === undefined ? undefined : /^(true|y|yes|on)$/i.test(scalar);
 }
 
-export function resolveToPlain(value: ComposeValue): PlainYaml {
+export function resolveToPlainYaml(value: ComposeValue): PlainYaml {
   const kind = valueKindOf(value);
   if (kind === 'map')
-    return Object.fromEntries([...mapFieldsOf(value)].map(([key, one]) => [key, resolveToPlain(one)]));
-  if (kind !== 'list') return stringOf(value) ?? null;
-  return itemsOf(value).map((one) =>
-    one.key === undefined ? resolveToPlain(one) : { [one.key]: resolveToPlain(one) },
+    return Object.fromEntries([...mapFieldsOf(value)].map(([key, one]) => [key, resolveToPlainYaml(one)]));
+  if (kind !== 'list') return interpolatedStringOf(value) ?? null;
+  return listItemsOf(value).map((one) =>
+    one.key === undefined ? resolveToPlainYaml(one) : { [one.key]: resolveToPlainYaml(one) },
   );
 }
 
@@ -145,13 +158,16 @@ function normalizeScalar({ text, isPlain, tag }: YamlScalar): string {
   if (!isPlain || tag !== undefined || text.length > 100) return text;
   if (/^(True|TRUE|False|FALSE)$/.test(text)) return text.toLowerCase();
   if (!/^[-+.\d]/.test(text) || text === '-0') return text;
-  const bare = text.startsWith('.') ? text : text.replaceAll('_', '');
-  const [, sign, digits] = /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*|0)$/i.exec(bare) ?? [];
+  const withoutUnderscores = text.startsWith('.') ? text : text.replaceAll('_', '');
+  const [, sign, digits] =
+    /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*|0)$/i.exec(withoutUnderscores) ?? [];
   if (digits !== undefined) {
     const integer = BigInt(digits.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1n : 1n);
     if (integer >= -(2n ** 63n) && integer < 2n ** 64n) return String(integer);
   }
-  const number = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i.test(bare) ? Number(bare) : Number.NaN;
+  const number = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i.test(withoutUnderscores)
+    ? Number(withoutUnderscores)
+    : Number.NaN;
   if (!Number.isFinite(number)) return text;
   const [mantissa, exponent = ''] = number.toExponential().split('e');
   const needsExponent = Number(exponent) < -4 || Number(exponent) >= 6;

@@ -2,7 +2,13 @@
  * The invisible characters in the layout of a YAML file: in its indentation, its keys and its punctuation. Compose rejects
  * such a file. No parser can find them, because they are what keeps it from telling keys from values.
  */
-import { hasInvisibleChar, INVISIBLE_CHARS, type StrayChar, strayCharsIn, visibleTextOf } from './invisible';
+import {
+  hasInvisibleChar,
+  INVISIBLE_CHARS,
+  type StrayInvisibleChar,
+  strayCharsIn,
+  visibleTextOf,
+} from './invisible';
 
 const BLANK_CLASS = `[ \\t${INVISIBLE_CHARS}]`;
 const INDENT_AND_DASHES_PATTERN = new RegExp(`^${BLANK_CLASS}*(?:-${BLANK_CLASS}+)*`);
@@ -23,9 +29,9 @@ const FREE_FORM_KEY_PATTERN = /^(?:environment|labels|annotations|args)$/;
 /** Compose looks up the names that these keys list. */
 const REFERENCE_KEY_PATTERN = /^(?:depends_on|networks)$/;
 
-export function strayCharsInYamlLayout(content: string): StrayChar[] {
+export function strayCharsInYamlLayout(content: string): StrayInvisibleChar[] {
   if (!hasInvisibleChar(content)) return [];
-  const strayChars: StrayChar[] = [];
+  const strayChars: StrayInvisibleChar[] = [];
   const parents: { readonly column: number; readonly key: string }[] = [];
   /** Lines that are indented further than this continue a value. */
   let valueColumn = Number.POSITIVE_INFINITY;
@@ -93,13 +99,15 @@ export function strayCharsInYamlLayout(content: string): StrayChar[] {
 }
 
 /** Converts an offset in the text without its stray characters to that in the file. */
-export function createOffsetMapper(strayChars: readonly StrayChar[]): (offset: number) => number {
-  const gaps = strayChars.filter(({ text }) => text === '').map(({ start }, i) => start - i);
+export function createFileOffsetMapper(
+  strayChars: readonly StrayInvisibleChar[],
+): (offset: number) => number {
+  const removedCharOffsets = strayChars.filter(({ text }) => text === '').map(({ start }, i) => start - i);
   return (offset) => {
     let low = 0;
-    for (let high = gaps.length; low < high;) {
+    for (let high = removedCharOffsets.length; low < high;) {
       const middle = (low + high) >> 1;
-      if ((gaps[middle] ?? 0) <= offset) low = middle + 1;
+      if ((removedCharOffsets[middle] ?? 0) <= offset) low = middle + 1;
       else high = middle;
     }
     return offset + low;

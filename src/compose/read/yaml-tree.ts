@@ -16,24 +16,24 @@ import {
 } from 'yaml';
 import { text } from '../../core/model/text';
 import {
-  type ScalarRange,
   type SourceSpan,
   type TracedChar,
   type TracedText,
-  textOf,
+  tracedTextToString,
+  type YamlScalarRange,
 } from '../../core/startup/traced';
-import { hasInvisibleChar, nameOfInvisible, type StrayChar } from './invisible';
+import { hasInvisibleChar, invisibleCharName, type StrayInvisibleChar } from './invisible';
 import {
-  cachedByContent,
   describeExpansionLimit,
-  describeTooDeep,
+  describeNestingTooDeep,
   MAX_EXPANDED_CHARS,
   MAX_NESTING_DEPTH,
+  memoizeByFileContent,
   UnreadableFile,
-  VALUE_OVERHEAD,
+  VALUE_OVERHEAD_CHARS,
 } from './limits';
-import { applyTextEdits, lineEnd, lineStart } from './text-edit';
-import { createOffsetMapper, strayCharsInYamlLayout } from './yaml-stray-chars';
+import { applyTextEdits, lineEndOffset, lineStartOffset } from './text-edit';
+import { createFileOffsetMapper, strayCharsInYamlLayout } from './yaml-stray-chars';
 
 interface YamlNodeBase {
   readonly span: SourceSpan;
@@ -98,7 +98,7 @@ const PARSE_ERROR_REASONS: Partial<Record<ErrorCode, string>> = {
 };
 
 /** The maps at the top of a file's documents. @throws UnreadableFile if it is not YAML, or exceeds a limit */
-export const readYaml = cachedByContent((file, rawContent): readonly YamlMap[] => {
+export const readYaml = memoizeByFileContent((file, rawContent): readonly YamlMap[] => {
   // The parser does not take a lone carriage return for a line break, as Compose does.
   const content = rawContent.replace(/\r(?!\n)/g, '\n');
   const roots: YamlMap[] = [];
@@ -119,7 +119,7 @@ class YamlReader {
   readonly #anchors = new Map<string, YamlNode | undefined>();
 
   /** The layout is read as it looks, so that a check can report these characters, and a fix can correct them. */
-  readonly #strayChars: readonly StrayChar[];
+  readonly #strayChars: readonly StrayInvisibleChar[];
   readonly #toFileOffset: (offset: number) => number;
 
   constructor(
@@ -127,7 +127,7 @@ class YamlReader {
     readonly content: string,
   ) {
     this.#strayChars = strayCharsInYamlLayout(content);
-    this.#toFileOffset = createOffsetMapper(this.#strayChars);
+    this.#toFileOffset = createFileOffsetMapper(this.#strayChars);
   }
 
   *documents(): Generator<Document.Parsed> {
@@ -138,10 +138,10 @@ class YamlReader {
         const start = this.#toFileOffset(error.pos[0]);
         const span = { file: this.file, start, end: start };
         if (error.code === 'RESOURCE_EXHAUSTION')
-          throw new UnreadableFile(describeTooDeep(this.file), span, this.content);
+          throw new UnreadableFile(describeNestingTooDeep(this.file), span, this.content);
         const line = this.content.slice(
-          lineStart(this.content, span.start),
-          lineEnd(this.content, span.start),
+          lineStartOffset(this.content, span.start),
+          lineEndOffset(this.content, span.start),
         );
         const invisibleChar =
           this.#strayChars.length === 0 ? line.split('').find(hasInvisibleChar) : undefined;
@@ -149,7 +149,7 @@ class YamlReader {
         throw this.#invalidYamlError(
           span,
           invisibleChar
-            ? `${reason}; the line has the invisible character ${nameOfInvisible(invisibleChar)}`
+            ? `${reason}; the line has the invisible character ${invisibleCharName(invisibleChar)}`
             : reason,
         );
       }
@@ -170,7 +170,7 @@ class YamlReader {
       if (parser.stack.length > 2 * MAX_NESTING_DEPTH) {
         const start = this.#toFileOffset(parser.stack[MAX_NESTING_DEPTH + 1]?.offset ?? 0);
         throw new UnreadableFile(
-          describeTooDeep(this.file),
+          describeNestingTooDeep(this.file),
           { file: this.file, start, end: start },
           this.content,
         );
@@ -194,7 +194,7 @@ class YamlReader {
       ? this.#anchors.get(source.source)
       : depth <= MAX_NESTING_DEPTH && this.#readValue(source, span, isInFlow, depth);
     if (!node || depth + node.height > MAX_NESTING_DEPTH)
-      throw new UnreadableFile(describeTooDeep(this.file), span, this.content);
+      throw new UnreadableFile(describeNestingTooDeep(this.file), span, this.content);
     if (anchor && !this.#anchors.get(anchor)) this.#anchors.set(anchor, node);
     return node;
   }
@@ -206,7 +206,7 @@ class YamlReader {
   #readValue(node: Exclude<Node, Alias>, span: SourceSpan, isInFlow: boolean, depth: number): YamlNode {
     if (!isSeq(node) && !isMap(node)) return this.#readScalar(node, span, isInFlow);
     const isFlow = isInFlow || node.flow === true;
-    let size = VALUE_OVERHEAD;
+    let size = VALUE_OVERHEAD_CHARS;
     let height = 1;
     const itemOf = (source: Node): YamlItem => {
       const value = this.readNode(source, isFlow, depth + 1);
@@ -218,7 +218,7 @@ class YamlReader {
       return { value, written: valueSpan, isAlias: isAlias(source), whole: valueSpan };
     };
     // The parser counts the comments that follow a block as part of it.
-    const common = (items: readonly YamlItem[]) => ({
+    const commonFields = (items: readonly YamlItem[]) => ({
       span: node.flow ? span : { ...span, end: items.at(-1)?.whole.end ?? span.end },
       tag: node.tag,
       anchor: node.anchor,
@@ -229,7 +229,7 @@ class YamlReader {
     if (isSeq(node)) {
       // `!!pairs` and `!!omap` make lists of something else.
       const items = node.items.filter(isNode).map(itemOf);
-      return { ...common(items), kind: 'list', items };
+      return { ...commonFields(items), kind: 'list', items };
     }
     const items = node.items.map(({ key, value }): YamlEntry => {
       const name = isNode(key) ? itemOf(key) : this.#missingValue(span.start);
@@ -240,7 +240,7 @@ class YamlReader {
     const merged = mergedMapsIn(items);
     const allEntries = [...merged.flatMap(yamlEntriesOf), ...items.filter(({ key }) => key !== '<<')];
     return {
-      ...common(items),
+      ...commonFields(items),
       kind: 'map',
       items,
       merged,
@@ -253,22 +253,22 @@ class YamlReader {
     const value = node.source ?? String(node.value ?? '');
     // The parser takes whatever has one of Compose's tags for a string.
     const isNull = node.value === null || (node.tag === '!override' && isPlain && /^(null|~|)$/.test(value));
-    let traced: TracedText | undefined;
+    let tracedChars: TracedText | undefined;
     const trace = (): TracedText => (isNull ? [] : this.#traceChars(node, isInFlow));
     return {
       kind: 'scalar',
       span,
       tag: node.tag,
       anchor: node.anchor,
-      size: VALUE_OVERHEAD + value.length,
+      size: VALUE_OVERHEAD_CHARS + value.length,
       height: 0,
       text: value,
       isPlain,
       isNull,
       // Most values are never traced.
       get chars() {
-        traced ??= trace();
-        return traced;
+        tracedChars ??= trace();
+        return tracedChars;
       },
     };
   }
@@ -331,7 +331,11 @@ interface SourceChar {
   readonly end: number;
 }
 
-function sourceCharsOf(content: string, { start, end, style }: ScalarRange, blockEnd: number): SourceChar[] {
+function sourceCharsOf(
+  content: string,
+  { start, end, style }: YamlScalarRange,
+  blockEnd: number,
+): SourceChar[] {
   const isQuoted = style === 'single' || style === 'double';
   const from = style === 'block' ? content.indexOf('\n', start) + 1 : start + Number(isQuoted);
   const pattern = {
@@ -390,7 +394,7 @@ export type PlainYaml =
   string | number | boolean | null | readonly PlainYaml[] | { readonly [key: string]: PlainYaml };
 
 export function toPlainYaml(node: YamlNode): PlainYaml {
-  if (node.kind === 'scalar') return node.isNull ? null : textOf(node.chars);
+  if (node.kind === 'scalar') return node.isNull ? null : tracedTextToString(node.chars);
   if (node.kind === 'list') return node.items.map(({ value }) => toPlainYaml(value));
   return Object.fromEntries(yamlEntriesOf(node).map(({ key, value }) => [key, toPlainYaml(value)]));
 }

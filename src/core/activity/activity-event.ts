@@ -3,13 +3,13 @@ import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { countSlots, formatSlots, mergeSlotRanges, type SlotRange } from '../model/slot-ranges';
 import type { TopologySnapshot } from '../model/snapshot';
 import { nameList, type Text, text } from '../model/text';
-import { storedEventText } from '../stored/event-texts';
+import { activityEventText } from '../stored/event-texts';
 
 /**
  * The role an event plays in a shard's failover. Failovers are assembled from all sources: the cause from the engine,
  * the rest from sentinels and nodes.
  */
-export type FailoverPart = { readonly shard: number } & (
+export type FailoverEventRole = { readonly shard: number } & (
   | { readonly role: 'cause' | 'suspicion' | 'recovery'; readonly node: string }
   /** The failover begins. `old`: the master being replaced. `isPlanned`: it works, and hands over on request. */
   | { readonly role: 'begin'; readonly old: string | undefined; readonly isPlanned?: boolean }
@@ -19,9 +19,9 @@ export type FailoverPart = { readonly shard: number } & (
       readonly node: string;
       readonly old: string | undefined;
       /** The old master still answered as master. */
-      readonly oldIsMaster?: boolean;
+      readonly isOldMasterStillMaster?: boolean;
       /** The node was not polled for a while, so only its log can tell when this happened. */
-      readonly afterPause?: boolean;
+      readonly isAfterPollGap?: boolean;
     }
   | { readonly role: 'follows'; readonly node: string }
   /** The outcome, as worded by the operation that ran the failover. */
@@ -29,18 +29,18 @@ export type FailoverPart = { readonly shard: number } & (
 );
 
 /** Whether an event shows that a node is out of service. */
-export const isOutageEvent = ({ part }: ActivityEvent): boolean =>
-  part?.role === 'cause' || part?.role === 'suspicion';
+export const isOutageEvent = ({ failoverRole }: ActivityEvent): boolean =>
+  failoverRole?.role === 'cause' || failoverRole?.role === 'suspicion';
 
 /** Changes seen in the same polling round count as simultaneous. */
 export const POLL_ROUND_TOLERANCE_MS = 2000;
 
 /** The kinds of thing that can happen to a container. */
-export type EngineAction =
+export type ContainerAction =
   'making' | 'removal' | 'start' | 'end' | 'pause' | 'unpause' | 'cut' | 'connection';
 
 /** The sources that can be asked to explain an event. Nothing here rejects. */
-export interface ExplainSources {
+export interface EventExplanationSources {
   /**
    * The end of a node's log, with times on our clock. Undefined if it has none that we can read.
    * @param isComplete if not, it is read again for a moment
@@ -60,17 +60,20 @@ export interface ActivityEvent
   /** ms since 1970. Unless it is exact, this is when it was noticed, and it may have happened earlier. */
   readonly at: number;
   /** Whether `at` comes from the engine or from a server's log. */
-  readonly isExact?: boolean;
+  readonly isTimeExact?: boolean;
   /** The log line that tells when the event happened: the first matching line of that node, from `since` on. */
   readonly logMatcher?: { readonly node: string; readonly line: RegExp | string; readonly since: number };
   /**
    * Called once the event has its time. Returns the events to record in its place: the same one with more details, or
    * none.
    */
-  readonly explain?: (event: ActivityEvent, witness: ExplainSources) => Promise<readonly ActivityEvent[]>;
+  readonly explain?: (
+    event: ActivityEvent,
+    sources: EventExplanationSources,
+  ) => Promise<readonly ActivityEvent[]>;
   readonly kind: Exclude<ActivityKind, 'failover'>;
   /** The subject, followed by its new state. Events with the same subject and state are merged. */
-  readonly about: string;
+  readonly subject: string;
   readonly state: string;
   /** Name of the node that reports it. If several report the same, all are named. */
   readonly reportedBy?: string;
@@ -80,17 +83,17 @@ export interface ActivityEvent
   readonly replacesStates?: readonly string[];
   /** Slots that moved between two nodes. Merged events add them up. */
   readonly movedSlots?: readonly SlotRange[];
-  readonly part?: FailoverPart;
+  readonly failoverRole?: FailoverEventRole;
   /**
    * Events with the same action on several nodes at about the same time are combined. `settling`: something that nodes
    * also report after every start, such as that their replicas are connected.
    */
-  readonly happening?: EngineAction | 'settling';
+  readonly groupingAction?: ContainerAction | 'settling';
   /**
    * Set for operations: while one runs, these actions on its nodes become its steps. Also set for what happens to a
    * machine, where `silence` stands for reports that its nodes do not respond.
    */
-  readonly stepActions?: readonly (EngineAction | 'silence')[];
+  readonly stepActions?: readonly (ContainerAction | 'silence')[];
   /** Only needed if it does not follow from `stepActions`. With `slots`, slots that change owner become steps. */
   readonly topic?: ActivityTopic;
 }
@@ -101,7 +104,7 @@ export function nodeNameFromId(nodeId: string): string {
 }
 
 /** A subject with its new state, as other windows would observe it too. */
-export const observationKeyOf = ({ about, state }: ActivityEvent): string => `${about} ${state}`;
+export const subjectAndStateKeyOf = ({ subject, state }: ActivityEvent): string => `${subject} ${state}`;
 
 /** An event with the names of all nodes that reported it. */
 export interface ReportedEvent {
@@ -127,7 +130,7 @@ export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent
     event.reportedBy === undefined || previous.reporters.includes(event.reportedBy)
       ? previous.reporters
       : [...previous.reporters, event.reportedBy];
-  const { at, isExact = false } = event;
+  const { at, isTimeExact = false } = event;
   // The earliest report does not always arrive first.
   const isEarlier = at < previous.event.at;
   const moved = event.movedSlots && mergeSlotRanges(previous.event.movedSlots ?? [], event.movedSlots);
@@ -138,7 +141,7 @@ export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent
     ...previous.event,
     ...explanation,
     ...(moved && { movedSlots: moved }),
-    ...(isEarlier && { at, isExact }),
+    ...(isEarlier && { at, isTimeExact }),
   };
   return {
     ...previous,
@@ -150,8 +153,8 @@ export function mergeRepeatedEvent(previous: ReportedEvent, event: ActivityEvent
 
 /** Replaces an event with a more precise one. Keeps the original time if it started a failover or an operation. */
 export function replaceWithPreciseEvent(previous: ReportedEvent, event: ActivityEvent): ReportedEvent {
-  const { part, stepActions } = previous.event;
-  const at = part || stepActions ? previous.event.at : event.at;
+  const { failoverRole, stepActions } = previous.event;
+  const at = failoverRole || stepActions ? previous.event.at : event.at;
   return {
     ...previous,
     event: { ...event, at, ...(stepActions && { stepActions }) },
@@ -159,11 +162,11 @@ export function replaceWithPreciseEvent(previous: ReportedEvent, event: Activity
   };
 }
 
-export function eventText({ event, reporters }: ReportedEvent): Text {
+export function describeReportedEvent({ event, reporters }: ReportedEvent): Text {
   const what = event.movedSlots
-    ? storedEventText('slotsMoved', event.what, countSlots(event.movedSlots), formatSlots(event.movedSlots))
+    ? activityEventText('slotsMoved', event.what, countSlots(event.movedSlots), formatSlots(event.movedSlots))
     : event.what;
   if (reporters.length === 0) return what;
   const isByAll = reporters.length > 1 && reporters.length === event.sentinelCount;
-  return text('{0}: {1}', isByAll ? storedEventText('allSentinels') : nameList(reporters), what);
+  return text('{0}: {1}', isByAll ? activityEventText('allSentinels') : nameList(reporters), what);
 }

@@ -1,44 +1,49 @@
-import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../model/activity-entry';
+import { type ActivityEntry, type ActivityLogChange, activitySortTimeOf } from '../model/activity-entry';
 import type { DrillEvent } from '../model/observed/drill-report';
 import { deepEqual } from '../model/util/deep-equal';
-import { DISMISSAL_REVISIONS, isCoveredBy, mergeEntries, type SharedEntry } from '../stored/shared-entry';
+import {
+  DISMISSAL_REVISION_BONUS,
+  isEntryCoveredBy,
+  mergeSharedActivityEntries,
+  type SharedActivityEntry,
+} from '../stored/shared-entry';
 import {
   type ActivityEvent,
   isOutageEvent,
   mergeRepeatedEvent,
-  observationKeyOf,
   type ReportedEvent,
   replaceWithPreciseEvent,
+  subjectAndStateKeyOf,
   toReportedEvent,
 } from './activity-event';
 import { EventHistory } from './event-history';
 import {
-  acceptsEvents,
+  belongsToEventGroup,
   belongsToFailover,
-  belongsToGroup,
   type EventGroup,
-  failoverEntry,
-  groupEntry,
+  eventGroupToActivityEntry,
+  failoverAcceptsEvents,
+  failoverToActivityEntry,
   IN_PROGRESS_STATE,
   isFailoverRequest,
   isNextOutage,
   isOperationGroup,
   isSameReport,
   type TrackedFailover,
-  withStep,
+  withFailoverStep,
 } from './grouped-events';
-import type { TroublePattern } from './troubles';
+import type { IncidentPattern } from './troubles';
 
 /** Maximum number of entries, and how long they are kept. */
 export const MAX_ACTIVITY_ENTRIES = 2000;
 
-export const MAX_ENTRY_AGE_MS = 24 * 3_600_000;
+export const MAX_ACTIVITY_ENTRY_AGE_MS = 24 * 3_600_000;
 
 /** This many drills are kept regardless of their age, so that later ones can be compared with them. */
-export const MAX_DRILLS = 20;
+export const MAX_RETAINED_DRILLS = 20;
 
 /** This many losses are kept regardless of their age: they are named until they are dismissed, and then never again. */
-export const MAX_LOSSES = 50;
+export const MAX_RETAINED_LOSSES = 50;
 
 /** Repeated reports within this time are merged. */
 const REPEAT_TOLERANCE_MS = 15_000;
@@ -56,7 +61,7 @@ interface LogItem {
   /** All events that the entry is made of, also those of a failover. */
   events: readonly ActivityEvent[];
   /** Set for entries that another window, or an earlier session, made. */
-  shared?: SharedEntry;
+  sharedEntry?: SharedActivityEntry;
   revision: number;
 }
 
@@ -67,12 +72,12 @@ export class ActivityLog {
   readonly #failovers = new Map<number, readonly TrackedFailover[]>();
   readonly #history = new EventHistory();
   readonly #lastContainerEvents = new Map<string, ActivityEvent>();
-  #removed: { readonly id: string; readonly revision: number }[] = [];
+  #removedEntries: { readonly id: string; readonly revision: number }[] = [];
   #revision = 0;
   #idCounter = 0;
 
-  /** @param origin distinguishes the ids of entries made here from those of other windows */
-  constructor(private readonly origin = '') {}
+  /** @param idSuffix distinguishes the ids of entries made here from those of other windows */
+  constructor(private readonly idSuffix = '') {}
 
   /** Increases with every change. */
   get revision(): number {
@@ -87,24 +92,24 @@ export class ActivityLog {
   }
 
   /** What changed after a given revision. */
-  changesSince(revision: number): ActivityChange {
+  changesSince(revision: number): ActivityLogChange {
     return {
       changed: sortByTime(this.#items.filter((i) => i.revision > revision)).map((i) => i.entry),
-      removed: this.#removed.filter((r) => r.revision > revision).map((r) => r.id),
+      removed: this.#removedEntries.filter((r) => r.revision > revision).map((r) => r.id),
     };
   }
 
   /** All entries, for other windows and later sessions. Operations are included once they have ended. */
-  sharedEntries(): SharedEntry[] {
+  sharedEntries(): SharedActivityEntry[] {
     return this.#items
       .filter(({ group }) => group[0]?.event.state !== IN_PROGRESS_STATE)
-      .map((item) => item.shared ?? toSharedEntry(item));
+      .map((item) => item.sharedEntry ?? toSharedEntry(item));
   }
 
   /** Adds entries of other windows and earlier sessions, except what is known here. @returns whether there were any */
-  merge(entries: readonly SharedEntry[]): boolean {
-    const items = new Map(this.#items.map((item) => [item.shared ?? toSharedEntry(item), item]));
-    const merged = new Set(mergeEntries([...items.keys()], entries));
+  merge(entries: readonly SharedActivityEntry[]): boolean {
+    const items = new Map(this.#items.map((item) => [item.sharedEntry ?? toSharedEntry(item), item]));
+    const merged = new Set(mergeSharedActivityEntries([...items.keys()], entries));
     const added = [...merged].filter((one) => !items.has(one));
     if (added.length === 0) return false;
     this.#revision++;
@@ -117,7 +122,7 @@ export class ActivityLog {
     for (const shared of added) {
       const { entry } = shared;
       const laterIndex = this.#items.findIndex((item) => item.entry.at > entry.at);
-      const item = { entry, group: [], events: [], shared, revision: this.#revision };
+      const item = { entry, group: [], events: [], sharedEntry: shared, revision: this.#revision };
       this.#items.splice(laterIndex < 0 ? this.#items.length : laterIndex, 0, item);
     }
     this.#trim(Math.max(...this.#items.map((item) => item.entry.at)));
@@ -125,28 +130,28 @@ export class ActivityLog {
   }
 
   /** The engine's last event about a container, whichever entry it is in. */
-  lastContainerEvent(about: string): Pick<ActivityEvent, 'state' | 'at' | 'happening'> | undefined {
-    return this.#lastContainerEvents.get(about);
+  lastContainerEvent(subject: string): Pick<ActivityEvent, 'state' | 'at' | 'groupingAction'> | undefined {
+    return this.#lastContainerEvents.get(subject);
   }
 
   add(event: ActivityEvent): void {
     this.#revision++;
-    if (event.kind === 'engine') this.#lastContainerEvents.set(event.about, event);
+    if (event.kind === 'engine') this.#lastContainerEvents.set(event.subject, event);
     if (!this.#tryAddToFailover(event)) this.#addOutsideFailover(event);
     this.#history.add(event);
     this.#trim(event.at);
   }
 
   /** Notes that the user has seen these losses, also for other windows. */
-  dismiss(ids: readonly string[]): void {
+  dismissLosses(ids: readonly string[]): void {
     for (const item of this.#items) {
       if (item.entry.loss !== 'new' || !ids.includes(item.entry.id)) continue;
       item.entry = { ...item.entry, loss: 'seen' };
       item.revision = ++this.#revision;
-      item.shared &&= {
-        ...item.shared,
+      item.sharedEntry &&= {
+        ...item.sharedEntry,
         entry: item.entry,
-        revision: item.shared.revision + DISMISSAL_REVISIONS,
+        revision: item.sharedEntry.revision + DISMISSAL_REVISION_BONUS,
       };
     }
   }
@@ -155,10 +160,10 @@ export class ActivityLog {
   wasFailoverRequested(master: string): boolean {
     const beginEvent = this.#history
       .since(0)
-      .findLast(({ part }) => part?.role === 'begin' && part.old === master);
+      .findLast(({ failoverRole }) => failoverRole?.role === 'begin' && failoverRole.old === master);
     return (
-      beginEvent?.part !== undefined &&
-      !this.#history.eventsLeadingTo(beginEvent.part.shard, master, beginEvent.at).some(isOutageEvent)
+      beginEvent?.failoverRole !== undefined &&
+      !this.#history.eventsLeadingTo(beginEvent.failoverRole.shard, master, beginEvent.at).some(isOutageEvent)
     );
   }
 
@@ -166,26 +171,29 @@ export class ActivityLog {
    * Ends the troubles that entries have left open, also those of other windows. Call it only while the topology is
    * healthy.
    */
-  closeOpenTroubles(troubles: readonly TroublePattern[]): void {
-    const observed = this.#items
+  closeOpenIncidents(incidents: readonly IncidentPattern[]): void {
+    const observations = this.#items
       .slice(-MAX_SEARCHED_ENTRIES)
-      .flatMap((item) => (item.shared ?? toSharedEntry(item)).observed);
+      .flatMap((item) => (item.sharedEntry ?? toSharedEntry(item)).observed);
     const lastTimeOf = (keys: readonly string[]): number =>
-      Math.max(0, ...observed.flatMap(([what, at]) => (keys.includes(what) ? at : [])));
-    for (const { openedBy, closedBy, closingEvent: ending, datedBy } of troubles) {
+      Math.max(0, ...observations.flatMap(([what, at]) => (keys.includes(what) ? at : [])));
+    for (const { openedBy, closedBy, closingEvent: defaultClosingEvent, endTimeGivenBy } of incidents) {
       const openedAt = lastTimeOf(openedBy);
       if (openedAt <= lastTimeOf(closedBy)) continue;
       // Its end may have been seen, and have gone with an entry that another window's has replaced.
       const laterEvents = this.#history.since(openedAt);
-      const closingEvent = laterEvents.find((one) => closedBy.includes(observationKeyOf(one)));
+      const closingEvent = laterEvents.find((one) => closedBy.includes(subjectAndStateKeyOf(one)));
       const event = closingEvent ?? {
-        ...ending,
-        at: (laterEvents.find((one) => datedBy?.includes(observationKeyOf(one))) ?? ending).at,
+        ...defaultClosingEvent,
+        at: (
+          laterEvents.find((one) => endTimeGivenBy?.includes(subjectAndStateKeyOf(one))) ??
+          defaultClosingEvent
+        ).at,
       };
       this.#revision++;
       this.#addItem([toReportedEvent(this.#newId(event.at), event)]);
       if (!closingEvent) this.#history.add(event);
-      observed.push([observationKeyOf(event), event.at]);
+      observations.push([subjectAndStateKeyOf(event), event.at]);
     }
     for (const failover of [...this.#failovers.values()].flat()) {
       const isOurOperation = failover.steps.some(({ event: stepEvent }) => stepEvent.kind === 'operation');
@@ -196,9 +204,9 @@ export class ActivityLog {
   }
 
   #tryAddToFailover(event: ActivityEvent): boolean {
-    const { part, at } = event;
-    if (!part) return false;
-    const failovers = this.#failovers.get(part.shard) ?? [];
+    const { failoverRole, at } = event;
+    if (!failoverRole) return false;
+    const failovers = this.#failovers.get(failoverRole.shard) ?? [];
     const last = failovers.at(-1);
     if (last && isNextOutage(last, event)) {
       this.#updateFailoverEntry({ ...last, aborted: last.aborted || !last.promoted, nextOutageAt: at });
@@ -206,42 +214,52 @@ export class ActivityLog {
     }
     const openFailover = (
       last?.steps.some(({ event: stepEvent }) => stepEvent.at <= at) ? [last] : failovers
-    ).find((failover) => acceptsEvents(failover, at) && belongsToFailover(failover, event, this.#history));
-    if (openFailover && !this.#closesOwnEntry(event)) {
-      this.#updateFailoverEntry(withStep(openFailover, event, this.#history));
+    ).find(
+      (failover) => failoverAcceptsEvents(failover, at) && belongsToFailover(failover, event, this.#history),
+    );
+    if (openFailover && !this.#endsLostLinkEntry(event)) {
+      this.#updateFailoverEntry(withFailoverStep(openFailover, event, this.#history));
       return true;
     }
-    if (part.role !== 'begin' && part.role !== 'promotion') return false;
-    if (part.role === 'promotion' && part.afterPause && !event.isExact) return false;
+    if (failoverRole.role !== 'begin' && failoverRole.role !== 'promotion') return false;
+    if (failoverRole.role === 'promotion' && failoverRole.isAfterPollGap && !event.isTimeExact) return false;
     const isInLastFailover = (candidate: ActivityEvent): boolean =>
       last?.promoted !== undefined &&
       last.steps.some(
         ({ event: stepEvent, lastReportedAt }) =>
-          stepEvent.about === candidate.about && candidate.at <= lastReportedAt,
+          stepEvent.subject === candidate.subject && candidate.at <= lastReportedAt,
       );
     const leadingEvents = isFailoverRequest(event)
       ? []
-      : this.#history.eventsLeadingTo(part.shard, part.old, at);
+      : this.#history.eventsLeadingTo(failoverRole.shard, failoverRole.old, at);
     const steps = [...leadingEvents.filter((one) => !isInLastFailover(one)), event];
     for (const { item, report } of this.#recentReports())
-      if (steps.some(({ about, at }) => about === report.event.about && at === report.event.at))
+      if (steps.some(({ subject, at }) => subject === report.event.subject && at === report.event.at))
         this.#removeReport(item, report);
-    const failover = steps.reduce<TrackedFailover>((result, step) => withStep(result, step, this.#history), {
-      id: this.#newId(at),
-      shard: part.shard,
-      steps: [],
+    const failover = steps.reduce<TrackedFailover>(
+      (result, step) => withFailoverStep(result, step, this.#history),
+      {
+        id: this.#newId(at),
+        shard: failoverRole.shard,
+        steps: [],
+      },
+    );
+    this.#failovers.set(failoverRole.shard, [...failovers.slice(-1), failover]);
+    this.#items.push({
+      entry: failoverToActivityEntry(failover),
+      group: [],
+      events: [],
+      revision: this.#revision,
     });
-    this.#failovers.set(part.shard, [...failovers.slice(-1), failover]);
-    this.#items.push({ entry: failoverEntry(failover), group: [], events: [], revision: this.#revision });
     this.#updateFailoverEntry(failover);
     return true;
   }
 
   /** A lost link with an entry of its own also ends in one, since failovers hide their minor steps. */
-  #closesOwnEntry({ about, part }: ActivityEvent): boolean {
+  #endsLostLinkEntry({ subject, failoverRole }: ActivityEvent): boolean {
     return (
-      part?.role === 'follows' &&
-      this.#recentReports().findLast(({ report }) => report.event.about === about)?.report.event.state ===
+      failoverRole?.role === 'follows' &&
+      this.#recentReports().findLast(({ report }) => report.event.subject === subject)?.report.event.state ===
         'lost'
     );
   }
@@ -254,7 +272,7 @@ export class ActivityLog {
     const item = this.#items.findLast((i) => i.entry.id === failover.id);
     if (!item) return;
     const events = failover.steps.map((step) => step.event).concat(failover.result ?? []);
-    Object.assign(item, { entry: failoverEntry(failover), events, revision: this.#revision });
+    Object.assign(item, { entry: failoverToActivityEntry(failover), events, revision: this.#revision });
     if (this.#isAlreadyShared(item, failover)) this.#remove(item);
   }
 
@@ -263,17 +281,22 @@ export class ActivityLog {
    * latest failover counts, since it can be promoted again within seconds.
    */
   #isAlreadyShared(item: LogItem, { promoted, steps }: TrackedFailover): boolean {
-    const promotion = steps.find(({ event: stepEvent }) => stepEvent.part?.role === 'promotion')?.event;
-    if (!promoted || promotion?.part?.role !== 'promotion') return false;
-    const { afterPause } = promotion.part;
+    const promotion = steps.find(
+      ({ event: stepEvent }) => stepEvent.failoverRole?.role === 'promotion',
+    )?.event;
+    if (!promoted || promotion?.failoverRole?.role !== 'promotion') return false;
+    const { isAfterPollGap } = promotion.failoverRole;
     return this.#items
       .filter(
         (other) =>
           other !== item && other.entry.kind === 'failover' && other.entry.nodes.includes(promoted.node),
       )
-      .slice(promotion.isExact ? 0 : -1)
+      .slice(promotion.isTimeExact ? 0 : -1)
       .some(
-        ({ shared }) => shared && (shared.unique || afterPause) && isCoveredBy(toSharedEntry(item), shared),
+        ({ sharedEntry }) =>
+          sharedEntry &&
+          (sharedEntry.unique || isAfterPollGap) &&
+          isEntryCoveredBy(toSharedEntry(item), sharedEntry),
       );
   }
 
@@ -297,10 +320,12 @@ export class ActivityLog {
     const recent = this.#recentReports(
       event.kind === 'operation' ? MAX_ACTIVITY_ENTRIES : MAX_SEARCHED_ENTRIES,
     );
-    const last = recent.findLast(({ report }) => report.event.about === event.about);
+    const last = recent.findLast(({ report }) => report.event.subject === event.subject);
     const matchingItems = this.#items
       .slice(-MAX_SEARCHED_ENTRIES)
-      .filter(({ group }) => belongsToGroup(group, event) && !this.#isTooLate(group, event));
+      .filter(
+        ({ group }) => belongsToEventGroup(group, event) && !this.#isUnrelatedToEarlierStart(group, event),
+      );
     const groupItem = matchingItems.findLast((i) => isOperationGroup(i.group)) ?? matchingItems.at(-1);
     // The slots of a migration are not added to those of the one before it.
     const isNextMigration = event.movedSlots && groupItem && groupItem !== last?.item;
@@ -320,10 +345,10 @@ export class ActivityLog {
   }
 
   /** What nodes report after another failure or failover is no consequence of an earlier start. */
-  #isTooLate([first]: EventGroup, { happening, at }: ActivityEvent): boolean {
-    if (!first?.event.stepActions?.includes('start') || happening !== 'settling') return false;
+  #isUnrelatedToEarlierStart([first]: EventGroup, { groupingAction, at }: ActivityEvent): boolean {
+    if (!first?.event.stepActions?.includes('start') || groupingAction !== 'settling') return false;
     const isOutageOrFailover = (event: ActivityEvent): boolean =>
-      event.at <= at && ['cause', 'begin', 'promotion'].includes(event.part?.role ?? '');
+      event.at <= at && ['cause', 'begin', 'promotion'].includes(event.failoverRole?.role ?? '');
     return (
       at <= first.event.at ||
       (first.event.state !== IN_PROGRESS_STATE &&
@@ -337,10 +362,14 @@ export class ActivityLog {
 
   /** Removes and returns events that are still current and turn out to be steps of another one. */
   #takeReportsCausedBy(cause: ReportedEvent): ReportedEvent[] {
-    const current = new Map(this.#recentReports().map((found) => [found.report.event.about, found]));
-    const explained = [...current.values()].filter(({ report }) => belongsToGroup([cause], report.event));
-    for (const { item, report } of explained) this.#removeReport(item, report);
-    return explained.map(({ report }) => report);
+    const latestReportsBySubject = new Map(
+      this.#recentReports().map((recentReport) => [recentReport.report.event.subject, recentReport]),
+    );
+    const causedReports = [...latestReportsBySubject.values()].filter(({ report }) =>
+      belongsToEventGroup([cause], report.event),
+    );
+    for (const { item, report } of causedReports) this.#removeReport(item, report);
+    return causedReports.map(({ report }) => report);
   }
 
   #replaceGroup(item: LogItem, group: EventGroup): void {
@@ -348,14 +377,17 @@ export class ActivityLog {
   }
 
   #newId(at: number): string {
-    return `${Math.round(at).toString(36)}.${(this.#idCounter++).toString(36)}${this.origin}`;
+    return `${Math.round(at).toString(36)}.${(this.#idCounter++).toString(36)}${this.idSuffix}`;
   }
 
   #trim(now: number): void {
     const [oldest] = this.#items;
-    if (!oldest || (this.#items.length <= MAX_ACTIVITY_ENTRIES && now - oldest.entry.at <= MAX_ENTRY_AGE_MS))
+    if (
+      !oldest ||
+      (this.#items.length <= MAX_ACTIVITY_ENTRIES && now - oldest.entry.at <= MAX_ACTIVITY_ENTRY_AGE_MS)
+    )
       return;
-    const retained = new Set(applyRetention(this.#items, now));
+    const retained = new Set(applyActivityRetention(this.#items, now));
     for (const item of this.#items.filter((one) => !retained.has(one))) this.#remove(item);
   }
 
@@ -365,35 +397,48 @@ export class ActivityLog {
   }
 
   #markRemoved(id: string): void {
-    this.#removed = [...this.#removed, { id, revision: this.#revision }].slice(-MAX_SEARCHED_ENTRIES * 2);
+    this.#removedEntries = [...this.#removedEntries, { id, revision: this.#revision }].slice(
+      -MAX_SEARCHED_ENTRIES * 2,
+    );
   }
 }
 
 /** Returns the items of a chronological list that are within the limits of age and number. */
-export function applyRetention<T extends { readonly entry: ActivityEntry }>(
+export function applyActivityRetention<T extends { readonly entry: ActivityEntry }>(
   items: readonly T[],
   now: number,
 ): T[] {
-  const exempt = new Set([
-    ...items.filter(({ entry }) => entry.drill).slice(-MAX_DRILLS),
-    ...items.filter(({ entry }) => entry.loss).slice(-MAX_LOSSES),
+  const itemsExemptFromAge = new Set([
+    ...items.filter(({ entry }) => entry.drill).slice(-MAX_RETAINED_DRILLS),
+    ...items.filter(({ entry }) => entry.loss).slice(-MAX_RETAINED_LOSSES),
   ]);
-  const others = items.filter((item) => !exempt.has(item) && now - item.entry.at <= MAX_ENTRY_AGE_MS);
-  const recent = new Set(others.slice(-(MAX_ACTIVITY_ENTRIES - exempt.size)));
-  return items.filter((item) => exempt.has(item) || recent.has(item));
+  const others = items.filter(
+    (item) => !itemsExemptFromAge.has(item) && now - item.entry.at <= MAX_ACTIVITY_ENTRY_AGE_MS,
+  );
+  const recent = new Set(others.slice(-(MAX_ACTIVITY_ENTRIES - itemsExemptFromAge.size)));
+  return items.filter((item) => itemsExemptFromAge.has(item) || recent.has(item));
 }
 
 function createItem(id: string, group: EventGroup, revision: number): LogItem {
-  return { entry: groupEntry(id, group), group, events: group.map((one) => one.event), revision };
+  return {
+    entry: eventGroupToActivityEntry(id, group),
+    group,
+    events: group.map((one) => one.event),
+    revision,
+  };
 }
 
-function toSharedEntry({ entry, events, revision }: LogItem): SharedEntry {
-  const observed = events.filter(({ kind }) => kind !== 'operation');
+function toSharedEntry({ entry, events, revision }: LogItem): SharedActivityEntry {
+  const observedEvents = events.filter(({ kind }) => kind !== 'operation');
   return {
     entry,
     revision,
-    observed: observed.map((one) => [observationKeyOf(one), Math.round(one.at), one.isExact === true]),
-    unique: observed.length < events.length,
+    observed: observedEvents.map((one) => [
+      subjectAndStateKeyOf(one),
+      Math.round(one.at),
+      one.isTimeExact === true,
+    ]),
+    unique: observedEvents.length < events.length,
   };
 }
 
@@ -417,14 +462,14 @@ function mergeIfRepeated(
 }
 
 function sortByTime(items: readonly LogItem[]): LogItem[] {
-  return [...items].sort((a, b) => sortTimeOf(a.entry) - sortTimeOf(b.entry));
+  return [...items].sort((a, b) => activitySortTimeOf(a.entry) - activitySortTimeOf(b.entry));
 }
 
 /**
  * The events since a given time (ms since 1970), in chronological order. Entries with steps are replaced by their
  * steps.
  */
-export function eventsSince(entries: readonly ActivityEntry[], since: number): DrillEvent[] {
+export function drillEventsSince(entries: readonly ActivityEntry[], since: number): DrillEvent[] {
   return entries
     .flatMap(({ at, what, steps = [] }) =>
       steps.length === 0

@@ -2,38 +2,38 @@ import { randomBytes } from 'node:crypto';
 import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
-import type { ActivityChange, ActivityEntry } from '../model/activity-entry';
+import type { ActivityEntry, ActivityLogChange } from '../model/activity-entry';
 import { debugOnError, errorMessage, warnOnError } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
 import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
-import { MAX_LOG_LINES, parseLog } from '../model/parse/parse-log';
+import { MAX_LOG_LINES, parseServerLog } from '../model/parse/parse-log';
 import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
 import type { TopologySource } from '../monitor/roles';
 import type { StoreChange } from '../monitor/store';
-import type { SharedEntry } from '../stored/shared-entry';
+import type { SharedActivityEntry } from '../stored/shared-entry';
 import type { ActivityEvent } from './activity-event';
-import { ActivityLog, MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from './activity-log';
-import { ChangeDetector } from './change-detector';
-import { ContainerNodes } from './container-nodes';
-import { Debouncer } from './debouncer';
-import { containerSubjectOf, engineActivityEvent, isEndedState } from './engine-events';
+import { ActivityLog, MAX_ACTIVITY_ENTRIES, MAX_ACTIVITY_ENTRY_AGE_MS } from './activity-log';
+import { NodeChangeDetector } from './change-detector';
+import { EngineEventNodeResolver } from './container-nodes';
+import { TopologyQueryDebouncer } from './debouncer';
+import { containerSubjectOf, engineActivityEvent, isContainerEndedState } from './engine-events';
 import { EventTimestamper } from './event-timestamper';
 import { IN_PROGRESS_STATE } from './grouped-events';
 import type { LossRecorder } from './loss-recorder';
-import type { LossSource } from './loss-source';
-import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
+import type { LossSearchSource } from './loss-source';
+import type { SentinelSubscriptionSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
 
-type ActivityRules = typeof import('./activity-rules');
+type LazyActivityModule = typeof import('./activity-rules');
 
 /** Where activity logs get their data. */
 interface ActivitySource
-  extends SentinelSource,
-    Pick<LossSource, 'connectionTo'>,
+  extends SentinelSubscriptionSource,
+    Pick<LossSearchSource, 'connectionTo'>,
     Pick<TopologySource, 'onViewersChange' | 'queryNodes'> {
   /** Only an engine has logs and events. */
   connect?(): Promise<Engine>;
@@ -42,7 +42,10 @@ interface ActivitySource
 
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
 type OperationEvent = Partial<Pick<ActivityEvent, 'at'>> &
-  Pick<ActivityEvent, 'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'>;
+  Pick<
+    ActivityEvent,
+    'severity' | 'what' | 'nodes' | 'failoverRole' | 'drill' | 'programs' | 'moves' | 'topic'
+  >;
 
 /**
  * An operation that takes some time, and its effects on its nodes' containers. The engine's events for those become
@@ -81,8 +84,8 @@ const MAX_TOPOLOGIES = 100;
  */
 export class ActivityLogs {
   readonly #logs = new Map<string, ActivityLog>();
-  readonly #changeDetectors = new Map<string, ChangeDetector>();
-  readonly #containerNodes: ContainerNodes;
+  readonly #changeDetectors = new Map<string, NodeChangeDetector>();
+  readonly #containerNodes: EngineEventNodeResolver;
   readonly #changed = new Emitter<string>();
   /** Reports the id of a topology whose activity changed. */
   readonly onChange = this.#changed.subscribe;
@@ -100,26 +103,26 @@ export class ActivityLogs {
   readonly #quietSince = new Map<string, number>();
   readonly #lossRecorders = new Map<string, Promise<LossRecorder>>();
   /** Merges what other processes have stored. Whoever stores the activity sets it. Never rejects. */
-  readStored: () => Promise<void> = async () => {};
+  mergeStoredEntries: () => Promise<void> = async () => {};
   #sentinelSubscriptions: SentinelSubscriptions | undefined;
   #isDisposed = false;
-  readonly #queryDebouncer: Debouncer;
+  readonly #queryDebouncer: TopologyQueryDebouncer;
   readonly #unsubscribe: readonly (() => void)[];
-  readonly #origin = `.${randomBytes(4).toString('hex')}`;
+  readonly #entryIdSuffix = `.${randomBytes(4).toString('hex')}`;
   #operationCount = 0;
-  #rules: Promise<ActivityRules> | undefined;
+  #lazyModule: Promise<LazyActivityModule> | undefined;
 
   constructor(private readonly source: ActivitySource) {
-    this.#containerNodes = new ContainerNodes(source.store);
-    this.#queryDebouncer = new Debouncer((id) => {
+    this.#containerNodes = new EngineEventNodeResolver(source.store);
+    this.#queryDebouncer = new TopologyQueryDebouncer((id) => {
       source.queryNodes(id).catch(debugOnError(source.log, 'ask after an event'));
     });
     this.#unsubscribe = [
       source.store.subscribe((change) => this.#onStoreChange(change)),
-      source.store.onLoss(({ topology: { id, shape }, loss }) => {
+      source.store.onDataLoss(({ topology: { id, shape }, loss }) => {
         const wasRequested = shape === 'sentinel' && this.#activityOf(id).wasFailoverRequested(loss.node);
-        this.#withRecorder(id, (recorder) =>
-          recorder.addPolled(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss),
+        this.#withLossRecorder(id, (recorder) =>
+          recorder.addPolledLoss(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss),
         );
       }),
       source.onEvent?.((event) => this.#onEngineEvent(event)) ?? (() => {}),
@@ -137,7 +140,7 @@ export class ActivityLogs {
     return this.#logs.get(topologyId)?.latest(limit) ?? [];
   }
 
-  changesSince(topologyId: string, revision: number): ActivityChange {
+  changesSince(topologyId: string, revision: number): ActivityLogChange {
     return this.#logs.get(topologyId)?.changesSince(revision) ?? { changed: [], removed: [] };
   }
 
@@ -147,9 +150,9 @@ export class ActivityLogs {
 
   /** Adds an event reported by an operation. */
   addEvent(topologyId: string, { at = this.source.now(), ...event }: OperationEvent): void {
-    const about = `operation ${++this.#operationCount}`;
-    this.#add(topologyId, [{ ...event, at, kind: 'operation', about, state: 'told' }]);
-    if (event.drill) this.#withRecorder(topologyId, (recorder) => recorder.recordAll());
+    const subject = `operation ${++this.#operationCount}`;
+    this.#add(topologyId, [{ ...event, at, kind: 'operation', subject, state: 'told' }]);
+    if (event.drill) this.#withLossRecorder(topologyId, (recorder) => recorder.recordPendingLosses());
   }
 
   /** Adds an entry for an operation that is starting. @returns a function that records the result in the same entry */
@@ -157,12 +160,12 @@ export class ActivityLogs {
     topologyId: string,
     start: OperationStart,
   ): (result: Pick<ActivityEvent, 'severity' | 'what' | 'moves'>) => void {
-    const about = `operation ${++this.#operationCount}`;
+    const subject = `operation ${++this.#operationCount}`;
     const startEvent = {
       ...start,
       at: this.source.now(),
       kind: 'operation',
-      about,
+      subject,
       severity: 'info',
     } as const;
     this.#add(topologyId, [{ ...startEvent, state: IN_PROGRESS_STATE }]);
@@ -183,7 +186,7 @@ export class ActivityLogs {
    * @returns the entries of all losses, oldest first, also those that are dismissed
    */
   async findLosses(topologyId: string): Promise<ActivityEntry[]> {
-    await (await this.#recorderOf(topologyId)).search();
+    await (await this.#lossRecorderOf(topologyId)).searchForLosses();
     return this.latest(topologyId, MAX_ACTIVITY_ENTRIES).filter(
       ({ loss, lostData }) => loss && !(lostData && isZeroLoss(lostData)),
     );
@@ -191,12 +194,12 @@ export class ActivityLogs {
 
   /** Enters a loss that only an operation knows of, or its proof that a replaced master had no writes of its own. */
   async addLoss(topologyId: string, loss: DataLoss): Promise<void> {
-    (await this.#recorderOf(topologyId)).add(loss);
+    (await this.#lossRecorderOf(topologyId)).add(loss);
   }
 
   /** Marks these losses as seen, so that no window or command names them any more. */
-  dismiss(topologyId: string, ids: readonly string[]): void {
-    this.#logs.get(topologyId)?.dismiss(ids);
+  dismissLosses(topologyId: string, ids: readonly string[]): void {
+    this.#logs.get(topologyId)?.dismissLosses(ids);
     this.#changed.emit(topologyId);
   }
 
@@ -209,14 +212,14 @@ export class ActivityLogs {
   }
 
   /** The entries of a topology's activity to store for other windows and later sessions. */
-  sharedEntries(topologyId: string): readonly SharedEntry[] {
+  sharedEntries(topologyId: string): readonly SharedActivityEntry[] {
     return this.#logs.get(topologyId)?.sharedEntries() ?? [];
   }
 
   /** Adds the entries that other windows and earlier sessions have stored. */
-  merge(topologyId: string, entries: readonly SharedEntry[]): void {
+  merge(topologyId: string, entries: readonly SharedActivityEntry[]): void {
     const recent = entries.filter(
-      ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= MAX_ENTRY_AGE_MS,
+      ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= MAX_ACTIVITY_ENTRY_AGE_MS,
     );
     if (recent.length === 0) return;
     if (!this.#activityOf(topologyId).merge(recent)) return;
@@ -244,31 +247,31 @@ export class ActivityLogs {
       if (!topology) continue;
       if (topology.state === 'creating') {
         // During creation, everything changes constantly. The entry for the creation itself is enough.
-        this.#changeDetectors.set(topology.id, new ChangeDetector(this.source.now()));
+        this.#changeDetectors.set(topology.id, new NodeChangeDetector(this.source.now()));
         continue;
       }
       const isDown = (id: string) => this.#isDown(topology.id, id);
-      const detector = getOrCreate(this.#changeDetectors, topology.id, () => new ChangeDetector());
+      const detector = getOrCreate(this.#changeDetectors, topology.id, () => new NodeChangeDetector());
       const events = topology.nodes
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
         .flatMap((node) => detector.onAnswer(topology, node, this.#answeredAt(node), isDown));
-      this.#addOnceTimed(topology.id, events);
+      this.#addAfterTimestamping(topology.id, events);
       if (change.kind === 'list') continue;
-      this.#closeTroublesIfQuiet(topology);
+      this.#closeIncidentsIfQuiet(topology);
       if (this.source.isViewed(topology.id))
-        this.#withRecorder(topology.id, (recorder) => recorder.onPoll(topology));
+        this.#withLossRecorder(topology.id, (recorder) => recorder.onPoll(topology));
     }
   }
 
-  #recorderOf(topologyId: string): Promise<LossRecorder> {
+  #lossRecorderOf(topologyId: string): Promise<LossRecorder> {
     return getOrCreate(this.#lossRecorders, topologyId, async () => {
-      this.#rules ??= import('./activity-rules');
-      return new (await this.#rules).LossRecorder(topologyId, this.source, this);
+      this.#lazyModule ??= import('./activity-rules');
+      return new (await this.#lazyModule).LossRecorder(topologyId, this.source, this);
     });
   }
 
-  #withRecorder(topologyId: string, callback: (recorder: LossRecorder) => void): void {
-    this.#recorderOf(topologyId)
+  #withLossRecorder(topologyId: string, callback: (recorder: LossRecorder) => void): void {
+    this.#lossRecorderOf(topologyId)
       .then(callback)
       .catch(warnOnError(this.source.log, 'looking for lost writes'));
   }
@@ -299,7 +302,7 @@ export class ActivityLogs {
           MAX_LOG_LINES,
           AbortSignal.timeout(LOG_READ_TIMEOUT_MS),
         ));
-      const lines = parseLog(log ?? '').flatMap((line) =>
+      const lines = parseServerLog(log ?? '').flatMap((line) =>
         line.at ? { ...line, at: clock.toLocalTime(line.at) } : [],
       );
       return lines.length > 0 ? lines : undefined;
@@ -319,7 +322,7 @@ export class ActivityLogs {
     }
   }
 
-  #closeTroublesIfQuiet(topology: TopologySnapshot): void {
+  #closeIncidentsIfQuiet(topology: TopologySnapshot): void {
     const { id } = topology;
     const activity = this.#logs.get(id);
     const { now } = this.source;
@@ -333,17 +336,17 @@ export class ActivityLogs {
     if (at - getOrCreate(this.#quietSince, id, now) < QUIET_DURATION_MS) return;
     this.#quietSince.set(id, Number.POSITIVE_INFINITY);
     const { revision } = activity;
-    this.#withRules(({ resolvedTroubles }) => {
+    this.#withLazyModule(({ resolvedIncidents }) => {
       if (activity.revision !== revision) return;
-      activity.closeOpenTroubles(resolvedTroubles(topology, at));
+      activity.closeOpenIncidents(resolvedIncidents(topology, at));
       if (activity.revision !== revision) this.#changed.emit(id);
     });
   }
 
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
-  #withRules(callback: (rules: ActivityRules) => void): void {
-    this.#rules ??= import('./activity-rules');
-    this.#rules.then(callback).catch(warnOnError(this.source.log, 'activity'));
+  #withLazyModule(callback: (rules: LazyActivityModule) => void): void {
+    this.#lazyModule ??= import('./activity-rules');
+    this.#lazyModule.then(callback).catch(warnOnError(this.source.log, 'activity'));
   }
 
   /** Subscribes to the sentinels that are being viewed. */
@@ -351,7 +354,7 @@ export class ActivityLogs {
     const source = this.source;
     if (this.#sentinelSubscriptions) this.#sentinelSubscriptions.sync();
     else if (source.store.topologies.some(({ id, shape }) => shape === 'sentinel' && source.isViewed(id)))
-      this.#withRules(({ SentinelSubscriptions: Subscriptions }) => {
+      this.#withLazyModule(({ SentinelSubscriptions: Subscriptions }) => {
         if (this.#isDisposed) return;
         this.#sentinelSubscriptions ??= new Subscriptions(source, (...message) =>
           this.#onSentinelMessage(...message),
@@ -365,13 +368,13 @@ export class ActivityLogs {
     this.#syncSentinelSubscriptions();
     for (const [id, detector] of this.#changeDetectors) {
       const topology = store.get(id);
-      if (topology) detector.keepOnly(new Set(topology.nodes.map((n) => n.id)));
+      if (topology) detector.keepOnlyNodes(new Set(topology.nodes.map((n) => n.id)));
       else this.#changeDetectors.delete(id);
     }
     for (const id of this.#lossRecorders.keys()) if (!store.get(id)) this.#lossRecorders.delete(id);
     for (const [id, activity] of this.#logs) {
       const [newest] = activity.latest(1);
-      if (!store.get(id) && (!newest || now() - newest.at > MAX_ENTRY_AGE_MS)) this.#forget(id);
+      if (!store.get(id) && (!newest || now() - newest.at > MAX_ACTIVITY_ENTRY_AGE_MS)) this.#forget(id);
     }
   }
 
@@ -387,21 +390,24 @@ export class ActivityLogs {
         node,
         previous?.state,
       );
-      if (activityEvent) this.#add(topologyId, [{ ...activityEvent, isExact: true }]);
+      if (activityEvent) this.#add(topologyId, [{ ...activityEvent, isTimeExact: true }]);
     }
   }
 
   /** The servers' answers tell their clock far better than the engine does, unless it has jumped since the last. */
   #localTimeOf({ at, engineTime }: EngineEvent, node: NodeSnapshot): number {
-    const exact = (engineTime && this.#clockOf(node)?.toLocalTime(engineTime)) || at;
-    return Math.min(Math.abs(exact - at) <= ENGINE_CLOCK_TOLERANCE_MS ? exact : at, this.source.now());
+    const timeByServerClock = (engineTime && this.#clockOf(node)?.toLocalTime(engineTime)) || at;
+    return Math.min(
+      Math.abs(timeByServerClock - at) <= ENGINE_CLOCK_TOLERANCE_MS ? timeByServerClock : at,
+      this.source.now(),
+    );
   }
 
   /** Whether the engine reported that a node's server exited or was just sent a signal. */
   #isDown(topologyId: string, nodeId: string): boolean {
     const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(nodeId));
     return (
-      isEndedState(last?.state) ||
+      isContainerEndedState(last?.state) ||
       (last?.state === 'signalled' && this.source.now() - last.at < EXIT_GRACE_MS)
     );
   }
@@ -411,14 +417,14 @@ export class ActivityLogs {
     if (kind !== 'sentinel' || state !== 'up') return false;
     const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(id));
     if (!last) return (this.source.store.findNode(id)?.node.container?.state ?? 'running') !== 'running';
-    return isEndedState(last.state) || last.state === 'paused'
+    return isContainerEndedState(last.state) || last.state === 'paused'
       ? at > last.at
       : at < last.at - QUIET_DURATION_MS;
   }
 
   #hasJustStarted(topologyId: string, nodeId: string): boolean {
     const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(nodeId));
-    return last?.happening === 'start' && this.source.now() - last.at < MAX_RESTART_NOTICE_DELAY_MS;
+    return last?.groupingAction === 'start' && this.source.now() - last.at < MAX_RESTART_NOTICE_DELAY_MS;
   }
 
   #onSentinelMessage(sentinelId: string, channel: string, payload: string, since: number): void {
@@ -426,26 +432,27 @@ export class ActivityLogs {
     if (!location || location.topology.state === 'creating') return;
     const { topology, node } = location;
     const now = this.source.now();
-    this.#withRules(({ sentinelActivityEvent }) => {
+    this.#withLazyModule(({ sentinelActivityEvent }) => {
       const event = sentinelActivityEvent(topology, node, channel, payload, now);
-      const isKnown =
+      const isRestartAlreadyReported =
         channel === '+reboot' && event?.nodes.some((id) => this.#hasJustStarted(topology.id, id));
       const logMatcher = {
         node: sentinelId,
         line: `${channel} ${payload}`,
         since: Math.max(since, now - MAX_MESSAGE_AGE_MS),
       };
-      if (event && !isKnown) this.#addOnceTimed(topology.id, [{ ...event, logMatcher }]);
+      if (event && !isRestartAlreadyReported)
+        this.#addAfterTimestamping(topology.id, [{ ...event, logMatcher }]);
     });
     // Query the nodes right away, so that a promotion shows up immediately.
     this.#queryDebouncer.schedule(topology.id, now);
   }
 
   /** Adds what servers have said, once their logs have told when it happened. */
-  #addOnceTimed(topologyId: string, events: readonly ActivityEvent[]): void {
+  #addAfterTimestamping(topologyId: string, events: readonly ActivityEvent[]): void {
     const hasLogs = this.source.connect !== undefined && events.some(({ logMatcher }) => logMatcher);
-    const isBehindOthers = events.length > 0 && this.#timestamper.isBusy(topologyId);
-    if (hasLogs || isBehindOthers || events.some(({ explain }) => explain))
+    const mustWaitForEarlierEvents = events.length > 0 && this.#timestamper.isBusy(topologyId);
+    if (hasLogs || mustWaitForEarlierEvents || events.some(({ explain }) => explain))
       this.#timestamper.add(topologyId, events);
     else this.#add(topologyId, events);
   }
@@ -462,7 +469,7 @@ export class ActivityLogs {
     return getOrCreate(this.#logs, topologyId, () => {
       const [oldest] = this.#logs.keys();
       if (this.#logs.size >= MAX_TOPOLOGIES && oldest !== undefined) this.#forget(oldest);
-      return new ActivityLog(this.#origin);
+      return new ActivityLog(this.#entryIdSuffix);
     });
   }
 

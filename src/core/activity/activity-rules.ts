@@ -2,4 +2,4 @@
 export { LossRecorder } from './loss-recorder';
 export { sentinelActivityEvent } from './sentinel-events';
 export { SentinelSubscriptions } from './sentinel-subscriptions';
-export { resolvedTroubles } from './troubles';
+export { resolvedIncidents } from './troubles';

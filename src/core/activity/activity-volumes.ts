@@ -6,11 +6,11 @@ import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
 import { CoalescingQueue } from '../monitor/coalescing-queue';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { isSharedEntry } from '../stored/activity';
+import { isSharedActivityEntry } from '../stored/activity';
 import { LABEL } from '../stored/labels';
-import { packRecords, unpackRecords } from '../stored/records';
-import { mergeEntries, type SharedEntry } from '../stored/shared-entry';
-import { applyRetention, MAX_ENTRY_AGE_MS } from './activity-log';
+import { packRecordsForLabel, unpackRecordsFromLabel } from '../stored/records';
+import { mergeSharedActivityEntries, type SharedActivityEntry } from '../stored/shared-entry';
+import { applyActivityRetention, MAX_ACTIVITY_ENTRY_AGE_MS } from './activity-log';
 import type { ActivityLogs } from './activity-logs';
 
 /**
@@ -22,14 +22,14 @@ const WRITE_DELAY_MS = [3000, 5000] as const;
 /** How often to look for what others have written while a topology is being viewed. */
 const READ_INTERVAL_MS = 10_000;
 
-const MAX_DISMISSAL_AGE_MS = 90 * MAX_ENTRY_AGE_MS;
+const MAX_DISMISSAL_AGE_MS = 90 * MAX_ACTIVITY_ENTRY_AGE_MS;
 
-const isDismissedLoss = ({ entry }: SharedEntry): boolean => entry.loss === 'seen';
+const isDismissedLoss = ({ entry }: SharedActivityEntry): boolean => entry.loss === 'seen';
 
 interface ActivityVolume {
   readonly topology: string;
   /** Undefined if they cannot be read, for example because a newer version wrote them. */
-  readonly entries: readonly SharedEntry[] | undefined;
+  readonly entries: readonly SharedActivityEntry[] | undefined;
 }
 
 /**
@@ -40,7 +40,7 @@ interface ActivityVolume {
  * change, so whoever has something to add creates a volume with all entries, and then removes those that it has read.
  * This needs no lock: if two do so at once, both new volumes remain until the next change, and readers merge them.
  */
-export class ActivityVolumes {
+export class ActivityVolumeStore {
   /** The volumes on the engine, by name. */
   #volumes: ReadonlyMap<string, ActivityVolume> = new Map();
   /** The volumes whose entries are in the activity logs. */
@@ -78,7 +78,7 @@ export class ActivityVolumes {
         this.#writeTimer ??= setTimeout(onWriteTimer, randomInt(...WRITE_DELAY_MS)).unref();
       }),
     ];
-    activity.readStored = () => this.#syncs.enqueue();
+    activity.mergeStoredEntries = () => this.#syncs.enqueue();
     this.#readTimer = setInterval(() => {
       if (this.#viewedTopologies().length > 0) void this.#syncs.enqueue();
     }, READ_INTERVAL_MS).unref();
@@ -102,7 +102,7 @@ export class ActivityVolumes {
   }
 
   /** Looking at a discovered topology leaves nothing on its engine. Only the losses that the user dismisses are kept there. */
-  #entriesToKeep({ id, origin }: TopologySnapshot): readonly SharedEntry[] {
+  #entriesToKeep({ id, origin }: TopologySnapshot): readonly SharedActivityEntry[] {
     const entries = this.activity.sharedEntries(id);
     return origin === 'created' ? entries : entries.filter(isDismissedLoss);
   }
@@ -140,7 +140,7 @@ export class ActivityVolumes {
     const rows = await listActivityVolumes(engine);
     const parseVolume = (labels: Readonly<Record<string, string>>): ActivityVolume => ({
       topology: labels[LABEL.activity] ?? '',
-      entries: unpackRecords(labels[LABEL.activityEntries] ?? '', isSharedEntry),
+      entries: unpackRecordsFromLabel(labels[LABEL.activityEntries] ?? '', isSharedActivityEntry),
     });
     this.#volumes = new Map(
       rows.map(({ name, labels }) => [name, this.#volumes.get(name) ?? parseVolume(labels)]),
@@ -157,24 +157,32 @@ export class ActivityVolumes {
   }
 
   /** Removes what a window wrote while another one removed the topology, if it died before it noticed that. */
-  async #removeIfExpired(engine: Engine, name: string, entries: readonly SharedEntry[]): Promise<void> {
+  async #removeIfExpired(
+    engine: Engine,
+    name: string,
+    entries: readonly SharedActivityEntry[],
+  ): Promise<void> {
     const newest = Math.max(...entries.map(({ entry }) => entry.at));
     const { store, now } = this.monitor;
     // A process that does not discover topologies does not know those whose dismissals are kept here.
-    const maxAgeMs = entries.every(isDismissedLoss) ? MAX_DISMISSAL_AGE_MS : MAX_ENTRY_AGE_MS;
+    const maxAgeMs = entries.every(isDismissedLoss) ? MAX_DISMISSAL_AGE_MS : MAX_ACTIVITY_ENTRY_AGE_MS;
     if (store.listed && entries.length > 0 && now() - newest > maxAgeMs) await removeVolume(engine, name);
   }
 
-  async #write(engine: Engine, topology: string, localEntries: readonly SharedEntry[]): Promise<void> {
+  async #write(
+    engine: Engine,
+    topology: string,
+    localEntries: readonly SharedActivityEntry[],
+  ): Promise<void> {
     const oldVolumes = [...this.#volumes].flatMap(([name, { topology: id, entries }]) =>
       id === topology && entries ? [{ name, entries }] : [],
     );
-    const storedEntries = oldVolumes.reduce<SharedEntry[]>(
-      (all, { entries }) => mergeEntries(all, entries),
+    const storedEntries = oldVolumes.reduce<SharedActivityEntry[]>(
+      (all, { entries }) => mergeSharedActivityEntries(all, entries),
       [],
     );
-    const merged = mergeEntries(storedEntries, localEntries);
-    const entries = applyRetention(
+    const merged = mergeSharedActivityEntries(storedEntries, localEntries);
+    const entries = applyActivityRetention(
       merged.sort((a, b) => a.entry.at - b.entry.at),
       this.monitor.now(),
     );
@@ -186,14 +194,14 @@ export class ActivityVolumes {
     this.#mergedVolumes.add(name);
     this.#volumes = new Map(this.#volumes).set(name, { topology, entries });
     for (const oldVolume of oldVolumes) await removeVolume(engine, oldVolume.name);
-    if (await this.#isRemoved(engine, topology)) await removeVolume(engine, name);
+    if (await this.#isTopologyRemoved(engine, topology)) await removeVolume(engine, name);
   }
 
   /**
    * Asks the engine, because the store hears of another window's removal late. A removal looks for activity volumes
    * last, so while anything of the topology is left, it will still find the one that was just written.
    */
-  async #isRemoved(engine: Engine, topology: string): Promise<boolean> {
+  async #isTopologyRemoved(engine: Engine, topology: string): Promise<boolean> {
     const containers = await listTopologyContainers(engine);
     if (containers.some(({ rawLabels }) => rawLabels[LABEL.topology] === topology)) return false;
     // After a prune, a topology consists of its volumes alone.
@@ -203,5 +211,5 @@ export class ActivityVolumes {
 }
 
 /** An activity log that does not fit into a label loses its oldest entries. */
-const packEntries = (entries: readonly SharedEntry[]): string =>
-  packRecords(entries) ?? packEntries(entries.slice(Math.ceil(entries.length / 4)));
+const packEntries = (entries: readonly SharedActivityEntry[]): string =>
+  packRecordsForLabel(entries) ?? packEntries(entries.slice(Math.ceil(entries.length / 4)));

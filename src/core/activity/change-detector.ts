@@ -1,37 +1,42 @@
-import { isSlow } from '../model/answers/slow-nodes';
+import { isNodeSlow } from '../model/answers/slow-nodes';
 import { describeRoles } from '../model/describe-roles';
-import { isBeingWired } from '../model/manual-mode';
+import { awaitsManualWiring } from '../model/manual-mode';
 import { mergeSlotRanges, type SlotRange, subtractSlots } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot, UnreachableAnswer } from '../model/snapshot';
-import { storedEventText } from '../stored/event-texts';
+import { activityEventText } from '../stored/event-texts';
 import type { ActivityEvent } from './activity-event';
-import { electionEvents, vacancyEvents } from './cluster-elections';
+import { electionEvents, masterVacancyEvents } from './cluster-elections';
 import {
   clusterViewEvents,
+  nodeStateAfterAnswer,
   reachabilityEvent,
   replicationEvents,
   shardIndexOf,
-  slotEvents,
-  stateAfter,
+  slotOwnershipEvents,
 } from './node-changes';
-import { INITIAL_NODE_STATE, type NodeObservation, type NodeState, type NodeStateChange } from './node-state';
+import {
+  INITIAL_NODE_STATE,
+  type NodeObservation,
+  type NodeStateChange,
+  type TrackedNodeState,
+} from './node-state';
 
 /** After a longer gap between two answers, it is unknown when changes in between happened. */
 const POLL_GAP_TOLERANCE_MS = 10_000;
 
 /** Remembers the last state of a topology's nodes and turns differences in new answers into activity events. */
-export class ChangeDetector {
-  readonly #nodes = new Map<string, NodeState>();
+export class NodeChangeDetector {
+  readonly #nodes = new Map<string, TrackedNodeState>();
   /** The slots each node was last known to own. A node stays listed as the last owner until another one takes them. */
   readonly #slotsByNode = new Map<string, readonly SlotRange[]>();
   /** Whether each machine of a Swarm was away when it was last listed. */
-  readonly #isAwayByMachine = new Map<string, boolean>();
+  readonly #isUnresponsiveByMachine = new Map<string, boolean>();
 
-  /** @param since answers that were asked for until then are ignored, ms since 1970 */
-  constructor(private readonly since = Number.NEGATIVE_INFINITY) {}
+  /** @param ignoreAnswersUntil answers that were asked for until then are ignored, ms since 1970 */
+  constructor(private readonly ignoreAnswersUntil = Number.NEGATIVE_INFINITY) {}
 
   /** The role in a node's last answer. */
-  roleOf(nodeId: string): NodeState['role'] {
+  roleOf(nodeId: string): TrackedNodeState['role'] {
     return this.#nodes.get(nodeId)?.role;
   }
 
@@ -56,7 +61,7 @@ export class ChangeDetector {
   }
 
   /** Forgets all other nodes. */
-  keepOnly(nodeIds: ReadonlySet<string>): void {
+  keepOnlyNodes(nodeIds: ReadonlySet<string>): void {
     for (const id of this.#nodes.keys()) if (!nodeIds.has(id)) this.#nodes.delete(id);
     for (const id of this.#slotsByNode.keys()) if (!nodeIds.has(id)) this.#slotsByNode.delete(id);
   }
@@ -65,18 +70,18 @@ export class ChangeDetector {
   #detectMachineChange({ node, snapshot, at }: NodeObservation): ActivityEvent[] {
     const { machine, machineIsAway = false } = node.container ?? {};
     if (machine === undefined) return [];
-    const wasAway = this.#isAwayByMachine.get(machine) ?? machineIsAway;
-    this.#isAwayByMachine.set(machine, machineIsAway);
-    if (wasAway === machineIsAway) return [];
+    const wasUnresponsive = this.#isUnresponsiveByMachine.get(machine) ?? machineIsAway;
+    this.#isUnresponsiveByMachine.set(machine, machineIsAway);
+    if (wasUnresponsive === machineIsAway) return [];
     const nodesOnMachine = snapshot.nodes.filter(({ container }) => container?.machine === machine);
     const nodes = nodesOnMachine.map(({ id }) => id);
-    const event = { at, kind: 'engine', nodes, about: `machine ${machine}` } as const;
+    const event = { at, kind: 'engine', nodes, subject: `machine ${machine}` } as const;
     if (!machineIsAway) {
-      const what = storedEventText('responds', machine);
+      const what = activityEventText('responds', machine);
       return [{ ...event, state: 'answers', severity: 'good', what, stepActions: ['start'] }];
     }
     const roles = describeRoles(nodesOnMachine.map(({ id, intended }) => this.roleOf(id) ?? intended));
-    const what = storedEventText('silentBecause', machine, roles);
+    const what = activityEventText('silentBecause', machine, roles);
     return [{ ...event, state: 'silent', severity: 'error', what, stepActions: ['silence'] }];
   }
 
@@ -84,15 +89,18 @@ export class ChangeDetector {
     const { node, snapshot, before, at, isDown } = observation;
     const { answer } = node;
     // Already compared: a new container list repeats the last answers.
-    if (answer === before.answer || (answer.kind === 'data' && answer.at - answer.tookMs <= this.since))
+    if (
+      answer === before.answer ||
+      (answer.kind === 'data' && answer.at - answer.tookMs <= this.ignoreAnswersUntil)
+    )
       return [];
-    const current = stateAfter(observation);
-    const afterPause =
+    const current = nodeStateAfterAnswer(observation);
+    const isAfterPollGap =
       answer.kind === 'data' &&
       before.reachability === 'answers' &&
       before.at > 0 &&
       at - before.at > POLL_GAP_TOLERANCE_MS;
-    const change: NodeStateChange = { ...observation, current, isAfterPollGap: afterPause };
+    const change: NodeStateChange = { ...observation, current, isAfterPollGap };
     if (answer.kind === 'data') {
       this.#nodes.set(node.id, current);
       const events = [
@@ -100,14 +108,14 @@ export class ChangeDetector {
         ...(current.election
           ? electionEvents(change, shardIndexOf(snapshot, current.election.oldMaster))
           : []),
-        ...vacancyEvents(change),
+        ...masterVacancyEvents(change),
         ...replicationEvents(change),
         ...(snapshot.shape === 'cluster' ? this.#detectClusterChanges(change) : []),
       ];
       // While the user connects the nodes, changing roles and a cluster that is down are no failures.
-      if (isBeingWired(snapshot))
-        return events.map(({ part: _, ...event }) => ({ ...event, severity: 'info' }));
-      return events.map((event) => ({ ...event, happening: 'settling' }));
+      if (awaitsManualWiring(snapshot))
+        return events.map(({ failoverRole: _, ...event }) => ({ ...event, severity: 'info' }));
+      return events.map((event) => ({ ...event, groupingAction: 'settling' }));
     }
     // The engine reports both a container that stops and one that is disconnected from its network.
     const isKnownDown =
@@ -116,7 +124,7 @@ export class ChangeDetector {
       answer.kind === 'unreachable' &&
       before.reachability === 'answers' &&
       !isKnownDown &&
-      !isSlow(node, snapshot)
+      !isNodeSlow(node, snapshot)
     ) {
       this.#nodes.set(node.id, { ...before, answer, reachability: 'silent' });
       return [notRespondingEvent(change, answer)];
@@ -129,10 +137,10 @@ export class ChangeDetector {
 
   #detectClusterChanges(change: NodeStateChange): ActivityEvent[] {
     const { node, before, current } = change;
-    const sameView = before.slots === current.slots && before.failing === current.failing;
+    const sameView = before.slots === current.slots && before.failingPeers === current.failingPeers;
     if (sameView && before.role === current.role && before.clusterState === current.clusterState) return [];
     const events = [
-      ...slotEvents(change, this.#slotsByNode),
+      ...slotOwnershipEvents(change, this.#slotsByNode),
       ...clusterViewEvents(change, (id) => this.roleOf(id)),
     ];
     if (current.role === 'master') {
@@ -151,11 +159,13 @@ function notRespondingEvent(
 ): ActivityEvent {
   const { name } = change.node;
   const isLoading = reason === 'loading';
-  const what = isLoading ? storedEventText('loading', name) : storedEventText('silentBecause', name, cause);
+  const what = isLoading
+    ? activityEventText('loading', name)
+    : activityEventText('silentBecause', name, cause);
   // A node that was slow at first has been silent since then.
   const at = unanswered ? since : change.at;
   return { ...reachabilityEvent(change, 'silent', isLoading ? 'info' : 'error', what), at };
 }
 
 const respondingAgainEvent = (change: NodeStateChange): ActivityEvent =>
-  reachabilityEvent(change, 'answers', 'good', storedEventText('responds', change.node.name));
+  reachabilityEvent(change, 'answers', 'good', activityEventText('responds', change.node.name));

@@ -1,44 +1,44 @@
-import { peersOf } from '../model/cluster-facts';
+import { clusterPeersOf } from '../model/cluster-facts';
 import { formatDuration } from '../model/format';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { majorityOf } from '../model/sizes';
 import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { findNodeAt, masterOf } from '../model/topology';
-import { storedEventText } from '../stored/event-texts';
+import { activityEventText } from '../stored/event-texts';
 import {
   type ActivityEvent,
-  type ExplainSources,
+  type EventExplanationSources,
   nodeNameFromId,
   POLL_ROUND_TOLERANCE_MS,
 } from './activity-event';
 import type {
   MasterVacancy,
   NodeObservation,
-  NodeState,
   NodeStateChange,
   PendingElection,
+  TrackedNodeState,
 } from './node-state';
 
-const clusterViewIn = (answer: NodeState['answer']): ClusterView | undefined =>
+const clusterViewIn = (answer: TrackedNodeState['answer']): ClusterView | undefined =>
   answer?.kind === 'data' ? answer.cluster : undefined;
 
 /** Votes take milliseconds, so those that are missing after a round of polling have been refused, or cannot come. */
-const isDecided = ({ seenAt }: PendingElection, { at, role }: NodeState): boolean =>
-  role === 'master' || at - seenAt >= POLL_ROUND_TOLERANCE_MS;
+const isElectionDecided = ({ noticedAt }: PendingElection, { at, role }: TrackedNodeState): boolean =>
+  role === 'master' || at - noticedAt >= POLL_ROUND_TOLERANCE_MS;
 
 /** The election that a node's counters show to be under way, or to have ended since its previous answer. */
-export function electionOf({ node, snapshot, before, at }: NodeObservation): PendingElection | undefined {
+export function detectElection({ node, snapshot, before, at }: NodeObservation): PendingElection | undefined {
   const previousView = clusterViewIn(before.answer);
   const currentView = clusterViewIn(node.answer);
   if (!previousView || !currentView) return undefined;
   const requests = (currentView.voteRequests ?? 0) - (previousView.voteRequests ?? 0);
   if (requests === 0)
-    return before.election && !isDecided(before.election, before) ? before.election : undefined;
-  const oldMasterId = masterOf(node, snapshot)?.id ?? before.following;
+    return before.election && !isElectionDecided(before.election, before) ? before.election : undefined;
+  const oldMasterId = masterOf(node, snapshot)?.id ?? before.lastLinkedMasterId;
   // One election asks each other node once. The votes of several cannot be told apart.
   if (oldMasterId === undefined || requests < 0 || requests >= currentView.peers.length) return undefined;
-  return { oldMaster: oldMasterId, after: before.at, seenAt: at, earlierVotes: previousView.votes ?? 0 };
+  return { oldMaster: oldMasterId, after: before.at, noticedAt: at, earlierVotes: previousView.votes ?? 0 };
 }
 
 /** The result of an election for the place of a master that has failed. */
@@ -46,49 +46,59 @@ export function electionEvents(change: NodeStateChange, shard: number): Activity
   const { node, snapshot, before, current, at, isAfterPollGap } = change;
   const { election } = current;
   const view = clusterViewIn(node.answer);
-  if (!election || !view || isAfterPollGap || !isDecided(election, current)) return [];
+  if (!election || !view || isAfterPollGap || !isElectionDecided(election, current)) return [];
   const { oldMaster, after, earlierVotes } = election;
-  if (![before, current].some(({ failing }) => failing.get(oldMaster)?.flag === 'fail')) return [];
+  if (![before, current].some(({ failingPeers }) => failingPeers.get(oldMaster)?.flag === 'fail')) return [];
   const votes = (view.votes ?? 0) - earlierVotes;
   const voters = view.peers.filter(({ slots }) => slots.length > 0).length;
-  const needed = majorityOf(voters);
+  const neededVotes = majorityOf(voters);
   const part = { role: 'begin', shard, old: oldMaster } as const;
-  const event = { at, kind: 'cluster', nodes: [node.id], about: `votes ${node.id}`, part } as const;
-  const details = [storedEventText('mastersNeeded', needed)];
+  const event = {
+    at,
+    kind: 'cluster',
+    nodes: [node.id],
+    subject: `votes ${node.id}`,
+    failoverRole: part,
+  } as const;
+  const details = [activityEventText('mastersNeeded', neededVotes)];
   if (current.role === 'master') {
-    if (votes < needed) return [];
+    if (votes < neededVotes) return [];
     const explain = async (
       wonEvent: ActivityEvent,
-      { readLog }: ExplainSources,
+      { readLog }: EventExplanationSources,
     ): Promise<ActivityEvent[]> => {
-      const rank = rankIn((await readLog(node.id)) ?? [], wonEvent.at);
+      const rank = replicaRankIn((await readLog(node.id)) ?? [], wonEvent.at);
       if (rank === undefined) return [wonEvent];
-      const what = storedEventText('electedAtRank', node.name, votes, voters, rank);
-      const rankExplanation = rank === 0 ? storedEventText('firstRank') : storedEventText('laterRank', rank);
+      const what = activityEventText('electedAtRank', node.name, votes, voters, rank);
+      const rankExplanation =
+        rank === 0 ? activityEventText('firstRank') : activityEventText('laterRank', rank);
       return [{ ...wonEvent, what, details: [...details, rankExplanation] }];
     };
-    const what = storedEventText('elected', node.name, votes, voters);
-    const logged = { node: node.id, line: /^Failover election won/, since: after };
-    return [{ ...event, state: 'won', severity: 'info', what, details, logMatcher: logged, explain }];
+    const what = activityEventText('elected', node.name, votes, voters);
+    const logMatcher = { node: node.id, line: /^Failover election won/, since: after };
+    return [{ ...event, state: 'won', severity: 'info', what, details, logMatcher, explain }];
   }
-  if (votes >= needed || masterOf(node, snapshot)?.id !== oldMaster) return [];
-  const explain = async (lostEvent: ActivityEvent, witness: ExplainSources): Promise<ActivityEvent[]> => [
+  if (votes >= neededVotes || masterOf(node, snapshot)?.id !== oldMaster) return [];
+  const explain = async (
+    lostEvent: ActivityEvent,
+    sources: EventExplanationSources,
+  ): Promise<ActivityEvent[]> => [
     {
       ...lostEvent,
-      details: [...details, ...(await explainLostElection(change, election, view.myId, witness))],
+      details: [...details, ...(await explainLostElection(change, election, view.myId, sources))],
     },
   ];
-  const what = storedEventText('tooFewVotes', node.name, votes, voters);
+  const what = activityEventText('tooFewVotes', node.name, votes, voters);
   const logged = { node: node.id, line: /^Starting a failover election/, since: after };
   return [{ ...event, state: `${votes}`, severity: 'error', what, logMatcher: logged, explain }];
 }
 
-export function vacancyOf(
+export function detectMasterVacancy(
   { node, snapshot, before, at }: NodeObservation,
-  { following, failing }: Pick<NodeState, 'following' | 'failing'>,
+  { lastLinkedMasterId, failingPeers }: Pick<TrackedNodeState, 'lastLinkedMasterId' | 'failingPeers'>,
 ): MasterVacancy | undefined {
-  const oldMasterId = masterOf(node, snapshot)?.id ?? following;
-  if (oldMasterId === undefined || failing.get(oldMasterId)?.flag !== 'fail') return undefined;
+  const oldMasterId = masterOf(node, snapshot)?.id ?? lastLinkedMasterId;
+  if (oldMasterId === undefined || failingPeers.get(oldMasterId)?.flag !== 'fail') return undefined;
   return before.vacancy?.oldMaster === oldMasterId
     ? before.vacancy
     : { oldMaster: oldMasterId, after: before.at || at };
@@ -101,24 +111,32 @@ const TOO_STALE_MESSAGE = /^Currently unable to failover: (Disconnected from .*)
  * Why a replica starts no election, if its log says so. Some servers log that only after cluster-node-timeout, so the
  * log is read whenever the wait has doubled.
  */
-export function vacancyEvents({ node, before, current: { vacancy }, at }: NodeStateChange): ActivityEvent[] {
+export function masterVacancyEvents({
+  node,
+  before,
+  current: { vacancy },
+  at,
+}: NodeStateChange): ActivityEvent[] {
   if (!vacancy || vacancy.isExplained) return [];
-  const doublings = (until: number): number =>
+  const waitDoublingsUntil = (until: number): number =>
     Math.floor(Math.log2((until - vacancy.after) / POLL_ROUND_TOLERANCE_MS));
-  if (doublings(at) < 0 || doublings(at) === doublings(before.at)) return [];
-  const explain = async (event: ActivityEvent, { readLog }: ExplainSources): Promise<ActivityEvent[]> => {
+  if (waitDoublingsUntil(at) < 0 || waitDoublingsUntil(at) === waitDoublingsUntil(before.at)) return [];
+  const explain = async (
+    event: ActivityEvent,
+    { readLog }: EventExplanationSources,
+  ): Promise<ActivityEvent[]> => {
     const line = (await readLog(node.id))?.find(
       ({ at: time = 0, message }) => time >= vacancy.after && TOO_STALE_MESSAGE.test(message),
     );
     if (!line?.at || vacancy.isExplained) return [];
     vacancy.isExplained = true;
-    const details = [storedEventText('logSays', line.message.replace(TOO_STALE_MESSAGE, '$1'))];
-    return [{ ...event, at: line.at, isExact: true, details }];
+    const details = [activityEventText('logSays', line.message.replace(TOO_STALE_MESSAGE, '$1'))];
+    return [{ ...event, at: line.at, isTimeExact: true, details }];
   };
-  const what = storedEventText('noCandidacy', node.name, nodeNameFromId(vacancy.oldMaster));
-  const about = `votes ${node.id}`;
+  const what = activityEventText('noCandidacy', node.name, nodeNameFromId(vacancy.oldMaster));
+  const subject = `votes ${node.id}`;
   return [
-    { at, kind: 'cluster', severity: 'error', what, nodes: [node.id], about, state: 'barred', explain },
+    { at, kind: 'cluster', severity: 'error', what, nodes: [node.id], subject, state: 'barred', explain },
   ];
 }
 
@@ -129,7 +147,7 @@ export function vacancyEvents({ node, before, current: { vacancy }, at }: NodeSt
 const RANK_MESSAGE =
   /^(?:Start of election delayed|Election delay adjusted|Replica rank updated)[^#]*#(\d+)|^(?:Manual|Forced) failover user request/;
 
-function rankIn(log: readonly ServerLogEntry[], wonAt: number): number | undefined {
+function replicaRankIn(log: readonly ServerLogEntry[], wonAt: number): number | undefined {
   const lines = log.filter(({ at = 0, message }) => at <= wonAt && RANK_MESSAGE.test(message));
   const ranks = lines.map(({ message }) => RANK_MESSAGE.exec(message)?.[1]);
   const isRequested = lines.some(
@@ -147,21 +165,21 @@ async function explainLostElection(
   { node, snapshot, current }: NodeStateChange,
   { oldMaster, after }: PendingElection,
   clusterId: string,
-  { readLog, readSetting }: ExplainSources,
+  { readLog, readSetting }: EventExplanationSources,
 ): Promise<Text[]> {
-  const masters = peersOf(node)
+  const masters = clusterPeersOf(node)
     .flatMap(({ ip, port, slots }) => (slots.length > 0 && findNodeAt(snapshot, ip, port)) || [])
     .filter(({ id }) => id !== oldMaster);
   const reasons = masters.map(async ({ id, name, answer }): Promise<Text[]> => {
-    if (current.failing.has(id) || answer.kind === 'notRunning' || answer.kind === 'unreachable')
-      return [storedEventText('voterAway', name)];
+    if (current.failingPeers.has(id) || answer.kind === 'notRunning' || answer.kind === 'unreachable')
+      return [activityEventText('voterAway', name)];
     const denial = (await readLog(id))?.findLast(
       ({ at = 0, message }) => at >= after && message.startsWith(`Failover auth denied to ${clusterId}`),
     );
-    return denial ? [storedEventText('voteDenied', name, denial.message.replace(/^.*?: /, ''))] : [];
+    return denial ? [activityEventText('voteDenied', name, denial.message.replace(/^.*?: /, ''))] : [];
   });
   const timeoutMs = Number(await readSetting(node.id, 'cluster-node-timeout'));
-  const retry =
-    timeoutMs > 0 ? [storedEventText('asksAgain', formatDuration(4 * Math.max(timeoutMs, 1000)))] : [];
-  return [...(await Promise.all(reasons)).flat(), ...retry];
+  const retryTexts =
+    timeoutMs > 0 ? [activityEventText('asksAgain', formatDuration(4 * Math.max(timeoutMs, 1000)))] : [];
+  return [...(await Promise.all(reasons)).flat(), ...retryTexts];
 }

@@ -1,7 +1,7 @@
-import { nameBeforeSetAside } from '../docker/containers/container-row';
+import { containerNameBeforeSetAside } from '../docker/containers/container-row';
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
-import type { Store } from '../monitor/store';
+import type { TopologyStore } from '../monitor/store';
 
 interface NodeOfTopology {
   readonly topologyId: string;
@@ -9,23 +9,23 @@ interface NodeOfTopology {
 }
 
 /** Finds the nodes that an event of the engine is about. */
-export class ContainerNodes {
+export class EngineEventNodeResolver {
   /** The nodes in the containers that the engine has reported on, by container id, until they are removed. */
   readonly #nodesByContainer = new Map<string, readonly NodeOfTopology[]>();
 
-  constructor(private readonly store: Pick<Store, 'topologies'>) {}
+  constructor(private readonly store: Pick<TopologyStore, 'topologies'>) {}
 
   /** When several containers are removed, the listing after the first event may already lack the others. */
   nodesOf(event: EngineEvent): readonly NodeOfTopology[] {
     const { action, containerId } = event;
-    const listed = this.#findListedNodes(event);
+    const listedNodes = this.#findListedNodes(event);
     if (action !== 'destroy') {
-      if (listed.length > 0) this.#nodesByContainer.set(containerId, listed);
-      return listed;
+      if (listedNodes.length > 0) this.#nodesByContainer.set(containerId, listedNodes);
+      return listedNodes;
     }
-    const remembered = this.#nodesByContainer.get(containerId) ?? [];
+    const rememberedNodes = this.#nodesByContainer.get(containerId) ?? [];
     this.#nodesByContainer.delete(containerId);
-    return listed.length > 0 ? listed : remembered;
+    return listedNodes.length > 0 ? listedNodes : rememberedNodes;
   }
 
   /** The listed nodes that an event concerns. If a container runs several servers, each may belong to a different topology. */
@@ -35,7 +35,8 @@ export class ContainerNodes {
       // A replacement container has the same name as the original. A container that merely uses an image made from a
       // node has only its labels.
       const isReplacedByEventContainer = ({ container }: NodeSnapshot) =>
-        container && containerName === (nameBeforeSetAside(container.name, container.id) ?? container.name);
+        container &&
+        containerName === (containerNameBeforeSetAside(container.name, container.id) ?? container.name);
       const isAffected = (n: NodeSnapshot) =>
         n.container?.id === containerId ||
         (topology.id === id && n.name === name && isReplacedByEventContainer(n));

@@ -2,7 +2,7 @@
 const MIN_QUERY_INTERVAL_MS = 120;
 
 /** Queries a topology soon after an event. Events in quick succession share one query. */
-export class Debouncer {
+export class TopologyQueryDebouncer {
   readonly #timers = new Map<string, NodeJS.Timeout>();
   readonly #lastQueryAt = new Map<string, number>();
 

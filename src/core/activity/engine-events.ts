@@ -1,26 +1,26 @@
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
-import { type EventId, storedEventText } from '../stored/event-texts';
-import type { ActivityEvent, EngineAction, FailoverPart } from './activity-event';
+import { type ActivityEventId, activityEventText } from '../stored/event-texts';
+import type { ActivityEvent, ContainerAction, FailoverEventRole } from './activity-event';
 
 /** The subject (`about`) of events about a node's container. */
 export const containerSubjectOf = (nodeId: string) => `container ${nodeId}`;
 
 interface EngineActionMeaning extends Pick<ActivityEvent, 'state' | 'severity' | 'replacesStates'> {
-  readonly happening: EngineAction;
-  readonly words: EventId;
+  readonly groupingAction: ContainerAction;
+  readonly words: ActivityEventId;
   readonly role?: 'cause' | 'recovery';
 }
 
 /** By the engine's name for an action. */
 const MEANINGS_BY_ACTION: Readonly<Record<string, EngineActionMeaning>> = {
-  create: { state: 'created', happening: 'making', words: 'containerCreated', severity: 'info' },
-  start: { state: 'started', happening: 'start', words: 'started', severity: 'good', role: 'recovery' },
+  create: { state: 'created', groupingAction: 'making', words: 'containerCreated', severity: 'info' },
+  start: { state: 'started', groupingAction: 'start', words: 'started', severity: 'good', role: 'recovery' },
   // This can be any signal. If it ended the server, `die` and `stop` follow.
-  kill: { state: 'signalled', happening: 'end', words: 'signaled', severity: 'info' },
+  kill: { state: 'signalled', groupingAction: 'end', words: 'signaled', severity: 'info' },
   die: {
     state: 'died',
-    happening: 'end',
+    groupingAction: 'end',
     words: 'exited',
     severity: 'error',
     role: 'cause',
@@ -28,26 +28,32 @@ const MEANINGS_BY_ACTION: Readonly<Record<string, EngineActionMeaning>> = {
   },
   stop: {
     state: 'stopped',
-    happening: 'end',
+    groupingAction: 'end',
     words: 'stopped',
     severity: 'warning',
     role: 'cause',
     replacesStates: ['signalled', 'died'],
   },
-  oom: { state: 'oom', happening: 'end', words: 'outOfMemory', severity: 'error', role: 'cause' },
-  pause: { state: 'paused', happening: 'pause', words: 'paused', severity: 'warning', role: 'cause' },
-  unpause: { state: 'unpaused', happening: 'unpause', words: 'unpaused', severity: 'good', role: 'recovery' },
-  destroy: { state: 'destroyed', happening: 'removal', words: 'containerRemoved', severity: 'info' },
+  oom: { state: 'oom', groupingAction: 'end', words: 'outOfMemory', severity: 'error', role: 'cause' },
+  pause: { state: 'paused', groupingAction: 'pause', words: 'paused', severity: 'warning', role: 'cause' },
+  unpause: {
+    state: 'unpaused',
+    groupingAction: 'unpause',
+    words: 'unpaused',
+    severity: 'good',
+    role: 'recovery',
+  },
+  destroy: { state: 'destroyed', groupingAction: 'removal', words: 'containerRemoved', severity: 'info' },
   'network disconnect': {
     state: 'cut',
-    happening: 'cut',
+    groupingAction: 'cut',
     words: 'disconnected',
     severity: 'warning',
     role: 'cause',
   },
   'network connect': {
     state: 'connected',
-    happening: 'connection',
+    groupingAction: 'connection',
     words: 'reconnected',
     severity: 'good',
     role: 'recovery',
@@ -64,7 +70,10 @@ export function engineActivityEvent(
   previousState: string | undefined,
 ): ActivityEvent | undefined {
   // Containers are also disconnected whenever they stop, and connected whenever they start.
-  if (action === 'network disconnect' && (isEndedState(previousState) || previousState === 'signalled'))
+  if (
+    action === 'network disconnect' &&
+    (isContainerEndedState(previousState) || previousState === 'signalled')
+  )
     return undefined;
   if (action === 'network connect' && previousState !== 'cut') return undefined;
   const meaning = MEANINGS_BY_ACTION[action];
@@ -72,17 +81,17 @@ export function engineActivityEvent(
   const { role, words, ...rest } =
     action === 'die' ? { ...meaning, ...exitMeaningAfter(previousState, exitCode) } : meaning;
   const what =
-    action === 'die' ? storedEventText(words, node.name, exitCode) : storedEventText(words, node.name);
-  const part: FailoverPart | undefined =
+    action === 'die' ? activityEventText(words, node.name, exitCode) : activityEventText(words, node.name);
+  const failoverRole: FailoverEventRole | undefined =
     role && node.shard !== undefined ? { role, shard: node.shard, node: node.id } : undefined;
   const baseEvent = {
     at,
     kind: 'engine',
     what,
     nodes: [node.id],
-    about: containerSubjectOf(node.id),
+    subject: containerSubjectOf(node.id),
   } as const;
-  return { ...baseEvent, ...rest, ...(part && { part }) };
+  return { ...baseEvent, ...rest, ...(failoverRole && { failoverRole }) };
 }
 
 function exitMeaningAfter(previousState: string | undefined, exitCode: number): Partial<EngineActionMeaning> {
@@ -92,5 +101,5 @@ function exitMeaningAfter(previousState: string | undefined, exitCode: number): 
 }
 
 /** Whether the last known state of a container is that it ended. */
-export const isEndedState = (state: string | undefined): boolean =>
+export const isContainerEndedState = (state: string | undefined): boolean =>
   state !== undefined && ['died', 'stopped', 'oom', 'destroyed'].includes(state);

@@ -12,10 +12,10 @@ export class EventHistory {
 
   add(event: ActivityEvent): void {
     const events = this.#events;
-    const previous = events.findLast(({ about }) => about === event.about);
+    const previous = events.findLast(({ subject }) => subject === event.subject);
     const isReplaced = previous && event.replacesStates?.includes(previous.state);
     if (isReplaced) events.splice(events.indexOf(previous), 1);
-    const at = isReplaced && previous.part ? previous.at : event.at;
+    const at = isReplaced && previous.failoverRole ? previous.at : event.at;
     events.splice(events.findLastIndex((other) => other.at <= at) + 1, 0, { ...event, at });
     if (events.length > MAX_EVENTS) events.shift();
   }
@@ -26,10 +26,10 @@ export class EventHistory {
   }
 
   /** Whether two events say the same, and their subject was in no other state in between. */
-  isRepeat({ about, state, at }: ActivityEvent, other: ActivityEvent): boolean {
-    if (about !== other.about || state !== other.state) return false;
+  isRepeat({ subject, state, at }: ActivityEvent, other: ActivityEvent): boolean {
+    if (subject !== other.subject || state !== other.state) return false;
     const isBetween = (one: ActivityEvent): boolean => (one.at - at) * (one.at - other.at) < 0;
-    return !this.#events.some((one) => one.about === about && one.state !== state && isBetween(one));
+    return !this.#events.some((one) => one.subject === subject && one.state !== state && isBetween(one));
   }
 
   /**
@@ -37,17 +37,19 @@ export class EventHistory {
    * and those of the failover's own steps that arrived before it began.
    */
   eventsLeadingTo(shard: number, oldMaster: string | undefined, at: number): ActivityEvent[] {
-    const events = this.#events.filter(({ part }) => part?.shard === shard);
-    const isAboutOldMaster = ({ part }: ActivityEvent): boolean =>
-      part !== undefined && 'node' in part && (oldMaster === undefined || part.node === oldMaster);
+    const events = this.#events.filter(({ failoverRole }) => failoverRole?.shard === shard);
+    const isAboutOldMaster = ({ failoverRole }: ActivityEvent): boolean =>
+      failoverRole !== undefined &&
+      'node' in failoverRole &&
+      (oldMaster === undefined || failoverRole.node === oldMaster);
     const isRecovery = (event: ActivityEvent): boolean =>
       isAboutOldMaster(event) &&
-      (event.part?.role === 'recovery' || event.part?.role === 'promotion') &&
+      (event.failoverRole?.role === 'recovery' || event.failoverRole?.role === 'promotion') &&
       event.at < at;
     const isEarlyStep = (event: ActivityEvent): boolean =>
-      event.part?.role === 'follows'
+      event.failoverRole?.role === 'follows'
         ? event.state === 'lost' || (oldMaster !== undefined && isAboutOldMaster(event))
-        : event.part?.role === 'step' && event.kind === 'sentinel';
+        : event.failoverRole?.role === 'step' && event.kind === 'sentinel';
     return events
       .slice(events.findLastIndex(isRecovery) + 1)
       .filter(

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
 import { getOrCreate } from '../model/util/collections';
-import type { ActivityEvent, ExplainSources } from './activity-event';
+import type { ActivityEvent, EventExplanationSources } from './activity-event';
 
 /** The pauses before a log is read again: an engine stores a line a moment after the server has written it. */
 const RETRY_DELAYS_MS = [100, 400] as const;
@@ -19,11 +19,11 @@ export class EventTimestamper {
   /** When each sentinel logged the last of its messages, which arrive in the order of its log. */
   readonly #lastSentinelLogTime = new Map<string, number>();
 
-  /** @param onDated gets events in the order in which they happened */
+  /** @param onTimestamped gets events in the order in which they happened */
   constructor(
     private readonly readLog: ReadLog,
-    private readonly onDated: (topologyId: string, events: readonly ActivityEvent[]) => void,
-    private readonly serverAccessOf: (topologyId: string) => Omit<ExplainSources, 'readLog'>,
+    private readonly onTimestamped: (topologyId: string, events: readonly ActivityEvent[]) => void,
+    private readonly serverAccessOf: (topologyId: string) => Omit<EventExplanationSources, 'readLog'>,
   ) {}
 
   add(topologyId: string, events: readonly ActivityEvent[]): void {
@@ -48,16 +48,18 @@ export class EventTimestamper {
         const events = this.#pendingEvents.get(topologyId);
         if (!events) return;
         this.#pendingEvents.delete(topologyId);
-        const witness = { ...this.serverAccessOf(topologyId), readLog: this.#createLogReader() };
+        const sources = { ...this.serverAccessOf(topologyId), readLog: this.#createLogReader() };
         const byNode = Map.groupBy(events, ({ logMatcher }) => logMatcher?.node);
-        const dated = await Promise.all(
-          [...byNode].map(([id, nodeEvents]) => this.#applyLogTimes(id, nodeEvents, witness)),
+        const timestampedEvents = await Promise.all(
+          [...byNode].map(([id, nodeEvents]) => this.#applyLogTimes(id, nodeEvents, sources)),
         );
-        const explained = await Promise.all(
-          dated.flat().map(async ({ explain, ...event }) => (explain ? explain(event, witness) : event)),
+        const explainedEvents = await Promise.all(
+          timestampedEvents
+            .flat()
+            .map(async ({ explain, ...event }) => (explain ? explain(event, sources) : event)),
         );
-        const inOrder = explained.flat().sort((a, b) => a.at - b.at);
-        this.onDated(topologyId, inOrder);
+        const inOrder = explainedEvents.flat().sort((a, b) => a.at - b.at);
+        this.onTimestamped(topologyId, inOrder);
       }
     } finally {
       this.#workers.delete(topologyId);
@@ -65,7 +67,7 @@ export class EventTimestamper {
   }
 
   /** The events of one batch share what has been read. */
-  #createLogReader(): ExplainSources['readLog'] {
+  #createLogReader(): EventExplanationSources['readLog'] {
     const readsByNode = new Map<string, ReturnType<ReadLog>[]>();
     return async (nodeId, isComplete = () => true) => {
       const reads = getOrCreate(readsByNode, nodeId, () => [this.readLog(nodeId)]);
@@ -81,7 +83,7 @@ export class EventTimestamper {
   async #applyLogTimes(
     nodeId: string | undefined,
     events: readonly ActivityEvent[],
-    { readLog }: ExplainSources,
+    { readLog }: EventExplanationSources,
   ): Promise<readonly ActivityEvent[]> {
     if (nodeId === undefined) return events;
     let lastLogTime = 0;
@@ -91,13 +93,15 @@ export class EventTimestamper {
         const at = findLogTime(event, log, lastLogTime);
         if (at === undefined) return event;
         if (event.kind === 'sentinel') lastLogTime = at - CLOCK_DRIFT_TOLERANCE_MS;
-        return { ...event, at, isExact: true };
+        return { ...event, at, isTimeExact: true };
       });
     };
-    const log = await readLog(nodeId, (lines) => withTimesFrom(lines).every(({ isExact }) => isExact));
-    const dated = withTimesFrom(log ?? []);
+    const log = await readLog(nodeId, (lines) =>
+      withTimesFrom(lines).every(({ isTimeExact }) => isTimeExact),
+    );
+    const timestampedEvents = withTimesFrom(log ?? []);
     if (lastLogTime > 0) this.#lastSentinelLogTime.set(nodeId, lastLogTime);
-    return dated;
+    return timestampedEvents;
   }
 }
 

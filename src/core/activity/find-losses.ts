@@ -3,18 +3,22 @@
 import type { Backup } from '../model/backup';
 import { hasReceivedNoKey, hasRunNoWrite } from '../model/copies/running-copy';
 import { debugOnError } from '../model/failure';
-import { writesInRange } from '../model/losses/background-traffic';
+import { likelihoodOfWritesInRange } from '../model/losses/background-traffic';
 import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
-import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
-import { lossesAfterRestart, type Rollback, rollbacksIn } from '../model/losses/restarted-masters';
-import { findReturnedMasters, undoesRollback } from '../model/losses/returned-masters';
+import {
+  type DiscardedRange,
+  findDiscardedRanges,
+  wasLinkAliveUntilLost,
+} from '../model/losses/discarded-ranges';
+import { lossesAfterRestart, type RestartRollback, rollbacksIn } from '../model/losses/restarted-masters';
+import { findReturnedMasters, isRollbackUndoneBySuccessor } from '../model/losses/returned-masters';
 import { lossesToUnrelatedMasters } from '../model/losses/unrelated-masters';
-import { type Info, parseInfo, startTimeOf } from '../model/parse/info';
+import { type InfoFields, parseInfo, serverStartTimeOf } from '../model/parse/info';
 import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole, sentinelNodes } from '../model/topology';
-import type { LossSource } from './loss-source';
-import { readMatchingLines, readReplicationLogs } from './replication-logs';
+import type { LossSearchSource } from './loss-source';
+import { readMatchingLogLines, readReplicationLogs } from './replication-logs';
 import { lossOfReturnedMaster } from './returned-master-losses';
 
 export interface LossSearchResult {
@@ -36,8 +40,8 @@ const MAX_PROMOTION_DELAY_MS = 15_000;
  * @param backups newest first
  * @param recordedStreams the replication ids of which the activity already says what was lost
  */
-export async function findLosses(
-  source: LossSource,
+export async function findDataLosses(
+  source: LossSearchSource,
   topology: TopologySnapshot,
   backups: readonly Backup[],
   recordedStreams: Promise<ReadonlySet<string>>,
@@ -45,12 +49,14 @@ export async function findLosses(
   const logs = await readReplicationLogs(source, topology);
   const ranges = findDiscardedRanges(topology, logs, backups);
   const requestTimes = ranges.length > 0 ? await readFailoverRequestTimes(source, topology) : [];
-  const toLocalTime = (loggedAt: number): number => Math.min(source.now(), loggedAt + clockOffset(topology));
+  const toLocalTime = (loggedAt: number): number =>
+    Math.min(source.now(), loggedAt + serverClockOffsetMs(topology));
   const losses: DataLoss[] = [];
   const harmlessStreams = new Set<string>();
   for (const range of ranges) {
     const amount =
-      countInBackup(range) ?? (await estimateFromSize(source, topology, range, wasLinkAlive(range, logs)));
+      lossAmountFromBackup(range) ??
+      (await estimateLossFromSize(source, topology, range, wasLinkAliveUntilLost(range, logs)));
     const stream = range.end.replicationId;
     if (!amount || amount.writes.most === 0) {
       harmlessStreams.add(stream);
@@ -81,7 +87,8 @@ export async function findLosses(
   ).filter(({ node }) => !partitionLosses.some((one) => one.node === node));
   const returnedMasters = findReturnedMasters(topology, logs);
   const rollbacks = rollbacksIn(logs).filter(
-    (rollback) => !returnedMasters.some((returned) => undoesRollback(returned, rollback)),
+    (rollback) =>
+      !returnedMasters.some((returnedMaster) => isRollbackUndoneBySuccessor(returnedMaster, rollback)),
   );
   for (const rollback of rollbacks)
     if (
@@ -89,11 +96,12 @@ export async function findLosses(
       (await mayHaveHadWrites(source, topology, rollback))
     )
       losses.push({ ...rollback.loss, at: toLocalTime(rollback.loss.at) });
-  for (const returned of returnedMasters) {
-    const { node, stream } = returned;
-    const isKnown = explainedStreams.includes(stream) || partitionLosses.some((one) => one.node === node);
-    if (isKnown || (await recordedStreams).has(stream)) continue;
-    const loss = await lossOfReturnedMaster(source, topology, returned);
+  for (const returnedMaster of returnedMasters) {
+    const { node, stream } = returnedMaster;
+    const isAlreadyExplained =
+      explainedStreams.includes(stream) || partitionLosses.some((one) => one.node === node);
+    if (isAlreadyExplained || (await recordedStreams).has(stream)) continue;
+    const loss = await lossOfReturnedMaster(source, topology, returnedMaster);
     if (!loss) continue;
     if (isZeroLoss(loss)) harmlessStreams.add(stream);
     losses.push({ ...loss, at: toLocalTime(loss.at) });
@@ -103,30 +111,30 @@ export async function findLosses(
 
 /** False if the replica shows that it had nothing which the restarted master lacks. */
 async function mayHaveHadWrites(
-  source: LossSource,
+  source: LossSearchSource,
   topology: TopologySnapshot,
-  { loss, replica, linkedAt, hadLoadedKeys, bytes }: Rollback,
+  { loss, replica, linkedAt, hadLoadedKeys, bytes }: RestartRollback,
 ): Promise<boolean> {
   const node = topology.nodes.find(({ id }) => id === replica);
   const { info, pingSeconds = DEFAULT_PING_SECONDS } =
     (node && (await readInfoAndPingPeriod(source, node))) ?? {};
-  const sameRunInfo = startTimeOf(info) <= linkedAt + 1000 ? info : undefined;
+  const sameRunInfo = serverStartTimeOf(info) <= linkedAt + 1000 ? info : undefined;
   if (loss.kind === 'restartedEmpty') return hadLoadedKeys || !(sameRunInfo && hasReceivedNoKey(sameRunInfo));
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return false;
   const facts = { seconds: (loss.at - linkedAt) / 1000, wasLinkAlive: true, pingSeconds, info: undefined };
-  return bytes === undefined || writesInRange(topology, { ...facts, bytes }) !== 'none';
+  return bytes === undefined || likelihoodOfWritesInRange(topology, { ...facts, bytes }) !== 'none';
 }
 
 type LossAmount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
 
-function countInBackup({ backup, after }: DiscardedRange): LossAmount | undefined {
+function lossAmountFromBackup({ backup, after }: DiscardedRange): LossAmount | undefined {
   const count = backup?.ownWrites?.after.find(({ offset }) => offset === after)?.count;
   return count === undefined ? undefined : { writes: { least: count, most: count }, listedAfter: after };
 }
 
 /** @returns undefined if the range had no writes */
-async function estimateFromSize(
-  source: LossSource,
+async function estimateLossFromSize(
+  source: LossSearchSource,
   topology: TopologySnapshot,
   range: DiscardedRange,
   wasLinkAlive: boolean,
@@ -135,21 +143,27 @@ async function estimateFromSize(
   const master = topology.nodes.find(({ id }) => id === range.node);
   const { info, pingSeconds = DEFAULT_PING_SECONDS } =
     (master && (await readInfoAndPingPeriod(source, master))) ?? {};
-  const endedAt = range.at ?? (range.backup?.at ?? source.now()) - clockOffset(topology);
+  const endedAt = range.at ?? (range.backup?.at ?? source.now()) - serverClockOffsetMs(topology);
   const beganAt = promotion?.linkLostAt ?? endedAt - ASSUMED_SPLIT_SECONDS * 1000;
   // A server that has restarted since knows nothing of that time.
-  const sameRunInfo = startTimeOf(info) <= Math.min(beganAt + 1000, endedAt) ? info : undefined;
+  const sameRunInfo = serverStartTimeOf(info) <= Math.min(beganAt + 1000, endedAt) ? info : undefined;
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return undefined;
   const bytes = end.offset - after;
   const seconds = Math.max(0, endedAt - beganAt) / 1000;
-  const verdict = writesInRange(topology, { bytes, seconds, wasLinkAlive, pingSeconds, info: sameRunInfo });
+  const verdict = likelihoodOfWritesInRange(topology, {
+    bytes,
+    seconds,
+    wasLinkAlive,
+    pingSeconds,
+    info: sameRunInfo,
+  });
   return verdict === 'none' ? undefined : { writes: { least: verdict === 'certain' ? 1 : 0 }, bytes };
 }
 
 async function readInfoAndPingPeriod(
-  source: LossSource,
+  source: LossSearchSource,
   node: NodeSnapshot,
-): Promise<{ info: Info; pingSeconds: number | undefined } | undefined> {
+): Promise<{ info: InfoFields; pingSeconds: number | undefined } | undefined> {
   if (!observedRole(node)) return undefined;
   const query = async () => {
     const setting = 'repl-ping-replica-period';
@@ -167,7 +181,7 @@ async function readInfoAndPingPeriod(
 }
 
 /** The offset to add to a time in a server's log to get our own, in ms. */
-function clockOffset({ nodes }: TopologySnapshot): number {
+function serverClockOffsetMs({ nodes }: TopologySnapshot): number {
   const offsets = nodes.flatMap(({ answer }) =>
     answer.kind === 'data' && answer.server.time ? answer.at - answer.server.time : [],
   );
@@ -176,9 +190,12 @@ function clockOffset({ nodes }: TopologySnapshot): number {
 }
 
 /** When sentinels were sent SENTINEL FAILOVER, by their clock. */
-async function readFailoverRequestTimes(source: LossSource, topology: TopologySnapshot): Promise<number[]> {
+async function readFailoverRequestTimes(
+  source: LossSearchSource,
+  topology: TopologySnapshot,
+): Promise<number[]> {
   const logs = sentinelNodes(topology).map((node) =>
-    readMatchingLines(source, node, /Executing user requested FAILOVER/),
+    readMatchingLogLines(source, node, /Executing user requested FAILOVER/),
   );
   return (await Promise.all(logs)).flat().flatMap(({ at }) => at ?? []);
 }

@@ -1,11 +1,11 @@
 import type { ActivityEntry, ActivitySeverity, ActivityTopic } from '../model/activity-entry';
 import { formatDuration } from '../model/format';
 import { nameList, type Text, text } from '../model/text';
-import { type EventId, storedEventText } from '../stored/event-texts';
+import { type ActivityEventId, activityEventText } from '../stored/event-texts';
 import {
   type ActivityEvent,
-  type EngineAction,
-  eventText,
+  type ContainerAction,
+  describeReportedEvent,
   isOutageEvent,
   mergeRepeatedEvent,
   nodeNameFromId,
@@ -45,7 +45,7 @@ export interface TrackedFailover {
 }
 
 /** Whether a failover still accepts events. @param at ms since 1970 */
-export function acceptsEvents(failover: TrackedFailover, at: number): boolean {
+export function failoverAcceptsEvents(failover: TrackedFailover, at: number): boolean {
   const lastReportedAt = Math.max(...failover.steps.map((s) => s.lastReportedAt));
   return (
     at < (failover.nextOutageAt ?? Number.POSITIVE_INFINITY) &&
@@ -62,9 +62,9 @@ export function belongsToFailover(
   event: ActivityEvent,
   history: EventHistory,
 ): boolean {
-  const { part, at } = event;
-  if (part && isRepeated(failover, event, history)) return true;
-  switch (part?.role) {
+  const { failoverRole, at } = event;
+  if (failoverRole && isRepeated(failover, event, history)) return true;
+  switch (failoverRole?.role) {
     case undefined:
       return false;
     case 'cause':
@@ -72,31 +72,33 @@ export function belongsToFailover(
     case 'recovery':
       // Nodes are polled one after another, so the promotion may be seen before all nodes have reported its cause.
       return (
-        part.node === failover.oldMaster &&
+        failoverRole.node === failover.oldMaster &&
         (!failover.promoted ||
-          at - failover.promoted.at < (part.role === 'suspicion' ? POLL_ROUND_TOLERANCE_MS : 0))
+          at - failover.promoted.at < (failoverRole.role === 'suspicion' ? POLL_ROUND_TOLERANCE_MS : 0))
       );
     case 'begin': {
-      if (part.isPlanned) return false;
+      if (failoverRole.isPlanned) return false;
       const isSameMaster =
-        failover.oldMaster === undefined || part.old === undefined || part.old === failover.oldMaster;
+        failover.oldMaster === undefined ||
+        failoverRole.old === undefined ||
+        failoverRole.old === failover.oldMaster;
       if (!failover.promoted) return isSameMaster;
       // Each sentinel has its own connection, so a rival's request may be read after the leader's promotion.
-      const isLate =
-        part.old !== undefined &&
-        part.old !== failover.promoted.node &&
+      const isLateRivalRequest =
+        failoverRole.old !== undefined &&
+        failoverRole.old !== failover.promoted.node &&
         at - failover.promoted.at <= POLL_ROUND_TOLERANCE_MS;
-      return isSameMaster && isLate;
+      return isSameMaster && isLateRivalRequest;
     }
     case 'promotion':
-      return failover.promoted === undefined || failover.promoted.node === part.node;
+      return failover.promoted === undefined || failover.promoted.node === failoverRole.node;
     case 'follows':
       // A promotion disconnects the node's own replicas. In a planned failover, the old master is one by then.
       if (event.state === 'again' && failover.promoted)
         return (
           Math.abs(at - failover.promoted.at) <= POLL_ROUND_TOLERANCE_MS ||
           failover.steps.some(
-            ({ event: stepEvent }) => stepEvent.about === event.about && stepEvent.state === 'lost',
+            ({ event: stepEvent }) => stepEvent.subject === event.subject && stepEvent.state === 'lost',
           )
         );
       if (event.state === 'lost' && failover.promoted && at - failover.promoted.at > POLL_ROUND_TOLERANCE_MS)
@@ -104,8 +106,8 @@ export function belongsToFailover(
       // The return of a crashed master is a separate event. If the old master handed over, however, its becoming a
       // replica is the end of this failover.
       return (
-        part.node !== failover.promoted?.node &&
-        (part.node !== failover.oldMaster || !isCausedByFailure(failover))
+        failoverRole.node !== failover.promoted?.node &&
+        (failoverRole.node !== failover.oldMaster || !isCausedByFailure(failover))
       );
     case 'result':
       return failover.result === undefined;
@@ -147,44 +149,45 @@ export const isSameReport = (
     Math.abs(event.at - stepEvent.at) <= POLL_ROUND_TOLERANCE_MS);
 
 /** Whether an event begins another outage: the new master fails, or the old one does again after it was kept. */
-export function isNextOutage(failover: TrackedFailover, { part, at }: ActivityEvent): boolean {
-  if (part?.role !== 'cause' || failover.nextOutageAt !== undefined) return false;
-  if (failover.promoted) return part.node === failover.promoted.node && at > failover.promoted.at;
+export function isNextOutage(failover: TrackedFailover, { failoverRole, at }: ActivityEvent): boolean {
+  if (failoverRole?.role !== 'cause' || failover.nextOutageAt !== undefined) return false;
+  if (failover.promoted) return failoverRole.node === failover.promoted.node && at > failover.promoted.at;
   return (
-    part.node === failover.oldMaster &&
-    (failover.aborted || failover.steps.some(({ event: stepEvent }) => stepEvent.part?.role === 'recovery'))
+    failoverRole.node === failover.oldMaster &&
+    (failover.aborted ||
+      failover.steps.some(({ event: stepEvent }) => stepEvent.failoverRole?.role === 'recovery'))
   );
 }
 
-export function withStep(
+export function withFailoverStep(
   failover: TrackedFailover,
   event: ActivityEvent,
   history: EventHistory,
 ): TrackedFailover {
   // Shown as the headline, not as a step.
-  if (event.part?.role === 'result') return { ...failover, result: event };
+  if (event.failoverRole?.role === 'result') return { ...failover, result: event };
   const sameIndex = failover.steps.findIndex((step) => isSameReport(step, event, history));
   const steps = [...failover.steps];
   const existingStep = steps[sameIndex];
   if (existingStep) steps[sameIndex] = mergeRepeatedEvent(existingStep, event);
   else if (steps.length < MAX_STEPS) steps.push(toReportedEvent(`${failover.id}.${steps.length}`, event));
-  const { part } = event;
+  const { failoverRole } = event;
   const oldMaster =
-    part?.role === 'begin' || part?.role === 'promotion'
-      ? (failover.oldMaster ?? part.old)
+    failoverRole?.role === 'begin' || failoverRole?.role === 'promotion'
+      ? (failover.oldMaster ?? failoverRole.old)
       : failover.oldMaster;
   // Sentinels learn of a promotion only with their next INFO, so the node's own report may be earlier.
   const isEarliestPromotion =
-    part?.role === 'promotion' && event.at < (failover.promoted?.at ?? Number.POSITIVE_INFINITY);
-  const promoted = isEarliestPromotion ? { node: part.node, at: event.at } : failover.promoted;
-  const ended = failover.ended || part?.role === 'end';
-  const aborted = failover.aborted || part?.role === 'abort';
+    failoverRole?.role === 'promotion' && event.at < (failover.promoted?.at ?? Number.POSITIVE_INFINITY);
+  const promoted = isEarliestPromotion ? { node: failoverRole.node, at: event.at } : failover.promoted;
+  const ended = failover.ended || failoverRole?.role === 'end';
+  const aborted = failover.aborted || failoverRole?.role === 'abort';
   return { ...failover, steps, oldMaster, promoted, ended, aborted };
 }
 
 /** Whether an event is the beginning of a planned failover. */
-export const isFailoverRequest = ({ part }: ActivityEvent): boolean =>
-  part?.role === 'begin' && part.isPlanned === true;
+export const isFailoverRequest = ({ failoverRole }: ActivityEvent): boolean =>
+  failoverRole?.role === 'begin' && failoverRole.isPlanned === true;
 
 const isPlanned = (failover: TrackedFailover): boolean =>
   failover.steps.some(({ event: stepEvent }) => isFailoverRequest(stepEvent));
@@ -194,7 +197,7 @@ const SWITCHOVER_STATES: readonly string[] = ['master', 'replica', 'new', 'moved
 
 /** Whether a step repeats what our operation has reported. @param laterSteps the steps after it */
 function isRedundantStep(
-  { event: { kind, about, state, part } }: ReportedEvent,
+  { event: { kind, subject, state, failoverRole } }: ReportedEvent,
   laterSteps: EventGroup,
   failover: TrackedFailover,
 ): boolean {
@@ -202,8 +205,10 @@ function isRedundantStep(
   if (failover.aborted) return false;
   if (!isPlanned(failover)) return failover.result !== undefined && state === 'master';
   if (state === 'lost')
-    return laterSteps.some(({ event: stepEvent }) => stepEvent.about === about && stepEvent.state === 'new');
-  return SWITCHOVER_STATES.includes(state) || (kind === 'sentinel' && part?.role === 'step');
+    return laterSteps.some(
+      ({ event: stepEvent }) => stepEvent.subject === subject && stepEvent.state === 'new',
+    );
+  return SWITCHOVER_STATES.includes(state) || (kind === 'sentinel' && failoverRole?.role === 'step');
 }
 
 const isCausedByFailure = (failover: TrackedFailover): boolean =>
@@ -215,12 +220,12 @@ const isCausedByFailure = (failover: TrackedFailover): boolean =>
  */
 function withPlausibleTime(step: ReportedEvent, { promoted, steps }: TrackedFailover): ReportedEvent {
   const { event: stepEvent } = step;
-  if (stepEvent.isExact || !promoted) return step;
+  if (stepEvent.isTimeExact || !promoted) return step;
   const movedTo = (time: number): ReportedEvent => ({ ...step, event: { ...stepEvent, at: time } });
-  if (stepEvent.about === 'told') return movedTo(Math.max(stepEvent.at, promoted.at + 1));
-  if (stepEvent.part?.role !== 'suspicion' || stepEvent.kind === 'sentinel') return step;
+  if (stepEvent.subject === 'told') return movedTo(Math.max(stepEvent.at, promoted.at + 1));
+  if (stepEvent.failoverRole?.role !== 'suspicion' || stepEvent.kind === 'sentinel') return step;
   const agreementStep = steps.find(
-    (other) => other !== step && other.event.isExact && /^agreed /.test(other.event.about),
+    (other) => other !== step && other.event.isTimeExact && /^agreed /.test(other.event.subject),
   );
   return movedTo(Math.min(stepEvent.at, (agreementStep?.event ?? promoted).at - 1));
 }
@@ -229,7 +234,7 @@ const entryContentOf = (
   event: ReportedEvent,
 ): Pick<ActivityEntry, 'severity' | 'what' | 'details' | 'nodes'> => {
   const { severity, details, nodes } = event.event;
-  return { severity, what: eventText(event), ...(details?.length && { details }), nodes };
+  return { severity, what: describeReportedEvent(event), ...(details?.length && { details }), nodes };
 };
 
 const toActivitySteps = (startAt: number, steps: EventGroup): ActivityEntry['steps'] =>
@@ -241,19 +246,21 @@ const toActivitySteps = (startAt: number, steps: EventGroup): ActivityEntry['ste
   }));
 
 /** The failover as one entry with its steps, whose times are relative to the first one. */
-export function failoverEntry(failover: TrackedFailover): ActivityEntry {
-  const sorted = failover.steps
+export function failoverToActivityEntry(failover: TrackedFailover): ActivityEntry {
+  const sortedSteps = failover.steps
     .map((s) => withPlausibleTime(s, failover))
     .sort((a, b) => a.event.at - b.event.at);
-  const visibleSteps = sorted.filter((step, i) => !isRedundantStep(step, sorted.slice(i + 1), failover));
-  const at = sorted[0]?.event.at ?? 0;
-  const nodes = [failover.oldMaster, failover.promoted?.node, ...sorted.flatMap((s) => s.event.nodes)];
+  const visibleSteps = sortedSteps.filter(
+    (step, i) => !isRedundantStep(step, sortedSteps.slice(i + 1), failover),
+  );
+  const at = sortedSteps[0]?.event.at ?? 0;
+  const nodes = [failover.oldMaster, failover.promoted?.node, ...sortedSteps.flatMap((s) => s.event.nodes)];
   return {
     id: failover.id,
     at,
-    resultAt: Math.round((failover.result ?? failover.promoted ?? sorted.at(-1)?.event)?.at ?? at),
+    resultAt: Math.round((failover.result ?? failover.promoted ?? sortedSteps.at(-1)?.event)?.at ?? at),
     kind: 'failover',
-    ...failoverHeadline(failover, sorted),
+    ...failoverHeadline(failover, sortedSteps),
     ...(failover.oldMaster &&
       failover.promoted &&
       isCausedByFailure(failover) && { takeover: { from: failover.oldMaster, to: failover.promoted.node } }),
@@ -264,51 +271,53 @@ export function failoverEntry(failover: TrackedFailover): ActivityEntry {
 
 /** A replica became a master beside its old one, as with REPLICAOF NO ONE, and took over neither its role nor its slots. */
 const isDetachment = ({ steps, oldMaster }: TrackedFailover): boolean =>
-  steps.every(({ event: { part } }) =>
-    part?.role === 'promotion' ? part.oldIsMaster : part?.role === 'follows' && part.node !== oldMaster,
+  steps.every(({ event: { failoverRole } }) =>
+    failoverRole?.role === 'promotion'
+      ? failoverRole.isOldMasterStillMaster
+      : failoverRole?.role === 'follows' && failoverRole.node !== oldMaster,
   );
 
-function suspicionName({ kind, about }: ActivityEvent): string {
-  if (about === 'cluster') return 'CLUSTERDOWN';
-  if (about.startsWith('agreed ')) return kind === 'sentinel' ? 'ODOWN' : 'FAIL';
+function suspicionName({ kind, subject }: ActivityEvent): string {
+  if (subject === 'cluster') return 'CLUSTERDOWN';
+  if (subject.startsWith('agreed ')) return kind === 'sentinel' ? 'ODOWN' : 'FAIL';
   return kind === 'sentinel' ? 'SDOWN' : 'PFAIL';
 }
 
 function failoverHeadline(
   failover: TrackedFailover,
-  sorted: EventGroup,
+  sortedSteps: EventGroup,
 ): { what: Text; severity: ActivitySeverity } {
   if (failover.result) return { what: failover.result.what, severity: failover.result.severity };
   const oldName = failover.oldMaster === undefined ? undefined : nodeNameFromId(failover.oldMaster);
   if (failover.promoted) {
     const newName = nodeNameFromId(failover.promoted.node);
-    const firstStep = sorted.find(
-      ({ event: stepEvent }) => isOutageEvent(stepEvent) || stepEvent.part?.role === 'begin',
+    const firstStep = sortedSteps.find(
+      ({ event: stepEvent }) => isOutageEvent(stepEvent) || stepEvent.failoverRole?.role === 'begin',
     );
     const duration = formatDuration(failover.promoted.at - (firstStep?.event ?? failover.promoted).at);
-    if (oldName === undefined) return { what: storedEventText('becameMaster', newName), severity: 'info' };
+    if (oldName === undefined) return { what: activityEventText('becameMaster', newName), severity: 'info' };
     // The outage began an unknown time before the servers suspected it.
     const suspicion =
-      firstStep?.event.part?.role === 'suspicion' ? suspicionName(firstStep.event) : undefined;
+      firstStep?.event.failoverRole?.role === 'suspicion' ? suspicionName(firstStep.event) : undefined;
     if (isCausedByFailure(failover) && suspicion)
       return {
-        what: storedEventText('newMasterSince', oldName, newName, duration, suspicion),
+        what: activityEventText('newMasterSince', oldName, newName, duration, suspicion),
         severity: 'warning',
       };
     if (isCausedByFailure(failover))
-      return { what: storedEventText('newMasterAfter', oldName, newName, duration), severity: 'warning' };
+      return { what: activityEventText('newMasterAfter', oldName, newName, duration), severity: 'warning' };
     if (isDetachment(failover))
-      return { what: storedEventText('detached', newName, oldName), severity: 'warning' };
+      return { what: activityEventText('detached', newName, oldName), severity: 'warning' };
     // If its beginning was not seen, all we know is that it happened between two rounds.
-    const sawBeginning = failover.steps.some(({ event }) => event.part?.role === 'begin');
-    return sawBeginning
-      ? { what: storedEventText('failedOverWithin', oldName, newName, duration), severity: 'info' }
-      : { what: storedEventText('failedOver', oldName, newName), severity: 'info' };
+    const hasBeginEvent = failover.steps.some(({ event }) => event.failoverRole?.role === 'begin');
+    return hasBeginEvent
+      ? { what: activityEventText('failedOverWithin', oldName, newName, duration), severity: 'info' }
+      : { what: activityEventText('failedOver', oldName, newName), severity: 'info' };
   }
-  const masterName = oldName ?? storedEventText('theMaster');
+  const masterName = oldName ?? activityEventText('theMaster');
   return failover.aborted
-    ? { what: storedEventText('failoverAborted', masterName), severity: 'error' }
-    : { what: storedEventText('failoverPending', masterName), severity: 'warning' };
+    ? { what: activityEventText('failoverAborted', masterName), severity: 'error' }
+    : { what: activityEventText('failoverPending', masterName), severity: 'warning' };
 }
 
 /** Equal events on several nodes within this time are shown as one, because the engine processes nodes one by one. */
@@ -332,41 +341,49 @@ export const IN_PROGRESS_STATE = 'in progress';
 export type EventGroup = readonly ReportedEvent[];
 
 /** Whether an event is another step of an operation, or the same event on another node. */
-export function belongsToGroup(group: EventGroup, event: ActivityEvent): boolean {
+export function belongsToEventGroup(group: EventGroup, event: ActivityEvent): boolean {
   const [first] = group;
-  const { happening } = event;
+  const { groupingAction } = event;
   if (!first) return false;
   if (first.event.stepActions?.includes('silence')) return isCausedByMachine(first.event, event);
   if (first.event.topic === 'slots') return isPartOfMigration(first, event);
-  if (!happening) return false;
+  if (!groupingAction) return false;
   if (isOperationGroup(group)) {
     const { nodes, stepActions = [], state } = first.event;
-    const isSettling = happening === 'settling';
+    const isSettling = groupingAction === 'settling';
     const isStep = isSettling
       ? stepActions.includes('start')
-      : stepActions.includes(happening) && event.nodes.every((id) => nodes.includes(id));
+      : stepActions.includes(groupingAction) && event.nodes.every((id) => nodes.includes(id));
     const gapMs = event.at - first.lastReportedAt;
     return (
       isStep &&
       (state === IN_PROGRESS_STATE || gapMs <= (isSettling ? SETTLING_GRACE_MS : ENGINE_EVENT_GRACE_MS))
     );
   }
-  if (group.some((t) => t.event.about === event.about)) return false;
-  const pause = event.at - Math.max(...group.map((t) => t.lastReportedAt));
-  if (isPeerOpinion(event))
+  if (group.some((t) => t.event.subject === event.subject)) return false;
+  const sinceLastReportMs = event.at - Math.max(...group.map((t) => t.lastReportedAt));
+  if (isPeerSuspicionEvent(event))
     return (
-      pause <= SUSPICION_TOLERANCE_MS &&
+      sinceLastReportMs <= SUSPICION_TOLERANCE_MS &&
       group.every(
         ({ event: stepEvent, reporters }) =>
-          isPeerOpinion(stepEvent) && stepEvent.state === event.state && reporters.includes(event.reportedBy),
+          isPeerSuspicionEvent(stepEvent) &&
+          stepEvent.state === event.state &&
+          reporters.includes(event.reportedBy),
       )
     );
-  return happening !== 'settling' && first.event.happening === happening && pause <= SAME_EVENT_TOLERANCE_MS;
+  return (
+    groupingAction !== 'settling' &&
+    first.event.groupingAction === groupingAction &&
+    sinceLastReportMs <= SAME_EVENT_TOLERANCE_MS
+  );
 }
 
 /** Whether one node of a cluster suspects another, or no longer does. A node that is cut off says so of every peer. */
-const isPeerOpinion = (event: ActivityEvent): event is ActivityEvent & { readonly reportedBy: string } =>
-  event.kind === 'cluster' && event.reportedBy !== undefined && event.about.startsWith('seen ');
+const isPeerSuspicionEvent = (
+  event: ActivityEvent,
+): event is ActivityEvent & { readonly reportedBy: string } =>
+  event.kind === 'cluster' && event.reportedBy !== undefined && event.subject.startsWith('seen ');
 
 /** Whether an event is about slots that a migration moved, or says that the user's programs came through it well. */
 function isPartOfMigration(
@@ -394,11 +411,11 @@ export const isOperationGroup = (group: EventGroup): boolean => group[0]?.event.
  * Combines several events into one entry with steps, whose times are relative to the first one. A single event becomes
  * an entry without steps.
  */
-export function groupEntry(id: string, group: EventGroup): ActivityEntry {
-  const sorted = [...group].sort((a, b) => a.event.at - b.event.at);
-  const at = Math.round(sorted[0]?.event.at ?? 0);
+export function eventGroupToActivityEntry(id: string, group: EventGroup): ActivityEntry {
+  const sortedSteps = [...group].sort((a, b) => a.event.at - b.event.at);
+  const at = Math.round(sortedSteps[0]?.event.at ?? 0);
   const leadEvent = isOperationGroup(group) ? group[0] : undefined;
-  const steps = sorted.filter((t) => t !== leadEvent);
+  const steps = sortedSteps.filter((t) => t !== leadEvent);
   const [firstStep, ...otherSteps] = steps;
   const hasSteps = leadEvent ? steps.length > 0 : otherSteps.length > 0;
   const event = leadEvent ?? (hasSteps ? undefined : firstStep);
@@ -431,7 +448,7 @@ export function groupEntry(id: string, group: EventGroup): ActivityEntry {
 }
 
 function topicOf({ topic, stepActions = [] }: ActivityEvent): ActivityTopic | undefined {
-  const includesAction = (action: EngineAction): boolean => stepActions.includes(action);
+  const includesAction = (action: ContainerAction): boolean => stepActions.includes(action);
   if (topic) return topic;
   if (includesAction('end') && includesAction('start')) return 'restart';
   if (includesAction('making')) return 'add';
@@ -444,7 +461,7 @@ function topicOf({ topic, stepActions = [] }: ActivityEvent): ActivityTopic | un
 const worstSeverity = (group: EventGroup): ActivitySeverity =>
   SEVERITIES_WORST_FIRST.find((severity) => group.some((t) => t.event.severity === severity)) ?? 'info';
 
-const GROUP_EVENT_BY_ACTION: Readonly<Record<EngineAction, EventId>> = {
+const GROUP_EVENT_BY_ACTION: Readonly<Record<ContainerAction, ActivityEventId>> = {
   making: 'severalCreated',
   removal: 'severalRemoved',
   start: 'severalStarted',
@@ -459,12 +476,15 @@ const GROUP_EVENT_BY_ACTION: Readonly<Record<EngineAction, EventId>> = {
 function describeGroup(group: EventGroup): Text {
   const allHaveState = (state: string) => group.every((t) => t.event.state === state);
   const [first] = group;
-  if (first && isPeerOpinion(first.event)) {
+  if (first && isPeerSuspicionEvent(first.event)) {
     const reporters = first.reporters.filter((name) => group.every((t) => t.reporters.includes(name)));
-    const what = storedEventText(allHaveState('down') ? 'severalSuspected' : 'severalBack', group.length);
+    const what = activityEventText(allHaveState('down') ? 'severalSuspected' : 'severalBack', group.length);
     return text('{0}: {1}', nameList(reporters), what);
   }
-  if (allHaveState('stopped')) return storedEventText('severalStopped', group.length);
-  if (allHaveState('signalled')) return storedEventText('severalSignaled', group.length);
-  return storedEventText(GROUP_EVENT_BY_ACTION[first?.event.happening as EngineAction], group.length);
+  if (allHaveState('stopped')) return activityEventText('severalStopped', group.length);
+  if (allHaveState('signalled')) return activityEventText('severalSignaled', group.length);
+  return activityEventText(
+    GROUP_EVENT_BY_ACTION[first?.event.groupingAction as ContainerAction],
+    group.length,
+  );
 }

@@ -6,16 +6,16 @@ import {
   lossDetailScore,
   mergeLosses,
 } from '../model/losses/data-loss';
-import { contradictsDrill } from '../model/losses/drill-agreement';
+import { isLossDisprovedByDrill } from '../model/losses/drill-agreement';
 import type { TopologySnapshot } from '../model/snapshot';
 import { observedRole, replicationOf } from '../model/topology';
-import type { Store } from '../monitor/store';
-import { toSharedEntry } from '../stored/activity';
-import type { SharedEntry } from '../stored/shared-entry';
-import { MAX_ACTIVITY_ENTRIES, MAX_LOSSES } from './activity-log';
-import { findLosses } from './find-losses';
-import { lossEntry, lossEntryId } from './loss-entry';
-import type { LossSource } from './loss-source';
+import type { TopologyStore } from '../monitor/store';
+import { toSharedActivityEntry } from '../stored/activity';
+import type { SharedActivityEntry } from '../stored/shared-entry';
+import { MAX_ACTIVITY_ENTRIES, MAX_RETAINED_LOSSES } from './activity-log';
+import { findDataLosses } from './find-losses';
+import { lossEntryId, lossToActivityEntry } from './loss-entry';
+import type { LossSearchSource } from './loss-source';
 
 /** Another process stores the report of its drill within this time, unless it was canceled or has died. */
 const DRILL_REPORT_TIMEOUT_MS = 20_000;
@@ -29,8 +29,8 @@ const SAME_LOSS_TOLERANCE_MS = 60_000;
 /** The part of the activity logs that a recorder needs. */
 interface ActivityAccess {
   latest(topologyId: string, limit: number): readonly ActivityEntry[];
-  merge(topologyId: string, entries: readonly SharedEntry[]): void;
-  readStored(): Promise<void>;
+  merge(topologyId: string, entries: readonly SharedActivityEntry[]): void;
+  mergeStoredEntries(): Promise<void>;
 }
 
 /** Changes whenever a node may have discarded something. */
@@ -54,7 +54,7 @@ export class LossRecorder {
 
   constructor(
     private readonly topologyId: string,
-    private readonly source: LossSource & { readonly store: Store },
+    private readonly source: LossSearchSource & { readonly store: TopologyStore },
     private readonly activity: ActivityAccess,
   ) {}
 
@@ -64,7 +64,7 @@ export class LossRecorder {
   }
 
   /** Asks the servers. @returns the streams of which they have discarded no write. Never rejects */
-  search(): Promise<ReadonlySet<string>> {
+  searchForLosses(): Promise<ReadonlySet<string>> {
     const searchResult = this.#pendingSearch.then(async () => {
       const { store } = this.source;
       const topology = store.get(this.topologyId);
@@ -72,7 +72,7 @@ export class LossRecorder {
       this.#searchedFingerprint = streamFingerprintOf(topology);
       const recordedStreams = this.#readRecordedStreams();
       const [result] = await Promise.all([
-        findLosses(this.source, topology, store.backups, recordedStreams),
+        findDataLosses(this.source, topology, store.backups, recordedStreams),
         recordedStreams,
       ]);
       for (const loss of result.losses) this.add(loss);
@@ -83,14 +83,14 @@ export class LossRecorder {
   }
 
   async #readRecordedStreams(): Promise<Set<string>> {
-    await this.activity.readStored();
+    await this.activity.mergeStoredEntries();
     const entries = this.activity.latest(this.topologyId, MAX_ACTIVITY_ENTRIES);
     return new Set(entries.flatMap(({ lostData }) => lostData?.stream ?? []));
   }
 
   /** Searches if a node has changed its stream since the last search. */
   onPoll(topology: TopologySnapshot): void {
-    this.recordAll();
+    this.recordPendingLosses();
     // An operation passes through states that look like a loss, and may yet make a backup.
     if (topology.runningOperations?.some(({ endedAt }) => endedAt === undefined)) return;
     // Polling reports the count of a demoted master as soon as that has its copy.
@@ -98,21 +98,21 @@ export class LossRecorder {
     const fingerprint = streamFingerprintOf(topology);
     if (fingerprint === this.#searchedFingerprint) return;
     this.#searchedFingerprint = fingerprint;
-    void this.search();
+    void this.searchForLosses();
   }
 
   /** Polling knows counts that the servers have forgotten, but where it is in doubt, the servers decide. */
-  addPolled(loss: DataLoss): void {
+  addPolledLoss(loss: DataLoss): void {
     // Otherwise, the search would first enter it without its count.
     if (isCertainLoss(loss)) this.#remember(loss);
-    this.#pendingSearch = this.search().then((harmlessStreams) => {
+    this.#pendingSearch = this.searchForLosses().then((harmlessStreams) => {
       if (isCertainLoss(loss) || !harmlessStreams.has(loss.stream)) this.add(loss);
     });
   }
 
   add(loss: DataLoss): void {
     this.#remember(loss);
-    this.recordAll();
+    this.recordPendingLosses();
   }
 
   #remember(loss: DataLoss): void {
@@ -122,11 +122,11 @@ export class LossRecorder {
   }
 
   /** Records the losses that the activity lacks. While a drill runs, losses wait for its report. */
-  recordAll(): void {
+  recordPendingLosses(): void {
     const { store } = this.source;
     const now = this.source.now();
     const topology = store.get(this.topologyId);
-    const isDrilling = store.liveDrills.some(({ node }) => topology?.nodes.some(({ id }) => id === node));
+    const isDrilling = store.runningDrills.some(({ node }) => topology?.nodes.some(({ id }) => id === node));
     if (isDrilling) this.#lastDrillSeenAt = now;
     if (!topology || this.#losses.size === 0) return;
     const entries = this.activity.latest(topology.id, MAX_ACTIVITY_ENTRIES);
@@ -138,7 +138,8 @@ export class LossRecorder {
       const mayBeInDrill =
         now - this.#lastDrillSeenAt < DRILL_REPORT_TIMEOUT_MS &&
         loss.at <= this.#lastDrillSeenAt + CLOCK_TOLERANCE_MS;
-      if (report ? !contradictsDrill(loss, report) : !mayBeInDrill) this.#record(topology, loss, entries);
+      if (report ? !isLossDisprovedByDrill(loss, report) : !mayBeInDrill)
+        this.#record(topology, loss, entries);
     }
   }
 
@@ -150,7 +151,7 @@ export class LossRecorder {
     const isFromEarlierRelease = ({ lostData, nodes, at }: ActivityEntry): boolean =>
       !lostData && nodes.includes(loss.node) && Math.abs(at - loss.at) <= SAME_LOSS_TOLERANCE_MS;
     // The logs reach further back than the activity, which has dropped such a loss.
-    const isTooOld = lossEntries.length >= MAX_LOSSES && lossEntries.every(({ at }) => at > loss.at);
+    const isTooOld = lossEntries.length >= MAX_RETAINED_LOSSES && lossEntries.every(({ at }) => at > loss.at);
     // A master that restarts gets a new stream, so its backup can lead to a loss that is known by the earlier one.
     const hasSameBackup = ({ lostData }: ActivityEntry): boolean =>
       lostData !== undefined &&
@@ -158,6 +159,8 @@ export class LossRecorder {
       backupNameOf(lostData) === backupNameOf(loss) &&
       lossDetailScore(lostData) >= lossDetailScore(merged);
     if (lossEntries.some(isFromEarlierRelease) || lossEntries.some(hasSameBackup) || isTooOld) return;
-    this.activity.merge(id, [toSharedEntry(lossEntry(merged, shape, entry?.loss === 'seen'))]);
+    this.activity.merge(id, [
+      toSharedActivityEntry(lossToActivityEntry(merged, shape, entry?.loss === 'seen')),
+    ]);
   }
 }

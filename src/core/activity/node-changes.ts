@@ -1,61 +1,65 @@
 import type { ActivitySeverity } from '../model/activity-entry';
-import { ownSlots, peersOf, selfPeer } from '../model/cluster-facts';
+import { claimedSlotsOf, clusterPeersOf, myselfEntryOf } from '../model/cluster-facts';
 import { fullSyncState } from '../model/health/replica-progress';
 import { intersectSlots, type SlotRange, subtractSlots } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf, observedRole } from '../model/topology';
-import { storedEventText } from '../stored/event-texts';
-import { type ActivityEvent, type FailoverPart, nodeNameFromId } from './activity-event';
-import { electionOf, vacancyOf } from './cluster-elections';
-import type { FailingPeer, NodeObservation, NodeState, NodeStateChange } from './node-state';
+import { activityEventText } from '../stored/event-texts';
+import { type ActivityEvent, type FailoverEventRole, nodeNameFromId } from './activity-event';
+import { detectElection, detectMasterVacancy } from './cluster-elections';
+import type { FailingPeer, NodeObservation, NodeStateChange, TrackedNodeState } from './node-state';
 import {
-  explainLink,
-  hasRestarted,
+  createResyncExplainer,
+  hasNodeRestarted,
   LINK_UP_LINE,
   nextSyncTracking,
   servedSyncEvents,
 } from './resynchronizations';
 
 /** The state shown by a node's answer. What the answer does not say is taken from the previous state. */
-export function stateAfter(observation: NodeObservation): NodeState {
+export function nodeStateAfterAnswer(observation: NodeObservation): TrackedNodeState {
   const { node, snapshot, before, at } = observation;
   const { answer } = node;
   if (answer.kind !== 'data') return before;
   const { replication, cluster } = answer;
   const linkUp = replication.role === 'replica' && replication.link === 'up';
-  const previousMaster = replication.role === 'master' ? undefined : before.following;
+  const previousMaster = replication.role === 'master' ? undefined : before.lastLinkedMasterId;
   const sync = fullSyncState(node, snapshot);
   // A view stays the same object while its content is unchanged, so there is nothing new in it.
   const sameView = before.answer?.kind === 'data' && before.answer.cluster === cluster;
   const following = linkUp ? (masterOf(node, snapshot)?.id ?? previousMaster) : previousMaster;
-  const link = { at, role: replication.role, following, linkUp };
+  const link = { at, role: replication.role, lastLinkedMasterId: following, linkUp };
   const syncs = nextSyncTracking(observation, link);
   // A master that counts a synchronization has not refused it, whether it lists the replica or not.
-  const isServed = linkUp || sync === 'accepted' || syncs.served !== before.syncs.served;
-  const failing = sameView ? before.failing : failingPeers(node, snapshot);
+  const isSyncServedByMaster =
+    linkUp || sync === 'accepted' || syncs.servedSyncCount !== before.syncTracking.servedSyncCount;
+  const failing = sameView ? before.failingPeers : failingPeers(node, snapshot);
   return {
     answer,
     reachability: 'answers',
     ...link,
-    syncs,
-    election: electionOf(observation),
-    vacancy: failing.size > 0 ? vacancyOf(observation, { following, failing }) : undefined,
+    syncTracking: syncs,
+    election: detectElection(observation),
+    vacancy:
+      failing.size > 0
+        ? detectMasterVacancy(observation, { lastLinkedMasterId: following, failingPeers: failing })
+        : undefined,
     syncing: sync === 'accepted',
-    unlistedSyncCount: isServed ? 0 : before.unlistedSyncCount + Number(sync === 'unlisted'),
+    unlistedSyncCount: isSyncServedByMaster ? 0 : before.unlistedSyncCount + Number(sync === 'unlisted'),
     replicationId: replication.replicationId,
     hadReplicas:
       Boolean(replication.replicas?.length) ||
       (before.hadReplicas && before.replicationId === replication.replicationId),
     clusterState: cluster?.state,
-    slots: sameView ? before.slots : ownSlots(node),
-    failing,
+    slots: sameView ? before.slots : claimedSlotsOf(node),
+    failingPeers: failing,
   };
 }
 
 function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<string, FailingPeer> {
   const failing = new Map<string, FailingPeer>();
-  for (const { id, ip, port, flags } of peersOf(node)) {
+  for (const { id, ip, port, flags } of clusterPeersOf(node)) {
     const flag = flags.includes('fail') ? 'fail' : flags.includes('fail?') ? 'fail?' : undefined;
     if (!flag) continue;
     const peer = snapshot.nodes.find((n) =>
@@ -66,7 +70,7 @@ function failingPeers(node: NodeSnapshot, snapshot: TopologySnapshot): Map<strin
   return failing;
 }
 
-type EventContent = Pick<ActivityEvent, 'about' | 'state' | 'what' | 'severity'>;
+type EventContent = Pick<ActivityEvent, 'subject' | 'state' | 'what' | 'severity'>;
 
 /** The lines that Redis and Valkey log when a node changes. */
 const LOG_PATTERNS = {
@@ -87,7 +91,7 @@ const logMatcherFor = (
 function nodeEvent(
   change: NodeStateChange,
   content: EventContent,
-  part?: FailoverPart,
+  failoverRole?: FailoverEventRole,
   line?: RegExp,
 ): ActivityEvent {
   const { node, at } = change;
@@ -96,13 +100,13 @@ function nodeEvent(
     kind: 'role',
     nodes: [node.id],
     ...content,
-    ...(part && { part }),
+    ...(failoverRole && { failoverRole }),
     ...logMatcherFor(change, line),
   };
 }
 
-function eventContent(about: string, state: string, severity: ActivitySeverity, what: Text): EventContent {
-  return { about, state, severity, what };
+function eventContent(subject: string, state: string, severity: ActivitySeverity, what: Text): EventContent {
+  return { subject, state, severity, what };
 }
 
 /** Whether a node answers. If it is a master, its silence may cause a failover. */
@@ -114,9 +118,9 @@ export function reachabilityEvent(
 ): ActivityEvent {
   const { node, snapshot, before } = change;
   const role = state === 'silent' ? 'cause' : 'recovery';
-  const part: FailoverPart = { role, shard: shardIndexOf(snapshot, node.id), node: node.id };
+  const failoverRole: FailoverEventRole = { role, shard: shardIndexOf(snapshot, node.id), node: node.id };
   const content = eventContent(`answers ${node.id}`, state, severity, what);
-  return nodeEvent(change, content, before.role === 'master' ? part : undefined);
+  return nodeEvent(change, content, before.role === 'master' ? failoverRole : undefined);
 }
 
 /** The shard of the first of these nodes that has one. */
@@ -135,70 +139,87 @@ export function replicationEvents(change: NodeStateChange): ActivityEvent[] {
 function roleEvents(change: NodeStateChange): ActivityEvent[] {
   const { node, snapshot, before, current, isAfterPollGap } = change;
   if (current.role === before.role) return [];
-  const about = `role ${node.id}`;
+  const subject = `role ${node.id}`;
   if (current.role === 'master') {
-    const oldMaster = before.following;
-    const promotion: FailoverPart = {
+    const oldMaster = before.lastLinkedMasterId;
+    const promotion: FailoverEventRole = {
       role: 'promotion',
       shard: shardIndexOf(snapshot, oldMaster, node.id),
       node: node.id,
       old: oldMaster,
-      afterPause: isAfterPollGap,
-      oldIsMaster: snapshot.nodes.some((n) => n.id === oldMaster && observedRole(n) === 'master'),
+      isAfterPollGap,
+      isOldMasterStillMaster: snapshot.nodes.some((n) => n.id === oldMaster && observedRole(n) === 'master'),
     };
-    const epoch = selfPeer(node)?.configEpoch;
+    const epoch = myselfEntryOf(node)?.configEpoch;
     const what =
       epoch === undefined
-        ? storedEventText('isMaster', node.name)
-        : storedEventText('isMasterInEpoch', node.name, epoch);
-    return [nodeEvent(change, eventContent(about, 'master', 'good', what), promotion, LOG_PATTERNS.promoted)];
+        ? activityEventText('isMaster', node.name)
+        : activityEventText('isMasterInEpoch', node.name, epoch);
+    return [
+      nodeEvent(change, eventContent(subject, 'master', 'good', what), promotion, LOG_PATTERNS.promoted),
+    ];
   }
   // If the link is up, the event that it follows its new master says more.
   if (current.linkUp) return [];
-  const part: FailoverPart = { role: 'follows', shard: shardIndexOf(snapshot, node.id), node: node.id };
-  const what = storedEventText('isReplica', node.name);
-  return [nodeEvent(change, eventContent(about, 'replica', 'info', what), part, LOG_PATTERNS.demoted)];
+  const failoverRole: FailoverEventRole = {
+    role: 'follows',
+    shard: shardIndexOf(snapshot, node.id),
+    node: node.id,
+  };
+  const what = activityEventText('isReplica', node.name);
+  return [
+    nodeEvent(change, eventContent(subject, 'replica', 'info', what), failoverRole, LOG_PATTERNS.demoted),
+  ];
 }
 
-function followerPart({ node, snapshot, current }: NodeStateChange): FailoverPart {
-  return { role: 'follows', shard: shardIndexOf(snapshot, current.following, node.id), node: node.id };
+function followerFailoverRole({ node, snapshot, current }: NodeStateChange): FailoverEventRole {
+  return {
+    role: 'follows',
+    shard: shardIndexOf(snapshot, current.lastLinkedMasterId, node.id),
+    node: node.id,
+  };
 }
 
 function linkEvents(change: NodeStateChange): ActivityEvent[] {
   const { node, snapshot, before, current } = change;
   if (current.role !== 'replica') return [];
-  const about = `follows ${node.id}`;
-  const part = followerPart(change);
+  const subject = `follows ${node.id}`;
+  const failoverRole = followerFailoverRole(change);
   if (current.linkUp) {
-    const masterId = current.following;
-    const isNewMaster = masterId !== before.following;
+    const masterId = current.lastLinkedMasterId;
+    const isNewMaster = masterId !== before.lastLinkedMasterId;
     const isVisibleChange = !before.linkUp || isNewMaster;
-    if (masterId === undefined || (!isVisibleChange && current.syncs.served === before.syncs.served))
+    if (
+      masterId === undefined ||
+      (!isVisibleChange && current.syncTracking.servedSyncCount === before.syncTracking.servedSyncCount)
+    )
       return [];
-    const what = storedEventText(isNewMaster ? 'follows' : 'linkUp', node.name, nodeNameFromId(masterId));
-    const content = eventContent(about, isNewMaster ? 'new' : 'again', 'good', what);
-    const event = nodeEvent(change, content, part, isVisibleChange ? LINK_UP_LINE : undefined);
+    const what = activityEventText(isNewMaster ? 'follows' : 'linkUp', node.name, nodeNameFromId(masterId));
+    const content = eventContent(subject, isNewMaster ? 'new' : 'again', 'good', what);
+    const event = nodeEvent(change, content, failoverRole, isVisibleChange ? LINK_UP_LINE : undefined);
     return [
-      current.syncs.served === undefined
+      current.syncTracking.servedSyncCount === undefined
         ? event
-        : { ...event, explain: explainLink(change, isVisibleChange) },
+        : { ...event, explain: createResyncExplainer(change, isVisibleChange) },
     ];
   }
-  if (!before.linkUp || before.following === undefined) return [];
+  if (!before.linkUp || before.lastLinkedMasterId === undefined) return [];
   // A replica that has just started, or was given another master, has lost nothing.
-  const configuredMaster = masterOf(node, snapshot)?.id ?? before.following;
+  const configuredMaster = masterOf(node, snapshot)?.id ?? before.lastLinkedMasterId;
   if (
     before.reachability !== 'answers' ||
-    hasRestarted(before, node) ||
-    configuredMaster !== before.following
+    hasNodeRestarted(before, node) ||
+    configuredMaster !== before.lastLinkedMasterId
   )
     return [];
-  const master = snapshot.nodes.find((n) => n.id === before.following);
+  const master = snapshot.nodes.find((n) => n.id === before.lastLinkedMasterId);
   // If the master is down, so is the link: no need to mention it.
   if (master?.answer.kind !== 'data' || change.isDown(master.id)) return [];
-  const what = storedEventText('linkDown', node.name, master.name);
+  const what = activityEventText('linkDown', node.name, master.name);
   // The master answers, so this is no sign of an outage: links also break when a master hands over.
-  return [nodeEvent(change, eventContent(about, 'lost', 'warning', what), part, LOG_PATTERNS.unlinked)];
+  return [
+    nodeEvent(change, eventContent(subject, 'lost', 'warning', what), failoverRole, LOG_PATTERNS.unlinked),
+  ];
 }
 
 /** After fewer answers, the master's answer may just be older than the request. */
@@ -207,36 +228,38 @@ const ANSWERS_UNTIL_REFUSED = 3;
 function syncEvents(change: NodeStateChange): ActivityEvent[] {
   const { node, before, current } = change;
   if (current.syncing && !before.syncing) {
-    const what = storedEventText('fullSync', node.name);
-    return [nodeEvent(change, eventContent(`copy ${node.id}`, 'begun', 'info', what), followerPart(change))];
+    const what = activityEventText('fullSync', node.name);
+    return [
+      nodeEvent(change, eventContent(`copy ${node.id}`, 'begun', 'info', what), followerFailoverRole(change)),
+    ];
   }
   if (
     current.unlistedSyncCount === ANSWERS_UNTIL_REFUSED &&
     before.unlistedSyncCount < ANSWERS_UNTIL_REFUSED
   ) {
     // It reports a full one as soon as it has asked, also if it asked for a partial one.
-    const what = storedEventText('syncRefused', node.name);
+    const what = activityEventText('syncRefused', node.name);
     return [nodeEvent(change, eventContent(`copy ${node.id}`, 'refused', 'warning', what))];
   }
   const hasNewReplicationId =
     current.role === 'master' && before.role === 'master' && current.replicationId !== before.replicationId;
   // A master also takes a new id when its first replica connects.
   if (!hasNewReplicationId || !before.hadReplicas) return [];
-  const what = storedEventText('newReplicationId', node.name);
+  const what = activityEventText('newReplicationId', node.name);
   return [nodeEvent(change, eventContent(`history ${node.id}`, 'anew', 'info', what))];
 }
 
 /** Changes in what a cluster node reports about the other nodes and the state of the cluster. */
 export function clusterViewEvents(
   change: NodeStateChange,
-  roleOf: (nodeId: string) => NodeState['role'],
+  roleOf: (nodeId: string) => TrackedNodeState['role'],
 ): ActivityEvent[] {
   const { before, current } = change;
   if (before.clusterState === undefined) return [];
   const isMaster = (id: string): boolean => roleOf(id) === 'master';
-  const peers = [...new Set([...before.failing.keys(), ...current.failing.keys()])];
+  const peers = [...new Set([...before.failingPeers.keys(), ...current.failingPeers.keys()])];
   const events = peers.flatMap((id) => peerEvent(change, id, isMaster(id)) ?? []);
-  const failedMaster = [...current.failing.keys(), ...before.failing.keys()].find(isMaster);
+  const failedMaster = [...current.failingPeers.keys(), ...before.failingPeers.keys()].find(isMaster);
   return current.clusterState === before.clusterState
     ? events
     : [...events, clusterStateEvent(change, failedMaster)];
@@ -245,27 +268,33 @@ export function clusterViewEvents(
 /** Undefined if the node still thinks the same of that peer. */
 function peerEvent(change: NodeStateChange, id: string, isMaster: boolean): ActivityEvent | undefined {
   const { node, snapshot, before, current, at } = change;
-  const previousFlag = before.failing.get(id)?.flag;
-  const currentFlag = current.failing.get(id)?.flag;
+  const previousFlag = before.failingPeers.get(id)?.flag;
+  const currentFlag = current.failingPeers.get(id)?.flag;
   if (previousFlag === currentFlag) return undefined;
   const name = nodeNameFromId(id);
-  const peer = before.failing.get(id)?.peer ?? current.failing.get(id)?.peer;
-  const opinion =
+  const clusterNodeId = before.failingPeers.get(id)?.peer ?? current.failingPeers.get(id)?.peer;
+  const subjectAndReporter =
     currentFlag === 'fail' || previousFlag === 'fail'
-      ? { about: `agreed ${id}` }
-      : { about: `seen ${id}`, reportedBy: node.name };
-  const part: FailoverPart = {
+      ? { subject: `agreed ${id}` }
+      : { subject: `seen ${id}`, reportedBy: node.name };
+  const failoverRole: FailoverEventRole = {
     role: currentFlag ? 'suspicion' : 'recovery',
     shard: shardIndexOf(snapshot, id),
     node: id,
   };
-  const event = { at, kind: 'cluster', nodes: [id], ...opinion, ...(isMaster && { part }) } as const;
+  const event = {
+    at,
+    kind: 'cluster',
+    nodes: [id],
+    ...subjectAndReporter,
+    ...(isMaster && { failoverRole }),
+  } as const;
   if (currentFlag === 'fail?')
-    return { ...event, state: 'down', severity: 'warning', what: storedEventText('suspected', name) };
+    return { ...event, state: 'down', severity: 'warning', what: activityEventText('suspected', name) };
   if (currentFlag === 'fail') {
-    const markedPattern = new RegExp(`^(Marking node|FAIL message received from .* about) ${peer}`);
-    const what = storedEventText('mastersAgree', name);
-    const details = [storedEventText('afterPfail')];
+    const markedPattern = new RegExp(`^(Marking node|FAIL message received from .* about) ${clusterNodeId}`);
+    const what = activityEventText('mastersAgree', name);
+    const details = [activityEventText('afterPfail')];
     return {
       ...event,
       state: 'down',
@@ -276,8 +305,8 @@ function peerEvent(change: NodeStateChange, id: string, isMaster: boolean): Acti
     };
   }
   const clearedPattern =
-    previousFlag === 'fail' ? new RegExp(`^Clear FAIL state for node ${peer}`) : undefined;
-  const what = storedEventText('backInCluster', name);
+    previousFlag === 'fail' ? new RegExp(`^Clear FAIL state for node ${clusterNodeId}`) : undefined;
+  const what = activityEventText('backInCluster', name);
   return { ...event, state: 'up', severity: 'good', what, ...logMatcherFor(change, clearedPattern) };
 }
 
@@ -287,15 +316,15 @@ function clusterStateEvent(change: NodeStateChange, failedMaster: string | undef
   const shard = shardIndexOf(snapshot, failedMaster);
   const isClusterDown = current.clusterState === 'fail';
   const content = isClusterDown
-    ? eventContent('cluster', 'fail', 'error', storedEventText('clusterDown'))
-    : eventContent('cluster', 'ok', 'good', storedEventText('clusterUp'));
-  const partOf = (master: string): FailoverPart =>
+    ? eventContent('cluster', 'fail', 'error', activityEventText('clusterDown'))
+    : eventContent('cluster', 'ok', 'good', activityEventText('clusterUp'));
+  const failoverRoleFor = (master: string): FailoverEventRole =>
     isClusterDown ? { role: 'suspicion', shard, node: master } : { role: 'step', shard };
-  const part = failedMaster === undefined ? undefined : partOf(failedMaster);
+  const failoverRole = failedMaster === undefined ? undefined : failoverRoleFor(failedMaster);
   const event = nodeEvent(
     change,
     content,
-    part,
+    failoverRole,
     isClusterDown ? LOG_PATTERNS.clusterDown : LOG_PATTERNS.clusterUp,
   );
   return { ...event, kind: 'cluster', reportedBy: node.name };
@@ -305,33 +334,33 @@ function clusterStateEvent(change: NodeStateChange, failedMaster: string | undef
  * Slots that a node has started to serve, grouped by their previous owner.
  * @param slotsByNode the slots each node was last known to own
  */
-export function slotEvents(
+export function slotOwnershipEvents(
   change: NodeStateChange,
   slotsByNode: ReadonlyMap<string, readonly SlotRange[]>,
 ): ActivityEvent[] {
   const { node, snapshot, before, current } = change;
   const line = before.role === 'replica' ? LOG_PATTERNS.promoted : undefined;
   if (before.clusterState === undefined || current.role !== 'master') return [];
-  let gained = subtractSlots(current.slots, before.slots);
+  let gainedSlots = subtractSlots(current.slots, before.slots);
   const events: ActivityEvent[] = [];
-  const addMove = (from: string | undefined, moved: readonly SlotRange[]) => {
-    if (moved.length === 0) return;
+  const addMove = (from: string | undefined, movedSlots: readonly SlotRange[]) => {
+    if (movedSlots.length === 0) return;
     const what =
       from === undefined
-        ? storedEventText('moreSlots', node.name)
+        ? activityEventText('moreSlots', node.name)
         : text('{0} → {1}', nodeNameFromId(from), node.name);
-    const about = `slots ${from} ${node.id}`;
+    const subject = `slots ${from} ${node.id}`;
     const nodes = from === undefined ? [node.id] : [from, node.id];
-    const part: FailoverPart = { role: 'step', shard: shardIndexOf(snapshot, node.id) };
-    const event = nodeEvent(change, eventContent(about, 'moved', 'info', what), part, line);
-    events.push({ ...event, kind: 'cluster', nodes, movedSlots: moved });
+    const failoverRole: FailoverEventRole = { role: 'step', shard: shardIndexOf(snapshot, node.id) };
+    const event = nodeEvent(change, eventContent(subject, 'moved', 'info', what), failoverRole, line);
+    events.push({ ...event, kind: 'cluster', nodes, movedSlots });
   };
   for (const [from, slots] of slotsByNode) {
     if (from === node.id) continue;
-    const taken = intersectSlots(gained, slots);
-    gained = subtractSlots(gained, taken);
-    addMove(from, taken);
+    const takenSlots = intersectSlots(gainedSlots, slots);
+    gainedSlots = subtractSlots(gainedSlots, takenSlots);
+    addMove(from, takenSlots);
   }
-  addMove(undefined, gained);
+  addMove(undefined, gainedSlots);
   return events;
 }

@@ -2,7 +2,7 @@ import type { SlotRange } from '../model/slot-ranges';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 
 /** The state of a node with which its next answer is compared. */
-export interface NodeState {
+export interface TrackedNodeState {
   /** The answer this state was derived from. */
   readonly answer?: NodeAnswer;
   /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
@@ -11,12 +11,12 @@ export interface NodeState {
   readonly at: number;
   readonly role?: 'master' | 'replica';
   /** Id of the last master to which it had a working link, since it last was a master itself. */
-  readonly following?: string;
+  readonly lastLinkedMasterId?: string;
   readonly linkUp: boolean;
   readonly syncing: boolean;
   /** In how many answers it has asked for a synchronization that its master knew nothing of. */
   readonly unlistedSyncCount: number;
-  readonly syncs: SyncTracking;
+  readonly syncTracking: SyncTracking;
   readonly election?: PendingElection;
   readonly vacancy?: MasterVacancy;
   readonly replicationId?: string;
@@ -25,7 +25,7 @@ export interface NodeState {
   readonly clusterState?: 'ok' | 'fail';
   readonly slots: readonly SlotRange[];
   /** Nodes that it considers failing, by node id. */
-  readonly failing: ReadonlyMap<string, FailingPeer>;
+  readonly failingPeers: ReadonlyMap<string, FailingPeer>;
 }
 
 export interface FailingPeer {
@@ -35,26 +35,26 @@ export interface FailingPeer {
   readonly peer: string;
 }
 
-export const INITIAL_NODE_STATE: NodeState = {
+export const INITIAL_NODE_STATE: TrackedNodeState = {
   reachability: 'unknown',
   at: 0,
   linkUp: false,
   syncing: false,
   unlistedSyncCount: 0,
-  syncs: { served: undefined, checkedAt: 0, received: [] },
+  syncTracking: { servedSyncCount: undefined, checkedAt: 0, receivedByteSamples: [] },
   hadReplicas: false,
   slots: [],
-  failing: new Map(),
+  failingPeers: new Map(),
 };
 
 /** The values needed to notice a resynchronization that lies between two answers, and to measure it. */
 export interface SyncTracking {
   /** The number of resynchronizations that the node's master had served. */
-  readonly served: number | undefined;
+  readonly servedSyncCount: number | undefined;
   /** The resynchronizations that the node asked for until this time have been looked for, ms since 1970. */
   readonly checkedAt: number;
   /** The bytes that it had received from masters, in its last few answers outside of a resynchronization. */
-  readonly received: readonly (readonly [at: number, bytes: number])[];
+  readonly receivedByteSamples: readonly (readonly [at: number, bytes: number])[];
 }
 
 /** A replica has asked the masters for their votes, and the result has not been reported yet. */
@@ -63,7 +63,7 @@ export interface PendingElection {
   readonly oldMaster: string;
   /** The election began between these two answers, ms since 1970. */
   readonly after: number;
-  readonly seenAt: number;
+  readonly noticedAt: number;
   /** The votes that the node had received in earlier elections. */
   readonly earlierVotes: number;
 }
@@ -82,7 +82,7 @@ export interface MasterVacancy {
 export interface NodeObservation {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;
-  readonly before: NodeState;
+  readonly before: TrackedNodeState;
   /** ms since 1970. */
   readonly at: number;
   /** Whether another source already reported that a node cannot answer. */
@@ -90,7 +90,7 @@ export interface NodeObservation {
 }
 
 export interface NodeStateChange extends NodeObservation {
-  readonly current: NodeState;
+  readonly current: TrackedNodeState;
   /** Whether the node was not polled for a while, so that changes in between have no known time. */
   readonly isAfterPollGap: boolean;
 }

@@ -3,14 +3,18 @@ import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import { debugOnError } from '../model/failure';
 import type { Log } from '../model/log';
-import { parseReplicationLog, REPLICATION_LINE, type ReplicationLogs } from '../model/losses/replication-log';
+import {
+  parseReplicationLog,
+  REPLICATION_LOG_LINE,
+  type ReplicationLogs,
+} from '../model/losses/replication-log';
 import type { ServerLogEntry } from '../model/observed/evidence/log';
-import { parseLog } from '../model/parse/parse-log';
+import { parseServerLog } from '../model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { hasContainer, otherNodesInContainer } from '../model/topology';
 
 /** Only an engine has logs. */
-export interface LogSource {
+export interface ContainerLogSource {
   readonly log: Log;
   connect?(): Promise<Engine>;
 }
@@ -23,8 +27,8 @@ const READ_TIMEOUT_MS = 10_000;
 const CONCURRENT_READS = 8;
 
 /** The lines of a node's log that match, oldest first. None if it cannot be read, which is logged. */
-export async function readMatchingLines(
-  source: LogSource,
+export async function readMatchingLogLines(
+  source: ContainerLogSource,
   node: NodeSnapshot,
   pattern: RegExp,
 ): Promise<ServerLogEntry[]> {
@@ -37,12 +41,12 @@ export async function readMatchingLines(
     );
   };
   const log = await read().catch(debugOnError(source.log, `reading the log of ${node.name}`));
-  return (log ?? '').split('\n').flatMap((line) => (pattern.test(line) ? parseLog(line) : []));
+  return (log ?? '').split('\n').flatMap((line) => (pattern.test(line) ? parseServerLog(line) : []));
 }
 
 /** Reads the logs of the data nodes, also of those that are stopped. Never rejects. */
 export async function readReplicationLogs(
-  source: LogSource,
+  source: ContainerLogSource,
   topology: TopologySnapshot,
 ): Promise<ReplicationLogs> {
   // The lines of several servers in one container cannot be told apart.
@@ -56,7 +60,10 @@ export async function readReplicationLogs(
     await pLimit(CONCURRENT_READS).map(
       nodes,
       async (node) =>
-        [node.id, parseReplicationLog(await readMatchingLines(source, node, REPLICATION_LINE))] as const,
+        [
+          node.id,
+          parseReplicationLog(await readMatchingLogLines(source, node, REPLICATION_LOG_LINE)),
+        ] as const,
     ),
   );
 }

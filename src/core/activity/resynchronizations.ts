@@ -3,35 +3,42 @@ import type { ServerLogEntry } from '../model/observed/evidence/log';
 import type { NodeSnapshot, SyncCounters } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, masterOf } from '../model/topology';
-import { storedEventText } from '../stored/event-texts';
-import type { ActivityEvent, ExplainSources } from './activity-event';
+import { activityEventText } from '../stored/event-texts';
+import type { ActivityEvent, EventExplanationSources } from './activity-event';
 import { CLOCK_DRIFT_TOLERANCE_MS } from './event-timestamper';
-import type { NodeObservation, NodeState, NodeStateChange, SyncTracking } from './node-state';
+import type { NodeObservation, NodeStateChange, SyncTracking, TrackedNodeState } from './node-state';
 
 /** A master's counter may show a resynchronization a round or two later than its replica does. */
 const MAX_SAMPLES = 4;
 
-const countersOf = (answer: NodeState['answer']): SyncCounters | undefined =>
+const countersOf = (answer: TrackedNodeState['answer']): SyncCounters | undefined =>
   answer?.kind === 'data' ? answer.server.syncs : undefined;
 
-export const hasRestarted = ({ answer: before }: NodeState, { answer }: NodeSnapshot): boolean =>
+export const hasNodeRestarted = ({ answer: before }: TrackedNodeState, { answer }: NodeSnapshot): boolean =>
   before?.kind === 'data' && answer.kind === 'data' && before.server.runId !== answer.server.runId;
 
 export function nextSyncTracking(
   { node, snapshot, before }: NodeObservation,
-  current: Pick<NodeState, 'at' | 'role' | 'linkUp' | 'following'>,
+  current: Pick<TrackedNodeState, 'at' | 'role' | 'linkUp' | 'lastLinkedMasterId'>,
 ): SyncTracking {
   const counters = countersOf(masterOf(node, snapshot)?.answer);
-  const served = counters ? counters.full + counters.partial : before.syncs.served;
+  const servedSyncCount = counters ? counters.full + counters.partial : before.syncTracking.servedSyncCount;
   const isUnchanged =
-    before.linkUp && before.following === current.following && served === before.syncs.served;
+    before.linkUp &&
+    before.lastLinkedMasterId === current.lastLinkedMasterId &&
+    servedSyncCount === before.syncTracking.servedSyncCount;
   const bytes = countersOf(node.answer)?.receivedBytes;
-  const earlierSamples = hasRestarted(before, node) ? [[before.at, 0] as const] : before.syncs.received;
-  const isSteady = bytes !== undefined && (current.linkUp || current.role === 'master');
+  const earlierSamples = hasNodeRestarted(before, node)
+    ? [[before.at, 0] as const]
+    : before.syncTracking.receivedByteSamples;
+  const isOutsideResync = bytes !== undefined && (current.linkUp || current.role === 'master');
   return {
-    served,
-    checkedAt: before.at === 0 || (current.linkUp && !isUnchanged) ? current.at : before.syncs.checkedAt,
-    received: isSteady ? [...earlierSamples.slice(1 - MAX_SAMPLES), [current.at, bytes]] : earlierSamples,
+    servedSyncCount,
+    checkedAt:
+      before.at === 0 || (current.linkUp && !isUnchanged) ? current.at : before.syncTracking.checkedAt,
+    receivedByteSamples: isOutsideResync
+      ? [...earlierSamples.slice(1 - MAX_SAMPLES), [current.at, bytes]]
+      : earlierSamples,
   };
 }
 
@@ -41,7 +48,7 @@ const SYNC_REQUEST_LINE = /^Replica \[?(\S+?)\]?:([^:\s]+) asks for synchronizat
 export function servedSyncEvents({ node, before, at, isAfterPollGap }: NodeStateChange): ActivityEvent[] {
   const previous = countersOf(before.answer);
   const current = countersOf(node.answer);
-  if (!previous || !current || isAfterPollGap || hasRestarted(before, node)) return [];
+  if (!previous || !current || isAfterPollGap || hasNodeRestarted(before, node)) return [];
   const full = Math.max(0, current.full - previous.full);
   const partial = Math.max(0, current.partial - previous.partial);
   if (full + partial === 0) return [];
@@ -55,11 +62,11 @@ export function servedSyncEvents({ node, before, at, isAfterPollGap }: NodeState
       at,
       kind: 'role',
       severity: 'info',
-      what: storedEventText('served', node.name, full, partial),
+      what: activityEventText('served', node.name, full, partial),
       nodes: [node.id],
-      about: `served ${node.id}`,
+      subject: `served ${node.id}`,
       state: `${current.full} ${current.partial}`,
-      part: { role: 'step', shard: node.shard ?? 0 },
+      failoverRole: { role: 'step', shard: node.shard ?? 0 },
       explain: async (event, { readLog }) =>
         isLogged((await readLog(node.id, isLogged)) ?? []) ? [] : [event],
     },
@@ -94,17 +101,18 @@ function findLastSyncRequest(
       continue;
     }
     const isFromNode = findNodeAt(snapshot, host, Number(port))?.id === node.id;
-    current = isFromNode && time > before.syncs.checkedAt && time <= at ? { at: time, lines: [] } : undefined;
+    current =
+      isFromNode && time > before.syncTracking.checkedAt && time <= at ? { at: time, lines: [] } : undefined;
     if (current) requests.push(current);
   }
   // Redis 8 asks again for the snapshot, on a second connection. Valkey's dual channel ends with a partial request.
-  const answered = requests.filter(
+  const answeredRequests = requests.filter(
     (one) =>
       (findLine(one, PSYNC_ACCEPTED_LINE) ?? findLine(one, PSYNC_REFUSED_LINE)) &&
       !findLine(one, /^Full resync .*\(rdb-channel\)/),
   );
-  const previous = answered.at(-2);
-  const last = answered.at(-1);
+  const previous = answeredRequests.at(-2);
+  const last = answeredRequests.at(-1);
   return previous &&
     last &&
     findLine(last, PSYNC_ACCEPTED_LINE) &&
@@ -114,18 +122,18 @@ function findLastSyncRequest(
 }
 
 function explainFullResync(request: SyncRequest, { name, answer }: NodeSnapshot): Text {
-  if (findLine(request, /Replication ID mismatch/)) return storedEventText('otherHistory', name);
+  if (findLine(request, /Replication ID mismatch/)) return activityEventText('otherHistory', name);
   const [, askedOffset, maxOffset] =
     findLine(request, /for second ID was (\d+), but I can reply up to (\d+)/) ?? [];
   if (askedOffset)
-    return storedEventText('diverged', name, formatBytes(Number(askedOffset) - Number(maxOffset)));
+    return activityEventText('diverged', name, formatBytes(Number(askedOffset) - Number(maxOffset)));
   if (findLine(request, /tried to PSYNC with an offset .*greater/))
-    return storedEventText('aheadOfMaster', name);
-  if (!findLine(request, /for lack of backlog/)) return storedEventText('noHistory');
+    return activityEventText('aheadOfMaster', name);
+  if (!findLine(request, /for lack of backlog/)) return activityEventText('noHistory');
   const facts = answer.kind === 'data' ? answer.replication : undefined;
-  const why = storedEventText('beyondBacklog', name);
+  const why = activityEventText('beyondBacklog', name);
   return facts?.role === 'master'
-    ? text('{0} {1}', why, storedEventText('backlogSize', formatBytes(facts.backlogSize)))
+    ? text('{0} {1}', why, activityEventText('backlogSize', formatBytes(facts.backlogSize)))
     : why;
 }
 
@@ -142,15 +150,16 @@ function describeFullResync(
   lines: readonly ServerLogEntry[],
 ): Text {
   const size = lines.flatMap(({ message }) => /sync: receiving (\d+) bytes/.exec(message)?.[1] ?? []).at(-1);
-  if (size) return storedEventText('fullResyncOf', formatBytes(Number(size)));
-  const [, bytesBefore] = current.syncs.received.findLast(([at]) => at < request.at) ?? [];
-  const [measuredAt = 0, bytesAfter = 0] = current.syncs.received.find(([at]) => at >= request.at) ?? [];
-  const isPrompt = lines.some(
+  if (size) return activityEventText('fullResyncOf', formatBytes(Number(size)));
+  const [, bytesBefore] = current.syncTracking.receivedByteSamples.findLast(([at]) => at < request.at) ?? [];
+  const [measuredAt = 0, bytesAfter = 0] =
+    current.syncTracking.receivedByteSamples.find(([at]) => at >= request.at) ?? [];
+  const wasMeasuredPromptly = lines.some(
     ({ at = 0, message }) => LINK_UP_LINE.test(message) && measuredAt - at <= MAX_MEASUREMENT_DELAY_MS,
   );
-  return bytesBefore !== undefined && bytesAfter > bytesBefore && isPrompt && !isAfterPollGap
-    ? storedEventText('fullResyncOfAbout', formatBytes(bytesAfter - bytesBefore))
-    : storedEventText('fullResync');
+  return bytesBefore !== undefined && bytesAfter > bytesBefore && wasMeasuredPromptly && !isAfterPollGap
+    ? activityEventText('fullResyncOfAbout', formatBytes(bytesAfter - bytesBefore))
+    : activityEventText('fullResync');
 }
 
 /**
@@ -158,9 +167,9 @@ function describeFullResync(
  * @param isVisibleChange false if the link was up in both answers, and only the master's counters say that some replica
  * has resynchronized. The event is then dropped, unless the master's log names this replica
  */
-export const explainLink =
+export const createResyncExplainer =
   (change: NodeStateChange, isVisibleChange: boolean) =>
-  async (event: ActivityEvent, { readLog }: ExplainSources): Promise<ActivityEvent[]> => {
+  async (event: ActivityEvent, { readLog }: EventExplanationSources): Promise<ActivityEvent[]> => {
     const master = masterOf(change.node, change.snapshot);
     const log =
       master &&
@@ -182,13 +191,15 @@ export const explainLink =
     const at = linkedAt(replicaLines);
     const [, sentBytes] = findLine(request, PSYNC_ACCEPTED_LINE) ?? [];
     const resyncText = sentBytes
-      ? storedEventText('partialResync', formatBytes(Number(sentBytes)))
+      ? activityEventText('partialResync', formatBytes(Number(sentBytes)))
       : describeFullResync(change, request, replicaLines);
-    const why = sentBytes ? storedEventText('fromBacklog', master.name) : explainFullResync(request, master);
+    const why = sentBytes
+      ? activityEventText('fromBacklog', master.name)
+      : explainFullResync(request, master);
     return [
       {
         ...event,
-        ...(at && { at, isExact: true }),
+        ...(at && { at, isTimeExact: true }),
         what: text('{0}: {1}', event.what, resyncText),
         details: [why],
       },

@@ -4,16 +4,16 @@ import { hasRunNoWrite } from '../model/copies/running-copy';
 import { errorMessage } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
 import { countClientWrites, type ReturnedMaster } from '../model/losses/returned-masters';
-import { hasProcess } from '../model/node-presence';
+import { isRunningOrPaused } from '../model/node-presence';
 import { parseWriteCommands } from '../model/parse/command-flags';
-import { hasStatsSinceStart, type Info, parseInfo, startTimeOf } from '../model/parse/info';
+import { hasStatsSinceStart, type InfoFields, parseInfo, serverStartTimeOf } from '../model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole } from '../model/topology';
 import type { WriteCount } from '../model/write-count';
 import { BacklogReader } from '../redis/replication-stream';
 import { ServerError } from '../redis/reply';
 import { timeLimits } from '../time-limits';
-import type { LossSource } from './loss-source';
+import type { LossSearchSource } from './loss-source';
 
 /** The servers no longer know, or the server cannot be asked at the moment. */
 type NoCountReason = 'forgotten' | 'askLater';
@@ -29,13 +29,14 @@ const START_TIME_TOLERANCE_MS = 2000;
 
 /** Never rejects. @returns undefined if there is nothing to enter, or not yet */
 export async function lossOfReturnedMaster(
-  source: LossSource,
+  source: LossSearchSource,
   topology: TopologySnapshot,
-  returned: ReturnedMaster,
+  returnedMaster: ReturnedMaster,
 ): Promise<DataLoss | undefined> {
-  const { node, heir, stream, startedAt, demotedAt } = returned;
+  const { node, heir, stream, startedAt, demotedAt } = returnedMaster;
   const server = topology.nodes.find(({ id }) => id === node);
-  const writes = server && hasProcess(server) ? await tryCountWrites(source, server, returned) : 'forgotten';
+  const writes =
+    server && isRunningOrPaused(server) ? await tryCountWrites(source, server, returnedMaster) : 'forgotten';
   if (writes === 'askLater') return undefined;
   const loss = { kind: 'discarded', node, heir, stream, at: demotedAt } as const;
   if (writes !== 'forgotten' && writes.most !== 0) return { ...loss, writes };
@@ -47,12 +48,12 @@ export async function lossOfReturnedMaster(
 }
 
 async function tryCountWrites(
-  source: LossSource,
+  source: LossSearchSource,
   server: NodeSnapshot,
-  returned: ReturnedMaster,
+  returnedMaster: ReturnedMaster,
 ): Promise<WriteCount | NoCountReason> {
   if (!observedRole(server)) return 'askLater';
-  return countWritesSinceRestart(source, server, returned).catch((error: unknown) => {
+  return countWritesSinceRestart(source, server, returnedMaster).catch((error: unknown) => {
     source.log.debug(`counting the writes of ${server.name} since its restart: ${errorMessage(error)}`);
     return error instanceof ServerError && !['NOMASTERLINK', 'LOADING'].includes(error.code)
       ? 'forgotten'
@@ -61,7 +62,7 @@ async function tryCountWrites(
 }
 
 async function countWritesSinceRestart(
-  source: LossSource,
+  source: LossSearchSource,
   { id }: NodeSnapshot,
   { startedAt, hasSameCopy }: ReturnedMaster,
 ): Promise<WriteCount | NoCountReason> {
@@ -69,7 +70,7 @@ async function countWritesSinceRestart(
   const target = source.targetTo?.(id);
   if (!connection || !target) return 'forgotten';
   const info = parseInfo(String(await connection.run(['INFO', 'all'])));
-  if (startTimeOf(info) > startedAt + START_TIME_TOLERANCE_MS || !hasStatsSinceStart(info))
+  if (serverStartTimeOf(info) > startedAt + START_TIME_TOLERANCE_MS || !hasStatsSinceStart(info))
     return 'forgotten';
   if (hasRunNoWrite(info)) return { least: 0, most: 0 };
   if (!hasSameCopy || info.get('role') === 'master') return 'forgotten';
@@ -80,19 +81,22 @@ async function countWritesSinceRestart(
   const latest = await reader.readInfo(0);
   if (!hasWholeBacklog(latest) || latest.get('master_replid') !== info.get('master_replid'))
     return 'askLater';
-  return countClientWrites(latest, writeCommands, await countReplicated(reader, latest));
+  return countClientWrites(latest, writeCommands, await countReplicatedCommands(reader, latest));
 }
 
 /**
  * Whether the backlog has all that a replica has received since it copied its master. Half of it has to be free, so that it can be
  * read without a pause: if its beginning were pushed out meanwhile, the server would start a full synchronization.
  */
-const hasWholeBacklog = (info: Info): boolean =>
+const hasWholeBacklog = (info: InfoFields): boolean =>
   info.get('repl_backlog_active') === '1' &&
   Number(info.get('repl_backlog_histlen')) <=
     Math.min(Number(info.get('repl_backlog_size')), DEFAULT_BACKLOG_BYTES) / 2;
 
-async function countReplicated(reader: BacklogReader, info: Info): Promise<Map<string, number>> {
+async function countReplicatedCommands(
+  reader: BacklogReader,
+  info: InfoFields,
+): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
   const after = Number(info.get('repl_backlog_first_byte_offset')) - 1;
   const until = Number(info.get('master_repl_offset'));

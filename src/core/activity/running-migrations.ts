@@ -1,6 +1,6 @@
 import { Failure } from '../model/failure';
 import type { OperationContext } from '../model/operation-context';
-import type { MigrationEnd, MigrationProgress } from '../model/slots/migration-progress';
+import type { LastMigrationOutcome, MigrationProgress } from '../model/slots/migration-progress';
 import { text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 
@@ -9,7 +9,7 @@ export interface MigrationControl {
   /** Resolves when the migration may continue: immediately, or once it is resumed or cancelled. */
   waitToContinue(): Promise<void>;
   /** For batches that are completed while the migration is paused. @throws LockLost, Failure */
-  proveLock(): Promise<void>;
+  assertLockHeld(): Promise<void>;
   /** Aborted when the migration is to end with no slot left open. */
   readonly signal: AbortSignal;
   readonly paused: boolean;
@@ -28,7 +28,7 @@ interface RunningMigration {
  */
 export class MigrationRegistry {
   readonly #running = new Map<string, RunningMigration>();
-  readonly #lastResults = new Map<string, MigrationEnd>();
+  readonly #lastResults = new Map<string, LastMigrationOutcome>();
   readonly #changed = new Emitter<string>();
   /** Reports the id of a topology whose migration changed. */
   readonly onChange = this.#changed.subscribe;
@@ -46,12 +46,12 @@ export class MigrationRegistry {
   }
 
   /** Result of the topology's last migration; undefined while one runs or before the first. */
-  lastResultOf(topologyId: string): MigrationEnd | undefined {
+  lastResultOf(topologyId: string): LastMigrationOutcome | undefined {
     return this.#running.has(topologyId) ? undefined : this.#lastResults.get(topologyId);
   }
 
   /** Records the result; called after {@link run} has ended. */
-  recordResult(topologyId: string, result: MigrationEnd): void {
+  recordResult(topologyId: string, result: LastMigrationOutcome): void {
     this.#lastResults.set(topologyId, result);
     this.#changed.emit(topologyId);
   }
@@ -62,7 +62,7 @@ export class MigrationRegistry {
    */
   async run<T>(
     topologyId: string,
-    { signal, proveLock = async () => {} }: Pick<OperationContext, 'signal' | 'proveLock'>,
+    { signal, assertLockHeld = async () => {} }: Pick<OperationContext, 'signal' | 'assertLockHeld'>,
     migrate: (control: MigrationControl, onProgress: (progress: MigrationProgress) => void) => Promise<T>,
   ): Promise<T> {
     if (this.#running.has(topologyId))
@@ -76,9 +76,9 @@ export class MigrationRegistry {
     const control: MigrationControl = {
       async waitToContinue() {
         if (migration.pause) await migration.pause.promise;
-        await proveLock();
+        await assertLockHeld();
       },
-      proveLock,
+      assertLockHeld,
       signal: migration.abortController.signal,
       get paused() {
         return migration.pause !== undefined;

@@ -5,7 +5,7 @@ import { majorityOf } from '../model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { findNodeAt, sentinelViewsOf } from '../model/topology';
-import { storedEventText } from '../stored/event-texts';
+import { activityEventText } from '../stored/event-texts';
 import type { ActivityEvent } from './activity-event';
 import { CLOCK_DRIFT_TOLERANCE_MS, pollBriefly } from './event-timestamper';
 
@@ -29,7 +29,7 @@ function countVotesInLog(
   const lines = log.slice(0, Math.max(endIndex, 0)).map(({ message }) => message);
   const attemptIndex = lines.findLastIndex((line) => line.startsWith(`+try-failover master ${masterName} `));
   const [, epoch] = /^\+new-epoch (\d+)$/.exec(lines[attemptIndex - 1] ?? '') ?? [];
-  if (!endEvent.isExact || epoch === undefined) return undefined;
+  if (!endEvent.isTimeExact || epoch === undefined) return undefined;
   if (lines[attemptIndex - 2]?.startsWith('Executing user requested FAILOVER')) return 'none';
   const voters = lines.slice(attemptIndex).filter((line) => line.endsWith(` ${myId} ${epoch}`));
   return new Set(voters).size;
@@ -39,43 +39,46 @@ function countVotesInLog(
  * Adds the votes to the event with which a sentinel has won or lost its election.
  * @param masterNameIfLost the name of the master, if the sentinel has lost
  */
-export const explainVotes =
+export const createVoteCountExplainer =
   (sentinel: NodeSnapshot, masterNameIfLost?: string): EventExplainer =>
   async (event, { readLog }) => {
     const [view] = sentinelViewsOf(sentinel);
     if (!view || sentinel.answer.kind !== 'sentinel') return [event];
     const log = (await readLog(sentinel.id)) ?? [];
     const votes = countVotesInLog(log, event, sentinel.answer.myId, view.masterName);
-    if (votes === 'none') return [{ ...event, details: [storedEventText('noElection')] }];
+    if (votes === 'none') return [{ ...event, details: [activityEventText('noElection')] }];
     const voters = view.otherSentinels.length + 1;
-    const needed = Math.max(majorityOf(voters), view.quorum);
+    const neededVotes = Math.max(majorityOf(voters), view.quorum);
     // The sentinels that it knew then may not be those of its last answer.
-    if (votes === undefined || votes > voters || votes >= needed !== (masterNameIfLost === undefined))
+    if (votes === undefined || votes > voters || votes >= neededVotes !== (masterNameIfLost === undefined))
       return [event];
     const what =
       masterNameIfLost === undefined
-        ? storedEventText('leadsWith', votes, voters)
-        : storedEventText('aborts', masterNameIfLost, storedEventText('onlyVotes', votes, voters));
-    const details = [storedEventText('sentinelsNeeded', needed, view.quorum), ...(event.details ?? [])];
+        ? activityEventText('leadsWith', votes, voters)
+        : activityEventText('aborts', masterNameIfLost, activityEventText('onlyVotes', votes, voters));
+    const details = [
+      activityEventText('sentinelsNeeded', neededVotes, view.quorum),
+      ...(event.details ?? []),
+    ];
     // Rivals that give up together share a line only if they got as many votes.
     const state = masterNameIfLost === undefined ? event.state : `${event.state} ${votes}`;
     return [{ ...event, state, what, details }];
   };
 
 /** When a sentinel that has aborted a failover may begin the next (sentinel.c, sentinelStartFailoverIfNeeded). */
-export function describeNextAttempt(sentinel: NodeSnapshot): Text[] {
+export function describeNextFailoverAttempt(sentinel: NodeSnapshot): Text[] {
   const timeoutMs = sentinelViewsOf(sentinel)[0]?.failoverTimeoutMs;
-  return timeoutMs ? [storedEventText('triesAgain', formatDuration(2 * timeoutMs))] : [];
+  return timeoutMs ? [activityEventText('triesAgain', formatDuration(2 * timeoutMs))] : [];
 }
 
 /** Adds why a sentinel has chosen a replica, if its answer before or soon after shows what it knew then. */
-export const explainChoice =
+export const createReplicaChoiceExplainer =
   (snapshot: TopologySnapshot, sentinelId: string, chosenNode: NodeSnapshot): EventExplainer =>
   async (event, { latestSnapshot }) => {
     const explanation =
-      describeChoice(snapshot, sentinelId, chosenNode, event.at) ??
+      describeReplicaChoice(snapshot, sentinelId, chosenNode, event.at) ??
       (await pollBriefly(() =>
-        describeChoice(latestSnapshot() ?? snapshot, sentinelId, chosenNode, event.at),
+        describeReplicaChoice(latestSnapshot() ?? snapshot, sentinelId, chosenNode, event.at),
       ));
     return [{ ...event, ...explanation }];
   };
@@ -85,7 +88,7 @@ const bestFirst = (a: SentinelReplica, b: SentinelReplica): number =>
   (a.priority ?? 0) - (b.priority ?? 0) || b.offset - a.offset || (a.runId < b.runId ? -1 : 1);
 
 /** @param at when it was chosen, ms since 1970 */
-function describeChoice(
+function describeReplicaChoice(
   snapshot: TopologySnapshot,
   sentinelId: string,
   chosenNode: NodeSnapshot,
@@ -99,40 +102,40 @@ function describeChoice(
   const nameOf = (one: SentinelReplica): string => nodeOf(one)?.name ?? `${one.ip}:${one.port}`;
   const winner = replicas.find((one) => nodeOf(one)?.id === chosenNode.id);
   const others = replicas.filter((one) => one !== winner);
-  const [rival] = others.filter((one) => !hasDownFlag(one.flags) && one.priority !== 0).sort(bestFirst);
+  const [runnerUp] = others.filter((one) => !hasDownFlag(one.flags) && one.priority !== 0).sort(bestFirst);
   const explanationWith = (reason: Text, ...details: Text[]) => ({
-    what: storedEventText('chosenFor', chosenNode.name, reason),
+    what: activityEventText('chosenFor', chosenNode.name, reason),
     details,
   });
   if (!winner?.priority) return undefined;
-  if (!rival) {
-    const excluded = others.map((one) =>
-      storedEventText(hasDownFlag(one.flags) ? 'replicaAway' : 'priorityZero', nameOf(one)),
+  if (!runnerUp) {
+    const exclusionTexts = others.map((one) =>
+      activityEventText(hasDownFlag(one.flags) ? 'replicaAway' : 'priorityZero', nameOf(one)),
     );
-    return explanationWith(storedEventText('onlyCandidate'), ...excluded);
+    return explanationWith(activityEventText('onlyCandidate'), ...exclusionTexts);
   }
   // A sentinel also passes over a replica whose link has been down for long, or of which it knows nothing recent.
-  if (!rival.priority || bestFirst(winner, rival) > 0) return undefined;
-  const orderText = storedEventText('orderOfChoice');
-  if (winner.priority !== rival.priority)
+  if (!runnerUp.priority || bestFirst(winner, runnerUp) > 0) return undefined;
+  const orderText = activityEventText('orderOfChoice');
+  if (winner.priority !== runnerUp.priority)
     return explanationWith(
-      storedEventText('byPriority'),
-      storedEventText('priorities', winner.priority, nameOf(rival), rival.priority),
+      activityEventText('byPriority'),
+      activityEventText('priorities', winner.priority, nameOf(runnerUp), runnerUp.priority),
       orderText,
     );
   // It chooses by the offsets that it last read, which may be seconds old, and may read them anew at any moment.
-  const wasKnownThen = (replica: SentinelReplica): boolean => {
+  const isOffsetFromTimeOfChoice = (replica: SentinelReplica): boolean => {
     if (askedAt >= at) return askedAt - (replica.infoAgeMs ?? 0) <= at;
     const { answer } = nodeOf(replica) ?? {};
     const facts = answer?.kind === 'data' ? answer.replication : undefined;
     return facts?.role === 'replica' && facts.link === 'down' && facts.offset === replica.offset;
   };
-  if (!wasKnownThen(winner) || !wasKnownThen(rival)) return undefined;
-  return winner.offset === rival.offset
-    ? explanationWith(storedEventText('byRunId'), storedEventText('tied', nameOf(rival)), orderText)
+  if (!isOffsetFromTimeOfChoice(winner) || !isOffsetFromTimeOfChoice(runnerUp)) return undefined;
+  return winner.offset === runnerUp.offset
+    ? explanationWith(activityEventText('byRunId'), activityEventText('tied', nameOf(runnerUp)), orderText)
     : explanationWith(
-        storedEventText('byOffset'),
-        storedEventText('aheadOf', formatBytes(winner.offset - rival.offset), nameOf(rival)),
+        activityEventText('byOffset'),
+        activityEventText('aheadOf', formatBytes(winner.offset - runnerUp.offset), nameOf(runnerUp)),
         orderText,
       );
 }

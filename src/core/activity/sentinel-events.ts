@@ -4,9 +4,13 @@ import { maskSecrets } from '../model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { findNodeAt, sentinelViewsOf, topologyStructure } from '../model/topology';
-import { storedEventText } from '../stored/event-texts';
-import type { ActivityEvent, FailoverPart } from './activity-event';
-import { describeNextAttempt, explainChoice, explainVotes } from './sentinel-elections';
+import { activityEventText } from '../stored/event-texts';
+import type { ActivityEvent, FailoverEventRole } from './activity-event';
+import {
+  createReplicaChoiceExplainer,
+  createVoteCountExplainer,
+  describeNextFailoverAttempt,
+} from './sentinel-elections';
 
 /**
  * Messages left out because other sources say it better: roles and links come from the nodes, epochs from the switch, and known
@@ -35,61 +39,61 @@ export function sentinelActivityEvent(
   const { masterName, instance } = context.message;
   const isKnownNode =
     instance !== undefined && findNodeAt(snapshot, instance.ip, instance.port) !== undefined;
-  const watchedName = sentinelViewsOf(sentinel)[0]?.masterName ?? monitoredMasterName(snapshot);
+  const monitoredName = sentinelViewsOf(sentinel)[0]?.masterName ?? monitoredMasterName(snapshot);
   // A sentinel may also monitor masters of other topologies. A name that is just being added or removed is in no view.
   const isOurMonitorChange = isKnownNode && /^[+-]monitor$/.test(channel);
-  if (masterName !== undefined && masterName !== watchedName && !isOurMonitorChange)
+  if (masterName !== undefined && masterName !== monitoredName && !isOurMonitorChange)
     return verbatimEvent(context);
   // Sentinels rediscover all known nodes after each switch. Only an unknown one is worth an event.
   if (isKnownNode && (channel === '+slave' || channel === '+sentinel')) return undefined;
   const serverEvent = instance && (failoverEvent(context, instance) ?? instanceEvent(context, instance));
-  return serverEvent ?? otherEvent(context) ?? verbatimEvent(context);
+  return serverEvent ?? specialFormatEvent(context) ?? verbatimEvent(context);
 }
 
 function instanceEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
   const { message, snapshot, sentinel } = context;
   const { node, name, nodes } = resolveInstance(snapshot, instance);
   const eventBySentinel = (
-    about: string,
+    subject: string,
     state: string,
     what: Text,
     overrides?: Partial<ActivityEvent>,
   ): ActivityEvent =>
-    sentinelEvent(context, about, state, what, { reportedBy: sentinel.name, nodes, ...overrides });
+    sentinelEvent(context, subject, state, what, { reportedBy: sentinel.name, nodes, ...overrides });
   const isDataNode = instance.kind !== 'sentinel' && node;
-  const opinionEvent = (
+  const subjectiveDownEvent = (
     state: string,
     severity: ActivitySeverity,
     role: 'suspicion' | 'recovery',
     what: Text,
   ) => {
-    const part = isDataNode && { role, shard: SENTINEL_SHARD, node: node.id };
-    return eventBySentinel(`seen ${name}`, state, what, { severity, ...(part && { part }) });
+    const failoverRole = isDataNode && { role, shard: SENTINEL_SHARD, node: node.id };
+    return eventBySentinel(`seen ${name}`, state, what, { severity, ...(failoverRole && { failoverRole }) });
   };
   switch (message.event) {
     case '+sdown':
-      return opinionEvent('down', 'warning', 'suspicion', describeDown(context, name));
+      return subjectiveDownEvent('down', 'warning', 'suspicion', describeDown(context, name));
     case '-sdown':
-      return opinionEvent('up', 'good', 'recovery', storedEventText('responds', name));
+      return subjectiveDownEvent('up', 'good', 'recovery', activityEventText('responds', name));
     case '+convert-to-slave':
-      return sentinelEvent(context, `made replica ${name}`, 'told', storedEventText('converted', name), {
+      return sentinelEvent(context, `made replica ${name}`, 'told', activityEventText('converted', name), {
         nodes,
       });
     case '+fix-slave-config':
-      return eventBySentinel(`made replica ${name}`, 'fixed', storedEventText('repointed', name));
+      return eventBySentinel(`made replica ${name}`, 'fixed', activityEventText('repointed', name));
     case '+reboot':
-      return eventBySentinel(`rebooted ${name}`, 'restarted', storedEventText('rebooted', name), {
+      return eventBySentinel(`rebooted ${name}`, 'restarted', activityEventText('rebooted', name), {
         severity: 'warning',
       });
     case '+reset-master':
-      return eventBySentinel('watch', 'reset', storedEventText('reset', name));
+      return eventBySentinel('watch', 'reset', activityEventText('reset', name));
     case '+monitor':
-      return eventBySentinel('watch', 'begun', storedEventText('monitored', name));
+      return eventBySentinel('watch', 'begun', activityEventText('monitored', name));
     case '-monitor':
-      return eventBySentinel('watch', 'ended', storedEventText('unmonitored', name));
+      return eventBySentinel('watch', 'ended', activityEventText('unmonitored', name));
     case '+slave':
     case '+sentinel':
-      return eventBySentinel(`found ${name}`, message.event, storedEventText('found', name));
+      return eventBySentinel(`found ${name}`, message.event, activityEventText('found', name));
     default:
       return undefined;
   }
@@ -97,23 +101,25 @@ function instanceEvent(context: MessageContext, instance: SentinelInstance): Act
 
 function describeDown({ sentinel }: MessageContext, name: string) {
   const [view] = sentinelViewsOf(sentinel);
-  return view ? storedEventText('downAfter', name, view.downAfterMs / 1000) : storedEventText('down', name);
+  return view
+    ? activityEventText('downAfter', name, view.downAfterMs / 1000)
+    : activityEventText('down', name);
 }
 
 /** For the messages that have a format of their own. */
-function otherEvent(context: MessageContext): ActivityEvent | undefined {
-  const by = context.sentinel.name;
+function specialFormatEvent(context: MessageContext): ActivityEvent | undefined {
+  const sentinelName = context.sentinel.name;
   const { event } = context.message;
   if (event === '+switch-master') return switchMasterEvent(context);
   if (event === '+vote-for-leader') return voteEvent(context);
   if (event === '+tilt')
-    return sentinelEvent(context, `tilt ${by}`, 'on', storedEventText('tilt'), {
-      reportedBy: by,
+    return sentinelEvent(context, `tilt ${sentinelName}`, 'on', activityEventText('tilt'), {
+      reportedBy: sentinelName,
       severity: 'warning',
     });
   if (event === '-tilt')
-    return sentinelEvent(context, `tilt ${by}`, 'off', storedEventText('tiltEnded'), {
-      reportedBy: by,
+    return sentinelEvent(context, `tilt ${sentinelName}`, 'off', activityEventText('tiltEnded'), {
+      reportedBy: sentinelName,
       severity: 'good',
     });
   return undefined;
@@ -131,80 +137,89 @@ function verbatimEvent(context: MessageContext): ActivityEvent {
 /** The shard that sentinels monitor: a Sentinel topology has only one. */
 const SENTINEL_SHARD = 0;
 
-const STEP_PART: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
+const STEP_ROLE: FailoverEventRole = { role: 'step', shard: SENTINEL_SHARD };
 
-const END_PART: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
+const END_ROLE: FailoverEventRole = { role: 'end', shard: SENTINEL_SHARD };
 
 /** Turns a message about a step of a failover into an activity event; undefined for all others. */
 function failoverEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
   const { message, snapshot, sentinel } = context;
   const { event, rest } = message;
-  const by = sentinel.name;
+  const sentinelName = sentinel.name;
   const { node, name, nodes } = resolveInstance(snapshot, instance);
   const id = node?.id ?? name;
-  const beginPart: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
+  const beginRole: FailoverEventRole = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
   const stateEvent = (what: Text, overrides?: Partial<ActivityEvent>) =>
-    sentinelEvent(context, 'state', event, what, { ...overrides, part: STEP_PART });
+    sentinelEvent(context, 'state', event, what, { ...overrides, failoverRole: STEP_ROLE });
   switch (event) {
     case '+odown': {
       const [, agreeing, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
-      const what = storedEventText('sentinelsAgree', name, Number(agreeing), Number(needed));
-      const part = node && ({ role: 'suspicion', shard: SENTINEL_SHARD, node: node.id } as const);
+      const what = activityEventText('sentinelsAgree', name, Number(agreeing), Number(needed));
+      const failoverRole = node && ({ role: 'suspicion', shard: SENTINEL_SHARD, node: node.id } as const);
       return sentinelEvent(context, `agreed ${name}`, 'down', what, {
         nodes,
         severity: 'error',
-        ...(part && { part }),
+        ...(failoverRole && { failoverRole }),
       });
     }
     case '+try-failover':
-      return sentinelEvent(context, 'try', by, storedEventText('failoverRequested', name), {
-        reportedBy: by,
+      return sentinelEvent(context, 'try', sentinelName, activityEventText('failoverRequested', name), {
+        reportedBy: sentinelName,
         nodes,
-        part: beginPart,
+        failoverRole: beginRole,
       });
     case '+elected-leader':
-      return sentinelEvent(context, 'leader', by, storedEventText('leads'), {
-        reportedBy: by,
-        part: beginPart,
-        explain: explainVotes(sentinel),
+      return sentinelEvent(context, 'leader', sentinelName, activityEventText('leads'), {
+        reportedBy: sentinelName,
+        failoverRole: beginRole,
+        explain: createVoteCountExplainer(sentinel),
       });
     case '+failover-state-wait-start':
-      return stateEvent(storedEventText('failoverStarts'));
+      return stateEvent(activityEventText('failoverStarts'));
     case '+failover-state-select-slave':
-      return stateEvent(storedEventText('choosing'));
+      return stateEvent(activityEventText('choosing'));
     case '+selected-slave':
-      return sentinelEvent(context, 'chosen', name, storedEventText('chosen', name), {
+      return sentinelEvent(context, 'chosen', name, activityEventText('chosen', name), {
         nodes,
-        part: STEP_PART,
-        ...(node && { explain: explainChoice(snapshot, sentinel.id, node) }),
+        failoverRole: STEP_ROLE,
+        ...(node && { explain: createReplicaChoiceExplainer(snapshot, sentinel.id, node) }),
       });
     case '+failover-state-send-slaveof-noone':
-      return stateEvent(storedEventText('promoting', name), { nodes });
+      return stateEvent(activityEventText('promoting', name), { nodes });
     case '+failover-state-wait-promotion':
-      return stateEvent(storedEventText('awaitingPromotion', name), { nodes });
+      return stateEvent(activityEventText('awaitingPromotion', name), { nodes });
     case '+promoted-slave': {
-      const part: FailoverPart = { role: 'promotion', shard: SENTINEL_SHARD, node: id, old: undefined };
-      const what = storedEventText('isMaster', name);
-      return sentinelEvent(context, `role ${id}`, 'master', what, { nodes, severity: 'good', part });
+      const failoverRole: FailoverEventRole = {
+        role: 'promotion',
+        shard: SENTINEL_SHARD,
+        node: id,
+        old: undefined,
+      };
+      const what = activityEventText('isMaster', name);
+      return sentinelEvent(context, `role ${id}`, 'master', what, { nodes, severity: 'good', failoverRole });
     }
     case '+failover-state-reconf-slaves':
-      return stateEvent(storedEventText('replicasTold'));
+      return stateEvent(activityEventText('replicasTold'));
     case '+slave-reconf-sent':
-      return sentinelEvent(context, `reconf ${name}`, 'sent', storedEventText('replicaTold', name), {
+      return sentinelEvent(context, `reconf ${name}`, 'sent', activityEventText('replicaTold', name), {
         nodes,
-        part: STEP_PART,
+        failoverRole: STEP_ROLE,
       });
     case '+slave-reconf-done': {
-      const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: id };
-      const what = storedEventText('replicaFollows', name);
-      return sentinelEvent(context, `follows ${id}`, 'new', what, { nodes, severity: 'good', part });
+      const failoverRole: FailoverEventRole = { role: 'follows', shard: SENTINEL_SHARD, node: id };
+      const what = activityEventText('replicaFollows', name);
+      return sentinelEvent(context, `follows ${id}`, 'new', what, { nodes, severity: 'good', failoverRole });
     }
     case '+failover-state-update-config':
-      return stateEvent(storedEventText('masterSaved'));
+      return stateEvent(activityEventText('masterSaved'));
     case '+failover-end':
-      return sentinelEvent(context, 'end', event, storedEventText('failoverComplete'), { part: END_PART });
+      return sentinelEvent(context, 'end', event, activityEventText('failoverComplete'), {
+        failoverRole: END_ROLE,
+      });
     case '+failover-end-for-timeout':
-      return sentinelEvent(context, 'end', event, storedEventText('failoverTimedOut'), { part: END_PART });
+      return sentinelEvent(context, 'end', event, activityEventText('failoverTimedOut'), {
+        failoverRole: END_ROLE,
+      });
     default:
       return event.startsWith('-failover-abort') ? abortEvent(context, name) : undefined;
   }
@@ -212,21 +227,21 @@ function failoverEvent(context: MessageContext, instance: SentinelInstance): Act
 
 function abortEvent(context: MessageContext, name: string): ActivityEvent {
   const reasons: Readonly<Record<string, Text>> = {
-    '-failover-abort-not-elected': storedEventText('notElected'),
-    '-failover-abort-no-good-slave': storedEventText('noGoodReplica'),
-    '-failover-abort-slave-timeout': storedEventText('promotionTimedOut'),
-    '-failover-abort-master-is-back': storedEventText('masterBack'),
+    '-failover-abort-not-elected': activityEventText('notElected'),
+    '-failover-abort-no-good-slave': activityEventText('noGoodReplica'),
+    '-failover-abort-slave-timeout': activityEventText('promotionTimedOut'),
+    '-failover-abort-master-is-back': activityEventText('masterBack'),
   };
   const { event } = context.message;
-  const what = storedEventText('aborts', name, reasons[event] ?? event);
-  const part: FailoverPart = { role: 'abort', shard: SENTINEL_SHARD };
+  const what = activityEventText('aborts', name, reasons[event] ?? event);
+  const failoverRole: FailoverEventRole = { role: 'abort', shard: SENTINEL_SHARD };
   const { sentinel } = context;
   return sentinelEvent(context, 'end', event, what, {
     reportedBy: sentinel.name,
     severity: 'error',
-    part,
-    details: describeNextAttempt(sentinel),
-    ...(event === '-failover-abort-not-elected' && { explain: explainVotes(sentinel, name) }),
+    failoverRole,
+    details: describeNextFailoverAttempt(sentinel),
+    ...(event === '-failover-abort-not-elected' && { explain: createVoteCountExplainer(sentinel, name) }),
   });
 }
 
@@ -234,10 +249,10 @@ function voteEvent(context: MessageContext): ActivityEvent {
   const { payload } = context.message;
   const [runId = '', epoch = ''] = payload.split(' ');
   const leader = context.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
-  const what = storedEventText('voted', leader?.name ?? runId.slice(0, 8), epoch);
+  const what = activityEventText('voted', leader?.name ?? runId.slice(0, 8), epoch);
   return sentinelEvent(context, 'vote', payload, what, {
     reportedBy: context.sentinel.name,
-    part: STEP_PART,
+    failoverRole: STEP_ROLE,
   });
 }
 
@@ -245,11 +260,11 @@ function switchMasterEvent(context: MessageContext): ActivityEvent | undefined {
   const change = parseSwitchMaster(context.message.payload);
   if (!change) return undefined;
   const { name, nodes } = resolveInstance(context.snapshot, change.now);
-  const what = storedEventText('clientsNotified', name);
+  const what = activityEventText('clientsNotified', name);
   return sentinelEvent(context, 'told', name, what, {
     reportedBy: context.sentinel.name,
     nodes,
-    part: STEP_PART,
+    failoverRole: STEP_ROLE,
   });
 }
 
@@ -264,14 +279,14 @@ interface MessageContext {
 
 function sentinelEvent(
   { snapshot, sentinel, at }: MessageContext,
-  about: string,
+  subject: string,
   state: string,
   what: ActivityEvent['what'],
   overrides: Partial<ActivityEvent> = {},
 ): ActivityEvent {
   const nodes = overrides.nodes ?? [sentinel.id];
   const sentinelCount = topologyStructure(snapshot).sentinels.length;
-  return { at, kind: 'sentinel', severity: 'info', what, about, state, sentinelCount, ...overrides, nodes };
+  return { at, kind: 'sentinel', severity: 'info', what, subject, state, sentinelCount, ...overrides, nodes };
 }
 
 /** The node at an address, and its name or, if there is no such node, the address. */

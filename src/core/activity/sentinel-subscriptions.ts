@@ -1,9 +1,12 @@
 import { errorMessage } from '../model/failure';
 import type { TopologySource } from '../monitor/roles';
 import type { ServerTarget } from '../redis/dial';
-import { watchSentinel } from '../redis/sentinel-events';
+import { watchSentinelEvents } from '../redis/sentinel-events';
 
-export type SentinelSource = Pick<TopologySource, 'now' | 'store' | 'log' | 'isViewed' | 'targetTo'>;
+export type SentinelSubscriptionSource = Pick<
+  TopologySource,
+  'now' | 'store' | 'log' | 'isViewed' | 'targetTo'
+>;
 
 /** @param since when the subscription began, ms since 1970 */
 type OnSentinelMessage = (nodeId: string, channel: string, payload: string, since: number) => void;
@@ -13,7 +16,7 @@ export class SentinelSubscriptions {
   readonly #watches = new Map<string, { readonly key: string; readonly watch: { dispose(): void } }>();
 
   constructor(
-    private readonly source: SentinelSource,
+    private readonly source: SentinelSubscriptionSource,
     private readonly onMessage: OnSentinelMessage,
   ) {}
 
@@ -37,7 +40,7 @@ export class SentinelSubscriptions {
     for (const [id, target] of wantedTargets) {
       if (this.#watches.has(id)) continue;
       const since = this.source.now();
-      const watch = watchSentinel(target, {
+      const watch = watchSentinelEvents(target, {
         onMessage: (channel, payload) => this.onMessage(id, channel, payload, since),
         onError: (error) => this.source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
       });

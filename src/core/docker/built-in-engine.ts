@@ -7,10 +7,10 @@ import { errorMessage, Failure } from '../model/failure';
 import { text } from '../model/text';
 
 /** The folder with a user's built-in engine: its socket and all data. */
-export const builtInFolder = (env: NodeJS.ProcessEnv, home: string): string =>
+export const builtInEngineFolder = (env: NodeJS.ProcessEnv, home: string): string =>
   join(env.XDG_DATA_HOME || join(home, '.local', 'share'), 'redis-topology-lab', 'engine');
 
-export const builtInSocket = (folder: string): string => join(folder, 'engine.sock');
+export const builtInEngineSocket = (folder: string): string => join(folder, 'engine.sock');
 
 /** Generous: shared processors have been seen to be thirty times slower. */
 const START_TIMEOUT_MS = 60_000;
@@ -22,7 +22,7 @@ const EXIT_ALREADY_RUNNING = 2;
 const STOP_TIMEOUT_MS = 60_000;
 
 /** The built-in engine could not be started; `why` says what is missing. */
-export class BuiltInNotStarted extends Failure {
+export class BuiltInEngineStartFailure extends Failure {
   constructor(why: string) {
     const remedies = ['retry', 'chooseContext', 'showLog'] as const;
     super(text('The built-in engine could not be started'), { why, remedies });
@@ -37,7 +37,7 @@ export class BuiltInNotStarted extends Failure {
  * @throws BuiltInNotStarted with the engine's own message
  */
 export async function startBuiltInEngine(command: readonly string[], folder: string): Promise<boolean> {
-  if (process.platform !== 'linux') throw new BuiltInNotStarted('it runs on Linux only');
+  if (process.platform !== 'linux') throw new BuiltInEngineStartFailure('it runs on Linux only');
   if ((await sendRequest(folder, 'GET', '/_ping')) === 200) return false;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const logFile = join(folder, 'engine.log');
@@ -60,7 +60,7 @@ export async function startBuiltInEngine(command: readonly string[], folder: str
   for (; exitReason === undefined && performance.now() < deadline; await sleep(50))
     if ((await sendRequest(folder, 'GET', '/_ping')) === 200) return true;
   const why = readFileSync(logFile, 'utf8').trim();
-  throw new BuiltInNotStarted(why || (exitReason ?? `no reply within ${START_TIMEOUT_MS / 1000} s`));
+  throw new BuiltInEngineStartFailure(why || (exitReason ?? `no reply within ${START_TIMEOUT_MS / 1000} s`));
 }
 
 /**
@@ -94,7 +94,7 @@ function sendRequest(folder: string, method: string, path: string): Promise<numb
   return new Promise((resolve, reject) => {
     const clientRequest = request(
       // Uses a new connection, since a kept one may have closed unnoticed.
-      { socketPath: builtInSocket(folder), method, path, timeout: STOP_TIMEOUT_MS, agent: false },
+      { socketPath: builtInEngineSocket(folder), method, path, timeout: STOP_TIMEOUT_MS, agent: false },
       (response) => {
         response.resume();
         resolve(response.statusCode);

@@ -4,7 +4,7 @@ import Dockerode from 'dockerode';
 import { timeLimits } from '../time-limits';
 import { SshTransport } from './connection/ssh-transport';
 import type { EngineEndpoint } from './endpoint';
-import { Engine, EngineAgent, type EngineTransport, engineNotResponding, requestEngine } from './engine';
+import { Engine, EngineAgent, type EngineTransport, engineNotRespondingText, requestEngine } from './engine';
 import { WindowsContainersFailure } from './engine-errors';
 import { SwarmEngine } from './swarm/swarm';
 
@@ -14,11 +14,11 @@ interface ModemOptions extends Dockerode.DockerOptions {
 }
 
 /** Creates an engine for the endpoint. Nothing connects until the first request. */
-export function connectEngine(endpoint: EngineEndpoint): Engine {
+export function createEngineClient(endpoint: EngineEndpoint): Engine {
   const { host, members } = endpoint;
   if (members) {
     const [first, ...others] = members;
-    return new SwarmEngine(endpoint, [connectEngine(first), ...others.map(connectEngine)]);
+    return new SwarmEngine(endpoint, [createEngineClient(first), ...others.map(createEngineClient)]);
   }
   const [scheme = '', address = ''] = host.split(/:\/\/(.*)/s);
   if (scheme === 'unix' || scheme === 'npipe') {
@@ -31,9 +31,9 @@ export function connectEngine(endpoint: EngineEndpoint): Engine {
   const transport = isSsh ? new SshTransport(host) : tcpTransport(endpoint, url, portHost);
   // Connecting is expensive, so requests reuse connections.
   const connections = new EngineAgent(transport, { keepAlive: true, maxFreeSockets: 4 });
-  const loopback = portHost === 'localhost' || portHost === '::1' || portHost.startsWith('127.');
+  const isLoopbackHost = portHost === 'localhost' || portHost === '::1' || portHost.startsWith('127.');
   const docker = createDockerode(host, connections, isSsh ? undefined : url);
-  return new Engine(endpoint, docker, portHost, loopback && !isSsh, connections);
+  return new Engine(endpoint, docker, portHost, isLoopbackHost && !isSsh, connections);
 }
 
 type EngineVersion = Record<'version' | 'apiVersion' | 'os', string>;
@@ -55,7 +55,7 @@ export function pingEngine(engine: Engine, signal?: AbortSignal): Promise<Engine
   };
   // A local engine that is not running refuses the connection at once, so only one that has accepted it is waited for.
   const timeoutMs = engine.local ? timeLimits.engineWaking : timeLimits.engineCheck;
-  return requestEngine(engine, engineNotResponding(engine), queryVersion, { signal, timeoutMs });
+  return requestEngine(engine, engineNotRespondingText(engine), queryVersion, { signal, timeoutMs });
 }
 
 /**

@@ -1,9 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { causedBy, Failure, ignoreErrors } from '../model/failure';
+import { causeOptionsOf, Failure, ignoreErrors } from '../model/failure';
 import { text } from '../model/text';
 import { parseJson } from '../model/util/json';
-import { isMissingFile } from './engine-errors';
+import { isMissingFileError } from './engine-errors';
 
 /** The values that determine where a user's Docker configuration is. */
 export interface UserEnvironment {
@@ -31,8 +31,8 @@ interface StoredContext extends Omit<DockerContext, 'current'> {
  */
 export async function listDockerContexts(env: NodeJS.ProcessEnv, home: string): Promise<DockerContext[]> {
   const current = env.DOCKER_HOST ? undefined : await readCurrentContextName({ env, home });
-  const stored = await readStoredContexts(dockerConfigFolder(env, home));
-  return stored.map(({ name, host, description }) => ({
+  const storedContexts = await readStoredContexts(dockerConfigFolder(env, home));
+  return storedContexts.map(({ name, host, description }) => ({
     name,
     host,
     description,
@@ -46,15 +46,15 @@ export async function findDockerContext(
   { env, home }: UserEnvironment,
 ): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
   const folder = dockerConfigFolder(env, home);
-  const stored = (await readStoredContexts(folder)).find((context) => context.name === name);
-  if (!stored)
+  const storedContext = (await readStoredContexts(folder)).find((context) => context.name === name);
+  if (!storedContext)
     throw new Failure(text('There is no Docker context "{0}"', name), {
       next: text('Choose one of the contexts that "docker context ls" shows.'),
       remedies: ['chooseContext'],
     });
-  const { host, skipVerify } = stored;
+  const { host, skipVerify } = storedContext;
   if (!host.startsWith('tcp://')) return { host };
-  const files = await readTlsFolder(join(folder, 'contexts', 'tls', stored.id, 'docker'));
+  const files = await readTlsFolder(join(folder, 'contexts', 'tls', storedContext.id, 'docker'));
   const tls = { ...files, ...(skipVerify ? { skipVerify } : {}) };
   return Object.keys(tls).length > 0 ? { host, tls } : { host };
 }
@@ -73,9 +73,9 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
     // The docker CLI accepts an empty file.
     return JSON.parse((await readFile(path, 'utf8')).trim() || '{}');
   } catch (error) {
-    if (isMissingFile(error)) return undefined;
+    if (isMissingFileError(error)) return undefined;
     throw new Failure(text('{0} cannot be read', path), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next: text('Correct the file, or choose a Docker context here.'),
       remedies: ['chooseContext'],
     });
@@ -84,7 +84,7 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
 
 async function readStoredContexts(configFolder: string): Promise<StoredContext[]> {
   const folder = join(configFolder, 'contexts', 'meta');
-  const ids = (await readdir(folder).catch(ignoreErrors(isMissingFile))) ?? [];
+  const ids = (await readdir(folder).catch(ignoreErrors(isMissingFileError))) ?? [];
   const contexts = await Promise.all(ids.map((id) => readStoredContext(folder, id)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
 }
@@ -134,7 +134,7 @@ export async function readEnvironmentTls({ env, home }: UserEnvironment): Promis
 async function readTlsFolder(folder: string): Promise<TlsFiles> {
   const [ca, cert, key] = await Promise.all(
     ['ca.pem', 'cert.pem', 'key.pem'].map((name) =>
-      readFile(join(folder, name)).catch(ignoreErrors(isMissingFile)),
+      readFile(join(folder, name)).catch(ignoreErrors(isMissingFileError)),
     ),
   );
   return { ...(ca ? { ca } : {}), ...(cert ? { cert } : {}), ...(key ? { key } : {}) };

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Failure } from '../model/failure';
 import { text } from '../model/text';
-import { builtInFolder, builtInSocket } from './built-in-engine';
+import { builtInEngineFolder, builtInEngineSocket } from './built-in-engine';
 import {
   findDockerContext,
   listDockerContexts,
@@ -12,7 +12,7 @@ import {
   type TlsFiles,
   type UserEnvironment,
 } from './contexts';
-import { isMissingFile } from './engine-errors';
+import { isMissingFileError } from './engine-errors';
 
 /** Where a Docker engine listens, and how it was chosen. */
 export interface EngineEndpoint {
@@ -30,7 +30,7 @@ export interface EngineEndpoint {
 }
 
 /** The value of the extension's setting that selects the built-in engine. */
-export const BUILT_IN_SETTING = 'built-in';
+export const BUILT_IN_ENGINE_SETTING = 'built-in';
 
 /**
  * In front of a context's name or an engine's address, in the same setting: all machines of that engine's Swarm. Their
@@ -39,10 +39,15 @@ export const BUILT_IN_SETTING = 'built-in';
 export const SWARM_PREFIX = 'swarm:';
 
 type EndpointSource =
-  typeof BUILT_IN_SETTING | 'setting' | 'DOCKER_HOST' | 'DOCKER_CONTEXT' | 'currentContext' | 'default';
+  | typeof BUILT_IN_ENGINE_SETTING
+  | 'setting'
+  | 'DOCKER_HOST'
+  | 'DOCKER_CONTEXT'
+  | 'currentContext'
+  | 'default';
 
-export interface EndpointInput extends UserEnvironment {
-  /** From the extension's setting: a context name, a host URL or {@link BUILT_IN_SETTING}; empty means unset. */
+export interface EngineEndpointInput extends UserEnvironment {
+  /** From the extension's setting: a context name, a host URL or {@link BUILT_IN_ENGINE_SETTING}; empty means unset. */
   readonly setting?: string;
   /** For tests only: the socket to try before the well-known ones. */
   readonly defaultSocket?: string;
@@ -53,29 +58,32 @@ export interface EndpointInput extends UserEnvironment {
  * `currentContext` in config.json, the default socket (or the first well-known one that exists).
  * @throws Failure if the named context does not exist or cannot be read, or if the host is invalid.
  */
-export async function resolveEndpoint(input: EndpointInput): Promise<EngineEndpoint> {
+export async function resolveEngineEndpoint(input: EngineEndpointInput): Promise<EngineEndpoint> {
   const { env, home } = input;
   const setting = input.setting?.trim() ?? '';
   if (setting.startsWith(SWARM_PREFIX))
     return resolveSwarmEndpoint(setting.slice(SWARM_PREFIX.length), input);
-  if (/^[a-z]+:\/\//i.test(setting)) return fromHost(setting, 'setting', input);
-  if (setting === BUILT_IN_SETTING) return fromHost(builtInHost(env, home), BUILT_IN_SETTING, input);
+  if (/^[a-z]+:\/\//i.test(setting)) return endpointFromHost(setting, 'setting', input);
+  if (setting === BUILT_IN_ENGINE_SETTING)
+    return endpointFromHost(builtInHost(env, home), BUILT_IN_ENGINE_SETTING, input);
   // As in the CLI, the context "default" is not stored. It stands for DOCKER_HOST or the default socket.
-  if (setting !== '' && setting !== 'default') return fromContext(setting, 'setting', input);
+  if (setting !== '' && setting !== 'default') return endpointFromContext(setting, 'setting', input);
 
-  if (env.DOCKER_HOST) return fromHost(env.DOCKER_HOST, 'DOCKER_HOST', input);
-  if (setting === 'default') return fromDefault(input);
+  if (env.DOCKER_HOST) return endpointFromHost(env.DOCKER_HOST, 'DOCKER_HOST', input);
+  if (setting === 'default') return defaultEndpoint(input);
 
   const contextName = await readCurrentContextName(input);
-  if (contextName === undefined || contextName === 'default') return fromDefault(input);
-  return fromContext(contextName, env.DOCKER_CONTEXT ? 'DOCKER_CONTEXT' : 'currentContext', input);
+  if (contextName === undefined || contextName === 'default') return defaultEndpoint(input);
+  return endpointFromContext(contextName, env.DOCKER_CONTEXT ? 'DOCKER_CONTEXT' : 'currentContext', input);
 }
 
-async function resolveSwarmEndpoint(setting: string, input: EndpointInput): Promise<EngineEndpoint> {
-  const first = await resolveEndpoint({ ...input, setting });
+async function resolveSwarmEndpoint(setting: string, input: EngineEndpointInput): Promise<EngineEndpoint> {
+  const first = await resolveEngineEndpoint({ ...input, setting });
   const contexts = await listDockerContexts(input.env, input.home);
   const names = ['default', ...contexts.map(({ name }) => name)];
-  const endpoints = await Promise.all(names.map((name) => resolveEndpoint({ ...input, setting: name })));
+  const endpoints = await Promise.all(
+    names.map((name) => resolveEngineEndpoint({ ...input, setting: name })),
+  );
   const others = endpoints.filter((one) => one.id !== first.id);
   const id = `${SWARM_PREFIX}${first.id}`;
   const name = `${SWARM_PREFIX}${first.name}`;
@@ -83,9 +91,9 @@ async function resolveSwarmEndpoint(setting: string, input: EndpointInput): Prom
 }
 
 const builtInHost = (env: NodeJS.ProcessEnv, home: string): string =>
-  `unix://${builtInSocket(builtInFolder(env, home))}`;
+  `unix://${builtInEngineSocket(builtInEngineFolder(env, home))}`;
 
-async function fromHost(
+async function endpointFromHost(
   rawHost: string,
   source: EndpointSource,
   { env, home }: UserEnvironment,
@@ -96,7 +104,7 @@ async function fromHost(
   return { id: host, name: knownSocket?.name ?? host, host, source, ...(tls ? { tls } : {}) };
 }
 
-async function fromContext(
+async function endpointFromContext(
   name: string,
   source: EndpointSource,
   userEnvironment: UserEnvironment,
@@ -124,13 +132,13 @@ function normaliseHost(rawHost: string): string {
 const TLS_FILE_KEYS = ['ca', 'cert', 'key'] as const;
 
 /** Whether both refer to the same engine, reached in the same way. A context's address or keys may have changed. */
-export function isSameEndpoint(a: EngineEndpoint, b: EngineEndpoint): boolean {
+export function isSameEngineEndpoint(a: EngineEndpoint, b: EngineEndpoint): boolean {
   return (
     a.id === b.id &&
     a.name === b.name &&
     a.tls?.skipVerify === b.tls?.skipVerify &&
     a.members?.length === b.members?.length &&
-    (a.members ?? []).every((member, i) => isSameEndpoint(member, b.members?.[i] ?? member)) &&
+    (a.members ?? []).every((member, i) => isSameEngineEndpoint(member, b.members?.[i] ?? member)) &&
     TLS_FILE_KEYS.every((file) => (a.tls?.[file]?.toString() ?? '') === (b.tls?.[file]?.toString() ?? ''))
   );
 }
@@ -140,11 +148,11 @@ export function isSameEndpoint(a: EngineEndpoint, b: EngineEndpoint): boolean {
  * (Docker Desktop, rootless Docker, Colima, OrbStack, Rancher Desktop, Podman). If there is none, returns the standard
  * socket, and connecting to it reports that no engine is running.
  */
-async function fromDefault({
+async function defaultEndpoint({
   env,
   home,
   defaultSocket = '/var/run/docker.sock',
-}: EndpointInput): Promise<EngineEndpoint> {
+}: EngineEndpointInput): Promise<EngineEndpoint> {
   if (process.platform === 'win32')
     return { id: DEFAULT_PIPE, name: 'default', host: DEFAULT_PIPE, source: 'default' };
   const standardSocket = { name: 'default', path: defaultSocket };
@@ -153,7 +161,12 @@ async function fromDefault({
     ...wellKnownSockets(env, home),
   ]);
   const host = `unix://${path}`;
-  return { id: host, name, host, source: host === builtInHost(env, home) ? BUILT_IN_SETTING : 'default' };
+  return {
+    id: host,
+    name,
+    host,
+    source: host === builtInHost(env, home) ? BUILT_IN_ENGINE_SETTING : 'default',
+  };
 }
 
 /** A socket where a known engine listens if it is installed. */
@@ -180,7 +193,7 @@ export function wellKnownSockets(env: NodeJS.ProcessEnv, home: string): KnownSoc
     { name: 'Podman', path: join(machine, 'podman.sock') },
     { name: 'Podman', path: join(machine, 'qemu/podman.sock') },
     ...podmanMachineSockets(env),
-    { name: 'Built-in engine', path: builtInSocket(builtInFolder(env, home)) },
+    { name: 'Built-in engine', path: builtInEngineSocket(builtInEngineFolder(env, home)) },
   ];
 }
 
@@ -210,12 +223,12 @@ export async function existingSockets(sockets: readonly KnownSocket[]): Promise<
  * Whether Compose may have run anything there. An engine that is only stopped still has its volumes: it leaves its socket
  * behind, or at least its context.
  */
-export async function hasEngineAt({ source, host }: EngineEndpoint): Promise<boolean> {
-  if (source === BUILT_IN_SETTING) return false;
+export async function mayEngineExistAt({ source, host }: EngineEndpoint): Promise<boolean> {
+  if (source === BUILT_IN_ENGINE_SETTING) return false;
   const path = /^(?:unix|npipe):\/\/(.+)/.exec(host)?.[1];
   if (path === undefined || source === 'currentContext' || source === 'DOCKER_CONTEXT') return true;
   return stat(path).then(
     () => true,
-    (error: unknown) => !isMissingFile(error),
+    (error: unknown) => !isMissingFileError(error),
   );
 }

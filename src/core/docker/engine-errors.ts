@@ -1,13 +1,13 @@
 import {
   errorMessage,
   Failure,
-  type FailureAction,
+  type FailureRemedy,
   ignoreErrors,
   isAggregateError,
   isError,
 } from '../model/failure';
 import { type Text, text } from '../model/text';
-import { userAction } from '../model/user-actions';
+import { userActionTitle } from '../model/user-actions';
 
 /** Why an engine could not be reached. */
 export type EngineConnectionProblem = 'notRunning' | 'noPermission' | 'unreachable';
@@ -48,7 +48,7 @@ const CERTIFICATE_ERROR_CODE = /CERT|^UNABLE_TO_|^ERR_OSSL_|^ERR_SSL_.*ALERT/;
 /**
  * What prevents a connection to the engine. Undefined if the engine itself answered, or if the error has another cause.
  */
-export function connectionProblemOf(error: unknown): EngineConnectionProblem | undefined {
+export function engineConnectionProblemOf(error: unknown): EngineConnectionProblem | undefined {
   for (const cause of causeChainOf(error)) {
     if (statusOf(cause) !== undefined) return undefined;
     const code = codeOf(cause);
@@ -59,29 +59,29 @@ export function connectionProblemOf(error: unknown): EngineConnectionProblem | u
 }
 
 /** Whether the error only says that a connection closed, not why. */
-export function isHangUp(error: unknown): boolean {
+export function isConnectionClosedError(error: unknown): boolean {
   return causeChainOf(error).some((cause) =>
     /^(ECONNRESET|EPIPE|ERR_STREAM_PREMATURE_CLOSE)$/.test(codeOf(cause)),
   );
 }
 
 /** Whether the engine said that the object does not exist. */
-export const isNotFound = (error: unknown): boolean => causeChainOf(error).map(statusOf).includes(404);
+export const isNotFoundError = (error: unknown): boolean => causeChainOf(error).map(statusOf).includes(404);
 
 /** Whether Podman failed because a container was removed during the request. That need not be the one that was asked about. */
-export const hasContainerVanished = (error: unknown): boolean =>
+export const isContainerVanishedError = (error: unknown): boolean =>
   causeChainOf(error).some(
     (cause) =>
       statusOf(cause) === 500 && /(?:found|exist) in database: no such container/.test(errorMessage(cause)),
   );
 
 /** For `catch`: undefined if the engine does not have what was asked for. @throws every other error */
-export const ignoreNotFound = ignoreErrors(isNotFound);
+export const ignoreNotFound = ignoreErrors(isNotFoundError);
 
 /**
  * Whether the engine said that the object already exists, is in use, or is in a state that does not allow the request.
  */
-export function isConflict(error: unknown): boolean {
+export function isConflictError(error: unknown): boolean {
   return causeChainOf(error).some(
     (cause) =>
       statusOf(cause) === 409 || (statusOf(cause) === 500 && PODMAN_CONFLICT.test(engineErrorMessage(cause))),
@@ -92,13 +92,14 @@ export function isConflict(error: unknown): boolean {
 const PODMAN_CONFLICT = /that name is already in use|container state improper/;
 
 /** Whether the engine said that the object is already in the requested state (HTTP 304). */
-export const isNotModified = (error: unknown): boolean => causeChainOf(error).map(statusOf).includes(304);
+export const isNotModifiedError = (error: unknown): boolean =>
+  causeChainOf(error).map(statusOf).includes(304);
 
 /**
  * The failure to show to the user: what failed, the cause's own words without the transport's wrapping, and what to do
  * next. A Failure is returned unchanged.
  */
-export function engineFailure(engine: { readonly name: string }, what: Text, error: unknown): Failure {
+export function toEngineFailure(engine: { readonly name: string }, what: Text, error: unknown): Failure {
   if (error instanceof Failure) return error;
   const why = engineErrorMessage(error);
   const connectionAdviceText = connectionAdvice(engine.name, error);
@@ -109,7 +110,7 @@ export function engineFailure(engine: { readonly name: string }, what: Text, err
 }
 
 function connectionAdvice(name: string, error: unknown): Text | undefined {
-  const problem = connectionProblemOf(error);
+  const problem = engineConnectionProblemOf(error);
   if (problem === undefined) return undefined;
   if (problem === 'notRunning')
     return text('Start the Docker engine "{0}", or choose another Docker context.', name);
@@ -195,7 +196,7 @@ const codeOf = (error: unknown): string =>
 
 interface Advice {
   readonly next: Text;
-  readonly remedies: readonly FailureAction[];
+  readonly remedies: readonly FailureRemedy[];
 }
 
 /** The messages with which engines refuse a request, most specific first, and the advice for each. */
@@ -329,9 +330,9 @@ const ADVICE_RULES: readonly (Advice & { readonly pattern: RegExp })[] = [
 ];
 
 const DEFAULT_ADVICE: Advice = {
-  next: text('Use {0} for details.', userAction('showLog')),
+  next: text('Use {0} for details.', userActionTitle('showLog')),
   remedies: ['retry', 'showLog'],
 };
 
 /** Whether the error only says that a file or folder does not exist. */
-export const isMissingFile = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes(codeOf(error));
+export const isMissingFileError = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes(codeOf(error));

@@ -9,16 +9,16 @@ import { type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 import { startTimeout, timeLimits } from '../time-limits';
 import type { EngineEndpoint } from './endpoint';
-import { engineFailure, isHangUp } from './engine-errors';
+import { isConnectionClosedError, toEngineFailure } from './engine-errors';
 
 /** How to open connections to an engine. */
 export interface EngineTransport {
   /** If it returns a promise, the connection is open when it resolves. */
   connect(): Duplex | Promise<Duplex>;
   /** Called when the engine does not reply: discards whatever the connections share, so that it is created anew. */
-  abandon?(): void;
+  discardSharedState?(): void;
   /** Why a connection broke, if the route knows more than that it closed. */
-  reasonFor?(error: unknown): Promise<unknown>;
+  findDisconnectReason?(error: unknown): Promise<unknown>;
 }
 
 /**
@@ -79,16 +79,18 @@ export class EngineAgent extends Agent {
   }
 
   /** Closes all connections with a reason, which is reported to whoever uses them. */
-  abandon(reason: Error): void {
+  closeAllConnections(reason: Error): void {
     for (const connection of this.#openConnections) connection.destroy(reason);
-    this.#transport.abandon?.();
+    this.#transport.discardSharedState?.();
   }
 
   /** Why a request or stream failed. For a broken connection, Node only says that it closed. */
-  async reasonFor(error: unknown): Promise<unknown> {
-    if (!isHangUp(error)) return error;
+  async findDisconnectReason(error: unknown): Promise<unknown> {
+    if (!isConnectionClosedError(error)) return error;
     const reason = this.#lastError ?? error;
-    return isHangUp(reason) && this.#transport.reasonFor ? this.#transport.reasonFor(reason) : reason;
+    return isConnectionClosedError(reason) && this.#transport.findDisconnectReason
+      ? this.#transport.findDisconnectReason(reason)
+      : reason;
   }
 
   #track(connection: Duplex): Duplex {
@@ -119,10 +121,10 @@ const NEWEST_API_MINOR = 55;
 /**
  * The version of the API to speak: the newest that both sides know. No fixed one would do, because Docker 20.10 ends at
  * 1.41 and Docker 29 begins at 1.44.
- * @param offered from the reply to a ping. A proxy may drop it; the engine then uses its newest.
+ * @param engineApiVersion from the reply to a ping. A proxy may drop it; the engine then uses its newest.
  */
-function commonApiVersion(offered: unknown): string | undefined {
-  const [, minor] = /^1\.(\d+)$/.exec(String(offered)) ?? [];
+function commonApiVersion(engineApiVersion: unknown): string | undefined {
+  const [, minor] = /^1\.(\d+)$/.exec(String(engineApiVersion)) ?? [];
   return minor && `v1.${Math.min(Number(minor), NEWEST_API_MINOR)}`;
 }
 
@@ -131,7 +133,7 @@ export class Engine {
   readonly id: string;
   readonly name: string;
   /** How far the engine's clock is ahead of ours, ms; 0 if no difference can be measured. */
-  #aheadMs = 0;
+  #clockAheadMs = 0;
   /**
    * The Docker version, such as 28.5, once the engine has shown itself to be a single Docker. Other engines only
    * imitate parts of its API.
@@ -164,7 +166,7 @@ export class Engine {
   readonly onMachinesChange = this.machinesChanged.subscribe;
 
   /** Where other machines reach published ports: of a Swarm, also the addresses of its machines. */
-  get portHosts(): readonly string[] {
+  get publishedPortHosts(): readonly string[] {
     return [this.portHost];
   }
 
@@ -184,7 +186,7 @@ export class Engine {
   }
 
   /** Call when nothing on a machine of a Swarm responds any more. It then counts as absent until it replies to a ping. */
-  suspectMachine(_machine: string): void {}
+  markMachineUnresponsive(_machine: string): void {}
 
   /**
    * Checks whether the engine responds, and updates the version of the API and the difference between the clocks.
@@ -196,17 +198,17 @@ export class Engine {
     Object.assign(this.docker.modem, { version: commonApiVersion(headers['api-version']) });
     const aheadMs = Date.parse(headers.date ?? '') - Date.now();
     // The reply has whole seconds and takes a while to arrive, so smaller differences mean nothing.
-    if (Math.abs(aheadMs - this.#aheadMs) > CLOCK_TOLERANCE_MS) this.#aheadMs = aheadMs;
+    if (Math.abs(aheadMs - this.#clockAheadMs) > CLOCK_TOLERANCE_MS) this.#clockAheadMs = aheadMs;
   }
 
   /** Converts a time reported by the engine to our clock, ms since 1970. The two clocks may differ by hours. */
   toLocalTime(at: number): number {
-    return at - this.#aheadMs;
+    return at - this.#clockAheadMs;
   }
 
   /** The failure to show for a failed request or stream. */
   async toFailure(what: Text, error: unknown): Promise<Failure> {
-    return engineFailure(this, what, await this.connections.reasonFor(error));
+    return toEngineFailure(this, what, await this.connections.findDisconnectReason(error));
   }
 
   /** Closes its connections, even with requests in progress. Exec streams belong to whoever opened them. */
@@ -253,7 +255,7 @@ export async function requestEngineStream(
 }
 
 /** The `what` of a failed request about the engine itself. */
-export const engineNotResponding = ({ name }: Engine): Text =>
+export const engineNotRespondingText = ({ name }: Engine): Text =>
   text('The Docker engine "{0}" is not responding', name);
 
 export class TimedOut extends Error {
@@ -295,6 +297,8 @@ export async function runWithTimeout<T>(
 
 /** Whether its containers are ordinary processes of this machine. @throws Failure */
 export async function isBuiltInEngine(engine: Engine): Promise<boolean> {
-  const { Version } = await requestEngine(engine, engineNotResponding(engine), () => engine.docker.version());
+  const { Version } = await requestEngine(engine, engineNotRespondingText(engine), () =>
+    engine.docker.version(),
+  );
   return Version.endsWith('(built-in)');
 }

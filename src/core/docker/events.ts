@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../model/text';
 import { isRecord } from '../model/util/json';
 import { LABEL, LEASE_VOLUME_PREFIX } from '../stored/labels';
-import { keepListening } from '../wait';
+import { listenWithReconnect } from '../wait';
 import { type Engine, requestEngineStream, runWithTimeout, TimedOut } from './engine';
 import { readNdjson } from './ndjson';
-import { APPLIED_VOLUME_PREFIX } from './records/applied-records';
-import { CHANGES_VOLUME_PREFIX } from './records/change-notes';
+import { APPLIED_SPEC_VOLUME_PREFIX } from './records/applied-records';
+import { CHANGE_NOTE_VOLUME_PREFIX } from './records/change-notes';
 import { PARTITION_VOLUME_PREFIX } from './records/partition-records';
 import { RESTORE_VOLUME_PREFIX } from './records/restore-records';
 
@@ -15,14 +15,14 @@ interface EventHandlers {
   /** Called after each (re)connect, and after other changes that `onEvent` does not report. List everything now. */
   onConnected(): void;
   /** Anyone has taken or renewed a lease. */
-  onLease?(): void;
+  onLeaseVolumeCreated?(): void;
   /** The connection broke or could not be established. It is retried automatically. */
   onError(error: unknown): void;
 }
 
 interface EventOptions {
   /** Also report containers that this extension did not create. */
-  readonly includeForeign?: boolean;
+  readonly includeForeignContainers?: boolean;
   /** How often to ping the engine, and how soon it must reply, ms. */
   readonly pings?: PingOptions;
 }
@@ -44,29 +44,29 @@ const MAX_RECENT_EVENTS = 64;
  * Reports container and network events until disposed. A broken stream resumes where it stopped. The engine keeps only
  * its last 256 events for that, so the caller must still list everything in `onConnected`.
  */
-export function watchEvents(
+export function watchEngineEvents(
   engine: Engine,
   handlers: EventHandlers,
   options: EventOptions = {},
 ): { dispose(): void } {
   const abortController = new AbortController();
-  const disconnected = new Set<Engine>();
-  const watched = new Set<Engine>();
+  const disconnectedMembers = new Set<Engine>();
+  const watchedMembers = new Set<Engine>();
   const watchMember = (member: Engine): void => {
-    if (watched.has(member)) return;
-    watched.add(member);
+    if (watchedMembers.has(member)) return;
+    watchedMembers.add(member);
     const onConnected = (): void => {
-      disconnected.delete(member);
+      disconnectedMembers.delete(member);
       handlers.onConnected();
     };
     const onError = (error: unknown): void => {
-      const wasConnected = !disconnected.has(member);
-      disconnected.add(member);
-      if (disconnected.size === engine.members.length) handlers.onError(error);
+      const wasConnected = !disconnectedMembers.has(member);
+      disconnectedMembers.add(member);
+      if (disconnectedMembers.size === engine.members.length) handlers.onError(error);
       // The other machines of a Swarm go on, and the list shows which one does not respond.
       else if (wasConnected) handlers.onConnected();
     };
-    void watchForSilence(member, options.pings ?? DEFAULT_PINGS, abortController.signal);
+    void pingPeriodically(member, options.pings ?? DEFAULT_PINGS, abortController.signal);
     void followEvents(member, { ...handlers, onConnected, onError }, options, abortController.signal);
   };
   engine.members.forEach(watchMember);
@@ -86,17 +86,19 @@ export function watchEvents(
 function followEvents(
   engine: Engine,
   handlers: EventHandlers,
-  { includeForeign }: EventOptions,
+  { includeForeignContainers }: EventOptions,
   signal: AbortSignal,
 ): Promise<void> {
   let since: number | undefined;
   const recentKeys: string[] = [];
   const onLine = (line: unknown): void => {
     // A topology's spec, settings or data is being changed, which need not touch any container.
-    if (isNewVolume(line, APPLIED_VOLUME_PREFIX, RESTORE_VOLUME_PREFIX, CHANGES_VOLUME_PREFIX))
+    if (
+      isVolumeCreateEvent(line, APPLIED_SPEC_VOLUME_PREFIX, RESTORE_VOLUME_PREFIX, CHANGE_NOTE_VOLUME_PREFIX)
+    )
       handlers.onConnected();
-    if (isAboutVolume(line, PARTITION_VOLUME_PREFIX)) handlers.onConnected();
-    if (isNewVolume(line, LEASE_VOLUME_PREFIX)) handlers.onLease?.();
+    if (isEventOfVolume(line, PARTITION_VOLUME_PREFIX)) handlers.onConnected();
+    if (isVolumeCreateEvent(line, LEASE_VOLUME_PREFIX)) handlers.onLeaseVolumeCreated?.();
     const parsed = parseEngineEvent(line);
     if (!parsed) return;
     const { event, kind, seconds, key } = parsed;
@@ -106,7 +108,7 @@ function followEvents(
     if (recentKeys.includes(key)) return;
     recentKeys.push(key);
     if (recentKeys.length > MAX_RECENT_EVENTS) recentKeys.shift();
-    if (kind === 'network' || includeForeign || event.topology !== undefined)
+    if (kind === 'network' || includeForeignContainers || event.topology !== undefined)
       handlers.onEvent({ ...event, at: engine.toLocalTime(event.at), engineTime: event.at });
   };
   /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
@@ -124,21 +126,21 @@ function followEvents(
       throw await engine.toFailure(what, error);
     }
   };
-  return keepListening(listen, handlers.onError, signal);
+  return listenWithReconnect(listen, handlers.onError, signal);
 }
 
 /**
  * A quiet engine sends no events, but neither does a connection that broke unnoticed. So the engine is pinged. If it
  * does not reply, all connections to it are closed, and their users reconnect.
  */
-async function watchForSilence(engine: Engine, pings: PingOptions, signal: AbortSignal): Promise<void> {
+async function pingPeriodically(engine: Engine, pings: PingOptions, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await sleep(pings.intervalMs, undefined, { signal }).catch(() => {});
     try {
       await runWithTimeout(pings.timeoutMs, signal, (abortSignal) => engine.ping(abortSignal));
     } catch (error) {
       // Errors other than silence also reach the event stream.
-      if (error instanceof TimedOut) engine.connections.abandon(error);
+      if (error instanceof TimedOut) engine.connections.closeAllConnections(error);
     }
   }
 }
@@ -159,10 +161,10 @@ export interface EngineEvent {
   readonly engineTime?: number;
 }
 
-const isNewVolume = (line: unknown, ...prefixes: string[]): boolean =>
-  isRecord(line) && line.Action === 'create' && isAboutVolume(line, ...prefixes);
+const isVolumeCreateEvent = (line: unknown, ...prefixes: string[]): boolean =>
+  isRecord(line) && line.Action === 'create' && isEventOfVolume(line, ...prefixes);
 
-function isAboutVolume(line: unknown, ...prefixes: string[]): boolean {
+function isEventOfVolume(line: unknown, ...prefixes: string[]): boolean {
   if (!isRecord(line) || line.Type !== 'volume') return false;
   // Docker has the volume's name in the actor's id, Podman in its attributes.
   return prefixes.some((name) => JSON.stringify(line.Actor ?? '').includes(name));

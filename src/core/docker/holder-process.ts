@@ -44,7 +44,7 @@ function readProcessScope(): string | undefined {
 }
 
 /** The label by which the volumes of a lease name this process; none where it could not be recognized. */
-export function processLabels(): Record<string, string> {
+export function currentProcessLabels(): Record<string, string> {
   const scope = readProcessScope();
   const { started: startTime } = readProcessStatus(process.pid);
   return scope && startTime ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${startTime}` } : {};
@@ -53,10 +53,10 @@ export function processLabels(): Record<string, string> {
 type LabeledVolume = { readonly labels: Readonly<Record<string, string>> };
 
 /** Whether the process that made a volume has certainly ended. False if the volume names no process. */
-export const hasCreatorEnded = (volume: LabeledVolume): boolean => isCreatorGone(volume) === true;
+export const hasVolumeCreatorExited = (volume: LabeledVolume): boolean => isCreatorGone(volume) === true;
 
 /** Whether the process that made a volume certainly exists, although it may be suspended. */
-export const isCreatorAlive = (volume: LabeledVolume): boolean => isCreatorGone(volume) === false;
+export const isVolumeCreatorAlive = (volume: LabeledVolume): boolean => isCreatorGone(volume) === false;
 
 /** Undefined if this machine cannot tell. */
 function isCreatorGone({ labels }: LabeledVolume): boolean | undefined {

@@ -24,8 +24,10 @@ const EFFECT_VALIDATORS: Readonly<Record<keyof OperationEffects, (value: unknown
  * Undefined for a lease that announces nothing, and for anything else that anyone may have written into a label. Effects
  * that only later versions know are left out.
  */
-export function readAnnouncement(holder: string | undefined): OperationAnnouncement | undefined {
-  const parsed = parseJson(holder);
+export function parseOperationAnnouncement(
+  leaseHolderJson: string | undefined,
+): OperationAnnouncement | undefined {
+  const parsed = parseJson(leaseHolderJson);
   if (!isRecord(parsed) || !isRecord(parsed.announcement)) return undefined;
   const { topology, origin, doing, effects } = parsed.announcement;
   if (typeof topology !== 'string' || typeof origin !== 'string' || !isText(doing) || !isRecord(effects))

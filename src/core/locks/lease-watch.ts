@@ -1,11 +1,11 @@
-import { hasCreatorEnded } from '../docker/holder-process';
+import { hasVolumeCreatorExited } from '../docker/holder-process';
 import { LABEL } from '../stored/labels';
 import type { VolumeRow } from '../stored/node-volumes';
 import { timeLimits } from '../time-limits';
 import { holdsWorkLease } from './work-lease';
 
 /** `unsure`: the lease is recent, but has not been seen to be renewed. Watching it for some seconds decides. */
-export type HolderState = 'alive' | 'unsure' | 'gone';
+export type LeaseHolderState = 'alive' | 'unsure' | 'gone';
 
 /** How far off the age of a volume may be: engines round it to seconds, and their clock is only roughly known. ms */
 const VOLUME_AGE_TOLERANCE_MS = 4000;
@@ -20,10 +20,10 @@ interface ObservedLease {
 }
 
 /** Tells whether the holders of leases (lease.ts) are still at work, without taking the leases. */
-export class LeaseWatch {
+export class LeaseWatcher {
   #leases = new Map<string, ObservedLease>();
   /** The leases whose processes are known to have ended. */
-  readonly #endedLeases = new Set<string>();
+  readonly #leasesOfEndedProcesses = new Set<string>();
   #observedAt = 0;
 
   /**
@@ -32,9 +32,9 @@ export class LeaseWatch {
    */
   observe(volumes: readonly VolumeRow[], now: number): void {
     const leases = new Map<string, ObservedLease>();
-    this.#endedLeases.clear();
+    this.#leasesOfEndedProcesses.clear();
     for (const [name, rows] of Map.groupBy(volumes, ({ labels }) => labels[LABEL.lease] ?? '')) {
-      if (rows.every(hasCreatorEnded)) this.#endedLeases.add(name);
+      if (rows.every(hasVolumeCreatorExited)) this.#leasesOfEndedProcesses.add(name);
       const previous = this.#leases.get(name);
       const isRenewed = rows.some((row) => !previous?.volumes.includes(row.name));
       const newestCreatedAt = Math.max(...rows.map(({ createdAt = now }) => createdAt));
@@ -55,20 +55,20 @@ export class LeaseWatch {
   }
 
   /** The leases that were seen last. */
-  get names(): string[] {
+  get leaseNames(): string[] {
     return [...this.#leases.keys()];
   }
 
   /** How the holder of a lease describes itself. */
-  holderOf(name: string): string | undefined {
+  holderDescriptionOf(name: string): string | undefined {
     return this.#leases.get(name)?.holder;
   }
 
   /** The holder's state at the last observation. A suspended holder counts as gone. */
-  stateOf(name: string): HolderState {
+  holderStateOf(name: string): LeaseHolderState {
     if (holdsWorkLease(name)) return 'alive';
     const lease = this.#leases.get(name);
-    if (!lease || this.#endedLeases.has(name)) return 'gone';
+    if (!lease || this.#leasesOfEndedProcesses.has(name)) return 'gone';
     if (lease.renewedAfter !== undefined && this.#observedAt - lease.renewedAfter < timeLimits.lease)
       return 'alive';
     return this.#observedAt - lease.renewedBefore < timeLimits.lease ? 'unsure' : 'gone';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
-import { hasCreatorEnded, processLabels } from '../docker/holder-process';
+import { currentProcessLabels, hasVolumeCreatorExited } from '../docker/holder-process';
 import { createVolume, listLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
 import { Failure, throwIfCancelled } from '../model/failure';
 import { text } from '../model/text';
@@ -51,9 +51,9 @@ export class LeaseLost extends Error {
 export interface LeaseOptions {
   readonly signal?: AbortSignal;
   /** Called if there is a holder that may be dead, which takes some seconds to determine. */
-  readonly onWait?: () => void;
+  readonly onWaitForHolder?: () => void;
   /** A shorter renewal interval than usual, so that others need not wait long for a sign of life, ms. */
-  readonly renewMs?: number | undefined;
+  readonly renewIntervalMs?: number | undefined;
 }
 
 /**
@@ -69,21 +69,21 @@ export interface LeaseOptions {
  *   sees the new one and gives way.
  *
  * A holder counts as dead after some seconds of silence, or at once if its process is known to have ended.
- * @param holder the description shown to other processes that want the lease
+ * @param holderDescription the description shown to other processes that want the lease
  * @throws LeaseTaken, Failure, Cancelled
  */
 export async function takeLease(
   engine: Engine,
   name: string,
-  holder: string,
-  { signal, onWait, renewMs = RENEW_INTERVAL_MS }: LeaseOptions = {},
+  holderDescription: string,
+  { signal, onWaitForHolder, renewIntervalMs = RENEW_INTERVAL_MS }: LeaseOptions = {},
 ): Promise<Lease> {
   const existingVolumes = await listLeaseVolumes(engine, name, signal);
-  if (!existingVolumes.every(hasCreatorEnded)) {
-    onWait?.();
+  if (!existingVolumes.every(hasVolumeCreatorExited)) {
+    onWaitForHolder?.();
     await waitUntilHolderDead(engine, name, existingVolumes, signal);
   }
-  const lease = new Lease(engine, name, holder, renewMs);
+  const lease = new Lease(engine, name, holderDescription, renewIntervalMs);
   try {
     await lease.acquire(existingVolumes.map((volume) => volume.name));
     return lease;
@@ -94,7 +94,8 @@ export async function takeLease(
   }
 }
 
-const holderOf = (volumes: readonly VolumeRow[]): string => volumes.at(-1)?.labels[LABEL.leaseHolder] ?? '';
+const holderDescriptionOf = (volumes: readonly VolumeRow[]): string =>
+  volumes.at(-1)?.labels[LABEL.leaseHolder] ?? '';
 
 /** Resolves if the holder is dead. @throws LeaseTaken at the first sign of life, Cancelled */
 async function waitUntilHolderDead(
@@ -110,8 +111,8 @@ async function waitUntilHolderDead(
     throwIfCancelled(signal);
     const currentVolumes = await listLeaseVolumes(engine, name, signal);
     if (joinSortedNames(currentVolumes) !== initialNames)
-      throw new LeaseTaken(holderOf(currentVolumes) || holderOf(existingVolumes));
-    if (currentVolumes.every(hasCreatorEnded)) return;
+      throw new LeaseTaken(holderDescriptionOf(currentVolumes) || holderDescriptionOf(existingVolumes));
+    if (currentVolumes.every(hasVolumeCreatorExited)) return;
   }
 }
 
@@ -149,8 +150,8 @@ class Lease {
   constructor(
     private readonly engine: Engine,
     private readonly name: string,
-    private readonly holder: string,
-    private readonly renewMs: number,
+    private readonly holderDescription: string,
+    private readonly renewIntervalMs: number,
   ) {}
 
   /**
@@ -159,19 +160,20 @@ class Lease {
    */
   async acquire(deadVolumes: readonly string[]): Promise<void> {
     const startedAt = readClocks();
-    const ownVolume = await this.#createVolume();
+    const createdVolume = await this.#createVolume();
     await Promise.all(deadVolumes.map((volume) => removeVolume(this.engine, volume)));
     for (let check = 1; ; check++) {
       // The engine may have finished a dead holder's last renewal only now.
       const rivalVolumes = (await this.#listVolumes()).filter(
-        (volume) => volume.name !== ownVolume && !hasCreatorEnded(volume),
+        (volume) => volume.name !== createdVolume && !hasVolumeCreatorExited(volume),
       );
       if (rivalVolumes.length === 0) break;
-      const mustYield = rivalVolumes.some((volume) => volume.name < ownVolume);
-      if (mustYield || check === MAX_CONTENTION_CHECKS) throw new LeaseTaken(holderOf(rivalVolumes));
+      const mustYield = rivalVolumes.some((volume) => volume.name < createdVolume);
+      if (mustYield || check === MAX_CONTENTION_CHECKS)
+        throw new LeaseTaken(holderDescriptionOf(rivalVolumes));
       await sleep(CONTENTION_CHECK_INTERVAL_MS);
     }
-    this.#lastConfirmedVolume = ownVolume;
+    this.#lastConfirmedVolume = createdVolume;
     this.#renewedAt = startedAt;
     this.#scheduleRenewal();
   }
@@ -181,7 +183,7 @@ class Lease {
    * suspended or the engine has not answered for a while.
    * @throws LeaseLost; Failure if the engine cannot confirm it
    */
-  async prove(): Promise<void> {
+  async assertHeld(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       if (this.#hasEnded) throw new LeaseLost();
       if (this.#renewedAt && elapsedSince(this.#renewedAt) < MAX_RENEWAL_AGE_MS) return;
@@ -219,7 +221,7 @@ class Lease {
       // Errors are reported by `prove`, which the holder calls when it relies on the lease.
       await this.#renew().catch(() => {});
       if (!this.#hasEnded) this.#scheduleRenewal();
-    }, this.renewMs).unref();
+    }, this.renewIntervalMs).unref();
   }
 
   async #createRenewalVolume(): Promise<void> {
@@ -245,7 +247,11 @@ class Lease {
   async #createVolume(): Promise<string> {
     const name = `${LEASE_VOLUME_PREFIX}${randomUUID()}`;
     this.#createdVolumes.push(name);
-    const labels = { [LABEL.lease]: this.name, [LABEL.leaseHolder]: this.holder, ...processLabels() };
+    const labels = {
+      [LABEL.lease]: this.name,
+      [LABEL.leaseHolder]: this.holderDescription,
+      ...currentProcessLabels(),
+    };
     await createVolume(this.engine, { name, labels });
     return name;
   }

@@ -13,7 +13,7 @@ import { LABEL } from '../stored/labels';
 import type { OperationAnnouncement } from './announcement';
 import { type Lease, takeLease } from './lease';
 
-export interface WorkLease extends Pick<Lease, 'prove'> {
+export interface WorkLease extends Pick<Lease, 'assertHeld'> {
   /** The name of the lease. */
   readonly creator: string;
   /** Never rejects: a lease that is not released lapses. */
@@ -22,29 +22,29 @@ export interface WorkLease extends Pick<Lease, 'prove'> {
 
 const WORK_LEASE_INFIX = '-work-';
 
-export const isWorkLeaseOf = (topologyId: string, lease: string): boolean =>
-  lease.startsWith(topologyId + WORK_LEASE_INFIX);
+export const isWorkLeaseOf = (topologyId: string, leaseName: string): boolean =>
+  leaseName.startsWith(topologyId + WORK_LEASE_INFIX);
 
 const heldWorkLeases = new Set<string>();
 
 /** Whether this process holds a work lease. */
-export const holdsWorkLease = (lease: string): boolean => heldWorkLeases.has(lease);
+export const holdsWorkLease = (leaseName: string): boolean => heldWorkLeases.has(leaseName);
 
-/** @param renewMs see {@link takeLease} @throws Failure */
+/** @param renewIntervalMs see {@link takeLease} @throws Failure */
 export async function takeWorkLease(
   engine: Engine,
   topologyId: string,
   log: Log,
-  renewMs?: number,
+  renewIntervalMs?: number,
   announcement?: OperationAnnouncement,
 ): Promise<WorkLease> {
   const creator = topologyId + WORK_LEASE_INFIX + randomUUID().slice(0, 8);
-  const holder = announcement ? JSON.stringify({ creator, announcement }) : 'work';
-  const lease = await takeLease(engine, creator, holder, { renewMs });
+  const holderDescription = announcement ? JSON.stringify({ creator, announcement }) : 'work';
+  const lease = await takeLease(engine, creator, holderDescription, { renewIntervalMs });
   heldWorkLeases.add(creator);
   return {
     creator,
-    prove: () => lease.prove(),
+    assertHeld: () => lease.assertHeld(),
     async release() {
       await lease.release().catch(warnOnError(log, `releasing ${creator}`));
       heldWorkLeases.delete(creator);
@@ -59,10 +59,10 @@ export async function takeWorkLease(
 export async function revokeWorkLeases(
   engine: Engine,
   topologyId: string,
-  isChosen: (lease: string) => boolean = () => true,
+  shouldRevoke: (lease: string) => boolean = () => true,
 ): Promise<void> {
   for (const { name, labels } of await listAllLeaseVolumes(engine)) {
-    const lease = labels[LABEL.lease] ?? '';
-    if (isWorkLeaseOf(topologyId, lease) && isChosen(lease)) await removeVolume(engine, name);
+    const leaseName = labels[LABEL.lease] ?? '';
+    if (isWorkLeaseOf(topologyId, leaseName) && shouldRevoke(leaseName)) await removeVolume(engine, name);
   }
 }

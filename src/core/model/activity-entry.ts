@@ -59,10 +59,10 @@ export interface ActivityEntry {
 }
 
 /** The time under which an entry is listed, ms since 1970. A result would be buried under its beginning. */
-export const sortTimeOf = ({ at, resultAt }: ActivityEntry): number => resultAt ?? at;
+export const activitySortTimeOf = ({ at, resultAt }: ActivityEntry): number => resultAt ?? at;
 
 /** An incremental update for a view of an activity log. */
-export interface ActivityChange {
+export interface ActivityLogChange {
   /** New entries, and existing ones (by id) whose content changed. */
   readonly changed: readonly ActivityEntry[];
   /** Ids of entries that were merged into others or have expired. */

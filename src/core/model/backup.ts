@@ -1,6 +1,6 @@
 import type { StreamPosition } from './copies/copy';
 import type { SlotRange } from './slot-ranges';
-import type { Shape, Spec } from './spec';
+import type { Spec, TopologyShape } from './spec';
 
 /** The data of one master at the time of the backup: the RDB file its server wrote. */
 export interface BackupShard {
@@ -55,7 +55,7 @@ export interface Backup {
   readonly name: string;
   /** The topology it was taken from. */
   readonly topology: { readonly id: string; readonly name: string };
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   /** For creating a topology like the original; undefined if that was discovered. */
   readonly spec: Spec | undefined;
   /** Such as "valkey 9.1.0". */

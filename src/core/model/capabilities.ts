@@ -1,8 +1,8 @@
-import { ownSlots } from './cluster-facts';
+import { claimedSlotsOf } from './cluster-facts';
 import { openSlots } from './slots/slot-owners';
 import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
-import type { Shape } from './spec';
+import type { TopologyShape } from './spec';
 import { observedRole, refusesOurPassword, usesTls } from './topology';
 
 /** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
@@ -25,7 +25,7 @@ export function containerCapabilities({ pod, container }: NodeSnapshot): readonl
 }
 
 /** Whether no node runs, and every node can be started. */
-export const isStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
+export const areAllNodesStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
   nodes.length > 0 && nodes.every((node) => containerCapabilities(node).includes('startable'));
 
 /** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
@@ -66,8 +66,8 @@ export function nodeCapabilities(
 ): readonly string[] {
   // On a master, failover hands over its role; on a replica, it makes that replica take over.
   const hasContainer = node.container !== undefined;
-  const switchable = role !== 'sentinel' && topology.state === 'complete' && hasContainer;
-  const drainable = role === 'master' && switchable && ownSlots(node).length > 0;
+  const canFailOver = role !== 'sentinel' && topology.state === 'complete' && hasContainer;
+  const canDrainSlots = role === 'master' && canFailOver && claimedSlotsOf(node).length > 0;
   const discovered = discoveredCapabilities(node, topology);
   const candidates = [
     // Nothing can be done to a node that has no container here.
@@ -80,12 +80,12 @@ export function nodeCapabilities(
       ? ['drillable']
       : []),
     ...(canPartition(node, topology) ? ['partitionable'] : []),
-    ...(switchable ? ['switchable'] : []),
-    ...(drainable ? ['drainable'] : []),
+    ...(canFailOver ? ['switchable'] : []),
+    ...(canDrainSlots ? ['drainable'] : []),
     ...(role === 'master' && canRemoveNodes(topology) ? ['replicable'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
-  return dropRefusedInPartition(candidates, topology);
+  return withoutCapabilitiesRefusedInPartition(candidates, topology);
 }
 
 /** The capabilities that conditions.ts refuses until a partition is healed. */
@@ -106,7 +106,7 @@ const REFUSED_IN_PARTITION: ReadonlySet<string> = new Set([
   'unwatched',
 ]);
 
-const dropRefusedInPartition = <T extends string>(
+const withoutCapabilitiesRefusedInPartition = <T extends string>(
   candidates: readonly T[],
   { partition }: TopologySnapshot,
 ): readonly T[] => (partition ? candidates.filter((one) => !REFUSED_IN_PARTITION.has(one)) : candidates);
@@ -120,9 +120,9 @@ export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): bo
   node.container?.state === 'running';
 
 /** How a topology can grow: by a shard, a replica, another sentinel, or its first sentinels. */
-export type AdditionKind = 'shard' | 'replica' | 'sentinel' | 'sentinels';
+export type NodeAdditionKind = 'shard' | 'replica' | 'sentinel' | 'sentinels';
 
-const ADDITIONS_BY_SHAPE: Readonly<Record<Shape, readonly AdditionKind[]>> = {
+const ADDITIONS_BY_SHAPE: Readonly<Record<TopologyShape, readonly NodeAdditionKind[]>> = {
   cluster: ['shard', 'replica'],
   sentinel: ['replica', 'sentinel'],
   replication: ['replica', 'sentinels'],
@@ -132,7 +132,11 @@ const ADDITIONS_BY_SHAPE: Readonly<Record<Shape, readonly AdditionKind[]>> = {
  * What can in principle be added to a topology created here. Whether it is possible right now, and if not why, is up to
  * the plan.
  */
-export const possibleAdditions = ({ origin, state, shape }: TopologySnapshot): readonly AdditionKind[] =>
+export const possibleNodeAdditions = ({
+  origin,
+  state,
+  shape,
+}: TopologySnapshot): readonly NodeAdditionKind[] =>
   origin === 'created' && state === 'complete' ? ADDITIONS_BY_SHAPE[shape] : [];
 
 /** Whether nodes can in principle be removed. Whether it is possible right now, and if not why, is up to the plan. */
@@ -175,36 +179,40 @@ export type TopologyCapability =
 export function topologyCapabilities(topology: TopologySnapshot): readonly TopologyCapability[] {
   if (topology.state === 'creating') return ['showable'];
   if (isReadOnly(topology)) return ['showable', 'addressed', 'dismissible'];
-  const ofContainers = new Set(topology.nodes.flatMap(containerCapabilities));
-  const allowed: TopologyCapability[] = ['showable'];
+  const containerCapabilitySet = new Set(topology.nodes.flatMap(containerCapabilities));
+  const capabilities: TopologyCapability[] = ['showable'];
   // Removing a discovered topology is up to whoever created it.
-  if (topology.origin === 'created') allowed.push('removable');
-  else allowed.push('joinable');
-  if (topology.state === 'incomplete') allowed.push('finishable');
-  if (topology.state === 'complete' && ofContainers.has('reachable'))
-    allowed.push('verifiable', 'switchable');
-  if (topology.origin === 'created' && topology.shape !== 'cluster' && allowed.includes('verifiable'))
-    allowed.push('recordable');
-  if (topology.spec && topology.spec.auth !== 'none') allowed.push('secret');
-  if (usesTls(topology) && topology.nodes.length > 0) allowed.push('certified');
-  if (topology.state === 'complete' && topology.shape === 'cluster' && ofContainers.has('reachable')) {
-    if (!topology.manual?.hiddenFindings) allowed.push('movable');
+  if (topology.origin === 'created') capabilities.push('removable');
+  else capabilities.push('joinable');
+  if (topology.state === 'incomplete') capabilities.push('finishable');
+  if (topology.state === 'complete' && containerCapabilitySet.has('reachable'))
+    capabilities.push('verifiable', 'switchable');
+  if (topology.origin === 'created' && topology.shape !== 'cluster' && capabilities.includes('verifiable'))
+    capabilities.push('recordable');
+  if (topology.spec && topology.spec.auth !== 'none') capabilities.push('secret');
+  if (usesTls(topology) && topology.nodes.length > 0) capabilities.push('certified');
+  if (
+    topology.state === 'complete' &&
+    topology.shape === 'cluster' &&
+    containerCapabilitySet.has('reachable')
+  ) {
+    if (!topology.manual?.hiddenFindings) capabilities.push('movable');
     // No single address leads to the ports of several machines.
     const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
-    if (machines.size === 1) allowed.push('announceable');
+    if (machines.size === 1) capabilities.push('announceable');
   }
-  if (openSlots(topology).length > 0 && !topology.manual?.hiddenFindings) allowed.push('unfinished');
-  if (ofContainers.has('reachable')) allowed.push(...additionCapabilities(topology));
-  if (startableNodes(topology).length > 0) allowed.push('startableAll');
-  if (topology.partition ?? topology.unhealed) allowed.push('healable');
-  if (ofContainers.has('stoppable')) allowed.push('stoppableAll');
-  return dropRefusedInPartition(allowed, topology);
+  if (openSlots(topology).length > 0 && !topology.manual?.hiddenFindings) capabilities.push('unfinished');
+  if (containerCapabilitySet.has('reachable')) capabilities.push(...additionCapabilities(topology));
+  if (startableNodes(topology).length > 0) capabilities.push('startableAll');
+  if (topology.partition ?? topology.unhealed) capabilities.push('healable');
+  if (containerCapabilitySet.has('stoppable')) capabilities.push('stoppableAll');
+  return withoutCapabilitiesRefusedInPartition(capabilities, topology);
 }
 
-/** The context values for each {@link AdditionKind}. */
+/** The context values for each {@link NodeAdditionKind}. */
 type AdditionCapability = 'shardable' | 'replicable' | 'watchable' | 'unwatched';
 
-const CAPABILITY_BY_ADDITION: Readonly<Record<AdditionKind, AdditionCapability>> = {
+const CAPABILITY_BY_ADDITION: Readonly<Record<NodeAdditionKind, AdditionCapability>> = {
   shard: 'shardable',
   replica: 'replicable',
   sentinel: 'watchable',
@@ -213,4 +221,4 @@ const CAPABILITY_BY_ADDITION: Readonly<Record<AdditionKind, AdditionCapability>>
 
 /** The possible additions to a topology, as the context values that menus' `when` clauses match. */
 export const additionCapabilities = (topology: TopologySnapshot): readonly AdditionCapability[] =>
-  possibleAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]);
+  possibleNodeAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]);

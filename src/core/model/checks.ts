@@ -19,14 +19,14 @@ export interface CommandExchange {
 
 export type QuotedReply = string | number | null | { readonly error: string } | readonly QuotedReply[];
 
-export const failedCheck = ({ what, evidence }: Finding): ReadinessCheck => ({
+export const findingToFailedCheck = ({ what, evidence }: Finding): ReadinessCheck => ({
   what,
   outcome: 'failed',
   evidence: evidence.map(({ node, words }) => `${node}: ${words}`),
 });
 
 /** @throws Failure for the first failed check, with its evidence */
-export function assertChecks(checks: readonly ReadinessCheck[]): void {
+export function assertChecksPassed(checks: readonly ReadinessCheck[]): void {
   const failed = checks.find((c) => c.outcome === 'failed');
   if (failed)
     throw new Failure(text('Check failed: {0}', failed.what), {

@@ -1,7 +1,7 @@
 import { allAddressMappings, type ConnectionInfo, formatHostPort, natMapOf } from './connection-info';
 
 /** The name that generated code gives its client, so that drills and CLIENT LIST can tell it from others. */
-export const CLIENT_NAME = 'my-app';
+export const GENERATED_CLIENT_NAME = 'my-app';
 
 /** The environment variable from which generated code reads the password. */
 export const PASSWORD_VARIABLE = 'REDIS_PASSWORD';
@@ -13,7 +13,7 @@ export const CA_FILE_VARIABLE = 'REDIS_CA_FILE';
 export const NAT_MAP_VARIABLE = 'REDIS_NAT_MAP';
 
 /** {@link NAT_MAP_VARIABLE}, unless there is nothing to map. */
-export const natMapVariable = (info: ConnectionInfo): Record<string, string> =>
+export const natMapEnvironment = (info: ConnectionInfo): Record<string, string> =>
   allAddressMappings(info).length > 0 ? { [NAT_MAP_VARIABLE]: JSON.stringify(natMapOf(info)) } : {};
 
 /**
@@ -24,10 +24,10 @@ export function clientEnvironmentOf(info: ConnectionInfo, password?: string): Re
   const [firstNode] = info.nodes;
   const env: Record<string, string> = {};
   if (firstNode) {
-    const secret = password === undefined ? '' : `:${encodeURIComponent(password)}`;
+    const passwordPart = password === undefined ? '' : `:${encodeURIComponent(password)}`;
     // redis-cli takes an empty name for a user of that name.
-    const user = info.user ?? (secret && !info.lacksUsers ? 'default' : '');
-    const login = `${user}${secret}`;
+    const user = info.user ?? (passwordPart && !info.lacksAclSupport ? 'default' : '');
+    const login = `${user}${passwordPart}`;
     env.REDIS_URL = `${info.tls ? 'rediss' : 'redis'}://${login && `${login}@`}${formatHostPort(firstNode)}`;
     if (info.user) env.REDIS_USERNAME = info.user;
     env.REDIS_HOST = firstNode.host;

@@ -10,15 +10,15 @@ export const clusterViewOf = ({ answer }: NodeSnapshot): ClusterView | undefined
 export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterViewOf(node)?.state === 'fail';
 
 /** The line of CLUSTER NODES in which a node describes itself. */
-export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
-  return answer.kind === 'data' && answer.cluster ? findSelfPeer(answer.cluster) : undefined;
+export function myselfEntryOf({ answer }: NodeSnapshot): ClusterPeer | undefined {
+  return answer.kind === 'data' && answer.cluster ? findMyselfEntry(answer.cluster) : undefined;
 }
 
-const findSelfPeer = memoizeByObject((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
+const findMyselfEntry = memoizeByObject((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
 
 /** The slots a cluster node claims to own. */
-export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
-  return selfPeer(node)?.slots ?? [];
+export function claimedSlotsOf(node: NodeSnapshot): readonly SlotRange[] {
+  return myselfEntryOf(node)?.slots ?? [];
 }
 
 /**
@@ -43,15 +43,16 @@ export const peersById = memoizeByObject(
 );
 
 /** Whether a cluster node has completed its handshake with another. */
-export const knowsPeer = (node: NodeSnapshot, peer: NodeSnapshot): boolean =>
-  peersOf(node).some(({ id }) => id === selfPeer(peer)?.id);
+export const hasMetClusterPeer = (node: NodeSnapshot, peer: NodeSnapshot): boolean =>
+  clusterPeersOf(node).some(({ id }) => id === myselfEntryOf(peer)?.id);
 
-export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterViewOf(node)?.peers ?? [];
+export const clusterPeersOf = (node: NodeSnapshot): readonly ClusterPeer[] =>
+  clusterViewOf(node)?.peers ?? [];
 
 /** The slots of a cluster node or of its master, as far as it knows. */
 export function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
-  const self = selfPeer(node);
-  return peersOf(node).find(({ id }) => id === (self?.masterId ?? self?.id))?.slots ?? [];
+  const self = myselfEntryOf(node);
+  return clusterPeersOf(node).find(({ id }) => id === (self?.masterId ?? self?.id))?.slots ?? [];
 }
 
-export const configEpochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
+export const configEpochOf = (node: NodeSnapshot): number => myselfEntryOf(node)?.configEpoch ?? 0;

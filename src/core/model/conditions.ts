@@ -5,21 +5,21 @@
  */
 
 import { isLoadingData } from './answers/node-answers';
-import { isStopped } from './capabilities';
-import { Failure, type FailureAction } from './failure';
-import { describeMissing } from './health/describe-missing';
-import { isExitByStop } from './health/node-health';
-import { isBeingWired, type Obstacle } from './manual-mode';
+import { areAllNodesStopped } from './capabilities';
+import { Failure, type FailureRemedy } from './failure';
+import { describeMissingParts } from './health/describe-missing';
+import { isStoppedExitStatus } from './health/node-health';
+import { type ActionObstacle, awaitsManualWiring } from './manual-mode';
 import { SLOT_COUNT } from './slot-ranges';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { nodeCount } from './spec';
 import { joinTexts, type Text, text } from './text';
 import { observedRole, topologyStructure } from './topology';
-import { userAction } from './user-actions';
+import { userActionTitle } from './user-actions';
 
 /** What an entry point is about to do with a topology. */
-export type TopologyAction =
+export type GuardedTopologyAction =
   /** Shows the state itself, or is possible in any. */
   | 'inspect'
   | 'explain'
@@ -48,21 +48,21 @@ export type TopologyAction =
   | 'restore'
   | 'export';
 
-interface Condition {
+interface TopologyCondition {
   /** Returns the message that a topology is in this state, or false if it is not. */
-  readonly describe: (topology: TopologySnapshot) => Text | Obstacle | false | undefined;
+  readonly describe: (topology: TopologySnapshot) => Text | ActionObstacle | false | undefined;
   /** Advice on how to leave this state, unless `describe` returns it with the message. */
   readonly next?: Text;
-  readonly remedy?: FailureAction;
+  readonly remedy?: FailureRemedy;
   /** The actions that cannot work in this state. */
-  readonly refuses?: readonly TopologyAction[];
+  readonly refuses?: readonly GuardedTopologyAction[];
   /** The actions that are tried after a warning, because they may fail, or their result would mislead. */
-  readonly warns?: readonly TopologyAction[];
+  readonly warns?: readonly GuardedTopologyAction[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
-  readonly outlastsRepair?: true;
+  readonly mayRemainAfterRepair?: true;
 }
 
-const ACTIONS_NEEDING_SERVER: readonly TopologyAction[] = [
+const ACTIONS_NEEDING_SERVER: readonly GuardedTopologyAction[] = [
   'runCli',
   'pause',
   'partition',
@@ -78,7 +78,7 @@ const ACTIONS_NEEDING_SERVER: readonly TopologyAction[] = [
   'export',
 ];
 
-const ACTIONS_NEEDING_FINISHED_TOPOLOGY: readonly TopologyAction[] = [
+const ACTIONS_NEEDING_FINISHED_TOPOLOGY: readonly GuardedTopologyAction[] = [
   'partition',
   'moveSlots',
   'addNodes',
@@ -86,7 +86,7 @@ const ACTIONS_NEEDING_FINISHED_TOPOLOGY: readonly TopologyAction[] = [
   'apply',
 ];
 
-const ACTIONS_USING_DATA: readonly TopologyAction[] = [
+const ACTIONS_USING_DATA: readonly GuardedTopologyAction[] = [
   'failOver',
   'drill',
   'sendTraffic',
@@ -95,7 +95,7 @@ const ACTIONS_USING_DATA: readonly TopologyAction[] = [
   'export',
 ];
 
-const OPEN_SLOT_RESTRICTIONS: Pick<Condition, 'refuses' | 'warns'> = {
+const OPEN_SLOT_RESTRICTIONS: Pick<TopologyCondition, 'refuses' | 'warns'> = {
   refuses: ['moveSlots', 'restore', 'partition'],
   warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
 };
@@ -106,11 +106,11 @@ const hasNoContainers = ({ origin, state, nodes }: TopologySnapshot): boolean =>
 const isUnfinished = ({ state, nodes }: TopologySnapshot): boolean =>
   (state === 'incomplete' || state === 'partial') && nodes.length > 0;
 
-const lacksNodes = ({ spec, nodes, missing }: TopologySnapshot): boolean =>
+const hasFewerNodesThanSpec = ({ spec, nodes, missing }: TopologySnapshot): boolean =>
   spec !== undefined && nodes.length + (missing?.nodes.length ?? 0) < nodeCount(spec);
 
 /** Whether some of the responding nodes do not know of the others. Waiting does not change that. */
-function lacksConnections({ shape, nodes }: TopologySnapshot): boolean {
+function hasUnconnectedNodes({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster' && nodes.filter((node) => observedRole(node) === 'master').length > 1) return true;
   return nodes.some(({ answer }) => {
     if (answer.kind === 'sentinel') return answer.views.length === 0;
@@ -120,9 +120,12 @@ function lacksConnections({ shape, nodes }: TopologySnapshot): boolean {
 }
 
 const hasExitedUnexpectedly = ({ container }: NodeSnapshot): boolean =>
-  container?.state === 'exited' && !isExitByStop(container.status);
+  container?.state === 'exited' && !isStoppedExitStatus(container.status);
 
-const START_ADVICE = { next: text('Use {0}.', userAction('startAll')), remedy: 'startTopology' } as const;
+const START_ADVICE = {
+  next: text('Use {0}.', userActionTitle('startAll')),
+  remedy: 'startTopology',
+} as const;
 
 const FINISH_ADVICE = {
   next: text('Finish creating the topology first, or remove it, which deletes its data.'),
@@ -141,15 +144,15 @@ export const loadingMasters = (topology: TopologySnapshot): NodeSnapshot[] =>
 const describeLoading = (node: NodeSnapshot | undefined): Text | undefined =>
   node && text('{0} is loading its data', node.name);
 
-const FINDINGS_HIDDEN = {
+const FINDINGS_HIDDEN_CONDITION = {
   describe: ({ manual }: TopologySnapshot) => manual?.hiddenFindings,
   remedy: 'openDashboard',
 } as const;
 
 /** A topology can be in several of these states. The first that applies is the one to deal with first. */
-const CONDITIONS: readonly Condition[] = [
+const CONDITIONS: readonly TopologyCondition[] = [
   // The checks of a verification are named after the faults that they find.
-  { ...FINDINGS_HIDDEN, refuses: ['repair', 'verify'], warns: ['explain'] },
+  { ...FINDINGS_HIDDEN_CONDITION, refuses: ['repair', 'verify'], warns: ['explain'] },
   {
     describe: ({ origin, name }) =>
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
@@ -159,7 +162,7 @@ const CONDITIONS: readonly Condition[] = [
   {
     // Each side may have a master with writes of its own, and only healing keeps both.
     describe: ({ name, partition }) => partition && text('{0} is partitioned', name),
-    next: text('Use {0} first.', userAction('heal')),
+    next: text('Use {0} first.', userActionTitle('heal')),
     refuses: [
       ...ACTIONS_NEEDING_FINISHED_TOPOLOGY,
       'change',
@@ -181,7 +184,7 @@ const CONDITIONS: readonly Condition[] = [
     ...FINISH_ADVICE,
     refuses: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode', 'start'],
     warns: ['readLogs', 'explain', 'verify'],
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   {
     describe: (topology) =>
@@ -191,13 +194,14 @@ const CONDITIONS: readonly Condition[] = [
     warns: ['readLogs', 'explain', 'verify'],
   },
   {
-    describe: (topology) => isUnfinished(topology) && lacksNodes(topology) && describeUnfinished(topology),
+    describe: (topology) =>
+      isUnfinished(topology) && hasFewerNodesThanSpec(topology) && describeUnfinished(topology),
     ...FINISH_ADVICE,
     refuses: ['export'],
   },
   {
     describe: (topology) =>
-      isUnfinished(topology) && lacksConnections(topology) && describeUnfinished(topology),
+      isUnfinished(topology) && hasUnconnectedNodes(topology) && describeUnfinished(topology),
     ...FINISH_ADVICE,
     refuses: ['wait'],
   },
@@ -206,11 +210,11 @@ const CONDITIONS: readonly Condition[] = [
     ...FINISH_ADVICE,
     refuses: ACTIONS_NEEDING_FINISHED_TOPOLOGY,
     warns: [...ACTIONS_USING_DATA, 'explain', 'verify', 'connect', 'runCli', 'start', 'pause'],
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   {
     describe: (topology) =>
-      isStopped(topology) &&
+      areAllNodesStopped(topology) &&
       topology.nodes.every(({ container }) => container?.publishedPort === undefined) &&
       text('The topology {0} is stopped', topology.name),
     ...START_ADVICE,
@@ -222,22 +226,24 @@ const CONDITIONS: readonly Condition[] = [
       const names = nodes.filter(hasExitedUnexpectedly).map(({ name }) => name);
       return names.length > 0 && text('{0} exited unexpectedly', names.join(', '));
     },
-    next: text('{0} shows the cause.', userAction('showStatus')),
+    next: text('{0} shows the cause.', userActionTitle('showStatus')),
     remedy: 'openDashboard',
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   {
-    describe: (topology) => isStopped(topology) && text('The topology {0} is stopped', topology.name),
+    describe: (topology) =>
+      areAllNodesStopped(topology) && text('The topology {0} is stopped', topology.name),
     ...START_ADVICE,
     refuses: ACTIONS_NEEDING_SERVER,
     warns: ['connect', 'kill', 'removeNode', 'verify'],
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   {
-    describe: (topology) => isBeingWired(topology) && lacksConnections(topology) && topology.manual?.unwired,
+    describe: (topology) =>
+      awaitsManualWiring(topology) && hasUnconnectedNodes(topology) && topology.manual?.unwired,
     refuses: ['wait'],
     warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY, 'explain', 'verify', 'connect'],
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   {
     describe: ({ manual }) => manual?.noTraffic,
@@ -245,14 +251,14 @@ const CONDITIONS: readonly Condition[] = [
   },
   {
     describe({ nodes }) {
-      const stopped = nodes.filter((node) => isStopped({ nodes: [node] })).map(({ name }) => name);
+      const stopped = nodes.filter((node) => areAllNodesStopped({ nodes: [node] })).map(({ name }) => name);
       if (stopped.length === 1) return text('The node {0} is stopped', stopped.join());
       return stopped.length > 1 && text('These nodes are stopped: {0}', stopped.join(', '));
     },
     ...START_ADVICE,
     refuses: ['export', 'partition'],
     warns: ['addNodes', 'apply', 'drill'],
-    outlastsRepair: true,
+    mayRemainAfterRepair: true,
   },
   // These two conditions are for callers that cannot wait for the loading to end.
   {
@@ -272,31 +278,31 @@ const CONDITIONS: readonly Condition[] = [
       const names = joining.filter(({ state }) => state === 'abandoned').map(({ name }) => name);
       return names.length > 0 && text('Adding {0} was interrupted', names.join(', '));
     },
-    next: text('Finish or undo that with {0}.', userAction('repair')),
+    next: text('Finish or undo that with {0}.', userActionTitle('repair')),
     remedy: 'openDashboard',
     refuses: ['partition', 'addNodes', 'removeNode', 'apply'],
   },
   {
-    describe: ({ name, missing }) => missing && describeMissing(name, missing),
+    describe: ({ name, missing }) => missing && describeMissingParts(name, missing),
     ...START_ADVICE,
     warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY],
   },
   {
-    ...FINDINGS_HIDDEN,
-    describe: (topology) => openSlots(topology).length > 0 && FINDINGS_HIDDEN.describe(topology),
+    ...FINDINGS_HIDDEN_CONDITION,
+    describe: (topology) => openSlots(topology).length > 0 && FINDINGS_HIDDEN_CONDITION.describe(topology),
     ...OPEN_SLOT_RESTRICTIONS,
   },
   {
     describe: (topology) =>
       openSlots(topology).length > 0 && text('Slots of {0} are being migrated', topology.name),
-    next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
+    next: text('If the migration was interrupted, finish it with {0}.', userActionTitle('repair')),
     remedy: 'finishMigration',
     ...OPEN_SLOT_RESTRICTIONS,
   },
   {
     describe: ({ unfinishedRestore }) =>
       unfinishedRestore && text('The restore or import of "{0}" has not finished', unfinishedRestore.source),
-    next: text('The data may be incomplete. Use {0} to see what to do.', userAction('showStatus')),
+    next: text('The data may be incomplete. Use {0} to see what to do.', userActionTitle('showStatus')),
     remedy: 'openDashboard',
     warns: ['bringUp', 'explain', 'verify', 'connect', 'backUp'],
   },
@@ -305,17 +311,18 @@ const CONDITIONS: readonly Condition[] = [
 function findFailureForAction(
   effect: 'refuses' | 'warns',
   topology: TopologySnapshot,
-  action: TopologyAction,
+  action: GuardedTopologyAction,
 ): Failure | undefined {
   // An interrupted change may have stopped a node itself, and is continued by applying it again.
-  const isContinued = action === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
-  if (isContinued && !topology.partition) return undefined;
+  const continuesInterruptedChange =
+    action === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
+  if (continuesInterruptedChange && !topology.partition) return undefined;
   return findConditionFailure(topology, (condition) => condition[effect]?.includes(action));
 }
 
 function findConditionFailure(
   topology: TopologySnapshot,
-  isRelevant: (condition: Condition) => unknown,
+  isRelevant: (condition: TopologyCondition) => unknown,
 ): Failure | undefined {
   for (const { describe, next, remedy } of CONDITIONS.filter(isRelevant)) {
     const description = describe(topology);
@@ -329,15 +336,17 @@ function findConditionFailure(
 
 /** Describes a state that a repair does not end, and the command that does. */
 export const conditionLeftByRepair = (topology: TopologySnapshot): Failure | undefined =>
-  findConditionFailure(topology, ({ outlastsRepair }) => outlastsRepair);
+  findConditionFailure(topology, ({ mayRemainAfterRepair }) => mayRemainAfterRepair);
 
 /** Why an action cannot work in a topology's state, and what helps; undefined if it may be tried. */
-export const refusalOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
-  findFailureForAction('refuses', topology, action);
+export const findActionRefusal = (
+  topology: TopologySnapshot,
+  action: GuardedTopologyAction,
+): Failure | undefined => findFailureForAction('refuses', topology, action);
 
-/** @throws Failure with {@link refusalOf} */
-export function assertActionPossible(topology: TopologySnapshot, action: TopologyAction): void {
-  const refusal = refusalOf(topology, action);
+/** @throws Failure with {@link findActionRefusal} */
+export function assertActionPossible(topology: TopologySnapshot, action: GuardedTopologyAction): void {
+  const refusal = findActionRefusal(topology, action);
   if (refusal) throw refusal;
 }
 
@@ -347,11 +356,16 @@ export function assertFindingsShown(topology: TopologySnapshot): void {
 }
 
 /** A warning about a topology's state before an action, with advice. */
-export const warningOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
-  findFailureForAction('warns', topology, action);
+export const findActionWarning = (
+  topology: TopologySnapshot,
+  action: GuardedTopologyAction,
+): Failure | undefined => findFailureForAction('warns', topology, action);
 
-/** {@link warningOf} as one text, for places that can offer no remedy. */
-export function warningTextOf(topology: TopologySnapshot, action: TopologyAction): Text | undefined {
-  const { what, next } = warningOf(topology, action) ?? {};
+/** {@link findActionWarning} as one text, for places that can offer no remedy. */
+export function findActionWarningText(
+  topology: TopologySnapshot,
+  action: GuardedTopologyAction,
+): Text | undefined {
+  const { what, next } = findActionWarning(topology, action) ?? {};
   return what && next && joinTexts([what, next], '. ');
 }

@@ -1,9 +1,9 @@
-import { ANNOUNCED_LOOPBACK, publishedAt } from './addresses/addresses';
-import { selfPeer } from './cluster-facts';
+import { ANNOUNCED_LOOPBACK, findPublishedAddress } from './addresses/addresses';
+import { myselfEntryOf } from './cluster-facts';
 import { monitoredMasterName } from './health/node-health';
-import { lacks } from './images/server-capabilities';
+import { serverLacks } from './images/server-capabilities';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
-import { sharesNetwork, type UserName } from './spec';
+import { sharesNetworkNamespace, type UserName } from './spec';
 import { hostOf, observedRole, shardNodesOf, topologyStructure, usesTls } from './topology';
 
 export interface Address {
@@ -32,11 +32,11 @@ export interface ConnectionInfo {
    * Like `natMap`, for the addresses that sentinels give for each other. Some clients discover sentinels through one
    * another.
    */
-  readonly sentinelMap: readonly AddressMapping[];
+  readonly sentinelNatMap: readonly AddressMapping[];
   /** Maps the containers' addresses, for cluster clients that use them whatever the nodes announce. */
-  readonly containerMap: readonly AddressMapping[];
+  readonly containerNatMap: readonly AddressMapping[];
   /** Whether a server is older than Redis 6, and so rejects a login with a user name. */
-  readonly lacksUsers: boolean;
+  readonly lacksAclSupport: boolean;
   /** The user applications log in as, on data nodes and sentinels; undefined: the data nodes' default user. */
   readonly user: string | undefined;
   /** Whether that user may only read. Generated code then writes nothing. */
@@ -53,7 +53,7 @@ export interface ConnectionInfo {
   /** The only machine on which these addresses work; undefined: they work here, or in any container on the network. */
   readonly onlyOn: string | undefined;
   /** Set if its only node is an address that follows the master. */
-  readonly isEndpoint?: boolean;
+  readonly isMasterEndpoint?: boolean;
 }
 
 const APP_USER: UserName = 'app';
@@ -68,19 +68,19 @@ export const natMapOf = (info: ConnectionInfo): Record<string, Address> =>
   );
 
 /** Every address that servers announce but the client cannot reach. */
-export const allAddressMappings = ({ natMap, sentinelMap }: ConnectionInfo): readonly AddressMapping[] => [
+export const allAddressMappings = ({ natMap, sentinelNatMap }: ConnectionInfo): readonly AddressMapping[] => [
   ...natMap,
-  ...sentinelMap,
+  ...sentinelNatMap,
 ];
 
 /**
  * How clients at the given location connect to a topology in its current state.
- * @param password whether the servers require one
+ * @param requiresPassword whether the servers require one
  */
-export function connectionInfo(
+export function buildConnectionInfo(
   snapshot: TopologySnapshot,
   location: ClientLocation,
-  password: boolean,
+  requiresPassword: boolean,
 ): ConnectionInfo {
   const { shards, sentinels } = topologyStructure(snapshot);
   const dataNodes = shards.flatMap(shardNodesOf);
@@ -88,13 +88,13 @@ export function connectionInfo(
     ...dataNodes.filter((n) => observedRole(n) === 'master'),
     ...dataNodes.filter((n) => observedRole(n) !== 'master'),
   ];
-  const publishedAddressOf = publishedAddressResolver(snapshot);
+  const publishedAddressOf = createPublishedAddressGetter(snapshot);
   const clientAddressOf = location === 'host' ? publishedAddressOf : containerAddressOf;
   const announcedAddressOf =
-    announcedClientLocation(snapshot) === 'host' ? hostNameAddressOf : containerAddressOf;
+    announcedClientLocation(snapshot) === 'host' ? announcedLoopbackAddressOf : containerAddressOf;
   const mappingsOf = (
     nodes: readonly NodeSnapshot[],
-    sourceAddressOf: AddressResolver = announcedAddressOf,
+    sourceAddressOf: NodeAddressGetter = announcedAddressOf,
   ): AddressMapping[] =>
     location === 'host' && snapshot.shape !== 'replication'
       ? buildNatMap(nodes, sourceAddressOf, publishedAddressOf)
@@ -105,12 +105,12 @@ export function connectionInfo(
     nodes: mastersFirst.flatMap((node) => clientAddressOf(node) ?? []),
     sentinels: sentinels.flatMap((node) => clientAddressOf(node) ?? []),
     natMap: mappingsOf(dataNodes),
-    sentinelMap: mappingsOf(sentinels),
-    containerMap: snapshot.shape === 'cluster' ? mappingsOf(dataNodes, containerAddressOf) : [],
-    lacksUsers: dataNodes.some(({ answer }) => 'server' in answer && lacks(answer.server, 'acl')),
+    sentinelNatMap: mappingsOf(sentinels),
+    containerNatMap: snapshot.shape === 'cluster' ? mappingsOf(dataNodes, containerAddressOf) : [],
+    lacksAclSupport: dataNodes.some(({ answer }) => 'server' in answer && serverLacks(answer.server, 'acl')),
     user: snapshot.spec?.auth === 'users' ? APP_USER : undefined,
     readOnly: snapshot.spec?.appRights === 'readOnly',
-    password,
+    password: requiresPassword,
     tls: usesTls(snapshot),
     onlyOn: location === 'host' ? onlyReachableFrom(snapshot) : undefined,
   };
@@ -123,44 +123,51 @@ export const connectionThroughEndpoint = (info: ConnectionInfo, address: Address
   nodes: [address],
   sentinels: [],
   natMap: [],
-  sentinelMap: [],
-  containerMap: [],
+  sentinelNatMap: [],
+  containerNatMap: [],
   onlyOn: undefined,
-  isEndpoint: true,
+  isMasterEndpoint: true,
 });
 
-type AddressResolver = (node: NodeSnapshot) => Address | undefined;
+type NodeAddressGetter = (node: NodeSnapshot) => Address | undefined;
 
-const containerAddressOf: AddressResolver = (node) => {
+const containerAddressOf: NodeAddressGetter = (node) => {
   const host = hostOf(node);
   return host === undefined ? undefined : { host, port: node.port };
 };
 
-const hostNameAddressOf: AddressResolver = ({ port }) => ({ host: ANNOUNCED_LOOPBACK, port });
+const announcedLoopbackAddressOf: NodeAddressGetter = ({ port }) => ({ host: ANNOUNCED_LOOPBACK, port });
 
 /** Published ports as seen from this machine. On a remote engine, they are at that machine's host name. */
-const publishedAddressResolver =
-  ({ engine }: TopologySnapshot): AddressResolver =>
+const createPublishedAddressGetter =
+  ({ engine }: TopologySnapshot): NodeAddressGetter =>
   ({ container }) => {
-    const published = publishedAt(engine, container);
+    const published = findPublishedAddress(engine, container);
     return published && { host: published.host, port: published.port };
   };
 
 /** Any node will do: all ports of a topology are published on the same host address. */
 const onlyReachableFrom = ({ engine, nodes }: TopologySnapshot): string | undefined =>
-  nodes.map(({ container }) => publishedAt(engine, container)?.onlyOn).find((on) => on !== undefined);
+  nodes
+    .map(({ container }) => findPublishedAddress(engine, container)?.onlyOn)
+    .find((on) => on !== undefined);
 
 /** Maps the addresses servers announce to those this machine can reach, leaving out those that are identical. */
 function buildNatMap(
   nodes: readonly NodeSnapshot[],
-  announcedAddressOf: AddressResolver,
-  publishedAddressOf: AddressResolver,
+  announcedAddressOf: NodeAddressGetter,
+  publishedAddressOf: NodeAddressGetter,
 ): AddressMapping[] {
   return nodes.flatMap((node) => {
-    const from = announcedAddressOf(node);
-    const to = publishedAddressOf(node);
-    if (!from || !to || (from.host === to.host && from.port === to.port)) return [];
-    return [{ inside: from, outside: to }];
+    const announcedAddress = announcedAddressOf(node);
+    const publishedAddress = publishedAddressOf(node);
+    if (
+      !announcedAddress ||
+      !publishedAddress ||
+      (announcedAddress.host === publishedAddress.host && announcedAddress.port === publishedAddress.port)
+    )
+      return [];
+    return [{ inside: announcedAddress, outside: publishedAddress }];
   });
 }
 
@@ -176,9 +183,9 @@ export type ClientLocation =
  * announce other names. For Sentinel, that is decided when the topology is created.
  */
 export function announcedClientLocation(snapshot: TopologySnapshot): ClientLocation | undefined {
-  if (snapshot.shape !== 'cluster') return sharesNetwork(snapshot.spec) ? 'host' : 'containers';
+  if (snapshot.shape !== 'cluster') return sharesNetworkNamespace(snapshot.spec) ? 'host' : 'containers';
   const names = new Set(
-    snapshot.nodes.flatMap((node) => selfPeer(node) ?? []).map((peer) => peer.hostname ?? ''),
+    snapshot.nodes.flatMap((node) => myselfEntryOf(node) ?? []).map((peer) => peer.hostname ?? ''),
   );
   const [name] = names;
   if (names.size !== 1) return undefined;

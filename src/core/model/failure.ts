@@ -3,7 +3,7 @@ import { maskSecrets } from './mask';
 import { joinTexts, render, type Text, type TextArg, type Translate, text } from './text';
 
 /** What a user can do about a failure. The editor offers a button, the command line a command or an option. */
-export type FailureAction =
+export type FailureRemedy =
   | 'showLog'
   | 'retry'
   | 'acceptLoss'
@@ -32,18 +32,18 @@ export class Failure extends Error {
     options: {
       why?: string;
       next?: Text;
-      remedies?: readonly FailureAction[];
+      remedies?: readonly FailureRemedy[];
       about?: string;
       cause?: unknown;
     } = {},
   ) {
     // Servers and engines echo what they were sent, and this text is shown, logged and passed to the dashboard.
-    const why = options.why && abridge(maskSecrets(options.why));
-    const shortWhat = abridgeText(what);
+    const why = options.why && abridgeLongText(maskSecrets(options.why));
+    const shortWhat = abridgeTextArgs(what);
     super(why ? `${render(shortWhat)}: ${why}` : render(shortWhat), { cause: options.cause });
     this.what = shortWhat;
     this.why = why;
-    this.next = options.next && abridgeText(options.next);
+    this.next = options.next && abridgeTextArgs(options.next);
     this.remedies = options.remedies ?? [];
     this.about = options.about;
   }
@@ -53,7 +53,7 @@ export class Failure extends Error {
   /** Quotes the engine or the server, so it is not translated. */
   readonly why: string | undefined;
   readonly next: Text | undefined;
-  readonly remedies: readonly FailureAction[];
+  readonly remedies: readonly FailureRemedy[];
   /** Id of what the remedies act on; undefined: the item the command was run on. */
   readonly about: string | undefined;
 }
@@ -66,17 +66,17 @@ export const withAdvice = (failure: Failure, next: Text | undefined, remedies = 
 const MAX_QUOTED_LENGTH = 10_000;
 
 /** The two ends of a text that is too long for an error. Masking comes first, because a cut could hide a secret from it. */
-export function abridge(quoted: string): string {
+export function abridgeLongText(quoted: string): string {
   if (quoted.length <= MAX_QUOTED_LENGTH) return quoted;
   const masked = maskSecrets(quoted);
   return masked.length <= MAX_QUOTED_LENGTH ? masked : `${masked.slice(0, 200)}…${masked.slice(-200)}`;
 }
 
-const abridgeText = (message: Text): Text => ({
+const abridgeTextArgs = (message: Text): Text => ({
   ...message,
   args: message.args.map((arg) => {
-    if (typeof arg === 'string') return abridge(arg);
-    return typeof arg === 'object' ? abridgeText(arg) : arg;
+    if (typeof arg === 'string') return abridgeLongText(arg);
+    return typeof arg === 'object' ? abridgeTextArgs(arg) : arg;
   }),
 });
 
@@ -96,7 +96,7 @@ export function formatFailure(failure: Failure, translate?: Translate): string {
 const trimEndPunctuation = (sentence: string): string => sentence.replace(/[\s.。:：]+$/u, '');
 
 /** The argument of `catch` that handles only a Failure. Bugs and cancellation are thrown on. */
-export const onFailure =
+export const catchFailure =
   <T>(handle: (failure: Failure) => T) =>
   (error: unknown): T => {
     if (!(error instanceof Failure)) throw error;
@@ -147,7 +147,7 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
 }
 
 /** Stops waiting when the signal is aborted. @throws Cancelled */
-export function unlessCancelled<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export function raceWithCancellation<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);
     if (signal.aborted) reject(new Cancelled());
@@ -165,14 +165,14 @@ export const isAggregateError = (value: unknown): value is AggregateError =>
 /** The message of any thrown value, without secrets. */
 export function errorMessage(error: unknown): string {
   if (isAggregateError(error) && error.errors.length > 0) return errorMessage(error.errors[0]);
-  return abridge(maskSecrets(isError(error) ? error.message || error.name : String(error)));
+  return abridgeLongText(maskSecrets(isError(error) ? error.message || error.name : String(error)));
 }
 
 /** The options of a Failure that quotes the error which caused it. */
-export const causedBy = (cause: unknown) => ({ why: errorMessage(cause), cause });
+export const causeOptionsOf = (cause: unknown) => ({ why: errorMessage(cause), cause });
 
 /** Returns the result of a lookup about a topology. @throws Failure if the lookup found nothing */
-export function requireExisting<T>(result: T | undefined): T {
+export function requireTopologyExists<T>(result: T | undefined): T {
   if (result === undefined) throw new Failure(text('This topology no longer exists.'));
   return result;
 }
@@ -188,7 +188,7 @@ export const describeWithCause = ({ what, why }: Pick<Failure, 'what' | 'why'>):
 export const NOTHING_CHANGED: Text = text('Nothing was changed.');
 
 /** {@link NOTHING_CHANGED}, followed by the advice. */
-export const nothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
+export const withNothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
 
 /** For a step that refuses before it has changed anything. */
 export const nothingChangedFailure = (what: Text): Failure => new Failure(what, { next: NOTHING_CHANGED });

@@ -13,7 +13,7 @@ export interface Log {
  * A log that masks secrets. Nobody logs one on purpose, but servers and engines echo in their errors what they were
  * sent, and users paste logs into issues.
  */
-export const maskedLog = (log: Log): Log => ({
+export const withSecretsMasked = (log: Log): Log => ({
   trace: (message) => log.trace(maskSecrets(message)),
   debug: (message) => log.debug(maskSecrets(message)),
   info: (message) => log.info(maskSecrets(message)),

@@ -10,6 +10,6 @@ export interface SwarmMachineInfo {
 }
 
 /** The machines of a Swarm that some nodes are on. */
-export const machinesOf = (nodes: readonly Pick<NodeSnapshot, 'container'>[]): string[] => [
+export const swarmMachinesOf = (nodes: readonly Pick<NodeSnapshot, 'container'>[]): string[] => [
   ...new Set(nodes.flatMap(({ container }) => container?.machine ?? [])),
 ];

@@ -1,7 +1,7 @@
 import type { Text } from './text';
 
 /** What stands in the way of an action, and what the user can do about it. */
-export interface Obstacle {
+export interface ActionObstacle {
   readonly what: Text;
   readonly next: Text;
 }
@@ -18,11 +18,11 @@ export interface ManualMode {
   /** How far the user is. Undefined if nothing is left to do. */
   readonly progress: Text | undefined;
   /** Set until the user has connected the nodes. */
-  readonly unwired: Obstacle | undefined;
+  readonly unwired: ActionObstacle | undefined;
   /** Set while sample traffic would do the user's work. */
-  readonly noTraffic: Obstacle | undefined;
+  readonly noTraffic: ActionObstacle | undefined;
   /** Set while the user is meant to find a fault without help. `reason` goes into the list of what was not checked. */
-  readonly hiddenFindings: (Obstacle & { readonly reason: Text }) | undefined;
+  readonly hiddenFindings: (ActionObstacle & { readonly reason: Text }) | undefined;
   /** The rules that would only report what the user has yet to do. */
   readonly expectedRuleIds: readonly string[];
   /** What the user is told before the topology is removed. */
@@ -30,7 +30,7 @@ export interface ManualMode {
 }
 
 /** Whether the user has yet to connect the nodes. */
-export const isBeingWired = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
+export const awaitsManualWiring = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>
   manual?.unwired !== undefined;
 
 export const hidesFindings = ({ manual }: { readonly manual?: ManualMode | undefined }): boolean =>

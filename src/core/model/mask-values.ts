@@ -1,11 +1,11 @@
 /** Hides passwords by their values, where nothing around them says that they are secret. mask.ts goes by that context. */
-import { MASK } from './mask';
+import { SECRET_MASK } from './mask';
 
 /**
  * Whether a password is also an ordinary word, such as the name of a service. Hiding that word wherever it stands would
  * give the password away, so it is hidden only where it stands as a password.
  */
-export const isOrdinaryWord = (password: string, ordinaryWords: ReadonlySet<string>): boolean =>
+export const isPasswordAnOrdinaryWord = (password: string, ordinaryWords: ReadonlySet<string>): boolean =>
   /^(yes|no|true|false|2?6379|.{0,2})$/i.test(password) || ordinaryWords.has(password);
 
 /** Parts of names count too: a service “redis-sentinel1” makes “sentinel” an ordinary word. */
@@ -14,8 +14,8 @@ export const wordsInNames = (names: readonly string[]): string[] =>
 
 /** Matches a password as a whole word, however a URL, Compose, YAML or a shell has escaped it. */
 export function passwordPattern(password: string): string {
-  const doubled = password.replaceAll('$', '$$$$');
-  const spellings = [password, doubled, doubled.replaceAll('$', '$$$$')].flatMap((spelling) => [
+  const dollarEscaped = password.replaceAll('$', '$$$$');
+  const spellings = [password, dollarEscaped, dollarEscaped.replaceAll('$', '$$$$')].flatMap((spelling) => [
     spelling,
     spelling.replace(/["\\]/g, '\\$&'),
     spelling.replaceAll("'", "''"),
@@ -38,5 +38,5 @@ export function createPasswordMasker(passwords: readonly string[]): (text: strin
   if (passwords.length === 0) return (text) => text;
   const longestFirst = [...new Set(passwords)].sort((a, b) => b.length - a.length);
   const pattern = new RegExp(longestFirst.map(passwordPattern).join('|'), 'g');
-  return (text) => text.replace(pattern, MASK);
+  return (text) => text.replace(pattern, SECRET_MASK);
 }

@@ -4,7 +4,7 @@
  * forms and new ways there. A log line can have megabytes, so all of this takes linear time.
  */
 
-export const MASK = '•••';
+export const SECRET_MASK = '•••';
 
 /**
  * Names whose value is always secret, whether directive, sentinel setting, variable or option. User names
@@ -53,8 +53,8 @@ export const isSecretName = (name: string): boolean =>
   (SECRET_NAME_SUFFIX.test(name) && name.toLowerCase() !== ALLOW_EMPTY_PASSWORD);
 
 /** A directive's value, masked if it is secret. An empty value stays visible: it shows that no password is set. */
-export function maskValue(directive: string, value: string): string {
-  return isSecretName(directive) && unquote(value.trim()) !== '' ? MASK : value;
+export function maskDirectiveValue(directive: string, value: string): string {
+  return isSecretName(directive) && unquote(value.trim()) !== '' ? SECRET_MASK : value;
 }
 
 /**
@@ -93,7 +93,7 @@ export function maskArguments(args: readonly string[]): string[] {
  * Masks the secrets of a command line wherever a message repeats them. Only what was given is searched for, so that
  * advice and examples in the message stay readable.
  */
-export function maskRepeatedArguments(message: string, args: readonly string[]): string {
+export function maskArgumentsEchoedIn(message: string, args: readonly string[]): string {
   // A message may repeat only the value of an option or one item of a list, and may quote it for a shell.
   const parts = args
     .flatMap((arg) => [arg, arg.replace(/^--[\w-]+=/, ''), ...arg.split(',')])
@@ -105,8 +105,9 @@ export function maskRepeatedArguments(message: string, args: readonly string[]):
     // A part that was already masked as running text may still show the end of a password with spaces.
     for (const form of [part, maskSecrets(part)]) masked = masked.replaceAll(form, () => maskedPart);
     // A URL that was taken for a path has lost a slash, or everything up to its last one.
-    const start = maskedPart.indexOf(`${MASK}@`);
-    if (start >= 0) masked = masked.replaceAll(part.slice(start, part.lastIndexOf('@') + 1), `${MASK}@`);
+    const start = maskedPart.indexOf(`${SECRET_MASK}@`);
+    if (start >= 0)
+      masked = masked.replaceAll(part.slice(start, part.lastIndexOf('@') + 1), `${SECRET_MASK}@`);
   }
   return masked;
 }
@@ -115,11 +116,11 @@ export function maskRepeatedArguments(message: string, args: readonly string[]):
 export function maskArgument(arg: string): string {
   // A password in a URL may contain spaces.
   const url = /^(\s*(?:redis|valkey)[\w+-]*:\/\/(?:[^:@/]*:)?).+(@[^@]*)$/is.exec(arg);
-  const masked = maskCommand([url ? `${url[1]}${MASK}${url[2]}` : arg]);
+  const masked = maskCommand([url ? `${url[1]}${SECRET_MASK}${url[2]}` : arg]);
   if (masked !== arg || arg.includes('://') || arg.includes('@sha256:')) return masked;
   const login =
     /^([^:@/\\]*:)(?![\\/]).+(@[\w.:,[\]-]+(?:\/\d*)?)$|^[^/\\]+(@[\w.:[\]-]+:\d+(?:\/\d*)?)$/s.exec(arg);
-  return login ? `${login[1] ?? ''}${MASK}${login[2] ?? login[3]}` : arg;
+  return login ? `${login[1] ?? ''}${SECRET_MASK}${login[2] ?? login[3]}` : arg;
 }
 
 /**
@@ -164,18 +165,21 @@ function maskWords(words: readonly string[], maskWithin: (word: string) => strin
   const userIndex = names.findIndex(({ name }) => name === 'user' || name === 'setuser');
   const commandIndex = names.findIndex(({ name }) => COMMAND_WITH_AUTH.test(name));
   /** Which of the words that follow are secret. */
-  let secretsAhead: readonly boolean[] = [];
+  let areNextWordsSecret: readonly boolean[] = [];
   return words.map((word, i) => {
-    const bare = unquote(word);
+    const unquotedWord = unquote(word);
     // `requirepass = x`, and lines continued with a backslash.
-    if (/^[=:\\]$/.test(bare)) return word;
-    const [mayBeSecret, ...later] = secretsAhead;
-    const isSecret = mayBeSecret && !NON_SECRET_WORD.test(bare);
-    secretsAhead = isSecret || !mayBeSecret ? later : [];
-    if (isSecret) return bare === '' ? word : MASK;
+    if (/^[=:\\]$/.test(unquotedWord)) return word;
+    const [mayBeSecret, ...areLaterWordsSecret] = areNextWordsSecret;
+    const isSecret = mayBeSecret && !NON_SECRET_WORD.test(unquotedWord);
+    areNextWordsSecret = isSecret || !mayBeSecret ? areLaterWordsSecret : [];
+    if (isSecret) return unquotedWord === '' ? word : SECRET_MASK;
     // After `user NAME` come passwords and hashes to add or remove: `>x`, `#x`, `<x`, `!x`.
-    if (userIndex >= 0 && i > userIndex + 1 && /^[><#!](?![=><]*$|…)/.test(bare)) return `${bare[0]}${MASK}`;
-    secretsAhead = secretsAfter(names, i, i === 0 || (commandIndex >= 0 && commandIndex < i)) ?? secretsAhead;
+    if (userIndex >= 0 && i > userIndex + 1 && /^[><#!](?![=><]*$|…)/.test(unquotedWord))
+      return `${unquotedWord[0]}${SECRET_MASK}`;
+    areNextWordsSecret =
+      findSecretPositionsAfter(names, i, i === 0 || (commandIndex >= 0 && commandIndex < i)) ??
+      areNextWordsSecret;
     return maskWithin(word);
   });
 }
@@ -201,7 +205,7 @@ function parseTrailingName(word: string): TrailingName {
  * Which of the words after this one are secret; undefined if this word says nothing about them.
  * @param mayBeCommand whether the word is at a place where AUTH can be a command
  */
-function secretsAfter(
+function findSecretPositionsAfter(
   names: readonly TrailingName[],
   index: number,
   mayBeCommand: boolean,
@@ -240,9 +244,12 @@ function maskUrls(word: string): string {
   return (
     word
       // In Redis URLs a lone word before the `@` is the password; in others it is the user.
-      .replace(/((?:redis|valkey)[\w+-]{0,30}:\/\/(?:[^\s:@/,]*:)?)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${MASK}`)
+      .replace(
+        /((?:redis|valkey)[\w+-]{0,30}:\/\/(?:[^\s:@/,]*:)?)(?:(?!:\/\/)\S)+(?=@)/gi,
+        `$1${SECRET_MASK}`,
+      )
       // scheme://user:password@host. Digits followed by a slash are a port, and what comes after is a path.
-      .replace(/(\b[a-z][\w+.-]{0,30}:\/\/[^\s:@/,]*:)(?!\d+\/)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${MASK}`)
+      .replace(/(\b[a-z][\w+.-]{0,30}:\/\/[^\s:@/,]*:)(?!\d+\/)(?:(?!:\/\/)\S)+(?=@)/gi, `$1${SECRET_MASK}`)
   );
 }
 
@@ -253,7 +260,8 @@ function maskAssignment(word: string): string | undefined {
   for (const { 0: whole, 1: dashes, 2: name = '', 3: sign, index } of firstWord.matchAll(ASSIGNMENT)) {
     const end = index + whole.length;
     const isOption = sign !== ':' && SECRET_OPTIONS.has(name.toLowerCase()) && (dashes || name.length > 1);
-    if ((isOption || isSecretName(name)) && unquote(word.slice(end)) !== '') return word.slice(0, end) + MASK;
+    if ((isOption || isSecretName(name)) && unquote(word.slice(end)) !== '')
+      return word.slice(0, end) + SECRET_MASK;
   }
   return undefined;
 }

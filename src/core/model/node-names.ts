@@ -41,7 +41,7 @@ export const shortNameList = (nodes: readonly { readonly name: string }[]): Text
   nameList([...nodes.slice(0, 3).map(({ name }) => name), ...(nodes.length > 3 ? ['…'] : [])]);
 
 /** {@link shortNameList} as a string, for findings and repairs, which are grouped by comparing their arguments. */
-export const joinFirstNames = (nodes: readonly { readonly name: string }[]): string =>
+export const joinFirstThreeNames = (nodes: readonly { readonly name: string }[]): string =>
   render(shortNameList(nodes));
 
 /** With a longer topology name, a narrow side bar cuts off the end of `NAME-sentinel-1`. */

@@ -1,7 +1,7 @@
 import type { NodeSnapshot } from './snapshot';
 
 /** Whether a node's container has a process, even a frozen one. */
-export const hasProcess = ({ container }: NodeSnapshot): boolean =>
+export const isRunningOrPaused = ({ container }: NodeSnapshot): boolean =>
   container?.state === 'running' || container?.state === 'paused';
 
 export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
@@ -12,4 +12,4 @@ export const isPausedOrCutOff = (node: NodeSnapshot): boolean =>
 
 /** Whether a node's container runs, where clients and other nodes can reach it. */
 export const isRunningAndConnected = (node: NodeSnapshot): boolean =>
-  hasProcess(node) && !isPausedOrCutOff(node);
+  isRunningOrPaused(node) && !isPausedOrCutOff(node);

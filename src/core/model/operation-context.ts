@@ -12,7 +12,7 @@ export interface OperationContext {
    * while a process is suspended, others may consider it dead and take over. Undefined if nothing is locked.
    * @throws LockLost; Failure if the lock cannot be checked
    */
-  readonly proveLock?: (() => Promise<void>) | undefined;
+  readonly assertLockHeld?: (() => Promise<void>) | undefined;
   /**
    * Set while an operation has no lock, because it may not need one. Only topologies/operations/locks.ts calls it.
    * @throws Failure if the topology is busy
@@ -23,24 +23,24 @@ export interface OperationContext {
    * is locked. If getting the lock again fails, `proveLock` throws from then on.
    * @throws Failure
    */
-  readonly withoutLock?: (<T>(action: () => Promise<T>) => Promise<T>) | undefined;
+  readonly withLockReleased?: (<T>(action: () => Promise<T>) => Promise<T>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse ({@link refuseLoss}). */
   readonly acceptLoss?: boolean | undefined;
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
   readonly onRemark?: ((remark: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
-  readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;
+  readonly onProgramImpacts?: (programs: readonly ProgramImpact[]) => void;
 }
 
 /** A signal that is never aborted, for work that must not be canceled halfway. */
 export const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 
 /** Another operation has taken over the topology. This one must not change anything more, nor undo anything. */
-export class LockLost extends Failure {}
+export class LockLostFailure extends Failure {}
 
 /** For an operation whose lease has lapsed. */
-export const lockLostFailure = (topologyId: string, topologyName: string): LockLost =>
-  new LockLost(
+export const createLockLostFailure = (topologyId: string, topologyName: string): LockLostFailure =>
+  new LockLostFailure(
     text(
       'This operation was stopped, because it did not respond for a while and another operation may have taken over',
     ),

@@ -26,20 +26,20 @@ export const quoteShellArg = (value: string): string =>
   /^[\w.:@/-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
 
 /** A string literal for PowerShell, which takes typographic single quotes for plain ones. */
-export const powerShellString = (value: string): string => `'${value.replace(/['‘’‚‛]/g, '$&$&')}'`;
+export const quotePowerShellString = (value: string): string => `'${value.replace(/['‘’‚‛]/g, '$&$&')}'`;
 
 /** Text for a terminal, without the control characters that would let a server write to the clipboard or hide lines. */
 export const stripControlChars = (value: string): string => value.replace(/[^\P{Cc}\n\t]/gu, '');
 
 /** A string for a Compose file, which would otherwise substitute variables after a dollar sign. */
-export const composeString = (value: string): string => doubleQuoted(value).replaceAll('$', '$$$$');
+export const quoteComposeString = (value: string): string => doubleQuoted(value).replaceAll('$', '$$$$');
 
 /** An argument for a server's configuration file, quoted if necessary; see {@link splitConfigLine}. */
 export const quoteConfigArg = (value: string): string =>
-  /^[\w.:@/-]+$/.test(value) ? value : configString(value);
+  /^[\w.:@/-]+$/.test(value) ? value : quoteConfigString(value);
 
 /** {@link quoteConfigArg}, always quoted. */
-export const configString = (value: string): string =>
+export const quoteConfigString = (value: string): string =>
   `"${value.replace(/[\\"]/g, '\\$&').replace(/\p{Cc}/gu, hexEscape)}"`;
 
 /** Control characters beyond ASCII take several bytes and have no meaning to a server, so they are left as they are. */
@@ -54,7 +54,7 @@ interface WordPiece {
   readonly value: string | Uint8Array;
 }
 
-export interface SplitWord {
+export interface ConfigLineWord {
   readonly start: number;
   readonly end: number;
   readonly pieces: readonly WordPiece[];
@@ -79,9 +79,11 @@ export const CONFIG_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** Splits a line as a server and redis-cli do (`sdssplitargs` in their sds.c). */
-export function* splitWords(line: string): Generator<SplitWord> {
-  for (const { 0: raw, 1: bare = raw, 2: quoted, 3: malformed, index: start } of line.matchAll(WORD)) {
-    const first = { start, end: start + bare.length, value: bare };
+export function* splitConfigWords(line: string): Generator<ConfigLineWord> {
+  for (const { 0: raw, 1: unquotedPrefix = raw, 2: quoted, 3: malformed, index: start } of line.matchAll(
+    WORD,
+  )) {
+    const first = { start, end: start + unquotedPrefix.length, value: unquotedPrefix };
     const pieces = quoted ? [first, ...quotedPieces(quoted, first.end)] : [first];
     yield { start, end: start + raw.length, pieces, isMalformed: malformed !== undefined };
   }
@@ -97,11 +99,11 @@ function quotedPieces(quoted: string, offset: number): WordPiece[] {
   });
 }
 
-export const pieceText = ({ value }: WordPiece): string =>
+export const wordPieceText = ({ value }: WordPiece): string =>
   typeof value === 'string' ? value : new TextDecoder().decode(value);
 
 /** The words of a line of a server's configuration file, even if a server would refuse it. */
 export const splitConfigLine = (line: string): string[] =>
-  Array.from(splitWords(line.trimStart()), ({ pieces }) => pieces.map(pieceText).join(''));
+  Array.from(splitConfigWords(line.trimStart()), ({ pieces }) => pieces.map(wordPieceText).join(''));
 
 export const shellCommandLine = (...args: readonly string[]): string => args.map(quoteShellArg).join(' ');

@@ -24,7 +24,7 @@ export interface Login {
  * How to log in as one of a topology's users, or as the default user if it has no others; undefined if no login is
  * needed.
  */
-export function loginAs({ password, users }: TopologySecrets, user: UserName): Login | undefined {
+export function loginForUser({ password, users }: TopologySecrets, user: UserName): Login | undefined {
   if (users) return { user, password: users[user] };
   if (password === undefined) return undefined;
   return { password: user === 'sentinel' ? passwordForSentinels(password) : password };
@@ -42,23 +42,26 @@ export function passwordForSentinels(password: string): string {
 }
 
 /** The user who may change the sentinels of a topology with one password. Their default user may only ask them. */
-export const SENTINEL_ADMIN: UserName = 'admin';
+export const SENTINEL_ADMIN_USER: UserName = 'admin';
 
 /** How this extension logs in to a node it created. */
 export function adminLogin(secrets: TopologySecrets, role: IntendedRole): Login | undefined {
-  const login = loginAs(secrets, 'admin');
+  const login = loginForUser(secrets, 'admin');
   if (!login || role !== 'sentinel' || secrets.users) return login;
-  return { user: SENTINEL_ADMIN, password: login.password, isOptional: true };
+  return { user: SENTINEL_ADMIN_USER, password: login.password, isOptional: true };
 }
 
 /** Letters and digits that are easy to tell apart and need no escaping in shells, configuration files and URLs. */
-const ALPHABET = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789';
+const PASSWORD_ALPHABET = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789';
 
 const PASSWORD_LENGTH = 32;
 
 /** A random password of 32 characters, about 185 bits. `randomInt(n)` must return a random integer from 0 to n - 1. */
 export function randomPassword(randomInt: (n: number) => number): string {
-  return Array.from({ length: PASSWORD_LENGTH }, () => ALPHABET[randomInt(ALPHABET.length)] ?? '').join('');
+  return Array.from(
+    { length: PASSWORD_LENGTH },
+    () => PASSWORD_ALPHABET[randomInt(PASSWORD_ALPHABET.length)] ?? '',
+  ).join('');
 }
 
 /** Why a password chosen by the user cannot be used; undefined if it can. */

@@ -29,7 +29,7 @@ const LISTED_SLOTS = new RegExp(
 );
 
 /** Puts “slots {0}” into the singular if the list is one slot, unless the template speaks of several in other words. */
-function withOneSlot(template: string, args: readonly unknown[]): string {
+function withSingularSlot(template: string, args: readonly unknown[]): string {
   const [match, noun, argIndex, verb] = LISTED_SLOTS.exec(template) ?? [];
   const slots = args[Number(argIndex)];
   if (!match || typeof slots !== 'string' || !/^\d+$/.test(slots) || /(?:two|these) slots/.test(template))
@@ -51,8 +51,8 @@ const isOne = (arg: unknown): boolean => arg === 1 || arg === '1';
  * plural forms, and a sentence with three counts would need eight templates. If more than the noun and the verb after
  * it must change, write a separate template.
  */
-export function withSingulars(template: string, args: readonly unknown[]): string {
-  const adjusted = withOneSlot(template, args);
+export function withSingularNouns(template: string, args: readonly unknown[]): string {
+  const adjusted = withSingularSlot(template, args);
   if (!args.some(isOne)) return adjusted;
   return adjusted.replace(COUNTED_NOUN, (plural, argIndex: string, noun: string, verb: string | undefined) =>
     isOne(args[Number(argIndex)]) ? `{${argIndex}} ${noun}${verb ? ` ${SINGULAR_VERBS[verb]}` : ''}` : plural,

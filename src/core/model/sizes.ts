@@ -61,7 +61,7 @@ export function countRoles(snapshot: TopologySnapshot): RoleCounts {
  * added or removed since. If the shards of a cluster differ in size, `replicasPerMaster` is the average, rounded down.
  * @param roles what each member was created for
  */
-export function withCurrentSizes(spec: Spec, roles: readonly IntendedRole[]): Spec {
+export function withCurrentNodeCounts(spec: Spec, roles: readonly IntendedRole[]): Spec {
   const count = (role: IntendedRole) => roles.filter((r) => r === role).length;
   const dataNodes = count('master') + count('replica');
   switch (spec.shape) {

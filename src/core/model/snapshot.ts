@@ -5,7 +5,7 @@ import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
 import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
-import type { Shape, Spec } from './spec';
+import type { Spec, TopologyShape } from './spec';
 import type { Text } from './text';
 import type { WriteCount } from './write-count';
 
@@ -337,10 +337,10 @@ export type TopologyState = 'complete' | 'incomplete' | 'partial' | 'creating';
  * `inUse`: a run has it. `reusable`: it waits for the next run with the same options. `abandoned`: its run was killed, or
  * its offer for reuse was pruned, and the next run removes it.
  */
-export type TemporaryState = 'inUse' | 'reusable' | 'abandoned';
+export type TemporaryTopologyState = 'inUse' | 'reusable' | 'abandoned';
 
 /** What was removed from a topology, for example by `docker system prune`, while the volumes of its nodes remained. */
-export interface MissingParts {
+export interface MissingTopologyParts {
   readonly nodes: readonly MissingNode[];
   /** Its network is gone, or is no longer the one that its containers were connected to. */
   readonly network: boolean;
@@ -365,7 +365,7 @@ export interface UnfinishedRestore {
 }
 
 /** Why servers that were found together may be only a part of their topology. */
-export interface GroupingDoubt {
+export interface GroupingUncertainty {
   /**
    * `cluster`: a cluster node knows no other. `replica`: an empty master stands beside a master of its project.
    * `master`: replicas miss their master, and one that fits is running. `sentinels`: some that monitor the same master
@@ -407,7 +407,7 @@ export interface TopologySnapshot {
   readonly id: string;
   readonly name: string;
   readonly origin: TopologyOrigin;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   /** Id of the engine it lives on. */
   readonly engine: string;
   /** Identifies the topology file it was created from; undefined if its labels name none. */
@@ -422,7 +422,7 @@ export interface TopologySnapshot {
   readonly state: TopologyState;
   readonly nodes: readonly NodeSnapshot[];
   /** Set if it was created by a run, and runs will empty or remove it. */
-  readonly temporary?: TemporaryState | undefined;
+  readonly temporary?: TemporaryTopologyState | undefined;
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
   /**
    * Set if an operation has noted temporary changes (topologies/temporary-changes) and may have ended. `left`: it has,
@@ -432,7 +432,7 @@ export interface TopologySnapshot {
   readonly partition?: Partition | undefined;
   readonly unhealed?: UnhealedPartition | undefined;
   /** Absent if nothing is missing. */
-  readonly missing?: MissingParts | undefined;
+  readonly missing?: MissingTopologyParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */
   readonly unseenMachines?: readonly string[];
   /** All machines of a Swarm that cannot be asked. Any of them may have nodes that were added later. */
@@ -446,7 +446,7 @@ export interface TopologySnapshot {
   /** Discovered: the addresses that lead to the engine's machine. Read them with `placeOf`. */
   readonly hostAddresses?: readonly string[];
   /** Never set once the user has said which servers belong to the topology. */
-  readonly doubt?: GroupingDoubt | undefined;
+  readonly doubt?: GroupingUncertainty | undefined;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
   readonly joining?: readonly JoiningNode[];
   /** Only for views (health/shown-state.ts): no verdict depends on them. Absent if there are none. */

@@ -13,9 +13,9 @@ import { type Text, text } from './text';
  * - `processes`: tell whether a server's process runs, and how it ended.
  * - `logs`: read the output of servers.
  */
-export type SourceAbility = 'change' | 'probe' | 'containers' | 'members' | 'processes' | 'logs';
+export type ServerSourceAbility = 'change' | 'probe' | 'containers' | 'members' | 'processes' | 'logs';
 
-const ENGINE_ABILITIES: readonly SourceAbility[] = [
+const ENGINE_ABILITIES: readonly ServerSourceAbility[] = [
   'change',
   'probe',
   'containers',
@@ -25,18 +25,20 @@ const ENGINE_ABILITIES: readonly SourceAbility[] = [
 ];
 
 /** A source that is not listed is read-only, and knows only what its servers reply. */
-const ABILITIES_BY_ORIGIN: Partial<Record<TopologySnapshot['origin'], readonly SourceAbility[]>> = {
+const ABILITIES_BY_ORIGIN: Partial<Record<TopologySnapshot['origin'], readonly ServerSourceAbility[]>> = {
   created: ENGINE_ABILITIES,
   discovered: ENGINE_ABILITIES,
   address: ['probe'],
   kubernetes: ['members', 'processes', 'logs'],
 };
 
-export const sourceCan = ({ origin }: Pick<TopologySnapshot, 'origin'>, ability: SourceAbility): boolean =>
-  ABILITIES_BY_ORIGIN[origin]?.includes(ability) === true;
+export const sourceHasAbility = (
+  { origin }: Pick<TopologySnapshot, 'origin'>,
+  ability: ServerSourceAbility,
+): boolean => ABILITIES_BY_ORIGIN[origin]?.includes(ability) === true;
 
 export const isReadOnly = (topology: Pick<TopologySnapshot, 'origin'>): boolean =>
-  !sourceCan(topology, 'change');
+  !sourceHasAbility(topology, 'change');
 
 /** Refuses to change servers that are watched by address. @param next what to do instead */
 export const readOnlyFailure = (next?: Text): Failure =>

@@ -1,4 +1,4 @@
-export type Shape = 'replication' | 'sentinel' | 'cluster';
+export type TopologyShape = 'replication' | 'sentinel' | 'cluster';
 
 export type Persistence = 'none' | 'aof' | 'rdb';
 
@@ -65,7 +65,7 @@ export interface ClusterSpec extends CommonSpec {
 export type Spec = ReplicationSpec | SentinelSpec | ClusterSpec;
 
 /** The spec you get by pressing Enter all the way through the wizard: 1+2, 1+2+3 or 3+3 nodes. */
-export function defaultSpec(shape: Shape, name: string, image: string): Spec {
+export function defaultSpec(shape: TopologyShape, name: string, image: string): Spec {
   // AOF by default: a master that restarts empty would wipe its replicas.
   const common = { name, image, auth: 'none', persistence: 'aof', extraConfig: [] } as const;
   switch (shape) {
@@ -90,7 +90,7 @@ export function defaultSpec(shape: Shape, name: string, image: string): Spec {
 }
 
 /** A spec in another shape, whose default sizes and ports it gets. It keeps the settings that every shape has. */
-export function convertToShape(spec: Spec, shape: Shape): Spec {
+export function convertToShape(spec: Spec, shape: TopologyShape): Spec {
   const { name, image, auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
   return {
     ...defaultSpec(shape, name, image),
@@ -108,7 +108,7 @@ export const masterNameOf = (spec: Spec): string =>
   (spec.shape === 'sentinel' ? spec.masterName : undefined) ?? spec.name;
 
 /** Whether all nodes are in one network namespace, where they reach each other at 127.0.0.1. */
-export const sharesNetwork = (spec: Spec | undefined): boolean =>
+export const sharesNetworkNamespace = (spec: Spec | undefined): boolean =>
   spec?.shape === 'sentinel' && spec.clients === 'host';
 
 /** The name of the container whose network all nodes share in a Sentinel topology for clients on the host. */
@@ -138,7 +138,8 @@ export function nodeCount(spec: Spec): number {
 }
 
 /** Number of containers: one per node, and one that holds a shared network. */
-export const containerCount = (spec: Spec): number => nodeCount(spec) + (sharesNetwork(spec) ? 1 : 0);
+export const containerCount = (spec: Spec): number =>
+  nodeCount(spec) + (sharesNetworkNamespace(spec) ? 1 : 0);
 
 /**
  * The users of a topology created with `auth: 'users'`, where the default user is off. `admin` is for this extension

@@ -1,4 +1,4 @@
-import { withSingulars } from './singular';
+import { withSingularNouns } from './singular';
 
 /**
  * Text for the user, independent of the display language. The English template is the key into the translation bundles.
@@ -30,7 +30,7 @@ export function text(template: string, ...args: TextArg[]): Text {
  * A text that the editor words differently, because the usual one names what is typed on the command line or in a file.
  * @param editorText only its template counts. It gets the arguments of `defaultText`, and need not use them all
  */
-export const inEditor = (defaultText: Text, editorText: Text): Text => ({
+export const withEditorWording = (defaultText: Text, editorText: Text): Text => ({
   ...defaultText,
   editorKey: editorText.key,
 });
@@ -38,8 +38,8 @@ export const inEditor = (defaultText: Text, editorText: Text): Text => ({
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
 export function render(message: Text, translate: Translate = (template) => template): string {
   if (typeof message.chinese === 'string' && isChinese(translate)) return message.chinese;
-  const template = withSingulars(
-    chineseJoiner(message, translate) ?? translate(message.key, message.action, message.editorKey),
+  const template = withSingularNouns(
+    toChineseJoinTemplate(message, translate) ?? translate(message.key, message.action, message.editorKey),
     message.args,
   );
   return template.replace(
@@ -47,7 +47,7 @@ export function render(message: Text, translate: Translate = (template) => templ
     (placeholder, spaceBefore: string = '', argIndex: string, spaceAfter: string = '', nextChar?: string) => {
       const arg = message.args[Number(argIndex)];
       if (arg === undefined) return placeholder;
-      const part = typeof arg === 'string' ? withUnit(arg) : arg;
+      const part = typeof arg === 'string' ? withTranslatableUnit(arg) : arg;
       if (typeof part !== 'object') return `${spaceBefore}${part}${spaceAfter}`;
       const rendered = render(part, translate);
       // Chinese has a space after Latin letters and digits, but none between its own characters or sentences.
@@ -64,7 +64,7 @@ const isChinese = (translate: Translate): boolean => /\p{sc=Han}/u.test(translat
  * The Chinese form of a template that only joins its arguments; undefined for other templates and languages. The bundle
  * cannot list these, because `joinTexts` makes one for each number of arguments.
  */
-function chineseJoiner({ key, args }: Text, translate: Translate): string | undefined {
+function toChineseJoinTemplate({ key, args }: Text, translate: Translate): string | undefined {
   if (/[a-z/]/i.test(key) || !isChinese(translate)) return undefined;
   const isNumbered = typeof args[0] === 'number';
   const areNames = args.every((arg) => typeof arg !== 'object');
@@ -77,7 +77,7 @@ function chineseJoiner({ key, args }: Text, translate: Translate): string | unde
 }
 
 /** Makes the unit of a duration translatable. Durations are plain strings (`formatDuration`), in stored texts too. */
-function withUnit(arg: string): TextArg {
+function withTranslatableUnit(arg: string): TextArg {
   const [, amount, unit] = /^(\d+(?:\.\d+)?) (ms|s|min|h)$/.exec(arg) ?? [];
   if (amount === undefined) return arg;
   if (unit === 'ms') return text('{0} ms', amount);

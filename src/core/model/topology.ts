@@ -1,12 +1,12 @@
-import { hostOf, isLocalhost, isNodeAt } from './addresses/addresses';
-import { isPeerReachable, listedServersIn } from './answers/peer-reports';
+import { hostOf, isLocalhost, isNodeAtAddress } from './addresses/addresses';
+import { isPeerReachable, serversInSentinelView } from './answers/peer-reports';
 import {
+  claimedSlotsOf,
+  clusterPeersOf,
   clusterViewOf,
   isMasterReportedByPeer,
-  ownSlots,
+  myselfEntryOf,
   peersById,
-  peersOf,
-  selfPeer,
 } from './cluster-facts';
 import { Failure } from './failure';
 import { findNodesByName, UnresolvedNodeName } from './node-names';
@@ -23,10 +23,10 @@ import type {
 } from './snapshot';
 import { isReadOnly } from './sources';
 import { text } from './text';
-import { userAction } from './user-actions';
+import { userActionTitle } from './user-actions';
 import { getOrCreate, memoizeByObject, onlyItem } from './util/collections';
 
-export { hostOf, isNodeAt, isPeerReachable };
+export { hostOf, isNodeAtAddress, isPeerReachable };
 
 /** A master and the replicas under it. `master` is undefined when none of its nodes answers as master. */
 export interface Shard {
@@ -98,7 +98,7 @@ export const otherNodesInContainer = (
 
 /** The node at an address of the topology's network. Use only where servers report nothing better than addresses. */
 export function findNodeAt(snapshot: TopologySnapshot, ip: string, port: number): NodeSnapshot | undefined {
-  return snapshot.nodes.find((n) => isNodeAt(n, ip, port)) ?? findCutOffNodeByPort(snapshot, port);
+  return snapshot.nodes.find((n) => isNodeAtAddress(n, ip, port)) ?? findCutOffNodeByPort(snapshot, port);
 }
 
 /** The name of the node at an address, or the address if there is none. */
@@ -114,7 +114,7 @@ function findCutOffNodeByPort({ nodes }: TopologySnapshot, port: number): NodeSn
 export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   if (node.answer.kind !== 'data' || node.answer.replication.role !== 'replica') return undefined;
   const { cluster } = node.answer;
-  const masterId = selfPeer(node)?.masterId;
+  const masterId = myselfEntryOf(node)?.masterId;
   if (cluster && masterId !== undefined) {
     // A node that does not answer cannot tell us its id, but the replica knows its address.
     const masterPeer = peersById(cluster).get(masterId);
@@ -125,7 +125,7 @@ export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
   }
   const { masterHost, masterPort } = node.answer.replication;
   // A loopback address leads to another server in each container.
-  if (isLocalhost(masterHost) && isNodeAt(node, masterHost, masterPort)) return node;
+  if (isLocalhost(masterHost) && isNodeAtAddress(node, masterHost, masterPort)) return node;
   return findNodeAt(snapshot, masterHost, masterPort);
 }
 
@@ -152,7 +152,7 @@ export function replicaEntryOnMaster(
 ): ConnectedReplica | undefined {
   const master = masterOf(node, snapshot);
   if (master?.answer.kind !== 'data' || master.answer.replication.role !== 'master') return undefined;
-  return master.answer.replication.replicas.find((r) => isNodeAt(node, r.ip, r.port));
+  return master.answer.replication.replicas.find((r) => isNodeAtAddress(node, r.ip, r.port));
 }
 
 /**
@@ -184,17 +184,19 @@ export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Node
  * The master that a silent node follows according to the other nodes. Its labels cannot say: they keep
  * the shard the node was created for, even after it moved to another.
  */
-function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+function masterReportedByPeers(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const { nodes } = snapshot;
   if (node.answer.kind === 'data') return undefined;
   const upstreamNode =
     node.answer.kind === 'notAsked' &&
-    nodes.find((other) => replicationOf(other)?.replicas?.some(({ ip, port }) => isNodeAt(node, ip, port)));
+    nodes.find((other) =>
+      replicationOf(other)?.replicas?.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
+    );
   if (upstreamNode) return rootMaster(upstreamNode, snapshot);
   for (const reporter of nodes) {
-    const masterId = peersOf(reporter).find((p) =>
+    const masterId = clusterPeersOf(reporter).find((p) =>
       node.container?.cutOffFrom === undefined
-        ? isNodeAt(node, p.ip, p.port)
+        ? isNodeAtAddress(node, p.ip, p.port)
         : findNodeAt(snapshot, p.ip, p.port) === node,
     )?.masterId;
     const master = masterId && nodesByClusterId(snapshot).get(masterId);
@@ -209,10 +211,11 @@ export function masterChosenBySentinels(snapshot: TopologySnapshot): NodeSnapsho
   const masters = mastersOf(snapshot);
   const promoted = views.flatMap((view) => promotedReplicaIn(view) ?? []);
   return (
-    masters.find((node) => promoted.some(({ ip, port }) => isNodeAt(node, ip, port))) ??
+    masters.find((node) => promoted.some(({ ip, port }) => isNodeAtAddress(node, ip, port))) ??
     masters.find(
       (node) =>
-        views.filter((view) => isNodeAt(node, view.masterIp, view.masterPort)).length * 2 > views.length,
+        views.filter((view) => isNodeAtAddress(node, view.masterIp, view.masterPort)).length * 2 >
+        views.length,
     )
   );
 }
@@ -248,17 +251,17 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
       replicasByMaster.set(node, []);
   const unassigned = sortedDataNodes.filter((node) => {
     if (replicasByMaster.has(node)) return false;
-    const root = rootMaster(node, snapshot) ?? reportedMaster(node, snapshot);
+    const root = rootMaster(node, snapshot) ?? masterReportedByPeers(node, snapshot);
     if (root && replicasByMaster.has(root)) replicasByMaster.get(root)?.push(node);
     return !root || !replicasByMaster.has(root);
   });
-  const masterless = new Map<number, NodeSnapshot[]>();
+  const masterlessNodesByShard = new Map<number, NodeSnapshot[]>();
   for (const node of unassigned) {
     const shardEntry = [...replicasByMaster]
       .filter(([m]) => m.shard === node.shard)
       .sort((a, b) => b[1].length - a[1].length)[0];
     if (shardEntry) shardEntry[1].push(node);
-    else getOrCreate(masterless, node.shard ?? 0, () => []).push(node);
+    else getOrCreate(masterlessNodesByShard, node.shard ?? 0, () => []).push(node);
   }
   const authoritative = replicasByMaster.size > 1 ? authoritativeMaster(snapshot) : undefined;
   const shards = [
@@ -271,7 +274,7 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
           ? -1
           : Math.min(...[master, ...replicas].map((n) => (n.shard ?? 0) * 10_000 + n.index)),
     })),
-    ...[...masterless].map(([shard, replicas]) => ({
+    ...[...masterlessNodesByShard].map(([shard, replicas]) => ({
       key: `${snapshot.id}/shard-${shard}`,
       master: undefined,
       replicas,
@@ -282,8 +285,8 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
 }
 
 /** The responding masters that serve slots. A majority of them elects the replica that replaces one. */
-export const votingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
-  mastersOf(snapshot).filter((node) => ownSlots(node).length > 0);
+export const slotOwningMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+  mastersOf(snapshot).filter((node) => claimedSlotsOf(node).length > 0);
 
 /**
  * Finds a node by a name or id that a user typed. A misspelled name must never act on another node.
@@ -298,7 +301,7 @@ export function findNodeByName({ id, nodes, missing }: TopologySnapshot, name: s
   );
   if (removed)
     throw new Failure(text('The container {0} was removed', removed.remains.containerName), {
-      next: text('Use {0}.', userAction('startAll')),
+      next: text('Use {0}.', userActionTitle('startAll')),
       remedies: ['startTopology'],
       about: id,
     });
@@ -316,12 +319,12 @@ export const requiresClientCertificates = ({ nodes }: Pick<SpecAndNodes, 'nodes'
   nodes.some((node) => node.tls === 'mutual');
 
 /** Whether a topology has the nodes that the user asked for here. Having few of them is then no fault. */
-export const hasChosenNodes = ({ origin, manual }: TopologySnapshot): boolean =>
+export const hasUserChosenNodeCounts = ({ origin, manual }: TopologySnapshot): boolean =>
   origin === 'created' && manual === undefined;
 
 /** Whether the user gave a cluster's master no replica, or removed the last one. */
 export const hasNoReplicaByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
-  hasChosenNodes(snapshot) &&
+  hasUserChosenNodeCounts(snapshot) &&
   !snapshot.nodes.some(({ id, shard }) => shard === master.shard && id !== master.id);
 
 /** The only node that answers as master; undefined if there is none or several. */
@@ -342,7 +345,7 @@ export const refusesOurPassword = ({ answer }: Pick<NodeSnapshot, 'answer'>): bo
 export function peerAddressesOf({
   answer,
 }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel') return answer.views.flatMap(listedServersIn);
+  if (answer.kind === 'sentinel') return answer.views.flatMap(serversInSentinelView);
   if (answer.kind !== 'data') return [];
   const { cluster, replication } = answer;
   if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
@@ -351,7 +354,7 @@ export function peerAddressesOf({
     : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
 
-export function promotedNodeIn(
+export function promotedNodeInSentinelView(
   view: SentinelView | undefined,
   topology: TopologySnapshot,
 ): NodeSnapshot | undefined {
@@ -360,9 +363,12 @@ export function promotedNodeIn(
 }
 
 /** Where a sentinel sends clients. The leader of a failover names the promoted replica before it lists that as the master. */
-export const masterNamedIn = (view: SentinelView, topology: TopologySnapshot): NodeSnapshot | undefined =>
+export const masterInSentinelView = (
+  view: SentinelView,
+  topology: TopologySnapshot,
+): NodeSnapshot | undefined =>
   view.failoverState === 'reconf_slaves'
-    ? promotedNodeIn(view, topology)
+    ? promotedNodeInSentinelView(view, topology)
     : findNodeAt(topology, view.masterIp, view.masterPort);
 
 /** The nodes that are meant to be sentinels, whether they respond or not. */

@@ -45,4 +45,4 @@ const ACTION_TITLES = {
 export type UserAction = keyof typeof ACTION_TITLES;
 
 /** Refers to an action as the argument of a text, which then reads correctly in the editor and on the command line. */
-export const userAction = (action: UserAction): Text => ({ ...ACTION_TITLES[action], action });
+export const userActionTitle = (action: UserAction): Text => ({ ...ACTION_TITLES[action], action });

@@ -104,7 +104,7 @@ export function specProblems(
 }
 
 /** A spec with its sizes raised to what a new topology needs: removals can leave fewer nodes. */
-export function withAllowedSizes(spec: Spec): Spec {
+export function withMinimumNodeCounts(spec: Spec): Spec {
   if (spec.shape === 'cluster') return { ...spec, masters: Math.max(1, spec.masters) };
   return spec.shape === 'sentinel' ? { ...spec, replicas: Math.max(1, spec.replicas) } : spec;
 }

@@ -11,7 +11,7 @@ export interface WriteCount {
 }
 
 /** "500 writes", "about 500 writes", "480 to 620 writes", "at least 480 writes", or "an unknown number of writes". */
-export function describeWrites({ least, most }: WriteCount): Text {
+export function describeWriteCount({ least, most }: WriteCount): Text {
   if (most === undefined)
     return least > 0 ? text('at least {0} writes', formatCount(least)) : text('an unknown number of writes');
   if (least === most) return text('{0} writes', formatCount(least));

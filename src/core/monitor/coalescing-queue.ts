@@ -10,11 +10,11 @@ export class CoalescingQueue {
 
   /** Settles with the result of the first run that begins after this call. */
   enqueue(): Promise<void> {
-    const begin = (): Promise<void> => {
+    const startRun = (): Promise<void> => {
       this.#isQueued = false;
       return this.task();
     };
-    if (!this.#isQueued) this.latestRun = this.latestRun.then(begin, begin);
+    if (!this.#isQueued) this.latestRun = this.latestRun.then(startRun, startRun);
     this.#isQueued = true;
     return this.latestRun;
   }

@@ -2,23 +2,23 @@ import type { Engine } from '../docker/engine';
 import { readContainerFile } from '../docker/files/files';
 import { rememberPasswords } from '../known-passwords';
 import { parseUsersFile, USERS_FILE } from '../model/config/acl';
-import { parseDirectives, requirepassIn, sentinelLines } from '../model/config/directives';
+import { parseDirectives, requirepassIn, sentinelDirectivesIn } from '../model/config/directives';
 import { CA_CERTIFICATE_PATH, DATA_DIR, SENTINEL_CONF_PATH } from '../model/config/node-paths';
 import { Failure } from '../model/failure';
-import { adminLogin, type Login, loginAs, type TopologySecrets } from '../model/secrets';
+import { adminLogin, type Login, loginForUser, type TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { UserName } from '../model/spec';
 import { text } from '../model/text';
 import { dataNodes, hasContainer, requireContainer } from '../model/topology';
 import { getOrCreate } from '../model/util/collections';
 import type { TlsIdentity } from '../redis/tls';
-import type { Discoverer } from './discoverer';
-import type { Store } from './store';
+import type { ServerDiscoverer } from './discoverer';
+import type { TopologyStore } from './store';
 
 interface CredentialsOptions {
-  readonly store: Store;
+  readonly store: TopologyStore;
   /** Knows the logins of discovered servers. */
-  readonly discovery: Discoverer;
+  readonly discovery: ServerDiscoverer;
   /** Returns the connected engine. @throws Failure */
   readonly connect: () => Promise<Engine>;
 }
@@ -39,7 +39,7 @@ export class Credentials {
   async secretsOf(topologyId: string): Promise<TopologySecrets> {
     const engine = await this.options.connect();
     const topology = this.options.store.get(topologyId);
-    if (topology?.origin === 'created') return this.#secretsOfCreated(engine, topology);
+    if (topology?.origin === 'created') return this.#secretsOfCreatedTopology(engine, topology);
     const login = await this.loginOf(topologyId, 'admin');
     return login && login.user === undefined ? { password: login.password } : {};
   }
@@ -53,7 +53,7 @@ export class Credentials {
     const topology = this.options.store.get(topologyId);
     const engine = await this.options.connect();
     if (!topology) return undefined;
-    if (topology.origin !== 'discovered') return loginAs(await this.secretsOf(topologyId), user);
+    if (topology.origin !== 'discovered') return loginForUser(await this.secretsOf(topologyId), user);
     for (const node of dataNodes(topology)) {
       const login = await this.loginForNode(engine, node, topology);
       if (login) return login;
@@ -69,7 +69,7 @@ export class Credentials {
   async caCertificateOf(topologyId: string): Promise<string | undefined> {
     const engine = await this.options.connect();
     const topology = this.options.store.get(topologyId);
-    if (topology?.origin === 'created') return this.#caCertificateOfCreated(engine, topology);
+    if (topology?.origin === 'created') return this.#caCertificateOfCreatedTopology(engine, topology);
     const node = topology?.nodes.find((n) => n.tls !== undefined && n.intended !== 'sentinel');
     return topology && node && (await this.tlsIdentityOf(engine, node, topology))?.authority;
   }
@@ -92,7 +92,7 @@ export class Credentials {
       rememberPasswords([login?.password], topologyAndNodeNames(topology));
       return login;
     }
-    const login = adminLogin(await this.#secretsOfCreated(engine, createdTopology), node.intended);
+    const login = adminLogin(await this.#secretsOfCreatedTopology(engine, createdTopology), node.intended);
     return login ?? (createdTopology.spec?.auth === 'password' ? readSentinelLogin(engine, node) : undefined);
   }
 
@@ -107,13 +107,13 @@ export class Credentials {
     topology: TopologySnapshot,
   ): Promise<TlsIdentity | undefined> {
     const createdTopology = topology.origin === 'created' ? topology : this.#findCreatedTopology(node);
-    if (!createdTopology) return this.options.discovery.identityOf(node);
-    const authority = await this.#caCertificateOfCreated(engine, createdTopology);
+    if (!createdTopology) return this.options.discovery.tlsIdentityOf(node);
+    const authority = await this.#caCertificateOfCreatedTopology(engine, createdTopology);
     return authority === undefined ? undefined : { authority, name: requireContainer(node).name };
   }
 
   /** Stores the secrets of a topology that is being created, so that they need not be read back. */
-  remember(topologyId: string, { issuer, ...logins }: TopologySecrets): void {
+  rememberSecrets(topologyId: string, { issuer, ...logins }: TopologySecrets): void {
     this.#secrets.set(topologyId, Promise.resolve(logins));
     this.#caCertificates.set(topologyId, Promise.resolve(issuer?.certificate));
   }
@@ -134,9 +134,9 @@ export class Credentials {
   }
 
   /** @throws Failure if the files cannot be read */
-  async #secretsOfCreated(engine: Engine, topology: TopologySnapshot): Promise<TopologySecrets> {
+  async #secretsOfCreatedTopology(engine: Engine, topology: TopologySnapshot): Promise<TopologySecrets> {
     if (topology.spec?.auth === 'none') return {};
-    const secrets = await readOnce(this.#secrets, topology.id, () => readSecrets(engine, topology));
+    const secrets = await readCached(this.#secrets, topology.id, () => readSecrets(engine, topology));
     rememberPasswords(
       [secrets.password, ...Object.values(secrets.users ?? {})],
       topologyAndNodeNames(topology),
@@ -145,9 +145,12 @@ export class Credentials {
   }
 
   /** @throws Failure if the topology uses TLS but no node has the certificate */
-  async #caCertificateOfCreated(engine: Engine, topology: TopologySnapshot): Promise<string | undefined> {
+  async #caCertificateOfCreatedTopology(
+    engine: Engine,
+    topology: TopologySnapshot,
+  ): Promise<string | undefined> {
     if (topology.spec && !topology.spec.tls) return undefined;
-    return readOnce(this.#caCertificates, topology.id, () => readCaCertificate(engine, topology));
+    return readCached(this.#caCertificates, topology.id, () => readCaCertificate(engine, topology));
   }
 
   /** The topology created here that a container belongs to. */
@@ -171,13 +174,17 @@ const topologyAndNodeNames = ({ name, nodes }: TopologySnapshot): string[] => [
 async function readSentinelLogin(engine: Engine, node: NodeSnapshot): Promise<Login | undefined> {
   if (node.intended !== 'sentinel' || !node.container) return undefined;
   const conf = await readContainerFile(engine, node.container.id, SENTINEL_CONF_PATH);
-  const lines = sentinelLines(parseDirectives(conf?.toString('utf8') ?? ''));
+  const lines = sentinelDirectivesIn(parseDirectives(conf?.toString('utf8') ?? ''));
   const password = lines.findLast(({ setting }) => setting === 'sentinel-pass')?.name;
   return password === undefined ? undefined : adminLogin({ password }, 'sentinel');
 }
 
 /** Caches a value that is read back from the files of a topology's nodes. A failed read is not cached. */
-function readOnce<T>(cache: Map<string, Promise<T>>, topologyId: string, read: () => Promise<T>): Promise<T> {
+function readCached<T>(
+  cache: Map<string, Promise<T>>,
+  topologyId: string,
+  read: () => Promise<T>,
+): Promise<T> {
   return getOrCreate(cache, topologyId, () =>
     read().catch((error: unknown) => {
       cache.delete(topologyId);

@@ -42,14 +42,14 @@ export const EMPTY_SECRET_STORE: SecretStore = {
 };
 
 /** Finds the servers that Topology Lab did not create, and knows their logins. */
-export interface Discoverer {
+export interface ServerDiscoverer {
   /** Sets the engine to search; undefined for none. */
   setEngine(engine: Engine | undefined): void;
   readonly enabled: boolean;
   /** Whether containers are being examined. */
-  readonly busy: boolean;
+  readonly isExamining: boolean;
   /** Whether a connection is in use by discovery, given its key. Others must not close it. */
-  isUsing(key: string): boolean;
+  isUsingConnection(connectionKey: string): boolean;
   /**
    * Updates the known containers.
    * @param mayExamine whether new ones may be examined now
@@ -57,10 +57,10 @@ export interface Discoverer {
   updateContainers(rows: readonly ContainerRow[], mayExamine: boolean): void;
   /**
    * Waits for examinations in progress, for at most the given time, ms.
-   * @param which `all` includes containers whose command names no server, such as those with a process supervisor
+   * @param containerScope `all` includes containers whose command names no server, such as those with a process supervisor
    * @returns whether there were any
    */
-  waitForExaminations(timeoutMs: number, which?: 'likely' | 'all'): Promise<boolean>;
+  waitForExaminations(timeoutMs: number, containerScope?: 'likely' | 'all'): Promise<boolean>;
   /** The topologies formed by the discovered servers, according to their latest answers. */
   topologies(
     rows: readonly ContainerRow[],
@@ -72,13 +72,13 @@ export interface Discoverer {
   /** The container with this name, if it has a server. It need not be part of a topology. */
   containerNamed(name: string): ContainerFacts | undefined;
   /** The names of the stopped containers that seem to be servers. */
-  readonly stoppedNames: string[];
+  readonly stoppedServerContainerNames: string[];
   /** Called when a server has answered, or failed to. */
   onAnswer(node: ServerLocation, answer: NodeAnswer): void;
   /** The login for a server: entered by the user, or found in its configuration. */
   loginOf(node: ServerLocation): Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. @throws Failure */
-  identityOf(node: ServerLocation): Promise<TlsIdentity | undefined>;
+  tlsIdentityOf(node: ServerLocation): Promise<TlsIdentity | undefined>;
   /** The paths of a server's TLS files in its container, if it uses TLS. */
   tlsFilesOf(node: ServerLocation): TlsFilePaths | undefined;
   /**

@@ -1,7 +1,7 @@
 import type { EngineEndpoint } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
-import { engineFailure } from '../docker/engine-errors';
-import { type EngineEvent, watchEvents } from '../docker/events';
+import { toEngineFailure } from '../docker/engine-errors';
+import { type EngineEvent, watchEngineEvents } from '../docker/events';
 import { Cancelled, debugOnError, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
 import { text } from '../model/text';
@@ -80,11 +80,13 @@ export class EngineConnection {
     this.#eventSubscription?.dispose();
     const handlers = {
       onEvent,
-      onLease: onLeaseEvent,
+      onLeaseVolumeCreated: onLeaseEvent,
       onConnected: () => this.#onEventsConnected(engine),
       onError: (error: unknown) => this.#onEventsError(engine, error),
     };
-    this.#eventSubscription = watchEvents(engine, handlers, { includeForeign: discovery.enabled });
+    this.#eventSubscription = watchEngineEvents(engine, handlers, {
+      includeForeignContainers: discovery.enabled,
+    });
   }
 
   close(): void {
@@ -110,24 +112,24 @@ export class EngineConnection {
     const endpoint = await this.#findEndpoint();
     if (closeCountAtStart !== this.#closeCount) return this.#reconnectUnlessDisposed();
     this.#endpoint = endpoint;
-    store.setEngine({ kind: 'connecting', name: endpoint.name });
+    store.setEngineStatus({ kind: 'connecting', name: endpoint.name });
     // Loaded on first use, since loading dockerode would slow down activation.
-    const { connectEngine, pingEngine } = await import('../docker/connect-engine');
-    const engine = connectEngine(endpoint);
-    const stopTimer = startTimeout(timeLimits.engineCheck, () => {
+    const { createEngineClient, pingEngine } = await import('../docker/connect-engine');
+    const engine = createEngineClient(endpoint);
+    const cancelWakingNotice = startTimeout(timeLimits.engineCheck, () => {
       if (!engine.local || closeCountAtStart !== this.#closeCount) return;
       const delay = text(
         'Waiting up to {0} for Docker, which may be waking up…',
         formatDuration(timeLimits.engineWaking),
       );
-      store.setEngine({ kind: 'connecting', name: endpoint.name, delay });
+      store.setEngineStatus({ kind: 'connecting', name: endpoint.name, delayReason: delay });
     });
     try {
-      const { version } = await pingEngine(engine).finally(stopTimer);
+      const { version } = await pingEngine(engine).finally(cancelWakingNotice);
       if (closeCountAtStart === this.#closeCount) {
         this.#engine = engine;
         this.#version = version;
-        store.setEngine({ kind: 'ready', name: engine.name, version });
+        store.setEngineStatus({ kind: 'ready', name: engine.name, version });
         onEngineChange(engine);
         // Before the listing, which then also covers what happened until the events began to arrive.
         this.watch();
@@ -163,28 +165,28 @@ export class EngineConnection {
   }
 
   #markUnavailable(name: string, error: unknown): Failure {
-    const failure = engineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
-    this.options.store.setEngine({ kind: 'unavailable', name, failure });
+    const failure = toEngineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
+    this.options.store.setEngineStatus({ kind: 'unavailable', name, failure });
     return failure;
   }
 
   #onEventsConnected(engine: Engine): void {
     const { store, onEventsConnected } = this.options;
     if (store.engine.kind !== 'ready')
-      store.setEngine({ kind: 'ready', name: engine.name, version: this.#version });
+      store.setEngineStatus({ kind: 'ready', name: engine.name, version: this.#version });
     onEventsConnected();
   }
 
   #onEventsError(engine: Engine, error: unknown): void {
     // The missing events only revealed the problem. Users need to know that the engine is unavailable, and why.
     const cause = error instanceof Failure ? (error.cause ?? error) : error;
-    const failure = engineFailure(
+    const failure = toEngineFailure(
       engine,
       text('The Docker engine {0} is not responding', engine.name),
       cause,
     );
     this.options.log.warn(failure.message);
-    this.options.store.setEngine({ kind: 'unavailable', name: engine.name, failure });
+    this.options.store.setEngineStatus({ kind: 'unavailable', name: engine.name, failure });
   }
 
   #scheduleRetry(): void {

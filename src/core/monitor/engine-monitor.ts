@@ -1,14 +1,14 @@
 import { DEFAULT_CONTAINER_SETTINGS } from '../docker/containers/containers';
 import { readExitReport } from '../docker/containers/logs';
-import { type EngineEndpoint, hasEngineAt } from '../docker/endpoint';
+import { type EngineEndpoint, mayEngineExistAt } from '../docker/endpoint';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { isWaitingForDns } from '../docker/networks/name-lookups';
 import { shouldPoll } from '../model/answers/node-answers';
 import type { ContainerSettings } from '../model/container-settings';
-import { debugOnError, Failure, requireExisting, warnOnError } from '../model/failure';
+import { debugOnError, Failure, requireTopologyExists, warnOnError } from '../model/failure';
 import type { Log } from '../model/log';
-import { hasProcess } from '../model/node-presence';
+import { isRunningOrPaused } from '../model/node-presence';
 import type { TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { text } from '../model/text';
@@ -16,24 +16,24 @@ import { Emitter } from '../model/util/emitter';
 import { ConnectionPool, type NodeConnection } from '../redis/connection';
 import type { ServerTarget } from '../redis/dial';
 import { Credentials } from './credentials';
-import type { Discoverer, DiscoveryOptions, DiscoverySettings } from './discoverer';
+import type { DiscoveryOptions, DiscoverySettings, ServerDiscoverer } from './discoverer';
 import { EMPTY_SECRET_STORE, type SecretStore } from './discoverer';
 import { EngineConnection } from './engine-connection';
 import { TopologyLister } from './listing/listing';
-import { OtherOperations } from './other-operations';
+import { ExternalOperationTracker } from './other-operations';
 import { NodePoller } from './polling';
-import type { Provisioner } from './roles';
-import { connectionKey, serverTarget } from './server-target';
+import type { NodeProvisioner } from './roles';
+import { buildServerTarget, connectionPoolKey } from './server-target';
 import type { SnapshotAnnotator } from './snapshot-annotator';
-import { Store } from './store';
-import { Viewers } from './viewers';
+import { TopologyStore } from './store';
+import { TopologyViewers } from './viewers';
 
 /** How often to list everything again in case an event was lost, ms. */
 const RELIST_INTERVAL_MS = 60_000;
 
 /** An engine and everything on it: connects, watches events, polls nodes, and keeps the store current. */
-export class EngineMonitor implements Provisioner {
-  readonly store: Store;
+export class EngineMonitor implements NodeProvisioner {
+  readonly store: TopologyStore;
   readonly log: Log;
   readonly now: () => number;
   readonly containerSettings: () => ContainerSettings;
@@ -45,22 +45,22 @@ export class EngineMonitor implements Provisioner {
   /** Called when anyone starts or stops viewing something. */
   readonly onViewersChange = this.#viewersChanged.subscribe;
   readonly #connections = new ConnectionPool();
-  readonly #viewers = new Viewers();
+  readonly #viewers = new TopologyViewers();
   readonly #poller: NodePoller;
   readonly #lister: TopologyLister;
-  readonly #otherOperations: OtherOperations;
+  readonly #externalOperations: ExternalOperationTracker;
   /** Topologies that this extension did not create. */
-  readonly discovery: Discoverer;
+  readonly discovery: ServerDiscoverer;
   readonly credentials: Credentials;
   readonly #events = new Emitter<EngineEvent>();
   readonly onEvent = this.#events.subscribe;
-  #creationsSettled: Promise<void> | undefined;
+  #initialCreationCheck: Promise<void> | undefined;
   #relistTimer: NodeJS.Timeout | undefined;
 
   constructor(options: EngineMonitorOptions, features: MonitorFeatures) {
-    this.store = new Store(features.annotatorOf);
+    this.store = new TopologyStore(features.createSnapshotAnnotator);
     this.#getOtherMonitors = options.otherMonitors ?? (() => []);
-    this.hasEngine = async () => hasEngineAt(await (options.chosenEndpoint ?? options.endpoint)());
+    this.hasEngine = async () => mayEngineExistAt(await (options.peekEndpoint ?? options.endpoint)());
     this.log = options.log;
     this.now = options.now ?? Date.now;
     this.containerSettings = options.containers ?? (() => DEFAULT_CONTAINER_SETTINGS);
@@ -70,7 +70,7 @@ export class EngineMonitor implements Provisioner {
       settings: options.discovery ?? (() => NO_DISCOVERY),
       log: this.log,
       now: this.now,
-      onChange: () => this.#lister.schedule(),
+      onChange: () => this.#lister.scheduleListing(),
     });
     this.credentials = new Credentials(this);
     const { store, log, now, discovery } = this;
@@ -84,14 +84,16 @@ export class EngineMonitor implements Provisioner {
     this.#lister = new TopologyLister({
       ...context,
       onListed: () => {
-        const upKeys = new Set(
-          this.store.topologies.flatMap((t) => t.nodes.filter(hasProcess).map(connectionKey)),
+        const runningConnectionKeys = new Set(
+          this.store.topologies.flatMap((t) => t.nodes.filter(isRunningOrPaused).map(connectionPoolKey)),
         );
-        this.#connections.keepOnly((key) => upKeys.has(key) || this.discovery.isUsing(key));
+        this.#connections.closeUnused(
+          (key) => runningConnectionKeys.has(key) || this.discovery.isUsingConnection(key),
+        );
         this.#poller.pollNow();
       },
     });
-    this.#otherOperations = new OtherOperations({
+    this.#externalOperations = new ExternalOperationTracker({
       ...context,
       engine: () => (this.#viewers.hasAny ? this.#engineConnection.engine : undefined),
       refresh: async (topologyId) => {
@@ -111,9 +113,9 @@ export class EngineMonitor implements Provisioner {
         this.#events.emit(event);
         this.#lister.onEngineEvent(event);
       },
-      onLeaseEvent: () => this.#otherOperations.poll(),
+      onLeaseEvent: () => this.#externalOperations.poll(),
       onEventsConnected: () => {
-        this.#otherOperations.poll();
+        this.#externalOperations.poll();
         this.#lister.scheduleCatchUp();
       },
     });
@@ -153,12 +155,12 @@ export class EngineMonitor implements Provisioner {
     await this.connect();
     if (!listsByConnecting) await this.#lister.everything();
     // A command that has just started has not been watching, and would take a killed creation for a running one.
-    this.#creationsSettled ??= this.#lister
+    this.#initialCreationCheck ??= this.#lister
       .waitForUncertainWork(
         this.store.topologies.filter(({ state, temporary }) => state === 'creating' && !temporary),
       )
       .catch(warnOnError(this.log, 'checking on creations'));
-    await this.#creationsSettled;
+    await this.#initialCreationCheck;
   }
 
   /** {@inheritDoc WorkInProgress.readWorkEndedCheck} */
@@ -187,7 +189,7 @@ export class EngineMonitor implements Provisioner {
     if (relist) await this.relist();
     const topology = await this.queryNodes(topologyId);
     if (!retry || topology?.nodes.every(({ answer }) => answer.kind !== 'unreachable'))
-      return requireExisting(topology);
+      return requireTopologyExists(topology);
     await this.connect();
     return this.query(topologyId);
   }
@@ -198,13 +200,14 @@ export class EngineMonitor implements Provisioner {
   }
 
   /** Sets what a viewer is viewing: a topology's id, `all`, or undefined for nothing. */
-  setViewing(viewer: string, subject: string | undefined): void {
+  setViewing(viewerId: string, topologyIdOrAll: string | undefined): void {
     const isFirstViewer = !this.#viewers.hasAny;
-    this.#viewers.set(viewer, subject);
+    this.#viewers.set(viewerId, topologyIdOrAll);
     this.#poller.pollNow();
     // Containers that appeared while no one was looking have not been examined yet.
-    if (isFirstViewer && this.#engineConnection.engine && this.discovery.enabled) this.#lister.schedule();
-    if (isFirstViewer) this.#otherOperations.poll();
+    if (isFirstViewer && this.#engineConnection.engine && this.discovery.enabled)
+      this.#lister.scheduleListing();
+    if (isFirstViewer) this.#externalOperations.poll();
     this.#viewersChanged.emit();
   }
 
@@ -218,7 +221,7 @@ export class EngineMonitor implements Provisioner {
     const location = this.store.findNode(nodeId);
     if (!engine || !location) return undefined;
     const { topology, node } = location;
-    const target = serverTarget(
+    const target = buildServerTarget(
       engine,
       node,
       () => this.credentials.loginForNode(engine, node, topology),
@@ -236,7 +239,7 @@ export class EngineMonitor implements Provisioner {
 
   /** Closes the connection to a node's server, so that the next one uses current credentials and certificates. */
   resetConnection(node: NodeSnapshot): void {
-    this.#connections.drop(connectionKey(node));
+    this.#connections.closeConnection(connectionPoolKey(node));
   }
 
   /** Applies changed discovery settings: subscribes to events again, which also updates the list. */
@@ -258,30 +261,30 @@ export class EngineMonitor implements Provisioner {
 
   /** Call when an operation starts to create a topology. Its secrets are stored, so that they need not be read back. */
   beginCreating(topologyId: string, secrets: TopologySecrets): void {
-    this.#lister.marks.creating.add(topologyId);
-    this.credentials.remember(topologyId, secrets);
+    this.#lister.completionTracker.creatingTopologyIds.add(topologyId);
+    this.credentials.rememberSecrets(topologyId, secrets);
   }
 
   /** Call when the creation has ended. `isVerified` says whether the topology was verified to be ready. */
   endCreating(topologyId: string, isVerified: boolean): void {
-    const { creating, complete, failed } = this.#lister.marks;
-    creating.delete(topologyId);
-    if (isVerified) complete.add(topologyId);
-    else failed.add(topologyId);
+    const { creatingTopologyIds, completeTopologyIds, abandonedIds } = this.#lister.completionTracker;
+    creatingTopologyIds.delete(topologyId);
+    if (isVerified) completeTopologyIds.add(topologyId);
+    else abandonedIds.add(topologyId);
     if (!isVerified) this.credentials.forget(topologyId);
   }
 
   /** Call when an operation starts to add nodes to a topology. `addition` is the id in their labels. */
-  beginAdding(addition: string): void {
-    this.#lister.marks.adding.add(addition);
+  beginAdding(additionId: string): void {
+    this.#lister.completionTracker.runningAdditionIds.add(additionId);
   }
 
   /** Call when the addition has ended, with the ids of the containers that were verified to have joined. */
-  endAdding(addition: string, joined: readonly string[]): void {
-    const { marks } = this.#lister;
-    marks.adding.delete(addition);
-    if (joined.length === 0) marks.failed.add(addition);
-    for (const id of joined) marks.joined.add(id);
+  endAdding(additionId: string, joinedContainerIds: readonly string[]): void {
+    const { completionTracker } = this.#lister;
+    completionTracker.runningAdditionIds.delete(additionId);
+    if (joinedContainerIds.length === 0) completionTracker.abandonedIds.add(additionId);
+    for (const id of joinedContainerIds) completionTracker.joinedContainerIds.add(id);
   }
 
   dispose(): void {
@@ -310,7 +313,7 @@ export class EngineMonitor implements Provisioner {
   #findConnection(nodeId: string): NodeConnection | undefined {
     const target = this.targetTo(nodeId);
     const location = this.store.findNode(nodeId);
-    return target && location && this.#connections.to(connectionKey(location.node), target);
+    return target && location && this.#connections.to(connectionPoolKey(location.node), target);
   }
 
   /**
@@ -327,22 +330,22 @@ export class EngineMonitor implements Provisioner {
       ({ container }) => container?.machine === machine && shouldPoll(container),
     );
     if (nodesOnMachine.some(({ answer }) => answer.kind !== 'unreachable')) return;
-    this.#engineConnection.engine?.suspectMachine(machine);
-    this.#lister.schedule();
+    this.#engineConnection.engine?.markMachineUnresponsive(machine);
+    this.#lister.scheduleListing();
   }
 }
 
 /** The functions that a monitor needs from later folders. src/features.ts provides them. */
 export interface MonitorFeatures {
-  createDiscoverer(options: DiscoveryOptions): Discoverer;
-  readonly annotatorOf: (store: Store) => SnapshotAnnotator;
+  createDiscoverer(options: DiscoveryOptions): ServerDiscoverer;
+  readonly createSnapshotAnnotator: (store: TopologyStore) => SnapshotAnnotator;
 }
 
 export interface EngineMonitorOptions {
   /** Returns the engine to use. Called again for each reconnect. */
   readonly endpoint: () => Promise<EngineEndpoint>;
   /** The same without side effects, if `endpoint` may start an engine. */
-  readonly chosenEndpoint?: () => Promise<EngineEndpoint>;
+  readonly peekEndpoint?: () => Promise<EngineEndpoint>;
   readonly log: Log;
   readonly now?: () => number;
   /** Time between two rounds of polling, ms; default 1000. */

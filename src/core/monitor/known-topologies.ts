@@ -18,10 +18,12 @@ export interface TopologyOnEngine {
  * The topologies of this engine and the others in this window. If two sessions reach the same engine, each topology is
  * included once.
  */
-export function allTopologies(monitor: EngineMonitor): TopologyOnEngine[] {
+export function topologiesOfAllEngines(monitor: EngineMonitor): TopologyOnEngine[] {
   const seenIds = new Set<string>();
   return [monitor, ...monitor.otherMonitors]
-    .flatMap((on) => on.store.topologies.map((topology) => ({ topology, on })))
+    .flatMap((engineMonitor) =>
+      engineMonitor.store.topologies.map((topology) => ({ topology, on: engineMonitor })),
+    )
     .filter(({ topology: { id } }) => !seenIds.has(id) && seenIds.add(id));
 }
 
@@ -33,7 +35,7 @@ const OTHER_ENGINES_TIMEOUT_MS = 2000;
  * engines in this window if possible.
  * @throws Failure if no engine can be reached
  */
-export async function ensureListed(monitor: EngineMonitor): Promise<void> {
+export async function ensureTopologiesListed(monitor: EngineMonitor): Promise<void> {
   const otherListings = Promise.allSettled(monitor.otherMonitors.map(connectAndList));
   try {
     await connectAndList(monitor);
@@ -58,18 +60,18 @@ interface EngineMonitors {
 /**
  * The known topology for a topology file: the one created from it, or else one with the same name, which may have been
  * created in another way.
- * @param file the file's mark
+ * @param fileId the file's mark
  */
 export function topologyOfFile(
   { all }: EngineMonitors,
   name: string,
-  file: string,
+  fileId: string,
 ): TopologyOnEngine | undefined {
-  const sameName = all.flatMap(({ monitor: on }) => {
-    const topology = findCreatedTopology(on, name);
-    return topology ? [{ topology, on }] : [];
+  const topologiesWithName = all.flatMap(({ monitor: engineMonitor }) => {
+    const topology = findCreatedTopology(engineMonitor, name);
+    return topology ? [{ topology, on: engineMonitor }] : [];
   });
-  return sameName.find(({ topology }) => topology.file === file) ?? sameName[0];
+  return topologiesWithName.find(({ topology }) => topology.file === fileId) ?? topologiesWithName[0];
 }
 
 /**
@@ -80,10 +82,10 @@ export function topologyOfFile(
 export async function findTopologyForFile(
   sessions: EngineMonitors,
   name: string,
-  file: string,
+  fileId: string,
 ): Promise<{ readonly topology: TopologySnapshot | undefined; readonly on: EngineMonitor }> {
   const [currentEngineResult] = await Promise.allSettled(sessions.all.map(({ monitor }) => monitor.relist()));
-  const match = topologyOfFile(sessions, name, file);
+  const match = topologyOfFile(sessions, name, fileId);
   if (!match && currentEngineResult?.status === 'rejected') throw currentEngineResult.reason;
   return match ?? { topology: undefined, on: sessions.main.monitor };
 }

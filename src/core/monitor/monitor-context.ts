@@ -1,14 +1,14 @@
 import type { Log } from '../model/log';
-import type { Discoverer } from './discoverer';
-import type { Store } from './store';
-import type { Viewers } from './viewers';
+import type { ServerDiscoverer } from './discoverer';
+import type { TopologyStore } from './store';
+import type { TopologyViewers } from './viewers';
 
 /** What the parts of an engine's monitor share. */
 export interface MonitorContext {
-  readonly store: Store;
+  readonly store: TopologyStore;
   readonly log: Log;
   readonly now: () => number;
-  readonly viewers: Viewers;
+  readonly viewers: TopologyViewers;
   /** Finds topologies that this extension did not create. */
-  readonly discovery: Discoverer;
+  readonly discovery: ServerDiscoverer;
 }

@@ -1,4 +1,4 @@
-import { shouldPoll, withMonitoredViews } from '../model/answers/node-answers';
+import { shouldPoll, withViewsOfMasters } from '../model/answers/node-answers';
 import { withReplicaDelays } from '../model/health/replica-progress';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { masterNameOf } from '../model/spec';
@@ -103,8 +103,8 @@ export class NodePoller {
     if (answer.kind === 'data')
       this.#appendOnlyByContainer.set(requireContainer(node).id, answer.server.appendOnlyFile);
     const mergedAnswer = mergeWithPreviousAnswer(answer, node.answer);
-    this.options.store.setNodes(topologyId, [
-      { ...node, answer: withMonitoredViews(mergedAnswer, node.monitors) },
+    this.options.store.updateNodes(topologyId, [
+      { ...node, answer: withViewsOfMasters(mergedAnswer, node.monitors) },
     ]);
     // Discovery needs all masters of a sentinel.
     if (origin === 'discovered') this.options.discovery.onAnswer(node, mergedAnswer);
@@ -141,8 +141,8 @@ export function mergeWithPreviousAnswer(answer: NodeAnswer, previous: NodeAnswer
   }
   if (answer.kind !== 'data' || previous.kind !== 'data') return answer;
   const { cluster } = previous;
-  const measured = withReplicaDelays(answer, previous);
-  return cluster && deepEqual(answer.cluster, cluster) ? { ...measured, cluster } : measured;
+  const answerWithDelays = withReplicaDelays(answer, previous);
+  return cluster && deepEqual(answer.cluster, cluster) ? { ...answerWithDelays, cluster } : answerWithDelays;
 }
 
 function serverKindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {

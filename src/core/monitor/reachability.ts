@@ -7,7 +7,7 @@
 import type { Engine } from '../docker/engine';
 import { ignoreNotFound } from '../docker/engine-errors';
 import { readNetworkAddresses } from '../docker/networks/networks';
-import { runsInContainerOf } from '../docker/networks/own-container';
+import { isThisProcessInContainerOf } from '../docker/networks/own-container';
 import { tryListen } from '../docker/networks/ports';
 import type { ServerAddress } from '../model/addresses/server-url';
 import type { Spec } from '../model/spec';
@@ -17,21 +17,21 @@ import type { EngineMonitor } from './engine-monitor';
 type ReachabilityContext = Pick<EngineMonitor, 'connect' | 'containerSettings'>;
 
 /** Whether a spec leaves open which addresses its servers give to clients. */
-const hasUnspecifiedClients = (spec: Spec): boolean =>
+const hasNoClientLocation = (spec: Spec): boolean =>
   spec.shape !== 'replication' && spec.clients === undefined;
 
 /**
- * The spec of a new topology, with clients on the host if the spec does not specify them and {@link needsHostClients}.
+ * The spec of a new topology, with clients on the host if the spec does not specify them and {@link reachesOnlyPublishedPorts}.
  * @param nodeAddress the address of a node from a first attempt at the topology
  * @returns the same object if nothing changes
  * @throws Failure
  */
-export async function withReachableClients(
+export async function withHostClientsIfNeeded(
   monitor: ReachabilityContext,
   spec: Spec,
   nodeAddress?: ServerAddress,
 ): Promise<Spec> {
-  const isForHost = hasUnspecifiedClients(spec) && (await needsHostClients(monitor, nodeAddress));
+  const isForHost = hasNoClientLocation(spec) && (await reachesOnlyPublishedPorts(monitor, nodeAddress));
   return isForHost ? ({ ...spec, clients: 'host' } as Spec) : spec;
 }
 
@@ -40,15 +40,15 @@ export async function withReachableClients(
  * @param nodeAddress the address of a running server, which gives a certain result
  * @throws Failure
  */
-export async function needsHostClients(
+export async function reachesOnlyPublishedPorts(
   monitor: ReachabilityContext,
   nodeAddress?: ServerAddress,
 ): Promise<boolean> {
   const engine = await monitor.connect();
   if (!publishesOnLoopback(monitor, engine)) return false;
-  if (await (nodeAddress ? acceptsConnection(nodeAddress) : mayBeInNetworksOf(engine))) return false;
+  if (await (nodeAddress ? acceptsConnection(nodeAddress) : mayBeInEngineNetworks(engine))) return false;
   // A dev container has no published ports, but can join the topology's network.
-  return !(await runsInContainerOf(engine));
+  return !(await isThisProcessInContainerOf(engine));
 }
 
 /** Whether 127.0.0.1 leads to the ports of a new topology. Otherwise, it does not help if nodes announce it. */
@@ -58,14 +58,17 @@ export const publishesOnLoopback = (monitor: ReachabilityContext, engine: Engine
   ['127.0.0.1', '0.0.0.0'].includes(monitor.containerSettings().publishOn);
 
 /** This machine is in the engine's networks only if it can listen on their gateway's address. */
-async function mayBeInNetworksOf(engine: Engine): Promise<boolean> {
+async function mayBeInEngineNetworks(engine: Engine): Promise<boolean> {
   const bridge = await readNetworkAddresses(engine, 'bridge').catch(ignoreNotFound);
   // An engine without a default network offers nothing to try.
   return !bridge || (await tryListen(0, bridge.gateway)) === undefined;
 }
 
 /** Whether a running topology accepts a connection from here at a container's address. */
-export async function reachesContainers(monitor: EngineMonitor, topologyId: string): Promise<boolean> {
+export async function canReachContainerAddresses(
+  monitor: EngineMonitor,
+  topologyId: string,
+): Promise<boolean> {
   const [node] = monitor.store.get(topologyId)?.nodes ?? [];
   const address = node && monitor.targetTo(node.id)?.address;
   return address !== undefined && acceptsConnection(address);

@@ -7,7 +7,7 @@ import type { Engine } from '../docker/engine';
 import type { ContainerSettings } from '../model/container-settings';
 import type { Log } from '../model/log';
 import type { ClientAccess } from '../model/observed/client-access';
-import type { Examination, FailoverCondition } from '../model/rules/examination';
+import type { FailoverCondition, TopologyExamination } from '../model/rules/examination';
 import type { Finding } from '../model/rules/rule';
 import type { TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -15,12 +15,12 @@ import type { Text } from '../model/text';
 import type { NodeConnection } from '../redis/connection';
 import type { ServerTarget } from '../redis/dial';
 import type { Credentials } from './credentials';
-import type { Discoverer } from './discoverer';
-import type { Store } from './store';
+import type { ServerDiscoverer } from './discoverer';
+import type { TopologyStore } from './store';
 
 /** Reads which topologies exist and how their nodes are doing. Needs no engine. */
 export interface TopologyReader {
-  readonly store: Pick<Store, 'topologies' | 'get' | 'findNode' | 'findJoining' | 'subscribe'>;
+  readonly store: Pick<TopologyStore, 'topologies' | 'get' | 'findNode' | 'findJoiningNode' | 'subscribe'>;
   readonly log: Log;
   now(): number;
   /** Lists the topologies again without querying their nodes. */
@@ -34,11 +34,11 @@ export interface TopologyReader {
    */
   query(topologyId: string, options?: { relist?: boolean; retry?: boolean }): Promise<TopologySnapshot>;
   /** Keeps a topology polled on behalf of a viewer, until it is called with undefined. */
-  setViewing(viewer: string, topologyId: string | undefined): void;
+  setViewing(viewerId: string, topologyId: string | undefined): void;
 }
 
 /** Also sends commands to servers. Needs no engine, so it is all that servers watched by address offer. */
-export interface ServerAccess extends TopologyReader {
+export interface RedisServerAccess extends TopologyReader {
   /** The shared connection to a node's server. @throws Failure if the node does not exist (any longer) */
   connectionTo(nodeId: string): Promise<NodeConnection>;
   /** The routes to a node's server, for a connection of one's own. Undefined if the node does not exist. */
@@ -56,7 +56,7 @@ export interface EngineAccess {
 }
 
 /** Works on existing nodes through both their servers and their containers, and knows their logins. */
-export interface NodeControl extends ServerAccess, EngineAccess {
+export interface ServerAndContainerAccess extends RedisServerAccess, EngineAccess {
   readonly credentials: Pick<
     Credentials,
     | 'secretsOf'
@@ -78,27 +78,27 @@ export interface NodeControl extends ServerAccess, EngineAccess {
 }
 
 /** Also creates containers, and tells the monitor about those that are not finished yet. */
-export interface Provisioner extends NodeControl {
-  readonly discovery: Pick<Discoverer, 'copyLogin'>;
+export interface NodeProvisioner extends ServerAndContainerAccess {
+  readonly discovery: Pick<ServerDiscoverer, 'copyLogin'>;
   /** The user's settings for every container created. */
   containerSettings(): ContainerSettings;
   /** Closes the shared connection to a node's server, so that the next one uses the current login. */
   resetConnection(node: NodeSnapshot): void;
   beginCreating(topologyId: string, secrets: TopologySecrets): void;
   endCreating(topologyId: string, isVerified: boolean): void;
-  beginAdding(addition: string): void;
-  endAdding(addition: string, joined: readonly string[]): void;
+  beginAdding(additionId: string): void;
+  endAdding(additionId: string, joinedContainerIds: readonly string[]): void;
 }
 
 /** What views and diagnostics need from an engine, or from the servers that are watched by address. */
 export interface TopologySource
-  extends Pick<ServerAccess, 'log' | 'relist' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
-  readonly store: Store;
+  extends Pick<RedisServerAccess, 'log' | 'relist' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
+  readonly store: TopologyStore;
   readonly now: () => number;
   /**
    * Sets what a viewer is viewing: a topology's id, `all`, or undefined for nothing. Only viewed topologies are polled.
    */
-  setViewing(viewer: string, subject: string | undefined): void;
+  setViewing(viewerId: string, topologyIdOrAll: string | undefined): void;
   onViewersChange(listener: () => void): () => void;
   isViewed(topologyId: string): boolean;
   /** Lists the topologies, and queries every node. */
@@ -117,7 +117,7 @@ export interface Diagnoser {
   /** Whether a topology could fail over, as of the last evaluation. */
   failoverConditionsOf(topologyId: string): readonly FailoverCondition[];
   /** The topology with the evidence behind its findings, which repairs are planned from. */
-  examinedTopology(topologyId: string): TopologySnapshot | undefined;
+  topologyWithEvidence(topologyId: string): TopologySnapshot | undefined;
   /** Gathers evidence and evaluates it now, whether or not the topology is being viewed. */
   examine(topologyId: string): Promise<readonly Finding[]>;
   /**
@@ -130,11 +130,13 @@ export interface Diagnoser {
     topologyId: string,
     signal?: AbortSignal,
     options?: { readonly evenIfHidden?: boolean },
-  ): Promise<Examination | undefined>;
+  ): Promise<TopologyExamination | undefined>;
   /**
    * Connects as a client on this machine would.
    * @returns a function that gives the verdict, given the topology with its evidence
    */
-  probeAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined>;
+  probeAsClient(
+    topologyId: string,
+  ): Promise<(topologyWithEvidence: TopologySnapshot) => ClientAccess | undefined>;
   dispose(): void;
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { createEffects } from '../model/health/effects';
+import { topologyCreationEffects } from '../model/health/effects';
 import { joinNames } from '../model/node-names';
 import type { OperationEffects, RunningOperation, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
@@ -8,11 +8,11 @@ import { type Text, text } from '../model/text';
  * Servers go on connecting after an operation has succeeded. Sentinels are the slowest: they need about 12 s to make a
  * replica of an old master. A symptom that lasts longer than this is a problem. In ms.
  */
-const SETTLE_GRACE_MS = 20_000;
+const STABILIZATION_GRACE_MS = 20_000;
 
 const creationOperationOf = (topology: TopologySnapshot): RunningOperation => ({
   doing: topology.manual ? text('Starting') : text('Being created'),
-  effects: createEffects(topology),
+  effects: topologyCreationEffects(topology),
   since: 0,
 });
 
@@ -21,13 +21,13 @@ export class RunningOperations {
   /** Marks the announcements of the operations that begin here. */
   readonly origin: string = randomUUID();
   /** Maps each operation to the id of its topology. */
-  readonly #operations = new Map<RunningOperation, string>();
+  readonly #topologyIdByOperation = new Map<RunningOperation, string>();
 
   constructor(private readonly onChange: (topologyId: string) => void) {}
 
   /** Oldest first; undefined if there are none. */
   forTopology(topology: TopologySnapshot): readonly RunningOperation[] | undefined {
-    const operations = [...this.#operations].flatMap(([operation, id]) =>
+    const operations = [...this.#topologyIdByOperation].flatMap(([operation, id]) =>
       id === topology.id ? [operation] : [],
     );
     if (topology.state === 'creating') operations.push(creationOperationOf(topology));
@@ -35,23 +35,29 @@ export class RunningOperations {
   }
 
   isRemoving(topologyId: string): boolean {
-    return [...this.#operations].some(([{ effects }, id]) => id === topologyId && effects.removesAll);
+    return [...this.#topologyIdByOperation].some(
+      ([{ effects }, id]) => id === topologyId && effects.removesAll,
+    );
   }
 
   /**
    * @returns a function that ends the operation; its argument says whether the effects may last a little longer. Only
    * its first call counts
    */
-  begin(topologyId: string, doing: Text, effects: OperationEffects): (needsSettling: boolean) => void {
-    const operation = { doing, effects, since: Date.now() };
-    this.#operations.set(operation, topologyId);
+  begin(
+    topologyId: string,
+    progressText: Text,
+    effects: OperationEffects,
+  ): (needsTimeToStabilize: boolean) => void {
+    const operation = { doing: progressText, effects, since: Date.now() };
+    this.#topologyIdByOperation.set(operation, topologyId);
     this.onChange(topologyId);
-    return (needsSettling) => {
-      if (!this.#operations.delete(operation)) return;
-      if (needsSettling) this.#keepWhileSettling(topologyId, operation);
+    return (needsTimeToStabilize) => {
+      if (!this.#topologyIdByOperation.delete(operation)) return;
+      if (needsTimeToStabilize) this.#keepDuringGracePeriod(topologyId, operation);
       else
-        for (const [other, id] of this.#operations)
-          if (id === topologyId && other.endedAt) this.#operations.delete(other);
+        for (const [other, id] of this.#topologyIdByOperation)
+          if (id === topologyId && other.endedAt) this.#topologyIdByOperation.delete(other);
       this.onChange(topologyId);
     };
   }
@@ -59,25 +65,25 @@ export class RunningOperations {
   /** Records a creation or an addition that has succeeded between two listings. */
   recordCompletions(before: TopologySnapshot | undefined, after: TopologySnapshot): void {
     if (before?.state === 'creating' && after.state === 'complete')
-      this.#keepWhileSettling(after.id, creationOperationOf(after));
-    const joined = before?.joining?.filter(({ id }) => after.nodes.some((node) => node.id === id)) ?? [];
-    if (joined.length === 0) return;
-    this.#keepWhileSettling(after.id, {
-      doing: text('Adding {0}', joinNames(joined)),
-      effects: { starts: joined.map(({ id }) => id) },
+      this.#keepDuringGracePeriod(after.id, creationOperationOf(after));
+    const joinedNodes = before?.joining?.filter(({ id }) => after.nodes.some((node) => node.id === id)) ?? [];
+    if (joinedNodes.length === 0) return;
+    this.#keepDuringGracePeriod(after.id, {
+      doing: text('Adding {0}', joinNames(joinedNodes)),
+      effects: { starts: joinedNodes.map(({ id }) => id) },
       since: Date.now(),
     });
   }
 
   forget(operation: RunningOperation): void {
-    const topologyId = this.#operations.get(operation);
-    this.#operations.delete(operation);
+    const topologyId = this.#topologyIdByOperation.get(operation);
+    this.#topologyIdByOperation.delete(operation);
     if (topologyId !== undefined) this.onChange(topologyId);
   }
 
-  #keepWhileSettling(topologyId: string, operation: RunningOperation): void {
+  #keepDuringGracePeriod(topologyId: string, operation: RunningOperation): void {
     const endedOperation = { ...operation, endedAt: Date.now() };
-    this.#operations.set(endedOperation, topologyId);
-    setTimeout(() => this.forget(endedOperation), SETTLE_GRACE_MS).unref();
+    this.#topologyIdByOperation.set(endedOperation, topologyId);
+    setTimeout(() => this.forget(endedOperation), STABILIZATION_GRACE_MS).unref();
   }
 }

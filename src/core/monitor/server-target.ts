@@ -1,7 +1,7 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Engine } from '../docker/engine';
-import { execCommands, openTunnel } from '../docker/exec/exec';
-import { hostInContainer, isLoopback } from '../model/addresses/addresses';
+import { execWithStdinCommands, openExecTunnel } from '../docker/exec/exec';
+import { isLoopback, serverHostInsideContainer } from '../model/addresses/addresses';
 import type { Login } from '../model/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../model/snapshot';
 import { getOrCreate, memoizeByObject } from '../model/util/collections';
@@ -20,7 +20,7 @@ const routeProofsOf = memoizeByObject((_: Engine) => new RouteProofs());
 const MAX_CONCURRENT_TUNNELS = 6;
 
 /** One limit per machine, so that a machine that hangs does not hold up the others. */
-const tunnelLimits = memoizeByObject((_: Engine) => new Map<string | undefined, LimitFunction>());
+const tunnelLimitsOf = memoizeByObject((_: Engine) => new Map<string | undefined, LimitFunction>());
 
 /** The parts of a node needed to reach its server. */
 export interface ReachableNode extends Pick<NodeSnapshot, 'name' | 'port'> {
@@ -35,16 +35,17 @@ type ContainerRoutes = Pick<
 /**
  * The routes to a node's server: its address if the engine may be on this machine, its published port, and a tunnel
  * through the engine.
- * @param tls returns how to verify the server; undefined if it does not use TLS
+ * @param readTlsIdentity returns how to verify the server; undefined if it does not use TLS
  */
-export function serverTarget(
+export function buildServerTarget(
   engine: Engine,
   node: ReachableNode,
-  login: () => Promise<Login | undefined>,
-  tls?: () => Promise<TlsIdentity | undefined>,
+  readLogin: () => Promise<Login | undefined>,
+  readTlsIdentity?: () => Promise<TlsIdentity | undefined>,
 ): ServerTarget {
   // Nothing proves who listens at an address outside the engine, so it is not dialed.
-  if (!node.container) return { key: node.name, name: node.name, published: undefined, tunnel: undefined };
+  if (!node.container)
+    return { key: node.name, name: node.name, published: undefined, openTunnel: undefined };
   const { id, networkId, publishedPort, publishedOn = '', machine, loopback } = node.container;
   const ip = addressInNetwork(node.container);
   // Published on another machine's loopback address. On this machine, that port may belong to something else.
@@ -52,21 +53,27 @@ export function serverTarget(
   const canUsePublishedAddress = engine.local || machine !== undefined;
   const host =
     canUsePublishedAddress && !WILDCARD_ADDRESSES.includes(publishedOn) ? publishedOn : engine.portHost;
-  const containerHost = hostInContainer(node.port, node.container);
+  const containerHost = serverHostInsideContainer(node.port, node.container);
   const runCli = (program: string, commands: readonly string[]): Promise<string> =>
-    execCommands(engine, id, [program, '-p', String(node.port)], [...commands, 'exit'], timeLimits.exec);
+    execWithStdinCommands(
+      engine,
+      id,
+      [program, '-p', String(node.port)],
+      [...commands, 'exit'],
+      timeLimits.exec,
+    );
   return {
     key: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
     name: node.name,
     published: publishedPort === undefined || isOnRemoteLoopback ? undefined : { host, port: publishedPort },
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
-    tunnel: () => openTunnel(engine, id, node.port, containerHost || undefined),
-    networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, ip),
-    limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(MAX_CONCURRENT_TUNNELS)),
+    openTunnel: () => openExecTunnel(engine, id, node.port, containerHost || undefined),
+    openNetworkTunnel: engine.local || !ip ? undefined : () => openExecTunnel(engine, id, node.port, ip),
+    limitTunnels: getOrCreate(tunnelLimitsOf(engine), machine, () => pLimit(MAX_CONCURRENT_TUNNELS)),
     runContainerCli: (commands) => runCli('redis-cli', commands).catch(() => runCli('valkey-cli', commands)),
-    proofs: routeProofsOf(engine),
-    login,
-    ...(tls && { tls }),
+    routeProofs: routeProofsOf(engine),
+    login: readLogin,
+    ...(readTlsIdentity && { tls: readTlsIdentity }),
   };
 }
 
@@ -80,7 +87,7 @@ function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | unde
 const WILDCARD_ADDRESSES = ['', '0.0.0.0', '::'];
 
 /** One key per server, so that a sentinel in several topologies has a single connection. */
-export const connectionKey = ({
+export const connectionPoolKey = ({
   container,
   host,
   port,

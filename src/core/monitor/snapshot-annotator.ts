@@ -10,11 +10,11 @@ export interface SnapshotAnnotator {
   ): Promise<void>;
   annotate(topology: TopologySnapshot): TopologySnapshot;
   /** Like `annotate`, but first learns from the new answers of the nodes. */
-  annotateAnswers(topology: TopologySnapshot): TopologySnapshot;
+  annotateAfterPoll(topology: TopologySnapshot): TopologySnapshot;
 }
 
 export const NO_ANNOTATOR: SnapshotAnnotator = {
   readRecords: async () => {},
   annotate: (topology) => topology,
-  annotateAnswers: (topology) => topology,
+  annotateAfterPoll: (topology) => topology,
 };

@@ -1,7 +1,7 @@
 import type { Backup } from '../model/backup';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
-import { type CountedWrites, LossTracker } from '../model/losses/loss-watch';
+import { type BacklogWriteCount, LossTracker } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
@@ -15,7 +15,7 @@ import { NO_ANNOTATOR, type SnapshotAnnotator } from './snapshot-annotator';
 export type EngineStatus =
   | { readonly kind: 'idle' }
   /** `delay`: why it takes longer than usual, if it does. */
-  | { readonly kind: 'connecting'; readonly name: string; readonly delay?: Text }
+  | { readonly kind: 'connecting'; readonly name: string; readonly delayReason?: Text }
   | { readonly kind: 'ready'; readonly name: string; readonly version: string }
   | { readonly kind: 'unavailable'; readonly name: string; readonly failure: Failure };
 
@@ -26,20 +26,20 @@ export type StoreChange =
   | { readonly kind: 'topology'; readonly id: string; readonly nodes: readonly string[] };
 
 /** The latest state of everything on an engine, with change notifications. Holds data only and queries nothing. */
-export class Store {
-  #engine: EngineStatus = { kind: 'idle' };
+export class TopologyStore {
+  #engineStatus: EngineStatus = { kind: 'idle' };
   #topologies: ReadonlyMap<string, TopologySnapshot> = new Map();
-  #listed = false;
+  #hasBeenListed = false;
   #backups: readonly Backup[] = [];
   #hasUnfinishedBackups = false;
   #interruptedDrills: readonly InterruptedDrill[] = [];
-  #liveDrills: readonly InterruptedDrill[] = [];
+  #runningDrills: readonly InterruptedDrill[] = [];
   readonly #changes = new Emitter<StoreChange>();
   readonly subscribe = this.#changes.subscribe;
-  readonly #lossWatches = new Map<string, LossTracker>();
+  readonly #lossTrackers = new Map<string, LossTracker>();
   readonly #dataLost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
   /** Reports data that the nodes' answers show to be lost. */
-  readonly onLoss = this.#dataLost.subscribe;
+  readonly onDataLoss = this.#dataLost.subscribe;
   readonly runningOperations = new RunningOperations((id) => {
     const before = this.#topologies.get(id);
     if (!before) return;
@@ -50,12 +50,12 @@ export class Store {
 
   readonly annotator: SnapshotAnnotator;
 
-  constructor(annotatorOf: (store: Store) => SnapshotAnnotator = () => NO_ANNOTATOR) {
-    this.annotator = annotatorOf(this);
+  constructor(createAnnotator: (store: TopologyStore) => SnapshotAnnotator = () => NO_ANNOTATOR) {
+    this.annotator = createAnnotator(this);
   }
 
   get engine(): EngineStatus {
-    return this.#engine;
+    return this.#engineStatus;
   }
 
   /**
@@ -63,7 +63,7 @@ export class Store {
    * nothing.
    */
   get listed(): boolean {
-    return this.#listed;
+    return this.#hasBeenListed;
   }
 
   /** All topologies, sorted by name. */
@@ -87,8 +87,8 @@ export class Store {
   }
 
   /** The records of the drills that any window or process is running. */
-  get liveDrills(): readonly InterruptedDrill[] {
-    return this.#liveDrills;
+  get runningDrills(): readonly InterruptedDrill[] {
+    return this.#runningDrills;
   }
 
   get(id: string): TopologySnapshot | undefined {
@@ -104,7 +104,7 @@ export class Store {
   }
 
   /** A node that has not joined yet, and its topology, by node id. */
-  findJoining(nodeId: string): { topology: TopologySnapshot; node: JoiningNode } | undefined {
+  findJoiningNode(nodeId: string): { topology: TopologySnapshot; node: JoiningNode } | undefined {
     for (const topology of this.#topologies.values()) {
       const node = topology.joining?.find((n) => n.id === nodeId);
       if (node) return { topology, node };
@@ -112,24 +112,25 @@ export class Store {
     return undefined;
   }
 
-  setEngine(status: EngineStatus): void {
-    this.#engine = status;
-    if (status.kind !== 'ready') this.#listed = false;
+  setEngineStatus(status: EngineStatus): void {
+    this.#engineStatus = status;
+    if (status.kind !== 'ready') this.#hasBeenListed = false;
     this.#changes.emit({ kind: 'engine' });
   }
 
   /**
    * Replaces all topologies with those listed by the engine.
-   * @param complete false while containers are still being examined, as there may be more topologies
+   * @param isListComplete false while containers are still being examined, as there may be more topologies
    */
-  setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
-    const listed = topologies.map((t) => this.annotator.annotate(t));
-    for (const topology of listed) this.runningOperations.recordCompletions(this.get(topology.id), topology);
+  setTopologies(topologies: readonly TopologySnapshot[], isListComplete = true): void {
+    const annotatedTopologies = topologies.map((t) => this.annotator.annotate(t));
+    for (const topology of annotatedTopologies)
+      this.runningOperations.recordCompletions(this.get(topology.id), topology);
     this.#topologies = new Map(
-      listed.map((t) => [t.id, this.#trackLosses(this.#withRunningOperations(t), false)]),
+      annotatedTopologies.map((t) => [t.id, this.#trackLosses(this.#withRunningOperations(t), false)]),
     );
-    for (const id of this.#lossWatches.keys()) if (!this.#topologies.has(id)) this.#lossWatches.delete(id);
-    this.#listed ||= complete;
+    for (const id of this.#lossTrackers.keys()) if (!this.#topologies.has(id)) this.#lossTrackers.delete(id);
+    this.#hasBeenListed ||= isListComplete;
     this.#changes.emit({ kind: 'list' });
   }
 
@@ -140,32 +141,32 @@ export class Store {
     this.#changes.emit({ kind: 'list' });
   }
 
-  setDrills(interrupted: readonly InterruptedDrill[], live: readonly InterruptedDrill[]): void {
-    if (deepEqual(interrupted, this.#interruptedDrills) && deepEqual(live, this.#liveDrills)) return;
+  setDrills(interrupted: readonly InterruptedDrill[], running: readonly InterruptedDrill[]): void {
+    if (deepEqual(interrupted, this.#interruptedDrills) && deepEqual(running, this.#runningDrills)) return;
     this.#interruptedDrills = interrupted;
-    this.#liveDrills = live;
+    this.#runningDrills = running;
     this.#changes.emit({ kind: 'list' });
   }
 
   /** Clears everything before switching to another engine. */
   clear(): void {
     this.#topologies = new Map();
-    this.#lossWatches.clear();
+    this.#lossTrackers.clear();
     this.#backups = [];
     this.#hasUnfinishedBackups = false;
     this.#interruptedDrills = [];
-    this.#liveDrills = [];
-    this.setEngine({ kind: 'idle' });
+    this.#runningDrills = [];
+    this.setEngineStatus({ kind: 'idle' });
   }
 
   /** Replaces some nodes of a topology. Nodes that no longer exist are ignored. */
-  setNodes(id: string, changed: readonly NodeSnapshot[]): void {
+  updateNodes(id: string, changedNodes: readonly NodeSnapshot[]): void {
     const before = this.#topologies.get(id);
-    if (!before || changed.length === 0) return;
-    const byId = new Map(changed.map((n) => [n.id, n]));
+    if (!before || changedNodes.length === 0) return;
+    const byId = new Map(changedNodes.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
     const after = this.#trackLosses({ ...before, nodes, revision: before.revision + 1 }, true);
-    const annotated = this.annotator.annotateAnswers(after);
+    const annotated = this.annotator.annotateAfterPoll(after);
     this.#topologies = new Map(this.#topologies).set(id, annotated);
     this.#changes.emit({ kind: 'topology', id, nodes: [...byId.keys()] });
   }
@@ -180,25 +181,26 @@ export class Store {
   }
 
   /** Adds what a master wrote before it was polled to the live count. The next poll shows it. */
-  countWrites(id: string, counted: CountedWrites): void {
-    this.#lossWatches.get(id)?.setBacklogCount(counted);
+  setBacklogWriteCount(id: string, countedWrites: BacklogWriteCount): void {
+    this.#lossTrackers.get(id)?.setBacklogCount(countedWrites);
   }
 
   /** Excludes the writes so far from any later loss. */
-  forgetWrites(id: string): void {
-    this.#lossWatches.delete(id);
+  resetLossTracking(id: string): void {
+    this.#lossTrackers.delete(id);
   }
 
   /** Reports what a topology has lost, and gives its replaced masters their count of writes. */
   #trackLosses(topology: TopologySnapshot, isPoll: boolean): TopologySnapshot {
-    const watch = getOrCreate(this.#lossWatches, topology.id, () => new LossTracker());
-    const circumstances = { now: Date.now(), backups: this.#backups, drills: this.#liveDrills };
-    const { losses, soleWrites } = watch.onSnapshot(topology, isPoll, circumstances);
+    const tracker = getOrCreate(this.#lossTrackers, topology.id, () => new LossTracker());
+    const circumstances = { now: Date.now(), backups: this.#backups, drills: this.#runningDrills };
+    const { losses, unreplicatedWrites } = tracker.onSnapshot(topology, isPoll, circumstances);
     for (const loss of losses) this.#dataLost.emit({ topology, loss });
-    const isCurrent = (node: NodeSnapshot): boolean => deepEqual(node.soleWrites, soleWrites.get(node.id));
-    if (topology.nodes.every(isCurrent)) return topology;
+    const hasCurrentWriteCount = (node: NodeSnapshot): boolean =>
+      deepEqual(node.soleWrites, unreplicatedWrites.get(node.id));
+    if (topology.nodes.every(hasCurrentWriteCount)) return topology;
     const nodes = topology.nodes.map((node) =>
-      isCurrent(node) ? node : { ...node, soleWrites: soleWrites.get(node.id) },
+      hasCurrentWriteCount(node) ? node : { ...node, soleWrites: unreplicatedWrites.get(node.id) },
     );
     return { ...topology, nodes };
   }

@@ -1,27 +1,32 @@
 /** Who is viewing which topology. */
-export class Viewers {
-  readonly #viewed = new Map<string, string>();
+export class TopologyViewers {
+  readonly #topologyIdByViewer = new Map<string, string>();
 
-  /** @param subject a topology's id, `all`, or undefined for nothing */
-  set(viewer: string, subject: string | undefined): void {
-    if (subject === undefined) this.#viewed.delete(viewer);
-    else this.#viewed.set(viewer, subject);
+  /** @param topologyIdOrAll a topology's id, `all`, or undefined for nothing */
+  set(viewerId: string, topologyIdOrAll: string | undefined): void {
+    if (topologyIdOrAll === undefined) this.#topologyIdByViewer.delete(viewerId);
+    else this.#topologyIdByViewer.set(viewerId, topologyIdOrAll);
   }
 
   get hasAny(): boolean {
-    return this.#viewed.size > 0;
+    return this.#topologyIdByViewer.size > 0;
   }
 
   isViewing(topologyId: string): boolean {
-    return [...this.#viewed.values()].some((subject) => subject === topologyId || subject === 'all');
+    return [...this.#topologyIdByViewer.values()].some(
+      (topologyIdOrAll) => topologyIdOrAll === topologyId || topologyIdOrAll === 'all',
+    );
   }
 
   /** Like {@link isViewing}, also for topologies whose ids begin with this one and an @. */
-  isViewingAnyUnder(id: string): boolean {
-    return this.isViewing(id) || [...this.#viewed.values()].some((subject) => subject.startsWith(`${id}@`));
+  isViewingAnyWithBaseId(id: string): boolean {
+    return (
+      this.isViewing(id) ||
+      [...this.#topologyIdByViewer.values()].some((topologyIdOrAll) => topologyIdOrAll.startsWith(`${id}@`))
+    );
   }
 
   clear(): void {
-    this.#viewed.clear();
+    this.#topologyIdByViewer.clear();
   }
 }

@@ -1,17 +1,17 @@
 import { Socket } from 'node:net';
 import pLimit from 'p-limit';
-import { lacks, supports } from '../model/images/server-capabilities';
+import { serverLacks, serverSupports } from '../model/images/server-capabilities';
 import { parseInfo, parseServerFacts } from '../model/parse/info';
 import { timeLimits } from '../time-limits';
 import type { RouteName, ServerTarget } from './dial';
-import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls } from './lookup-stalls';
-import { openClient, type RedisClient } from './open-client';
+import { DNS_LOOKUP_TIMEOUT_MS, DnsStallDetector } from './lookup-stalls';
+import { openRedisClient, type RedisClient } from './open-client';
 import { type CommandChunks, pipeCommands } from './pipe';
 import { isReadOnlyCommand } from './read-only-commands';
 import {
   type BytesReply,
   ConnectionLost,
-  isReplyError,
+  isIoredisReplyError,
   isReplyTimeout,
   NoReply,
   type RedisCommand,
@@ -19,7 +19,7 @@ import {
   ServerError,
   withReplyTimeout,
 } from './reply';
-import { SentinelStalls } from './stalls';
+import { SentinelStallDetector } from './stalls';
 import { hasServerOnlyCertificate, tlsErrorMessage } from './tls';
 
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
@@ -36,23 +36,23 @@ const KILL_ANONYMOUS_SUBSCRIBERS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 
  * broke. Errors are reported with their cause.
  */
 export class NodeConnection {
-  #opening: Promise<RedisClient> | undefined;
+  #clientPromise: Promise<RedisClient> | undefined;
   #route: RouteName | undefined;
   #remoteAddress: string | undefined;
   #localPort: number | undefined;
   #closed = false;
   readonly #pipeQueue = pLimit(1);
   /** How many calls wait for replies, for each client that has any. */
-  readonly #pendingCalls = new Map<RedisClient, number>();
+  readonly #pendingCallCounts = new Map<RedisClient, number>();
   /** Clients that take no more commands, because a reply is overdue. */
   readonly #retiredClients = new WeakSet<RedisClient>();
   /** Time limits are extended while the server is blocked in a name lookup. */
-  readonly lookupStalls: LookupStalls;
-  readonly sentinelStalls: SentinelStalls;
+  readonly dnsStallDetector: DnsStallDetector;
+  readonly sentinelStallDetector: SentinelStallDetector;
 
   constructor(private readonly target: ServerTarget) {
-    this.lookupStalls = new LookupStalls(target);
-    this.sentinelStalls = new SentinelStalls(target);
+    this.dnsStallDetector = new DnsStallDetector(target);
+    this.sentinelStallDetector = new SentinelStallDetector(target);
   }
 
   get key(): string {
@@ -76,12 +76,12 @@ export class NodeConnection {
 
   /** Connects, unless it is connected. @param timeoutMs for each reply, not for all routes together @throws as run */
   async connect(timeoutMs: number): Promise<void> {
-    await this.#open(timeoutMs);
+    await this.#getOrOpenClient(timeoutMs);
   }
 
   /** Whether the server's certificate may not be used by a client; undefined without TLS. @throws as run */
   async isCertificateForServersOnly(): Promise<boolean | undefined> {
-    return hasServerOnlyCertificate((await this.#open(timeLimits.reply)).stream);
+    return hasServerOnlyCertificate((await this.#getOrOpenClient(timeLimits.reply)).stream);
   }
 
   /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
@@ -110,7 +110,7 @@ export class NodeConnection {
     timeoutMs = timeLimits.reply,
   ): Promise<(RedisReply | ServerError)[]> {
     const prelude =
-      commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [KILL_ANONYMOUS_SUBSCRIBERS] : [];
+      commands.some(setsAuthPass) && (await this.#wouldPublishPassword()) ? [KILL_ANONYMOUS_SUBSCRIBERS] : [];
     return (await this.#pipeline<RedisReply>('call', [...prelude, ...commands], timeoutMs)).slice(
       prelude.length,
     );
@@ -120,10 +120,10 @@ export class NodeConnection {
    * Whether this is a sentinel of ours that would tell a new `auth-pass` to subscribers who have not logged in. Before
    * Redis 7.0, its event `+set` has the value. No ACL can withhold that event, because Lettuce subscribes to `*`.
    */
-  async #publishesPassword(): Promise<boolean> {
+  async #wouldPublishPassword(): Promise<boolean> {
     if (!(await this.target.login?.())?.isOptional) return false;
     const server = parseServerFacts(parseInfo(String(await this.run(['INFO', 'server']))));
-    return supports(server, 'acl') && lacks(server, 'sentinelRedactsPassword');
+    return serverSupports(server, 'acl') && serverLacks(server, 'sentinelRedactsPassword');
   }
 
   /**
@@ -146,45 +146,49 @@ export class NodeConnection {
    */
   pipe(commands: CommandChunks, count: number, timeoutMs: number): Promise<ServerError[]> {
     return this.#pipeQueue(async () => {
-      const client = await this.#open(timeoutMs);
+      const client = await this.#getOrOpenClient(timeoutMs);
       return this.#awaitReplies(client, pipeCommands(client.stream, commands, count), timeoutMs);
     });
   }
 
-  /** @param mayBeLate whether it is harmless if the server executes the commands after we have given up */
+  /** @param isLateExecutionHarmless whether it is harmless if the server executes the commands after we have given up */
   async #awaitReplies<T>(
     client: RedisClient,
     replies: Promise<T>,
     timeoutMs: number,
-    mayBeLate = () => false,
+    isLateExecutionHarmless = () => false,
   ): Promise<T> {
-    this.#pendingCalls.set(client, (this.#pendingCalls.get(client) ?? 0) + 1);
+    this.#pendingCallCounts.set(client, (this.#pendingCallCounts.get(client) ?? 0) + 1);
     try {
-      return await this.#waitAllowingForLookup(timeoutMs, (limitMs) => withReplyTimeout(limitMs, replies));
+      return await this.#waitAllowingForDnsLookup(timeoutMs, (limitMs) => withReplyTimeout(limitMs, replies));
     } catch (error) {
       this.#retiredClients.add(client);
       // A poll that gives up must not cut off an operation that shares its connection and has more patience.
-      if (!mayBeLate()) client.redis.disconnect();
+      if (!isLateExecutionHarmless()) client.redis.disconnect();
       if (error instanceof NoReply) error.node ??= this.target.name;
       throw error;
     } finally {
-      const remainingCalls = (this.#pendingCalls.get(client) ?? 1) - 1;
-      if (remainingCalls > 0) this.#pendingCalls.set(client, remainingCalls);
-      else this.#pendingCalls.delete(client);
+      const remainingCalls = (this.#pendingCallCounts.get(client) ?? 1) - 1;
+      if (remainingCalls > 0) this.#pendingCallCounts.set(client, remainingCalls);
+      else this.#pendingCallCounts.delete(client);
       if (remainingCalls === 0 && this.#retiredClients.has(client)) client.redis.disconnect();
     }
   }
 
   /** @param wait called once more if the server is blocked in a name lookup, so it must not repeat a command */
-  async #waitAllowingForLookup<T>(timeoutMs: number, wait: (limitMs: number) => Promise<T>): Promise<T> {
+  async #waitAllowingForDnsLookup<T>(timeoutMs: number, wait: (limitMs: number) => Promise<T>): Promise<T> {
     try {
       return await wait(timeoutMs);
     } catch (error) {
-      if (!isReplyTimeout(error) || this.#closed || !(await this.lookupStalls.isStalledByLookup(timeoutMs)))
+      if (
+        !isReplyTimeout(error) ||
+        this.#closed ||
+        !(await this.dnsStallDetector.isStalledByDnsLookup(timeoutMs))
+      )
         throw error;
     }
     return wait(Math.max(timeoutMs, DNS_LOOKUP_TIMEOUT_MS)).catch((error: unknown) => {
-      if (error instanceof NoReply) this.lookupStalls.ruleOut();
+      if (error instanceof NoReply) this.dnsStallDetector.ruleOutDnsStall();
       throw error;
     });
   }
@@ -194,7 +198,7 @@ export class NodeConnection {
     commands: readonly RedisCommand[],
     timeoutMs: number,
   ): Promise<(T | ServerError)[]> {
-    const client = await this.#open(timeoutMs);
+    const client = await this.#getOrOpenClient(timeoutMs);
     const pipeline = client.redis.pipeline();
     for (const [name = '', ...args] of commands) pipeline[method](String(name), ...args);
     const replies = await this.#awaitReplies(client, pipeline.exec(), timeoutMs, () =>
@@ -202,7 +206,7 @@ export class NodeConnection {
     );
     return (replies ?? []).map(([error, value]) => {
       if (!error) return value as T;
-      if (isReplyError(error)) return new ServerError(error.message);
+      if (isIoredisReplyError(error)) return new ServerError(error.message);
       // A half-closed connection would still accept commands.
       client.redis.disconnect();
       const cause = client.streamError() ?? error;
@@ -212,9 +216,9 @@ export class NodeConnection {
 
   close(): void {
     this.#closed = true;
-    const opening = this.#opening;
-    this.#opening = undefined;
-    for (const { redis } of this.#pendingCalls.keys()) redis.disconnect();
+    const opening = this.#clientPromise;
+    this.#clientPromise = undefined;
+    for (const { redis } of this.#pendingCallCounts.keys()) redis.disconnect();
     opening?.then(
       ({ redis }) => redis.disconnect(),
       () => {
@@ -228,13 +232,15 @@ export class NodeConnection {
   }
 
   /** The current client, or a new one if there is none or its connection was closed. */
-  async #open(timeoutMs: number): Promise<RedisClient> {
+  async #getOrOpenClient(timeoutMs: number): Promise<RedisClient> {
     for (;;) {
       if (this.#closed) throw new NoReply('the connection was closed');
-      this.#opening ??= this.#waitAllowingForLookup(timeoutMs, (limitMs) => openClient(this.target, limitMs));
-      const opening = this.#opening;
+      this.#clientPromise ??= this.#waitAllowingForDnsLookup(timeoutMs, (limitMs) =>
+        openRedisClient(this.target, limitMs),
+      );
+      const opening = this.#clientPromise;
       const client = await opening.catch((error: unknown) => {
-        if (this.#opening === opening) this.#opening = undefined;
+        if (this.#clientPromise === opening) this.#clientPromise = undefined;
         throw error;
       });
       this.#route = client.route;
@@ -243,7 +249,7 @@ export class NodeConnection {
         this.#localPort = client.stream.localPort;
       }
       if (!client.stream.destroyed && !this.#retiredClients.has(client)) return client;
-      if (this.#opening === opening) this.#opening = undefined;
+      if (this.#clientPromise === opening) this.#clientPromise = undefined;
     }
   }
 }
@@ -262,17 +268,17 @@ export class ConnectionPool {
     return connection;
   }
 
-  keepOnly(isInUse: (key: string) => boolean): void {
-    for (const key of this.#byServer.keys()) if (!isInUse(key)) this.drop(key);
+  closeUnused(isInUse: (key: string) => boolean): void {
+    for (const key of this.#byServer.keys()) if (!isInUse(key)) this.closeConnection(key);
   }
 
   /** Closes a server's connection, because the server stopped or must be reached differently. */
-  drop(key: string): void {
+  closeConnection(key: string): void {
     this.#byServer.get(key)?.close();
     this.#byServer.delete(key);
   }
 
   closeAll(): void {
-    this.keepOnly(() => false);
+    this.closeUnused(() => false);
   }
 }

@@ -66,19 +66,19 @@ export interface ServerTarget {
   /** The connection's name, if it has a special purpose: `OWN_CLIENT_NAME`, a colon, and that purpose. */
   readonly clientName?: string;
   /** For a server that is watched by address: the options with which redis-cli reaches it. */
-  readonly clientOptions?: readonly string[];
+  readonly redisCliOptions?: readonly string[];
   /** For a server in a pod: a shell word that expands to its password there. */
   readonly passwordInPod?: string | undefined;
   /** Its published port on the engine's host, or the address at which it is watched. */
   readonly published?: ServerAddress;
   /** Whether `published` is an address that the user gave, and not one that a server announced. */
-  readonly isUserAddress?: boolean;
+  readonly isUserGivenAddress?: boolean;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */
   readonly address?: ServerAddress & { readonly network?: string | undefined };
   /** Connects to the server's port through a program in the container, so it cannot lead to another server. */
-  readonly tunnel?: () => Promise<Duplex>;
+  readonly openTunnel?: () => Promise<Duplex>;
   /** A tunnel to the container's network address instead of its loopback address. Only for engines on other machines. */
-  readonly networkTunnel?: (() => Promise<Duplex>) | undefined;
+  readonly openNetworkTunnel?: (() => Promise<Duplex>) | undefined;
   /**
    * Runs commands in the container's own client and returns its output. If the image has no shell, which the tunnel
    * needs, this identifies the server behind the other routes.
@@ -91,7 +91,7 @@ export interface ServerTarget {
   /** Limits how many tunnels are opened at once. Time limits start when a tunnel's turn has come. */
   readonly limitTunnels?: <T>(open: () => Promise<T>) => Promise<T>;
   /** What is known about the direct routes. Undefined if they need no proof. */
-  readonly proofs?: RouteProofs;
+  readonly routeProofs?: RouteProofs;
   /** Called for each new connection. Undefined if the server requires no login. */
   readonly login?: () => Promise<Login | undefined>;
   /** Called for each new connection. Undefined if the server does not use TLS. */
@@ -104,7 +104,9 @@ export interface ServerTarget {
 
 /** The same server, but only by routes that fail while its container is disconnected from its network. */
 export const withNetworkRoutesOnly = (target: ServerTarget): ServerTarget =>
-  target.networkTunnel ? { ...target, tunnel: target.networkTunnel } : { ...target, avoidsTunnel: true };
+  target.openNetworkTunnel
+    ? { ...target, openTunnel: target.openNetworkTunnel }
+    : { ...target, avoidsTunnel: true };
 
 /** A route to a server that does not go through its container. */
 export interface DirectRoute extends ServerAddress {
@@ -116,7 +118,7 @@ export interface DirectRoute extends ServerAddress {
 }
 
 /** The direct routes to a server that are available from this machine. */
-export function directRoutes({ address, published, proofs, key }: ServerTarget): DirectRoute[] {
+export function directRoutesTo({ address, published, routeProofs, key }: ServerTarget): DirectRoute[] {
   const toDirectRoute = (
     route: DirectRoute['route'],
     { host, port }: ServerAddress,
@@ -128,12 +130,12 @@ export function directRoutes({ address, published, proofs, key }: ServerTarget):
       host,
       port,
       key: routeKey,
-      isProven: isKnownLocal || !proofs || proofs.isProven(routeKey),
+      isProven: isKnownLocal || !routeProofs || routeProofs.isProven(routeKey),
     };
   };
   return [
     ...(address && isInLocalNetwork(address.host)
-      ? [toDirectRoute('address', address, hasBridge(address.network))]
+      ? [toDirectRoute('address', address, hasLocalBridgeInterface(address.network))]
       : []),
     ...(published ? [toDirectRoute('published', published, false)] : []),
   ];
@@ -158,8 +160,8 @@ export function isInLocalNetwork(host: string): boolean {
  * Docker names a network's bridge after the network's id, which is unique across engines. So if the bridge exists, the
  * network is on this machine.
  */
-export const hasBridge = (network: string | undefined): boolean =>
-  network !== undefined && `br-${network.slice(0, 12)}` in networkInterfaces();
+export const hasLocalBridgeInterface = (networkId: string | undefined): boolean =>
+  networkId !== undefined && `br-${networkId.slice(0, 12)}` in networkInterfaces();
 
 /**
  * Retrying is worthwhile for a server that was just started: it is listening before a program in its container could
@@ -170,8 +172,8 @@ const STARTUP_GRACE_MS = 150;
 /** Opens one of a target's routes, without TLS. @throws Error, Failure */
 export async function openRoute(target: ServerTarget, route: DirectRoute | 'tunnel'): Promise<Duplex> {
   if (route === 'tunnel') {
-    if (!target.tunnel) throw new Error('no route to it');
-    return target.tunnel();
+    if (!target.openTunnel) throw new Error('no route to it');
+    return target.openTunnel();
   }
   return retry(
     () => dialTcp(route.host, route.port),
@@ -197,7 +199,7 @@ export function toFailedRoute(route: RouteName, error: unknown): FailedRoute {
 /** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRoute */
 export async function dialServer(target: ServerTarget): Promise<Duplex> {
   const failedRoutes: FailedRoute[] = [];
-  for (const route of [...directRoutes(target).filter((r) => r.isProven), 'tunnel'] as const) {
+  for (const route of [...directRoutesTo(target).filter((r) => r.isProven), 'tunnel'] as const) {
     try {
       return await openRoute(target, route);
     } catch (error) {

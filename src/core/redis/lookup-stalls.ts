@@ -8,7 +8,7 @@ export const DNS_LOOKUP_TIMEOUT_MS = 30_000;
 /**
  * Shorter time limits belong to steps during which writes are paused. They leave no time to check for a name lookup.
  */
-const MIN_TIMEOUT_MS = 1500;
+const MIN_TIMEOUT_FOR_DNS_CHECK_MS = 1500;
 
 /** How long after a negative check a silent server is assumed not to be waiting for a lookup, ms. */
 const RULED_OUT_DURATION_MS = 15_000;
@@ -17,9 +17,9 @@ const RULED_OUT_DURATION_MS = 15_000;
  * Tells a server that is blocked in a name lookup from one that is dead. A replica looks up the name of its lost
  * master every second, and if no DNS server answers, each attempt blocks it for several.
  */
-export class LookupStalls {
+export class DnsStallDetector {
   readonly #isWaitingForDns: ServerTarget['isWaitingForDns'];
-  #likelihood: 'none' | 'possible' | 'expected' = 'possible';
+  #stallLikelihood: 'none' | 'possible' | 'expected' = 'possible';
   #ruledOutAt = Number.NEGATIVE_INFINITY;
   #pendingCheck: Promise<boolean> | undefined;
 
@@ -30,34 +30,34 @@ export class LookupStalls {
 
   /** Records a data node's latest answer. */
   observe(facts: MasterFacts | ReplicaFacts): void {
-    if (facts.role === 'master' || isIpAddress(facts.masterHost)) this.#likelihood = 'none';
-    else this.#likelihood = facts.link === 'down' ? 'expected' : 'possible';
+    if (facts.role === 'master' || isIpAddress(facts.masterHost)) this.#stallLikelihood = 'none';
+    else this.#stallLikelihood = facts.link === 'down' ? 'expected' : 'possible';
   }
 
   /** Whether a server that has been silent for this long should get {@link DNS_LOOKUP_TIMEOUT_MS} more. */
-  async isStalledByLookup(timeoutMs: number): Promise<boolean> {
-    if (this.#likelihood === 'expected') return true;
-    if (this.#likelihood === 'none') {
+  async isStalledByDnsLookup(timeoutMs: number): Promise<boolean> {
+    if (this.#stallLikelihood === 'expected') return true;
+    if (this.#stallLikelihood === 'none') {
       // Its role may have changed since.
-      this.#likelihood = 'possible';
-      this.ruleOut();
+      this.#stallLikelihood = 'possible';
+      this.ruleOutDnsStall();
     }
     const isRuledOut = performance.now() - this.#ruledOutAt < RULED_OUT_DURATION_MS;
-    if (!this.#isWaitingForDns || isRuledOut || timeoutMs < MIN_TIMEOUT_MS) return false;
+    if (!this.#isWaitingForDns || isRuledOut || timeoutMs < MIN_TIMEOUT_FOR_DNS_CHECK_MS) return false;
     this.#pendingCheck ??= this.#isWaitingForDns()
       // The caller then reports the server's silence, which says more than that its container could not be examined.
       .catch(() => false)
       .then((isWaiting) => {
         this.#pendingCheck = undefined;
-        if (!isWaiting) this.ruleOut();
+        if (!isWaiting) this.ruleOutDnsStall();
         return isWaiting;
       });
     return this.#pendingCheck;
   }
 
   /** Records that no lookup explains the server's silence. */
-  ruleOut(): void {
-    if (this.#likelihood === 'expected') this.#likelihood = 'possible';
+  ruleOutDnsStall(): void {
+    if (this.#stallLikelihood === 'expected') this.#stallLikelihood = 'possible';
     this.#ruledOutAt = performance.now();
   }
 }

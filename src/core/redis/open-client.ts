@@ -2,13 +2,13 @@ import type { Duplex } from 'node:stream';
 import type { Redis, RedisOptions } from 'ioredis';
 import { rememberPasswords } from '../known-passwords';
 import { errorMessage, Failure } from '../model/failure';
-import { OWN_CLIENT_NAME } from '../model/parse/client-list';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../model/parse/client-list';
 import { quoteConfigArg } from '../model/quoting';
 import type { Login } from '../model/secrets';
 import { timeLimits } from '../time-limits';
 import {
   type DirectRoute,
-  directRoutes,
+  directRoutesTo,
   type FailedRoute,
   NoRoute,
   openRoute,
@@ -16,7 +16,7 @@ import {
   type ServerTarget,
   toFailedRoute,
 } from './dial';
-import { isReplyError, NoReply, NotRedis, ServerError, withReplyTimeout } from './reply';
+import { isIoredisReplyError, NoReply, NotRedis, ServerError, withReplyTimeout } from './reply';
 import { leadsToSameServer, type RouteProofs } from './route-proofs';
 import { isTlsTrustError, startTls, type TlsIdentity } from './tls';
 
@@ -48,14 +48,14 @@ class RouteFailed extends Error {
  * @param timeoutMs how long each reply may take, ms; over the tunnel at least `timeLimits.handshake`
  * @throws NoRoute, NoReply, NotRedis, ServerError; Failure if the login or the certificates for TLS are not available
  */
-export async function openClient(target: ServerTarget, timeoutMs: number): Promise<RedisClient> {
-  const { proofs } = target;
+export async function openRedisClient(target: ServerTarget, timeoutMs: number): Promise<RedisClient> {
+  const { routeProofs } = target;
   const identity = await target.tls?.();
   // Examining routes requires a program in the container. Concurrent connections share one search.
-  const pendingSearch = proofs?.pendingSearch(target.key);
+  const pendingSearch = routeProofs?.pendingSearch(target.key);
   if (pendingSearch) await pendingSearch;
-  const routes = directRoutes(target);
-  const attempt: ConnectAttempt = { target, identity, timeoutMs, failedRoutes: [] };
+  const routes = directRoutesTo(target);
+  const attempt: ConnectAttempt = { target, tlsIdentity: identity, timeoutMs, failedRoutes: [] };
   const untrustedRoutes: DirectRoute[] = [];
   for (const route of routes.filter((r) => r.isProven || hasNamedCertificate(identity))) {
     try {
@@ -67,16 +67,18 @@ export async function openClient(target: ServerTarget, timeoutMs: number): Promi
       if (route.isProven && isTlsTrustError(error))
         throw new NoRoute(target.name, attempt.failedRoutes, error);
       if (isTlsTrustError(error)) untrustedRoutes.push(route);
-      proofs?.forget(route.key);
+      routeProofs?.forget(route.key);
     }
   }
-  const unprovenRoutes = routes.filter((route) => proofs?.isDue(route.key));
-  if (!proofs || unprovenRoutes.length === 0) return fallBackToTunnel(attempt, unprovenRoutes);
+  const unprovenRoutes = routes.filter((route) => routeProofs?.isDueForCheck(route.key));
+  if (!routeProofs || unprovenRoutes.length === 0) return fallBackToTunnel(attempt, unprovenRoutes);
   try {
-    return await proofs.runSearch(target.key, () => connectByProvingRoute(attempt, proofs, unprovenRoutes));
+    return await routeProofs.runSearch(target.key, () =>
+      connectByProvingRoute(attempt, routeProofs, unprovenRoutes),
+    );
   } catch (error) {
     // The routes lead to the right server, but it is not trusted. Until that changes, one route is enough to tell.
-    if (isTlsTrustError(error)) for (const route of untrustedRoutes) proofs.markProven(route.key);
+    if (isTlsTrustError(error)) for (const route of untrustedRoutes) routeProofs.markProven(route.key);
     throw error;
   }
 }
@@ -84,7 +86,7 @@ export async function openClient(target: ServerTarget, timeoutMs: number): Promi
 /** The state of one attempt to connect to a server. */
 interface ConnectAttempt {
   readonly target: ServerTarget;
-  readonly identity: TlsIdentity | undefined;
+  readonly tlsIdentity: TlsIdentity | undefined;
   readonly timeoutMs: number;
   /** The failures so far. */
   readonly failedRoutes: FailedRoute[];
@@ -105,7 +107,7 @@ async function connectByProvingRoute(
   proofs: RouteProofs,
   unprovenRoutes: readonly DirectRoute[],
 ): Promise<RedisClient> {
-  const { target, identity, failedRoutes } = attempt;
+  const { target, tlsIdentity, failedRoutes } = attempt;
   let tunnelClient: RedisClient | undefined;
   let tunnelError: NoRoute | undefined;
   try {
@@ -121,8 +123,8 @@ async function connectByProvingRoute(
   };
   for (const route of unprovenRoutes) {
     try {
-      if (!route.isProven && !hasNamedCertificate(identity)) {
-        const stream = await openSecured(attempt, route);
+      if (!route.isProven && !hasNamedCertificate(tlsIdentity)) {
+        const stream = await openRouteWithTlsIfUsed(attempt, route);
         const isSameServer = await leadsToSameServer(stream, listClients).finally(() => stream.destroy());
         if (!isSameServer) throw new Error(`${route.host}:${route.port} leads to another server`);
       }
@@ -164,13 +166,15 @@ async function fallBackToTunnel(
   unprovenRoutes: readonly DirectRoute[],
 ): Promise<RedisClient> {
   const { target, failedRoutes } = attempt;
-  if (!target.tunnel || target.avoidsTunnel) throw new NoRoute(target.name, failedRoutes);
+  if (!target.openTunnel || target.avoidsTunnel) throw new NoRoute(target.name, failedRoutes);
   try {
     return await connectOverTunnel(attempt);
   } catch (error) {
     if (!(error instanceof RouteFailed)) throw error;
-    const untried = unprovenRoutes.filter(({ route }) => !failedRoutes.some((t) => t.route === route));
-    const untriedFailures = await Promise.all(untried.map((route) => explainUnprovenRoute(target, route)));
+    const untriedRoutes = unprovenRoutes.filter(({ route }) => !failedRoutes.some((t) => t.route === route));
+    const untriedFailures = await Promise.all(
+      untriedRoutes.map((route) => explainUnprovenRoute(target, route)),
+    );
     throw new NoRoute(target.name, [...failedRoutes, ...untriedFailures, error.failedRoute], error);
   }
 }
@@ -189,12 +193,12 @@ async function explainUnprovenRoute(target: ServerTarget, route: DirectRoute): P
   }
 }
 
-async function openSecured(
-  { target, identity }: ConnectAttempt,
+async function openRouteWithTlsIfUsed(
+  { target, tlsIdentity }: ConnectAttempt,
   route: DirectRoute | 'tunnel',
 ): Promise<Duplex> {
   const stream = await openRoute(target, route);
-  return identity ? startTls(stream, identity, timeLimits.handshake) : stream;
+  return tlsIdentity ? startTls(stream, tlsIdentity, timeLimits.handshake) : stream;
 }
 
 /**
@@ -209,7 +213,7 @@ async function connectOverRoute(
   const name = route === 'tunnel' ? route : route.route;
   const timeoutMs =
     route === 'tunnel' ? Math.max(attempt.timeoutMs, timeLimits.handshake) : attempt.timeoutMs;
-  const stream = await openSecured(attempt, route).catch((error: unknown) => {
+  const stream = await openRouteWithTlsIfUsed(attempt, route).catch((error: unknown) => {
     throw new RouteFailed(toFailedRoute(name, error), error);
   });
   let streamError: Error | undefined;
@@ -219,7 +223,7 @@ async function connectOverRoute(
   stream.on('error', (error: Error) => {
     streamError ??= error;
   });
-  const redis = await createPlainClient(stream, timeoutMs);
+  const redis = await createNonRetryingClient(stream, timeoutMs);
   redis.on('error', (error: Error) => {
     if (!streamError) protocolError ??= error;
   });
@@ -227,14 +231,14 @@ async function connectOverRoute(
     await redis.connect();
     const isServing = await checkProtocol(redis, timeoutMs);
     await logIn(redis, target, timeoutMs);
-    const naming = setClientName(redis, target, timeoutMs, isServing);
-    if (!isServing) await naming;
+    const setNameReply = setClientName(redis, target, timeoutMs, isServing);
+    if (!isServing) await setNameReply;
   } catch (error) {
     redis.disconnect();
     stream.destroy();
     if (error instanceof Failure || error instanceof NoReply || error instanceof NotRedis) throw error;
     // What a server sends unasked, for example that it has too many clients, arrives as an error of the client.
-    const serverMessage = isReplyError(error)
+    const serverMessage = isIoredisReplyError(error)
       ? error.message
       : /Last error: (.*)/.exec(protocolError?.message ?? '')?.[1];
     if (serverMessage !== undefined && !PROTECTED_MODE_PATTERN.test(serverMessage))
@@ -247,7 +251,7 @@ async function connectOverRoute(
       streamError ?? error,
     );
   }
-  if (route !== 'tunnel') target.proofs?.trackConnection(route.key, stream);
+  if (route !== 'tunnel') target.routeProofs?.trackConnection(route.key, stream);
   return { redis, stream, route: name, streamError: () => streamError ?? protocolError };
 }
 
@@ -274,7 +278,7 @@ async function checkProtocol(redis: Redis, timeoutMs: number): Promise<boolean> 
     return true;
   } catch (error) {
     // Any other error comes from a server that requires a login, is busy or is still loading.
-    if (!isReplyError(error) || CONNECTION_REJECTED_PATTERN.test(error.message)) throw error;
+    if (!isIoredisReplyError(error) || CONNECTION_REJECTED_PATTERN.test(error.message)) throw error;
     return false;
   }
 }
@@ -293,7 +297,7 @@ async function logIn(redis: Redis, target: ServerTarget, timeoutMs: number): Pro
   try {
     await withReplyTimeout(timeoutMs, redis.call(...command));
   } catch (error) {
-    if (login?.isOptional && isReplyError(error) && UNKNOWN_USER_PATTERN.test(error.message)) return;
+    if (login?.isOptional && isIoredisReplyError(error) && UNKNOWN_USER_PATTERN.test(error.message)) return;
     // A password was configured, perhaps in an environment variable, but the server does not require one.
     if (!NO_PASSWORD_SET_PATTERN.test(errorMessage(error))) throw error;
   }
@@ -306,7 +310,7 @@ async function logIn(redis: Redis, target: ServerTarget, timeoutMs: number): Pro
  */
 async function setClientName(
   redis: Redis,
-  { clientName = OWN_CLIENT_NAME }: ServerTarget,
+  { clientName = TOPOLOGY_LAB_CLIENT_NAME }: ServerTarget,
   timeoutMs: number,
   isServing: boolean,
 ): Promise<void> {
@@ -324,7 +328,7 @@ async function setClientName(
  * itself, because a monitor must see a server's failures.
  * @param connectTimeoutMs how long the stream may take to become usable, ms
  */
-async function createPlainClient(stream: Duplex, connectTimeoutMs: number): Promise<Redis> {
+async function createNonRetryingClient(stream: Duplex, connectTimeoutMs: number): Promise<Redis> {
   const { Redis } = await loadIoredis();
   return new Redis({
     Connector: connectorFor(stream),
@@ -359,7 +363,7 @@ function connectorFor(stream: Duplex): RedisOptions['Connector'] {
 const loadIoredis = (): Promise<{ readonly Redis: typeof Redis }> => import('ioredis');
 
 /** Whether a word is the name of a command, as far as the client library knows them. */
-export async function isServerCommand(word: string): Promise<boolean> {
+export async function isRedisCommandName(word: string): Promise<boolean> {
   const { Redis } = await loadIoredis();
   return ['monitor', ...Redis.prototype.getBuiltinCommands()].includes(word.toLowerCase());
 }

@@ -17,10 +17,10 @@ export function pipeCommands(stream: Duplex, commands: CommandChunks, count: num
     const clientListeners = stream.listeners('data') as ((chunk: Buffer) => void)[];
     const errors: ServerError[] = [];
     let pendingReplies = count;
-    let rest = Buffer.alloc(0);
+    let partialReply = Buffer.alloc(0);
     const onClose = (): void => reject(new ConnectionLost('connection lost'));
     const onData = (chunk: Buffer): void => {
-      const replies = Buffer.concat([rest, chunk]);
+      const replies = Buffer.concat([partialReply, chunk]);
       let start = 0;
       for (let index = 0; index < replies.length; index++) {
         if (replies[index] !== LINE_FEED) continue;
@@ -29,7 +29,7 @@ export function pipeCommands(stream: Duplex, commands: CommandChunks, count: num
         start = index + 1;
         pendingReplies--;
       }
-      rest = replies.subarray(start);
+      partialReply = replies.subarray(start);
       if (pendingReplies > 0) return;
       for (const listener of clientListeners) stream.on('data', listener);
       stream.off('data', onData).off('close', onClose);

@@ -1,14 +1,14 @@
 import type { Duplex } from 'node:stream';
-import { BACKLOG_READER_PORT, type Info, parseInfo } from '../model/parse/info';
+import { BACKLOG_READER_PORT, type InfoFields, parseInfo } from '../model/parse/info';
 import type { CommandArgs } from '../model/slots/key-positions';
 import { timeLimits } from '../time-limits';
 import type { ServerTarget } from './dial';
-import { openClient, type RedisClient } from './open-client';
-import { ConnectionLost, isReplyError, ServerError, withReplyTimeout } from './reply';
-import { ProtocolError, parseInteger, RespTokenizer } from './tokenizer';
+import { openRedisClient, type RedisClient } from './open-client';
+import { ConnectionLost, isIoredisReplyError, ServerError, withReplyTimeout } from './reply';
+import { ProtocolError, parseRespInteger, RespTokenizer } from './tokenizer';
 
 /** @param offset the replication offset of the command's last byte */
-export type OnCommand = (command: CommandArgs, offset: number) => void;
+export type ReplicatedCommandListener = (command: CommandArgs, offset: number) => void;
 
 /** Values are not needed, so longer arguments are truncated. Keys are hardly ever this long. */
 const MAX_ARG_BYTES = 4096;
@@ -19,7 +19,7 @@ const [ASTERISK, DOLLAR] = Buffer.from('*$');
 
 /** Parses the reply to PSYNC, and then the commands between two replication offsets. */
 export class ReplicationStreamParser extends RespTokenizer {
-  #hasReply = false;
+  #hasPsyncReply = false;
   /** The replication offset of the byte before the current chunk. */
   #chunkOffset = 0;
   #args: string[] = [];
@@ -29,7 +29,7 @@ export class ReplicationStreamParser extends RespTokenizer {
   constructor(
     private readonly afterOffset: number,
     private readonly untilOffset: number,
-    private readonly onCommand: OnCommand,
+    private readonly onCommand: ReplicatedCommandListener,
   ) {
     super();
   }
@@ -42,14 +42,14 @@ export class ReplicationStreamParser extends RespTokenizer {
   }
 
   protected onLine(bytes: Buffer, start: number, end: number): void {
-    if (!this.#hasReply) {
+    if (!this.#hasPsyncReply) {
       const reply = bytes.toString('utf8', start + 1, end);
       if (!reply.startsWith('CONTINUE')) throw new ServerError(reply);
-      this.#hasReply = true;
+      this.#hasPsyncReply = true;
       this.#chunkOffset = this.afterOffset - this.position;
-    } else if (bytes[start] === ASTERISK) this.#argCount = parseInteger(bytes, start + 1, end);
+    } else if (bytes[start] === ASTERISK) this.#argCount = parseRespInteger(bytes, start + 1, end);
     else if (bytes[start] === DOLLAR && this.#argCount > 0)
-      this.expectBulk(parseInteger(bytes, start + 1, end), true, MAX_ARG_BYTES);
+      this.expectBulk(parseRespInteger(bytes, start + 1, end), true, MAX_ARG_BYTES);
     else throw new ProtocolError('the replication stream does not continue with a command');
   }
 
@@ -60,7 +60,7 @@ export class ReplicationStreamParser extends RespTokenizer {
     this.#argCount = 0;
     const offset = this.#chunkOffset + this.position;
     const name = (args[0] ?? '').toUpperCase();
-    this.onCommand({ name, length: args.length, word: (index) => args[index] ?? '' }, offset);
+    this.onCommand({ name, length: args.length, argAt: (index) => args[index] ?? '' }, offset);
     this.#isDone = offset >= this.untilOffset;
     if (this.#isDone) this.stop();
   }
@@ -72,7 +72,7 @@ export class BacklogReader {
 
   /** @throws NoRoute, NoReply, ServerError */
   static async open(target: ServerTarget): Promise<BacklogReader> {
-    const reader = new BacklogReader(await openClient(target, timeLimits.slowReply));
+    const reader = new BacklogReader(await openRedisClient(target, timeLimits.slowReply));
     try {
       await reader.#call('REPLCONF', 'listening-port', String(BACKLOG_READER_PORT));
       return reader;
@@ -87,7 +87,7 @@ export class BacklogReader {
    * @param pauseMs for how long to pause writes first; 0 for no pause
    * @throws NoReply, ServerError
    */
-  async readInfo(pauseMs: number): Promise<Info> {
+  async readInfo(pauseMs: number): Promise<InfoFields> {
     // The pause is left to lapse, because CLIENT UNPAUSE would also end that of a heal.
     if (pauseMs > 0) await this.#call('CLIENT', 'PAUSE', String(pauseMs), 'WRITE');
     return parseInfo(String(await this.#call('INFO', 'all')));
@@ -97,7 +97,12 @@ export class BacklogReader {
    * The caller has seen that the backlog reaches back this far. Otherwise, the server would start a full synchronization.
    * @throws NoReply, ServerError, ProtocolError
    */
-  read(replicationId: string, afterOffset: number, untilOffset: number, onCommand: OnCommand): Promise<void> {
+  read(
+    replicationId: string,
+    afterOffset: number,
+    untilOffset: number,
+    onCommand: ReplicatedCommandListener,
+  ): Promise<void> {
     const { stream } = this.client;
     const parser = new ReplicationStreamParser(afterOffset, untilOffset, onCommand);
     const done = parseStream(stream, parser);
@@ -113,7 +118,7 @@ export class BacklogReader {
   #call(name: string, ...args: string[]): Promise<unknown> {
     return withReplyTimeout(timeLimits.slowReply, this.client.redis.call(name, ...args)).catch(
       (error: unknown) => {
-        if (isReplyError(error)) throw new ServerError(error.message);
+        if (isIoredisReplyError(error)) throw new ServerError(error.message);
         throw this.client.stream.destroyed ? new ConnectionLost('connection lost', { cause: error }) : error;
       },
     );

@@ -23,7 +23,7 @@ export class ServerError extends Error {
 }
 
 /** Whether a server refused a command because it is loading its data, from disk or from its master. */
-export const isLoading = (error: unknown): boolean =>
+export const isLoadingError = (error: unknown): boolean =>
   error instanceof ServerError && error.code === 'LOADING';
 
 /** The server did not answer in time, although it was connected. */
@@ -45,7 +45,7 @@ export class NotRedis extends Error {
   override readonly name = 'NotRedis';
 }
 
-export const isReplyError = (error: unknown): error is Error =>
+export const isIoredisReplyError = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'ReplyError';
 
 /** Resolves with the reply, or rejects if there is none in time. @throws NoReply */

@@ -12,7 +12,7 @@ const PROOF_GRACE_MS = 5000;
 /** How long to wait before examining a failed route again, ms. */
 const RECHECK_DELAY_MS = 1000;
 
-interface Proof {
+interface RouteProof {
   open: number;
   /** When the last connection closed (performance.now()). */
   closedAt: number;
@@ -24,39 +24,39 @@ interface Proof {
  * address.
  */
 export class RouteProofs {
-  readonly #proven = new Map<string, Proof>();
+  readonly #proofsByRoute = new Map<string, RouteProof>();
   readonly #failedAt = new Map<string, number>();
   readonly #searches = new Map<string, Promise<unknown>>();
 
-  isProven(route: string): boolean {
-    const proof = this.#proven.get(route);
+  isProven(routeKey: string): boolean {
+    const proof = this.#proofsByRoute.get(routeKey);
     return proof !== undefined && (proof.open > 0 || performance.now() - proof.closedAt < PROOF_GRACE_MS);
   }
 
   /** Whether an unproven route should be examined now. */
-  isDue(route: string): boolean {
-    return performance.now() - (this.#failedAt.get(route) ?? Number.NEGATIVE_INFINITY) >= RECHECK_DELAY_MS;
+  isDueForCheck(routeKey: string): boolean {
+    return performance.now() - (this.#failedAt.get(routeKey) ?? Number.NEGATIVE_INFINITY) >= RECHECK_DELAY_MS;
   }
 
-  markProven(route: string): void {
-    this.#proven.set(route, { open: 0, closedAt: performance.now() });
-    this.#failedAt.delete(route);
+  markProven(routeKey: string): void {
+    this.#proofsByRoute.set(routeKey, { open: 0, closedAt: performance.now() });
+    this.#failedAt.delete(routeKey);
   }
 
   /** Records that the route failed this time and must be proven again. */
-  forget(route: string): void {
-    this.#proven.delete(route);
+  forget(routeKey: string): void {
+    this.#proofsByRoute.delete(routeKey);
   }
 
   /** Records that the route leads nowhere or to another server. */
-  markFailed(route: string): void {
-    this.#proven.delete(route);
-    this.#failedAt.set(route, performance.now());
+  markFailed(routeKey: string): void {
+    this.#proofsByRoute.delete(routeKey);
+    this.#failedAt.set(routeKey, performance.now());
   }
 
   /** Tracks a connection over a proven route. The route stays proven while the connection is open. */
-  trackConnection(route: string, stream: Duplex): void {
-    const proof = this.#proven.get(route);
+  trackConnection(routeKey: string, stream: Duplex): void {
+    const proof = this.#proofsByRoute.get(routeKey);
     if (!proof) return;
     proof.open++;
     stream.once('close', () => {
@@ -66,17 +66,17 @@ export class RouteProofs {
   }
 
   /** The current search for a route to a server, if any. Never rejects. */
-  pendingSearch(server: string): Promise<unknown> | undefined {
-    return this.#searches.get(server);
+  pendingSearch(serverKey: string): Promise<unknown> | undefined {
+    return this.#searches.get(serverKey);
   }
 
   /** Searches for a route to a server. Others can wait for it with {@link pendingSearch}. */
-  runSearch<T>(server: string, findRoute: () => Promise<T>): Promise<T> {
+  runSearch<T>(serverKey: string, findRoute: () => Promise<T>): Promise<T> {
     const search = findRoute();
     const end = () => {
-      this.#searches.delete(server);
+      this.#searches.delete(serverKey);
     };
-    this.#searches.set(server, search.then(end, end));
+    this.#searches.set(serverKey, search.then(end, end));
     return search;
   }
 }

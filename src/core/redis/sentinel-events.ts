@@ -1,13 +1,13 @@
 import type { ServerAddress } from '../model/addresses/server-url';
-import { HELLO_CHANNEL } from '../model/config/acl-rules';
+import { SENTINEL_HELLO_CHANNEL } from '../model/config/acl-rules';
 import { errorMessage } from '../model/failure';
 import { timeLimits } from '../time-limits';
-import { keepListening } from '../wait';
+import { listenWithReconnect } from '../wait';
 import type { ServerTarget } from './dial';
-import { openClient } from './open-client';
-import { isReplyError, NoReply, withReplyTimeout } from './reply';
+import { openRedisClient } from './open-client';
+import { isIoredisReplyError, NoReply, withReplyTimeout } from './reply';
 
-interface SentinelHandlers {
+interface SentinelEventHandlers {
   /** @param channel the event, such as `+sdown` */
   onMessage(channel: string, payload: string): void;
   /** The connection broke or could not be established. It is retried automatically. */
@@ -24,9 +24,12 @@ const PING_INTERVAL_MS = 5000;
  * Reports what a sentinel publishes until disposed. Uses a connection of its own, since a subscribed connection cannot
  * do anything else. Messages published while disconnected are lost, but the nodes' own answers show the outcome.
  */
-export function watchSentinel(target: ServerTarget, handlers: SentinelHandlers): { dispose(): void } {
+export function watchSentinelEvents(
+  target: ServerTarget,
+  handlers: SentinelEventHandlers,
+): { dispose(): void } {
   const abortController = new AbortController();
-  void keepListening(
+  void listenWithReconnect(
     (onConnected) => listen(target, handlers, abortController.signal, onConnected),
     (error) => handlers.onError(error),
     abortController.signal,
@@ -37,11 +40,11 @@ export function watchSentinel(target: ServerTarget, handlers: SentinelHandlers):
 /** Listens over one connection until it closes. Always rejects, with the connection closed. */
 async function listen(
   target: ServerTarget,
-  handlers: SentinelHandlers,
+  handlers: SentinelEventHandlers,
   signal: AbortSignal,
   onListening: () => void,
 ): Promise<never> {
-  const { redis, streamError } = await openClient(target, timeLimits.reply);
+  const { redis, streamError } = await openRedisClient(target, timeLimits.reply);
   let cause: unknown;
   const close = () => redis.disconnect();
   const closed = new Promise<void>((resolve) => redis.once('close', resolve));
@@ -84,17 +87,17 @@ export interface SentinelHello extends ServerAddress {
  * @throws as openClient
  */
 export async function collectSentinelHellos(target: ServerTarget): Promise<SentinelHello[] | undefined> {
-  const { redis } = await openClient(target, timeLimits.reply);
-  const unlessRefused = <T>(reply: Promise<T>): Promise<T | undefined> =>
+  const { redis } = await openRedisClient(target, timeLimits.reply);
+  const replyUnlessRefused = <T>(reply: Promise<T>): Promise<T | undefined> =>
     withReplyTimeout(timeLimits.reply, reply).catch((error: unknown) => {
-      if (isReplyError(error)) return undefined;
+      if (isIoredisReplyError(error)) return undefined;
       throw error;
     });
   try {
-    const numSubReply = await unlessRefused(redis.call('PUBSUB', 'NUMSUB', HELLO_CHANNEL));
+    const numSubReply = await replyUnlessRefused(redis.call('PUBSUB', 'NUMSUB', SENTINEL_HELLO_CHANNEL));
     const expectedCount = Array.isArray(numSubReply) ? Number(numSubReply[1]) : undefined;
     if (expectedCount === 0) return [];
-    if ((await unlessRefused(redis.subscribe(HELLO_CHANNEL))) === undefined) return undefined;
+    if ((await replyUnlessRefused(redis.subscribe(SENTINEL_HELLO_CHANNEL))) === undefined) return undefined;
     const hellos = new Map<string, SentinelHello>();
     await new Promise<void>((resolve) => {
       setTimeout(resolve, HELLO_LISTEN_DURATION_MS).unref();

@@ -14,13 +14,13 @@ const RECHECK_INTERVAL_MS = 5000;
  * Shortens the wait for a sentinel that keeps being blocked in name lookups. Unlike a replica, it has no data that would
  * be worth waiting for, and its log says why it is silent.
  */
-export class SentinelStalls {
+export class SentinelStallDetector {
   readonly #isWaitingForDns: ServerTarget['isWaitingForDns'];
-  #lookupSeenAt = Number.NEGATIVE_INFINITY;
+  #lastDnsLookupAt = Number.NEGATIVE_INFINITY;
   #isInTilt = false;
   #pendingCheck: Promise<void> | undefined;
   /** How many queries that we stopped waiting for are still unanswered. */
-  #overdueQueries = 0;
+  #overdueQueryCount = 0;
 
   constructor({ isWaitingForDns, isSentinel }: ServerTarget) {
     this.#isWaitingForDns = isSentinel ? isWaitingForDns : undefined;
@@ -28,7 +28,7 @@ export class SentinelStalls {
 
   /** Whether the sentinel was recently found waiting for a DNS server. */
   get isStalling(): boolean {
-    return performance.now() - this.#lookupSeenAt < MAX_LOOKUP_AGE_MS;
+    return performance.now() - this.#lastDnsLookupAt < MAX_LOOKUP_AGE_MS;
   }
 
   /**
@@ -46,24 +46,24 @@ export class SentinelStalls {
    */
   async runUnlessStalled<T>(query: () => Promise<T>): Promise<T> {
     if (!this.#isWaitingForDns) return query();
-    if (this.#overdueQueries === 0) {
+    if (this.#overdueQueryCount === 0) {
       const pendingReply = query();
       const limitMs =
         this.isStalling || this.#isInTilt ? scaleTimeout(STALLED_REPLY_TIMEOUT_MS) : timeLimits.poll;
       if (!(await timesOut(withReplyTimeout(limitMs, pendingReply)))) return pendingReply;
-      if (!this.isStalling) await Promise.race([this.#check(), waitForReply(pendingReply)]);
+      if (!this.isStalling) await Promise.race([this.#checkForDnsLookup(), waitForReply(pendingReply)]);
       if (!this.isStalling) return pendingReply;
-      this.#overdueQueries++;
-      void timesOut(pendingReply).then(() => this.#overdueQueries--);
+      this.#overdueQueryCount++;
+      void timesOut(pendingReply).then(() => this.#overdueQueryCount--);
     }
-    if (performance.now() - this.#lookupSeenAt > RECHECK_INTERVAL_MS) void this.#check();
+    if (performance.now() - this.#lastDnsLookupAt > RECHECK_INTERVAL_MS) void this.#checkForDnsLookup();
     throw new NoReply('it is waiting for a DNS server');
   }
 
-  #check(): Promise<void> {
+  #checkForDnsLookup(): Promise<void> {
     // If the container cannot be examined, the silence is reported without a cause.
     this.#pendingCheck ??= Promise.resolve(this.#isWaitingForDns?.().catch(() => false)).then((isWaiting) => {
-      this.#lookupSeenAt = isWaiting ? performance.now() : Number.NEGATIVE_INFINITY;
+      this.#lastDnsLookupAt = isWaiting ? performance.now() : Number.NEGATIVE_INFINITY;
       this.#pendingCheck = undefined;
     });
     return this.#pendingCheck;

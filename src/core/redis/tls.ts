@@ -16,7 +16,7 @@ export interface TlsIdentity {
   /** The certificate of the authority that issued the server's certificate, in PEM. Empty for the authorities that Node trusts. */
   readonly authority: string;
   /** For a server outside the engine: its certificate must be for one of these names or addresses. */
-  readonly hosts?: readonly string[];
+  readonly acceptedHosts?: readonly string[];
   /**
    * A name in the server's certificate, regardless of the route. Undefined to accept any certificate of the authority.
    */
@@ -54,7 +54,7 @@ export function startTls(stream: Duplex, identity: TlsIdentity, timeoutMs: numbe
     });
     const fail = (error: unknown) => {
       stopTimeout();
-      const ErrorClass = tlsSocket.authorizationError || isAlert(error) ? TlsTrustError : Error;
+      const ErrorClass = tlsSocket.authorizationError || isTlsAlert(error) ? TlsTrustError : Error;
       reject(cause ?? new ErrorClass(`TLS: ${tlsErrorMessage(error)}`, { cause: error }));
       tlsSocket.destroy();
       stream.destroy();
@@ -70,12 +70,13 @@ export function startTls(stream: Duplex, identity: TlsIdentity, timeoutMs: numbe
   });
 }
 
-function nameCheckOptions({ name, hosts }: TlsIdentity): ConnectionOptions {
-  if (!hosts) return name === undefined ? { checkServerIdentity: () => undefined } : { servername: name };
+function nameCheckOptions({ name, acceptedHosts }: TlsIdentity): ConnectionOptions {
+  if (!acceptedHosts)
+    return name === undefined ? { checkServerIdentity: () => undefined } : { servername: name };
   return {
-    servername: hosts.find((host) => !isIpAddress(host)),
+    servername: acceptedHosts.find((host) => !isIpAddress(host)),
     checkServerIdentity: (_, certificate) => {
-      const errors = hosts.map((host) => checkServerIdentity(host, certificate));
+      const errors = acceptedHosts.map((host) => checkServerIdentity(host, certificate));
       return errors.includes(undefined) ? undefined : errors[0];
     },
   };
@@ -83,12 +84,12 @@ function nameCheckOptions({ name, hosts }: TlsIdentity): ConnectionOptions {
 
 /** @throws TlsTrustError if a certificate or key cannot be read; the stream is then closed */
 function secureContextFor(
-  { authority, clientCertificate, hosts }: TlsIdentity,
+  { authority, clientCertificate, acceptedHosts }: TlsIdentity,
   stream: Duplex,
 ): SecureContext {
   try {
     return createSecureContext({
-      ca: hosts && authority === '' ? undefined : authority,
+      ca: acceptedHosts && authority === '' ? undefined : authority,
       minVersion: 'TLSv1.2',
       ...(clientCertificate && { cert: clientCertificate.certificate, key: clientCertificate.key }),
       ...(clientCertificate?.passphrase !== undefined && { passphrase: clientCertificate.passphrase }),
@@ -113,12 +114,12 @@ export class TlsTrustError extends Error {
  */
 const ALERT_CODE_PATTERN = /^ERR_SSL_.*(ALERT|CERTIFICATE_REQUIRED)/;
 
-const isAlert = (error: unknown): boolean =>
+const isTlsAlert = (error: unknown): boolean =>
   isError(error) && 'code' in error && ALERT_CODE_PATTERN.test(String(error.code));
 
 /** Whether the root cause is that one side does not trust the other. */
 export function isTlsTrustError(error: unknown): boolean {
-  if (error instanceof TlsTrustError || isAlert(error)) return true;
+  if (error instanceof TlsTrustError || isTlsAlert(error)) return true;
   return isError(error) && error.cause !== undefined && isTlsTrustError(error.cause);
 }
 

@@ -36,10 +36,10 @@ export abstract class RespTokenizer {
   /** @param content the beginning of the bulk string, if `expectBulk` asked for it */
   protected abstract onBulk(content: string | undefined): void;
 
-  protected expectBulk(length: number, keep: boolean, maxBytes = MAX_BULK_BYTES): void {
+  protected expectBulk(length: number, shouldKeepContent: boolean, maxBytes = MAX_BULK_BYTES): void {
     this.#bulkBytesLeft = length + 2;
-    this.#bytesToKeep = keep ? Math.min(length, maxBytes) : 0;
-    this.#bulk = keep ? '' : undefined;
+    this.#bytesToKeep = shouldKeepContent ? Math.min(length, maxBytes) : 0;
+    this.#bulk = shouldKeepContent ? '' : undefined;
   }
 
   /** Ignores all further bytes, also those of the current chunk. */
@@ -57,9 +57,9 @@ export abstract class RespTokenizer {
   #readBulk(chunk: Buffer, start: number): number {
     const length = Math.min(this.#bulkBytesLeft, chunk.length - start);
     if (this.#bytesToKeep > 0) {
-      const kept = Math.min(this.#bytesToKeep, length);
-      this.#bulk += decode(chunk, start, start + kept);
-      this.#bytesToKeep -= kept;
+      const keptBytes = Math.min(this.#bytesToKeep, length);
+      this.#bulk += decodeCached(chunk, start, start + keptBytes);
+      this.#bytesToKeep -= keptBytes;
     }
     this.#bulkBytesLeft -= length;
     if (this.#bulkBytesLeft === 0) {
@@ -100,7 +100,7 @@ const stringCache: string[] = new Array(1024).fill('');
  * Decodes bytes, and caches short strings, most of which recur. A new string costs more than comparing bytes, and so
  * does each lookup with it.
  */
-function decode(bytes: Buffer, start: number, end: number): string {
+function decodeCached(bytes: Buffer, start: number, end: number): string {
   if (end - start > MAX_CACHED_BYTES) return bytes.toString('latin1', start, end);
   let hash = 0;
   for (let offset = start; offset < end; offset++)
@@ -116,7 +116,7 @@ function decode(bytes: Buffer, start: number, end: number): string {
 }
 
 /** @throws ProtocolError */
-export function parseInteger(bytes: Buffer, start: number, end: number): number {
+export function parseRespInteger(bytes: Buffer, start: number, end: number): number {
   const digitsStart = bytes[start] === MINUS ? start + 1 : start;
   let value = digitsStart < end ? 0 : Number.NaN;
   for (let offset = digitsStart; offset < end; offset++) {

@@ -1,8 +1,12 @@
-import { CommandRateMeter, programCalls } from '../model/health/command-rate';
+import { CommandRateMeter, parseProgramCallCounts } from '../model/health/command-rate';
 import { isInternalClient, mayBeUnnamedInternalClient, parseClientList } from '../model/parse/client-list';
 import { KNOWN_BLOCKING_COMMANDS } from '../model/parse/command-flags';
 import { parseWriteCounters } from '../model/parse/info';
-import { parseSenderClientName, type SampleTrafficOptions, SENDER_KEY } from '../model/sample-traffic';
+import {
+  parseTrafficSenderClientName,
+  type SampleTrafficOptions,
+  TRAFFIC_SENDER_ID_KEY,
+} from '../model/sample-traffic';
 import { includesSlot } from '../model/slot-ranges';
 import { keySlot } from '../model/slots/key-slot';
 import type { ClusterView, ServerFacts } from '../model/snapshot';
@@ -20,13 +24,13 @@ interface PollReplies {
   readonly info: ReadonlyMap<string, string>;
   readonly server: ServerFacts;
   /** The reply to `INFO commandstats`, which sentinels do not have. */
-  readonly stats?: RedisReply | ServerError | undefined;
+  readonly commandStatsReply?: RedisReply | ServerError | undefined;
   readonly cluster?: ClusterView | undefined;
 }
 
 /** The facts taken from CLIENT LIST. */
 interface ClientListSummary {
-  readonly internalClients: number;
+  readonly internalClientCount: number;
   readonly sentinels: number;
   readonly traffic?: SampleTrafficOptions | undefined;
   readonly hasSampleData?: boolean;
@@ -47,17 +51,17 @@ const MAX_BACKGROUND_RATE = 20;
 /** Besides writes, a master passes on messages and the frames of transactions. */
 const REPLICATED_NON_WRITES: ReadonlySet<string> = new Set(['publish', 'spublish', 'multi', 'exec']);
 
-const SENDER_SLOT = keySlot(SENDER_KEY);
+const SENDER_SLOT = keySlot(TRAFFIC_SENDER_ID_KEY);
 
 /** Tells how much programs use one server process, apart from what Topology Lab and other nodes do there. */
-export class UsageMeter {
-  readonly #rate = new CommandRateMeter();
+export class ClientUsageMeter {
+  readonly #rateMeter = new CommandRateMeter();
   /** The commands that a master passes on. */
   readonly #replicatedCommands = new Set(REPLICATED_NON_WRITES);
   readonly #classifiedCommands = new Set(['ping', ...REPLICATED_NON_WRITES]);
   #isCommandInfoDenied = false;
-  #clientSummary: ClientListSummary = { internalClients: 1, sentinels: 0 };
-  #listedAt = Number.NEGATIVE_INFINITY;
+  #clientSummary: ClientListSummary = { internalClientCount: 1, sentinels: 0 };
+  #clientsListedAt = Number.NEGATIVE_INFINITY;
   /** The server's counters at the last listing; undefined if that has to be repeated. */
   #countersAtListing: string | undefined;
   #isClientListDenied = false;
@@ -66,38 +70,47 @@ export class UsageMeter {
 
   /** The server's facts with only the programs' share. Usually asks nothing. @throws NoRoute, NoReply */
   async measure(poll: PollReplies, send: SendCommands): Promise<ServerFacts> {
-    const { at, info, server, stats } = poll;
+    const { at, info, server, commandStatsReply } = poll;
     const acceptedConnections = Number(info.get('total_connections_received') ?? 0);
-    const clients = await this.#countClients(poll, acceptedConnections, send);
+    const clientCount = await this.#countClients(poll, acceptedConnections, send);
     const { sentinels, traffic, hasSampleData } = this.#clientSummary;
     let rate: number | undefined;
     let writeCommands: number | undefined;
-    if (typeof stats === 'string') {
-      const calls = programCalls(stats);
-      await this.#classify(calls, send);
+    if (typeof commandStatsReply === 'string') {
+      const calls = parseProgramCallCounts(commandStatsReply);
+      await this.#classifyCommands(calls, send);
       writeCommands = this.#countWrites(calls);
       const replicated = info.get('role') === 'slave' ? this.#replicatedCommands : undefined;
-      rate = this.#rate.update({ at, calls, accepted: acceptedConnections, clients, sentinels, replicated });
+      rate = this.#rateMeter.update({
+        at,
+        calls,
+        acceptedConnections,
+        clients: clientCount,
+        sentinels,
+        replicated,
+      });
     }
     // Until there are two readings, only the server's own figure tells whether it is busy.
-    const isBusy = (clients > 0 || traffic !== undefined) && server.opsPerSecond >= MAX_BACKGROUND_RATE;
+    const isBusy = (clientCount > 0 || traffic !== undefined) && server.opsPerSecond >= MAX_BACKGROUND_RATE;
     return {
       ...server,
-      connectedClients: clients,
+      connectedClients: clientCount,
       opsPerSecond: rate ?? (isBusy ? server.opsPerSecond : 0),
       ...(traffic && { sampleTraffic: traffic }),
       ...(hasSampleData && { hasSampleData }),
-      ...(stats !== undefined && { writes: parseWriteCounters(info, server.keys, writeCommands) }),
+      ...(commandStatsReply !== undefined && {
+        writes: parseWriteCounters(info, server.keys, writeCommands),
+      }),
     };
   }
 
   async #countClients(poll: PollReplies, acceptedConnections: number, send: SendCommands): Promise<number> {
     const connections = poll.server.connectedClients;
-    const hasSenderSlot = mayHoldSenderKey(poll);
-    const counters = `${connections} ${acceptedConnections} ${hasSenderSlot}`;
-    const estimate = Math.max(0, connections - this.#clientSummary.internalClients);
+    const mayHaveSenderKey = mayHoldSenderKey(poll);
+    const counters = `${connections} ${acceptedConnections} ${mayHaveSenderKey}`;
+    const estimate = Math.max(0, connections - this.#clientSummary.internalClientCount);
     const hasChanged = counters !== this.#countersAtListing && connections <= MAX_CONNECTIONS.listedOnChange;
-    if (this.#isClientListDenied || (!hasChanged && poll.at - this.#listedAt < RELIST_INTERVAL_MS))
+    if (this.#isClientListDenied || (!hasChanged && poll.at - this.#clientsListedAt < RELIST_INTERVAL_MS))
       return estimate;
     if (connections > MAX_CONNECTIONS.listedAtAll) {
       this.#clientSummary = { ...this.#clientSummary, traffic: undefined, hasSampleData: false };
@@ -106,7 +119,7 @@ export class UsageMeter {
     // Unlike EXISTS, this counts neither as a program's command nor as a cache miss.
     const [list, senderKeyBytes] = await send([
       ['CLIENT', 'LIST'],
-      ...(hasSenderSlot ? [['MEMORY', 'USAGE', SENDER_KEY]] : []),
+      ...(mayHaveSenderKey ? [['MEMORY', 'USAGE', TRAFFIC_SENDER_ID_KEY]] : []),
     ]);
     if (list instanceof ServerError) {
       this.#isClientListDenied = isDenied(list);
@@ -118,18 +131,18 @@ export class UsageMeter {
       (client) => isInternalClient(client) || mayBeUnnamedInternalClient(client),
     ).length;
     this.#clientSummary = {
-      internalClients,
+      internalClientCount: internalClients,
       sentinels: clients.filter(({ name }) => /^sentinel-[\da-f]+-cmd$/.test(name)).length,
-      traffic: clients.flatMap(({ name }) => parseSenderClientName(name) ?? []).at(-1),
+      traffic: clients.flatMap(({ name }) => parseTrafficSenderClientName(name) ?? []).at(-1),
       hasSampleData: typeof senderKeyBytes === 'number',
     };
-    this.#listedAt = poll.at;
+    this.#clientsListedAt = poll.at;
     this.#countersAtListing = clients.some(mayBeUnnamedInternalClient) ? undefined : counters;
     return clients.length - internalClients;
   }
 
   /** Asks once for each command whether it writes. */
-  async #classify(calls: ReadonlyMap<string, number>, send: SendCommands): Promise<void> {
+  async #classifyCommands(calls: ReadonlyMap<string, number>, send: SendCommands): Promise<void> {
     const names = [...calls.keys()].filter((name) => !this.#classifiedCommands.has(name));
     if (names.length === 0 || this.#isCommandInfoDenied) return;
     const [commandInfo] = await send([['COMMAND', 'INFO', ...names]]);

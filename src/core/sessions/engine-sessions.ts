@@ -1,5 +1,5 @@
 import { ActivityLogs } from '../activity/activity-logs';
-import { ActivityVolumes } from '../activity/activity-volumes';
+import { ActivityVolumeStore } from '../activity/activity-volumes';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
 import { ReplicationHistory } from '../monitor/history/history-recorder';
@@ -8,9 +8,12 @@ import type { StoreChange } from '../monitor/store';
 
 /** The functions that a session needs from later folders. src/features.ts provides them. */
 export interface SessionFeatures {
-  createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
+  createDiagnoser(source: TopologySource, isMovingSlots?: (topologyId: string) => boolean): Diagnoser;
   /** Follows the user's progress with the topologies in manual mode, and writes it to the engine. */
-  trackProgress(monitor: EngineMonitor, diagnostics: Diagnoser): DisposableLike & { flush(): Promise<void> };
+  trackExerciseProgress(
+    monitor: EngineMonitor,
+    diagnostics: Diagnoser,
+  ): DisposableLike & { flush(): Promise<void> };
   /**
    * Adds to the live count of a replaced master's writes those that happened before polling began.
    * @returns a function that stops this
@@ -23,21 +26,21 @@ interface SessionOptions<Source> {
   /** How often to poll nodes that are being viewed, ms. */
   readonly intervalMs: () => number;
   /** Whether this window is moving a topology's slots. */
-  readonly isMoving?: (topologyId: string) => boolean;
+  readonly isMovingSlots?: (topologyId: string) => boolean;
 }
 
 /** A source of topologies in this window: its monitor, and the histories and findings of its topologies. */
-export class Session<Source extends TopologySource = TopologySource> {
+export class MonitoringSession<Source extends TopologySource = TopologySource> {
   readonly monitor: Source;
   readonly history: ReplicationHistory;
   readonly activity: ActivityLogs;
   readonly diagnostics: Diagnoser;
 
-  constructor({ monitor, intervalMs, isMoving }: SessionOptions<Source>, features: SessionFeatures) {
+  constructor({ monitor, intervalMs, isMovingSlots }: SessionOptions<Source>, features: SessionFeatures) {
     this.monitor = monitor;
     this.history = new ReplicationHistory(monitor.store, monitor.now, intervalMs);
     this.activity = new ActivityLogs(monitor);
-    this.diagnostics = features.createDiagnoser(monitor, isMoving);
+    this.diagnostics = features.createDiagnoser(monitor, isMovingSlots);
   }
 
   dispose(): void {
@@ -54,23 +57,23 @@ interface EngineSessionOptions extends SessionOptions<EngineMonitor> {
 }
 
 /** The session of an engine, which also stores the activity logs and the user's progress there. */
-export class EngineSession extends Session<EngineMonitor> {
+export class EngineSession extends MonitoringSession<EngineMonitor> {
   /**
    * Identifies the engine's row in the tree and its session in commands. This is not the engine's id, as the session
    * may switch to another engine.
    */
   readonly id: string;
   readonly requestedEngine: string | undefined;
-  readonly #activityVolumes: ActivityVolumes;
-  readonly #progressWriter: ReturnType<SessionFeatures['trackProgress']>;
+  readonly #activityVolumes: ActivityVolumeStore;
+  readonly #exerciseProgressWriter: ReturnType<SessionFeatures['trackExerciseProgress']>;
   readonly #stopTrackingLostWrites: () => void;
 
   constructor(options: EngineSessionOptions, features: SessionFeatures) {
     super(options, features);
     this.id = `engine:${options.requestedEngine ?? ''}`;
     this.requestedEngine = options.requestedEngine;
-    this.#activityVolumes = new ActivityVolumes(this.monitor, this.activity);
-    this.#progressWriter = features.trackProgress(this.monitor, this.diagnostics);
+    this.#activityVolumes = new ActivityVolumeStore(this.monitor, this.activity);
+    this.#exerciseProgressWriter = features.trackExerciseProgress(this.monitor, this.diagnostics);
     this.#stopTrackingLostWrites = features.trackLostWrites(this.monitor);
   }
 
@@ -83,18 +86,18 @@ export class EngineSession extends Session<EngineMonitor> {
   /** Writes the activity logs and the user's progress to the engine. Call before the process ends. */
   async flush(): Promise<void> {
     await this.activity.whenIdle();
-    await Promise.all([this.#activityVolumes.flush(), this.#progressWriter.flush()]);
+    await Promise.all([this.#activityVolumes.flush(), this.#exerciseProgressWriter.flush()]);
   }
 
   override dispose(): void {
     this.#activityVolumes.dispose();
-    this.#progressWriter.dispose();
+    this.#exerciseProgressWriter.dispose();
     this.#stopTrackingLostWrites();
     super.dispose();
   }
 }
 
-export interface TopologyLocation {
+export interface TopologyInSession {
   readonly session: EngineSession;
   readonly topology: TopologySnapshot;
 }
@@ -104,20 +107,20 @@ export interface DisposableLike {
 }
 
 /** One object for each session, created and disposed along with that session. */
-export interface PerSession<T> extends DisposableLike {
-  readonly bySession: ReadonlyMap<Session, T>;
+export interface PerSessionInstances<T> extends DisposableLike {
+  readonly bySession: ReadonlyMap<MonitoringSession, T>;
 }
 
-interface Attachment {
-  readonly attach: (session: Session) => DisposableLike;
-  readonly disposables: Map<Session, DisposableLike>;
+interface SessionAttachment {
+  readonly attach: (session: MonitoringSession) => DisposableLike;
+  readonly disposables: Map<MonitoringSession, DisposableLike>;
 }
 
 /** The engines in this window: the current one first, followed by the additional ones from the settings. */
 export class EngineSessions {
-  readonly #attachments = new Set<Attachment>();
+  readonly #attachments = new Set<SessionAttachment>();
   #all: readonly EngineSession[];
-  #addressSession: Session | undefined;
+  #watchedAddressSession: MonitoringSession | undefined;
 
   /** @param createSession creates a session for a context or address, or for the current engine if undefined */
   constructor(private readonly createSession: (requestedEngine: string | undefined) => EngineSession) {
@@ -129,17 +132,17 @@ export class EngineSessions {
   }
 
   /** The servers that are watched by address. They are not among {@link all}: nothing can be created or changed there. */
-  get addressSession(): Session | undefined {
-    return this.#addressSession;
+  get watchedAddressSession(): MonitoringSession | undefined {
+    return this.#watchedAddressSession;
   }
 
   /** The engines, and the servers that are watched by address. */
-  get allWithAddresses(): readonly Session[] {
-    return this.#addressSession ? [...this.#all, this.#addressSession] : this.#all;
+  get allWithWatchedAddresses(): readonly MonitoringSession[] {
+    return this.#watchedAddressSession ? [...this.#all, this.#watchedAddressSession] : this.#all;
   }
 
-  setAddressSession(session: Session): void {
-    this.#addressSession = session;
+  setWatchedAddressSession(session: MonitoringSession): void {
+    this.#watchedAddressSession = session;
     for (const attachment of this.#attachments) this.#attach(attachment);
   }
 
@@ -150,7 +153,7 @@ export class EngineSessions {
     return main;
   }
 
-  get hasSeveral(): boolean {
+  get hasSeveralEngines(): boolean {
     return this.#all.length > 1;
   }
 
@@ -178,8 +181,8 @@ export class EngineSessions {
   }
 
   /** Runs `attach` for every session, including ones added later, and disposes its result when the session is removed. */
-  attachToAll<T extends DisposableLike>(attach: (session: Session) => T): PerSession<T> {
-    const attachment = { attach, disposables: new Map<Session, T>() };
+  attachToAll<T extends DisposableLike>(attach: (session: MonitoringSession) => T): PerSessionInstances<T> {
+    const attachment = { attach, disposables: new Map<MonitoringSession, T>() };
     this.#attachments.add(attachment);
     this.#attach(attachment);
     return {
@@ -193,7 +196,7 @@ export class EngineSessions {
   }
 
   /** An engine's topologies. If two sessions reach the same engine, only the first one has them. */
-  topologiesOf(session: Session): readonly TopologySnapshot[] {
+  topologiesOf(session: MonitoringSession): readonly TopologySnapshot[] {
     const { topologies } = session.monitor.store;
     if (!(session instanceof EngineSession)) return topologies;
     const earlierTopologies = this.#all
@@ -211,7 +214,7 @@ export class EngineSessions {
   }
 
   /** The topologies on all engines. */
-  get topologies(): readonly TopologyLocation[] {
+  get topologies(): readonly TopologyInSession[] {
     return this.#all.flatMap((session) =>
       this.topologiesOf(session).map((topology) => ({ session, topology })),
     );
@@ -223,13 +226,15 @@ export class EngineSessions {
     const [ownerId = ''] = id.split('#');
     return this.#all.find((session) => {
       const { store } = session.monitor;
-      return session.id === ownerId || store.get(ownerId) || store.findNode(id) || store.findJoining(id);
+      return session.id === ownerId || store.get(ownerId) || store.findNode(id) || store.findJoiningNode(id);
     });
   }
 
   /** The session of the servers that are watched by address or in Kubernetes, if the topology or node with this id is among them. */
-  addressSessionOf(id: unknown): Session | undefined {
-    return typeof id === 'string' && /^(address|kubernetes):/.test(id) ? this.#addressSession : undefined;
+  watchedAddressSessionOf(id: unknown): MonitoringSession | undefined {
+    return typeof id === 'string' && /^(address|kubernetes):/.test(id)
+      ? this.#watchedAddressSession
+      : undefined;
   }
 
   /** Reports every change in any engine's store. Called without a change when an engine is added or removed. */
@@ -253,11 +258,11 @@ export class EngineSessions {
   }
 
   dispose(): void {
-    for (const session of this.allWithAddresses) session.dispose();
+    for (const session of this.allWithWatchedAddresses) session.dispose();
   }
 
-  #attach({ attach, disposables }: Attachment): void {
-    for (const session of this.allWithAddresses)
+  #attach({ attach, disposables }: SessionAttachment): void {
+    for (const session of this.allWithWatchedAddresses)
       if (!disposables.has(session)) disposables.set(session, attach(session));
   }
 }

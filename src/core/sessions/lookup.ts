@@ -2,10 +2,10 @@ import { Failure } from '../model/failure';
 import { joinNames } from '../model/node-names';
 import { text } from '../model/text';
 import { scaleTimeout } from '../time-limits';
-import type { EngineSession, EngineSessions, TopologyLocation } from './engine-sessions';
+import type { EngineSession, EngineSessions, TopologyInSession } from './engine-sessions';
 
 /** Finds an engine by its context or address, or else by its name. @throws Failure that names the known engines */
-export function findSession({ all }: EngineSessions, name: string): EngineSession {
+export function requireEngineSession({ all }: EngineSessions, name: string): EngineSession {
   const match =
     all.find((session) => session.requestedEngine === name) ?? all.find((session) => session.name === name);
   if (match) return match;
@@ -37,20 +37,20 @@ export async function relistAllEngines({ all }: EngineSessions): Promise<void> {
  * Finds a topology by id or name, starting with the current engine, and queries its nodes.
  * @throws Failure if no engine can be reached
  */
-export async function findTopology(
+export async function findAndQueryTopology(
   sessions: EngineSessions,
   idOrName: string,
-): Promise<TopologyLocation | undefined> {
+): Promise<TopologyInSession | undefined> {
   await relistAllEngines(sessions);
-  const location = topologyNamed(sessions, idOrName);
-  const queried = location && (await location.session.monitor.queryNodes(location.topology.id));
-  return queried && { session: location.session, topology: queried };
+  const location = findListedTopology(sessions, idOrName);
+  const queriedTopology = location && (await location.session.monitor.queryNodes(location.topology.id));
+  return queriedTopology && { session: location.session, topology: queriedTopology };
 }
 
-/** Like {@link findTopology}, as of the last listing. */
-export const topologyNamed = (
+/** Like {@link findAndQueryTopology}, as of the last listing. */
+export const findListedTopology = (
   { topologies }: EngineSessions,
   idOrName: string,
-): TopologyLocation | undefined =>
+): TopologyInSession | undefined =>
   topologies.find(({ topology }) => topology.id === idOrName) ??
   topologies.find(({ topology }) => topology.name === idOrName);

@@ -1,11 +1,11 @@
-import { nameBeforeSetAside } from '../docker/containers/container-row';
+import { containerNameBeforeSetAside } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import type { OperationAnnouncement } from '../locks/announcement';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../locks/lease';
 import { errorMessage, Failure, warnOnError } from '../model/failure';
 import { formatDuration } from '../model/format';
-import { lockLostFailure, NEVER_ABORTED, type OperationContext } from '../model/operation-context';
+import { createLockLostFailure, NEVER_ABORTED, type OperationContext } from '../model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { isText, type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
@@ -45,21 +45,21 @@ export class TopologyLocks {
 
   /**
    * Runs `action` while holding the topology's lock.
-   * @param doing describes the operation to anyone who wants the topology meanwhile
+   * @param progressText describes the operation to anyone who wants the topology meanwhile
    * @param action receives an operation that can prove that it still holds the lock
    * @throws Failure saying which operation holds the topology, since when and where; what `action` throws
    */
   async whileLocked<O extends OperationContext, T>(
     monitor: EngineMonitor,
     topology: TopologySnapshot,
-    doing: Text,
+    progressText: Text,
     operation: O,
     action: (operation: O) => Promise<T>,
     announcement?: OperationAnnouncement,
   ): Promise<T> {
     const currentHolder = this.#holders.get(topology.id);
     if (currentHolder) throw busyFailure(topology, currentHolder);
-    const localHolder = { doing, since: Date.now() };
+    const localHolder = { doing: progressText, since: Date.now() };
     this.#holders.set(topology.id, localHolder);
     this.#changed.emit();
     let heldLease: Lease | undefined;
@@ -75,26 +75,26 @@ export class TopologyLocks {
         containers: topology.origin === 'discovered' ? containerNamesOf(topology.nodes) : undefined,
         announcement,
       });
-      const take = (name: string, signal: AbortSignal): Promise<Lease> =>
+      const takeLeaseOrThrowBusy = (name: string, signal: AbortSignal): Promise<Lease> =>
         takeLease(engine, name, holderJson, {
           signal,
-          onWait: () =>
+          onWaitForHolder: () =>
             operation.step(text('Checking whether another operation on {0} is still running', topology.name)),
         }).catch((error: unknown) => {
-          throw error instanceof LeaseTaken ? busyFailure(topology, readHolder(error.holder)) : error;
+          throw error instanceof LeaseTaken ? busyFailure(topology, parseLockHolder(error.holder)) : error;
         });
       // Taking a lease fails while its holder is alive, and keeps one that was only suspended from continuing.
-      const excludeOthers = async (signal: AbortSignal): Promise<void> => {
+      const assertNoOverlappingLocks = async (signal: AbortSignal): Promise<void> => {
         for (const name of await findOverlappingLocks(engine, topology, signal))
-          await (await take(name, signal)).release();
+          await (await takeLeaseOrThrowBusy(name, signal)).release();
       };
       // The first check keeps a refused caller from briefly holding a lease that the running operation is about to need.
       // The second finds a caller that arrived at the same time.
       const lock = async (signal: AbortSignal): Promise<Lease> => {
-        await excludeOthers(signal);
-        heldLease = await take(lockName(topology), signal);
+        await assertNoOverlappingLocks(signal);
+        heldLease = await takeLeaseOrThrowBusy(lockName(topology), signal);
         this.#leases.add(heldLease);
-        await excludeOthers(signal);
+        await assertNoOverlappingLocks(signal);
         return heldLease;
       };
       /** Undefined while others may have the topology. */
@@ -109,7 +109,7 @@ export class TopologyLocks {
           // Not cancelable: a canceled operation needs the lock to clean up.
           lease = await retry(
             () => unlock().then(() => lock(NEVER_ABORTED)),
-            (error) => error instanceof TopologyBusy,
+            (error) => error instanceof TopologyBusyFailure,
             RELOCK_RETRY,
           ).catch((error: unknown) => {
             lease = releasedLease;
@@ -118,7 +118,7 @@ export class TopologyLocks {
         }
       };
       const proveLock = async (): Promise<void> => lease && assertLockHeld(lease, topology, operation);
-      return await action({ ...operation, proveLock, withoutLock });
+      return await action({ ...operation, assertLockHeld: proveLock, withLockReleased: withoutLock });
     } finally {
       await unlock();
       this.#holders.delete(topology.id);
@@ -141,11 +141,11 @@ async function assertLockHeld(
   { id, name }: TopologySnapshot,
   outerOperation: OperationContext,
 ): Promise<void> {
-  await outerOperation.proveLock?.();
+  await outerOperation.assertLockHeld?.();
   try {
-    await lease.prove();
+    await lease.assertHeld();
   } catch (error) {
-    if (error instanceof LeaseLost) throw lockLostFailure(id, name);
+    if (error instanceof LeaseLost) throw createLockLostFailure(id, name);
     throw new Failure(
       text(
         'This operation was stopped, because it could not make sure that no other operation is changing {0}',
@@ -161,25 +161,25 @@ async function assertLockHeld(
 }
 
 /** Another operation is changing the topology. */
-export class TopologyBusy extends Failure {
-  doing: Text | undefined;
+export class TopologyBusyFailure extends Failure {
+  blockingOperation: Text | undefined;
 }
 
-function busyFailure({ name }: TopologySnapshot, { doing, since, place }: LockHolder): TopologyBusy {
+function busyFailure({ name }: TopologySnapshot, { doing, since, place }: LockHolder): TopologyBusyFailure {
   const ago = formatDuration(Math.max(0, Date.now() - since));
-  const failure = new TopologyBusy(text('{0} is busy: {1}', name, doing), {
+  const failure = new TopologyBusyFailure(text('{0} is busy: {1}', name, doing), {
     next:
       place === undefined
         ? text('That operation was started here {0} ago. Try again when it has finished.', ago)
         : text('That operation was started {0} ago in {1}. Try again when it has finished.', ago, place),
     remedies: ['retry'],
   });
-  failure.doing = doing;
+  failure.blockingOperation = doing;
   return failure;
 }
 
 /** Anyone can write labels, so this makes do with whatever is readable. */
-function readHolder(json: string): LockHolder {
+function parseLockHolder(json: string): LockHolder {
   const value = parseJson(json);
   // If it is not ours, or written by another version, what matters is that someone holds the lock.
   const fields = isRecord(value) ? value : {};
@@ -203,7 +203,7 @@ function lockName({ id, origin, nodes }: TopologySnapshot): string {
 /** A container that is being replaced has a temporary name. It counts under the name that its replacement gets. */
 function containerNamesOf(nodes: readonly NodeSnapshot[]): string[] {
   return nodes.flatMap(({ container }) =>
-    container ? (nameBeforeSetAside(container.name, container.id) ?? container.name) : [],
+    container ? (containerNameBeforeSetAside(container.name, container.id) ?? container.name) : [],
   );
 }
 

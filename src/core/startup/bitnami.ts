@@ -1,19 +1,19 @@
 /** Bitnami's images write their configuration from variables (libredis.sh, libredissentinel.sh, librediscluster.sh). */
 import { text } from '../model/text';
-import type { ContainerDefinition, Environment } from './container';
+import type { ContainerDefinition, TracedEnvironment } from './container';
 import { contentChars, contentLength } from './content';
 import type { TracedDirective } from './directives';
 import {
   type BitnamiImage,
+  bitnamiDefaultMasterName,
   bitnamiVariableName,
   BITNAMI_DEFAULTS as DEFAULTS,
-  defaultMasterName,
-  isReplicaMode,
+  isBitnamiReplicaMode,
 } from './images';
 import { splitFields } from './shell/expand';
-import { plainWord, type TracedText, textOf, type Word, wordOf } from './traced';
-import { SCRIPT_LIMITS, UnknownStart } from './unknown';
-import { hasUnknownChars, unknownValue } from './unknown-text';
+import { type TracedText, type TracedWord, toTracedWord, toUntracedWord, tracedTextToString } from './traced';
+import { SCRIPT_LIMITS, UnknownStartError } from './unknown';
+import { hasUnknownChars, unknownSingleValue } from './unknown-text';
 
 /** For each value of a directive: its variable, and its default. Without a value, there is no directive. */
 type DirectiveVariables = readonly (readonly [name: string, fallback?: string])[];
@@ -74,53 +74,53 @@ const sentinelDirectives = ({ product }: BitnamiImage, masterName: string): Dire
 const isYes = (value: string): boolean => /^(?:1|yes|true)$/i.test(value);
 
 export class BitnamiVariables {
-  readonly #table: DirectiveTable;
+  readonly #directiveTable: DirectiveTable;
   readonly #readFile: ContainerDefinition['file'];
-  readonly environment: Environment;
+  readonly environment: TracedEnvironment;
 
   /**
-   * @param isUsualBuild false if its scripts are not where the builds that were tried have them. Only the plain meaning of
+   * @param hasStandardScriptPaths false if its scripts are not where the builds that were tried have them. Only the plain meaning of
    * each variable is then assumed, and none of the ways in which those builds overrule one.
    * @throws UnknownStart
    */
   constructor(
     readonly image: BitnamiImage,
-    { environment, file, masterName = defaultMasterName(image.product) }: ContainerDefinition,
-    readonly isUsualBuild: boolean,
+    { environment, file, masterName = bitnamiDefaultMasterName(image.product) }: ContainerDefinition,
+    readonly hasStandardScriptPaths: boolean,
   ) {
     this.environment = environment;
     this.#readFile = file;
     // Until late 2024, Valkey's images used these names, and later ones ignore them.
     const hasOldName = [...environment.keys()].some((name) => name.startsWith('VALKEY_MASTER_'));
     if (image.product === 'valkey' && hasOldName) throw versionDependentError();
-    this.#table = this.#tableOfImage(masterName);
+    this.#directiveTable = this.#buildDirectiveTable(masterName);
   }
 
-  #tableOfImage(masterName: string): DirectiveTable {
+  #buildDirectiveTable(masterName: string): DirectiveTable {
     const { image } = this;
     if (image.kind === 'sentinel')
-      return sentinelDirectives(image, this.#knownValue('MASTER_SET') || masterName);
+      return sentinelDirectives(image, this.#requireKnownValue('MASTER_SET') || masterName);
     if (image.kind === 'cluster') {
-      if (this.#knownValue('EXTRA_FLAGS') !== '') throw versionDependentError();
+      if (this.#requireKnownValue('EXTRA_FLAGS') !== '') throw versionDependentError();
       return {
         ...SERVER_DIRECTIVES,
         ...CLUSTER_DIRECTIVES,
         ...(this.allowsEmptyPassword ? {} : MASTERAUTH_FROM_PASSWORD),
       };
     }
-    const mode = this.#knownValue('REPLICATION_MODE');
+    const mode = this.#requireKnownValue('REPLICATION_MODE');
     if (mode === '') return SERVER_DIRECTIVES;
     if (mode === (image.product === 'redis' ? 'master' : 'primary'))
       return { ...SERVER_DIRECTIVES, ...REPLICATION_DIRECTIVES, ...MASTERAUTH_FROM_PASSWORD };
-    if (!isReplicaMode(mode) || (image.product === 'valkey' && mode === 'slave'))
+    if (!isBitnamiReplicaMode(mode) || (image.product === 'valkey' && mode === 'slave'))
       throw versionDependentError();
-    if (this.#knownValue('SENTINEL_HOST') !== '')
-      throw new UnknownStart(text('the image asks the sentinels who the master is'));
+    if (this.#requireKnownValue('SENTINEL_HOST') !== '')
+      throw new UnknownStartError(text('the image asks the sentinels who the master is'));
     return { ...SERVER_DIRECTIVES, ...REPLICATION_DIRECTIVES, ...REPLICA_DIRECTIVES };
   }
 
   get allowsEmptyPassword(): boolean {
-    return isYes(textOf(this.environment.get('ALLOW_EMPTY_PASSWORD') ?? []));
+    return isYes(tracedTextToString(this.environment.get('ALLOW_EMPTY_PASSWORD') ?? []));
   }
 
   /**
@@ -128,7 +128,7 @@ export class BitnamiVariables {
    * @param name without the prefix
    */
   value(name: string): string {
-    return textOf(this.environment.get(bitnamiVariableName(this.image, name)) ?? []);
+    return tracedTextToString(this.environment.get(bitnamiVariableName(this.image, name)) ?? []);
   }
 
   /** The value that the scripts use for a variable: the content of the file that `NAME_FILE` names, if there is one. */
@@ -136,45 +136,46 @@ export class BitnamiVariables {
     const path = this.value(`${name}_FILE`);
     if (path === '') return this.environment.get(bitnamiVariableName(this.image, name)) ?? [];
     const file = this.#readFile(path);
-    if (file.kind !== 'text' || contentLength(file.content) > SCRIPT_LIMITS.script) return unknownValue();
+    if (file.kind !== 'text' || contentLength(file.content) > SCRIPT_LIMITS.script)
+      return unknownSingleValue();
     const chars = contentChars(file.content);
     return chars.slice(0, chars.findLastIndex(({ char }) => char !== '\n') + 1);
   }
 
   /** The value of a variable that decides which directives there are. @throws UnknownStart */
-  #knownValue(name: string): string {
+  #requireKnownValue(name: string): string {
     const chars = this.tracedValue(name);
     if (hasUnknownChars(chars))
-      throw new UnknownStart(
+      throw new UnknownStartError(
         chars.some(({ unset }) => unset)
           ? text('a variable is not set')
           : text('a variable of the image is in a file that cannot be read'),
       );
-    return textOf(chars);
+    return tracedTextToString(chars);
   }
 
-  #directive(variable: string, ...words: (string | Word)[]): TracedDirective {
+  #directive(variable: string, ...words: (string | TracedWord)[]): TracedDirective {
     return {
-      words: words.flatMap((word) => (typeof word === 'string' ? word.split(' ').map(plainWord) : word)),
+      words: words.flatMap((word) => (typeof word === 'string' ? word.split(' ').map(toUntracedWord) : word)),
       origin: { kind: 'variable', name: variable },
     };
   }
 
   /** The directives that the variables stand for, with the variable of each one's first value. @throws UnknownStart */
   directives(): TracedDirective[] {
-    const hasAnnounceIp = !this.isUsualBuild && this.value('CLUSTER_ANNOUNCE_IP') !== '';
-    const isDynamic =
+    const hasAnnounceIp = !this.hasStandardScriptPaths && this.value('CLUSTER_ANNOUNCE_IP') !== '';
+    const hasDynamicIp =
       this.image.kind === 'cluster' &&
       !hasAnnounceIp &&
-      isYes(this.#knownValue('CLUSTER_DYNAMIC_IPS') || 'yes');
-    const tableDirectives = Object.entries(this.#table).flatMap(([directive, variables]) => {
+      isYes(this.#requireKnownValue('CLUSTER_DYNAMIC_IPS') || 'yes');
+    const tableDirectives = Object.entries(this.#directiveTable).flatMap(([directive, variables]) => {
       const name = variables[0]?.[0] ?? '';
       const variable = bitnamiVariableName(this.image, name);
       const values = variables.flatMap(
         ([valueName, fallback]) => this.#valueAsWord(valueName, fallback) ?? [],
       );
-      if (directive === 'cluster-announce-ip' && isDynamic)
-        return this.#directive(variable, directive, wordOf(unknownValue()));
+      if (directive === 'cluster-announce-ip' && hasDynamicIp)
+        return this.#directive(variable, directive, toTracedWord(unknownSingleValue()));
       return values.length > 0
         ? this.#directive(variable, directive, ...values)
         : this.#defaultDirectives(directive, variable);
@@ -189,11 +190,11 @@ export class BitnamiVariables {
   /** Without these variables, a node announces its own address, and the port of its master. */
   #defaultDirectives(directive: string, variable: string): TracedDirective[] {
     if (directive === 'replica-announce-ip')
-      return [this.#directive(variable, directive, wordOf(unknownValue()))];
+      return [this.#directive(variable, directive, toTracedWord(unknownSingleValue()))];
     if (directive !== 'replica-announce-port') return [];
     const port = this.#valueAsWord('MASTER_PORT_NUMBER', DEFAULTS.masterPort);
     // The port on which it listens is what it would announce anyway.
-    const isListeningPort = port?.value === (this.#knownValue('PORT_NUMBER') || '6379');
+    const isListeningPort = port?.value === (this.#requireKnownValue('PORT_NUMBER') || '6379');
     return port && !isListeningPort ? [this.#directive(variable, directive, port)] : [];
   }
 
@@ -201,12 +202,13 @@ export class BitnamiVariables {
     const fullName = (name: string) => bitnamiVariableName(this.image, name);
     const policies = splitFields([{ chars: this.tracedValue('RDB_POLICY'), kind: 'split' }]);
     const isSnapshotOff =
-      this.#knownValue('RDB_POLICY').trim() === '' && isYes(this.#knownValue('RDB_POLICY_DISABLED'));
-    const disabled = this.#knownValue('DISABLE_COMMANDS').split(/[\s,]/).filter(Boolean);
-    const allowsRemote = isYes(this.#knownValue('ALLOW_REMOTE_CONNECTIONS') || 'yes');
+      this.#requireKnownValue('RDB_POLICY').trim() === '' &&
+      isYes(this.#requireKnownValue('RDB_POLICY_DISABLED'));
+    const disabledCommands = this.#requireKnownValue('DISABLE_COMMANDS').split(/[\s,]/).filter(Boolean);
+    const allowsRemote = isYes(this.#requireKnownValue('ALLOW_REMOTE_CONNECTIONS') || 'yes');
     return [
       // With neither, the image does not start.
-      ...(this.allowsEmptyPassword || textOf(this.tracedValue('PASSWORD')) !== ''
+      ...(this.allowsEmptyPassword || tracedTextToString(this.tracedValue('PASSWORD')) !== ''
         ? [this.#directive('ALLOW_EMPTY_PASSWORD', 'protected-mode', this.allowsEmptyPassword ? 'no' : 'yes')]
         : []),
       this.#directive(
@@ -216,9 +218,9 @@ export class BitnamiVariables {
       ),
       ...(isSnapshotOff ? [this.#directive(fullName('RDB_POLICY_DISABLED'), 'save', '')] : []),
       ...policies.map((policy) =>
-        this.#directive(fullName('RDB_POLICY'), 'save', textOf(policy).replaceAll('#', ' ')),
+        this.#directive(fullName('RDB_POLICY'), 'save', tracedTextToString(policy).replaceAll('#', ' ')),
       ),
-      ...disabled.map((command) =>
+      ...disabledCommands.map((command) =>
         this.#directive(fullName('DISABLE_COMMANDS'), 'rename-command', command, ''),
       ),
     ];
@@ -227,14 +229,17 @@ export class BitnamiVariables {
   #tlsDirectives(): TracedDirective[] {
     const { kind } = this.image;
     const prefix = kind === 'sentinel' ? 'SENTINEL_' : '';
-    if (!isYes(this.#knownValue(`${prefix}TLS_ENABLED`))) return [];
+    if (!isYes(this.#requireKnownValue(`${prefix}TLS_ENABLED`))) return [];
     const variable = bitnamiVariableName(this.image, `${prefix}TLS_ENABLED`);
     const defaultPort = kind === 'sentinel' ? '26379' : '6379';
     const port =
-      this.#knownValue(`${prefix}TLS_PORT_NUMBER`) || this.#knownValue(`${prefix}TLS_PORT`) || defaultPort;
+      this.#requireKnownValue(`${prefix}TLS_PORT_NUMBER`) ||
+      this.#requireKnownValue(`${prefix}TLS_PORT`) ||
+      defaultPort;
     const isTlsOnly =
-      port === defaultPort && (this.#knownValue(`${prefix}PORT_NUMBER`) || defaultPort) === defaultPort;
-    const hasPeers = kind !== 'data' || this.#knownValue('REPLICATION_MODE') !== '';
+      port === defaultPort &&
+      (this.#requireKnownValue(`${prefix}PORT_NUMBER`) || defaultPort) === defaultPort;
+    const hasPeers = kind !== 'data' || this.#requireKnownValue('REPLICATION_MODE') !== '';
     return [
       this.#directive(variable, 'tls-port', port),
       ...(isTlsOnly ? [this.#directive(variable, 'port', '0')] : []),
@@ -243,11 +248,12 @@ export class BitnamiVariables {
     ];
   }
 
-  #valueAsWord(name: string, fallback: string | undefined): Word | undefined {
+  #valueAsWord(name: string, fallback: string | undefined): TracedWord | undefined {
     const chars = this.tracedValue(name);
-    if (textOf(chars) === '') return fallback === undefined ? undefined : plainWord(fallback);
+    if (tracedTextToString(chars) === '')
+      return fallback === undefined ? undefined : toUntracedWord(fallback);
     // Only recent versions of the scripts put quotes around a value.
-    return wordOf(/[\s"'\\]/.test(textOf(chars)) ? unknownValue(chars) : chars);
+    return toTracedWord(/[\s"'\\]/.test(tracedTextToString(chars)) ? unknownSingleValue(chars) : chars);
   }
 
   /**
@@ -258,17 +264,18 @@ export class BitnamiVariables {
     directive: string,
     values: readonly Value[] | undefined,
   ): (readonly [string, Value | string | undefined])[] | undefined {
-    const isRole = directive === 'replicaof' && this.image.kind === 'data';
-    const variables = isRole ? MASTER_ADDRESS_VARIABLES : this.#table[directive];
+    const changesRole = directive === 'replicaof' && this.image.kind === 'data';
+    const variables = changesRole ? MASTER_ADDRESS_VARIABLES : this.#directiveTable[directive];
     if (!variables || (directive === 'masterauth' && variables[0]?.[0] === 'PASSWORD')) return undefined;
-    const [master, replica] = this.image.product === 'redis' ? ['master', 'slave'] : ['primary', 'replica'];
-    const isReplica = this.#table.replicaof !== undefined;
+    const [masterMode, replicaMode] =
+      this.image.product === 'redis' ? ['master', 'slave'] : ['primary', 'replica'];
+    const isReplica = this.#directiveTable.replicaof !== undefined;
     const changes = [
-      ...(isRole && isReplica !== Boolean(values)
-        ? [['REPLICATION_MODE', values ? replica : master] as const]
+      ...(changesRole && isReplica !== Boolean(values)
+        ? [['REPLICATION_MODE', values ? replicaMode : masterMode] as const]
         : []),
       // The image announces the address in the variable only if it may not choose one, and then needs one.
-      ...(directive === 'cluster-announce-ip' && this.isUsualBuild
+      ...(directive === 'cluster-announce-ip' && this.hasStandardScriptPaths
         ? [['CLUSTER_DYNAMIC_IPS', values && 'no'] as const]
         : []),
       ...variables.map(([name], i) => [name, values?.[i]] as const),
@@ -281,5 +288,5 @@ export class BitnamiVariables {
   }
 }
 
-const versionDependentError = (): UnknownStart =>
-  new UnknownStart(text('what the image does with its variables depends on its version'));
+const versionDependentError = (): UnknownStartError =>
+  new UnknownStartError(text('what the image does with its variables depends on its version'));

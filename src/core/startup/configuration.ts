@@ -2,7 +2,7 @@ import {
   type ConfigDirective,
   lastDirectiveArgs,
   parseDirectives,
-  sentinelLines,
+  sentinelDirectivesIn,
 } from '../model/config/directives';
 import type { Login } from '../model/secrets';
 import type { Persistence } from '../model/spec';
@@ -36,7 +36,7 @@ export interface ServerConfiguration {
  * Reads a configuration, given as the lines of a file or as options. If a setting is repeated, the last one counts.
  * `include` and `tls-ca-cert-dir` are not supported.
  */
-export function readConfiguration(content: string): ServerConfiguration {
+export function parseServerConfiguration(content: string): ServerConfiguration {
   const directives = parseDirectives(content);
   const lastValues = (name: string) => lastDirectiveArgs(name, directives);
   const [host = '', masterPortText] = lastValues('replicaof') ?? [];
@@ -58,8 +58,9 @@ export function readConfiguration(content: string): ServerConfiguration {
       : persistenceIn(lastValues('appendonly')?.[0], lastValues('save')?.[0]),
     tls: readTlsDirectives(directives),
     // With $HOST empty, `sentinel monitor m $HOST 6379 2` would read as host 6379 and port 2. So a line needs its quorum.
-    monitors: sentinelLines(directives).flatMap(({ setting, name, values: [ip = '', port, quorum] }) =>
-      setting === 'monitor' && quorum !== undefined ? { name, ip, port: Number(port) } : [],
+    monitors: sentinelDirectivesIn(directives).flatMap(
+      ({ setting, name, values: [ip = '', port, quorum] }) =>
+        setting === 'monitor' && quorum !== undefined ? { name, ip, port: Number(port) } : [],
     ),
   };
 }
@@ -86,10 +87,10 @@ function findLogin(directives: readonly ConfigDirective[]): Login | undefined {
   const users = directives.flatMap(([directiveName, name = '', ...rules]) =>
     directiveName === 'user' ? [{ name, rules }] : [],
   );
-  const value = (name: string) => lastDirectiveArgs(name, directives)?.[0] || undefined;
+  const lastValue = (name: string) => lastDirectiveArgs(name, directives)?.[0] || undefined;
   const defaultUser = users.find((u) => u.name === 'default');
   const isDefaultUserOff = defaultUser?.rules.includes('off');
-  const defaultPassword = value('requirepass') ?? (defaultUser && passwordAmong(defaultUser.rules));
+  const defaultPassword = lastValue('requirepass') ?? (defaultUser && passwordAmong(defaultUser.rules));
   if (defaultPassword !== undefined && !isDefaultUserOff) return { password: defaultPassword };
   // The users with which servers log in to each other may have fewer permissions than an open default user.
   if (['on', 'nopass', '+@all'].every((rule) => defaultUser?.rules.includes(rule))) return undefined;
@@ -102,7 +103,7 @@ function findLogin(directives: readonly ConfigDirective[]): Login | undefined {
   // `masteruser` is a user on the master. It can be a login for this replica only if the replica defines users too.
   const mayHaveUsers = directives.some(([name]) => ['user', 'aclfile', 'include'].includes(name));
   return (
-    (mayHaveUsers ? toLogin(value('masteruser'), value('masterauth')) : undefined) ??
+    (mayHaveUsers ? toLogin(lastValue('masteruser'), lastValue('masterauth')) : undefined) ??
     toLogin(
       sentinelGlobalSetting(directives, 'sentinel-user'),
       sentinelGlobalSetting(directives, 'sentinel-pass'),
@@ -114,7 +115,7 @@ function findLogin(directives: readonly ConfigDirective[]): Login | undefined {
 const passwordAmong = (rules: readonly string[]) => rules.find((rule) => rule.startsWith('>'))?.slice(1);
 
 const sentinelGlobalSetting = (directives: readonly ConfigDirective[], name: string) =>
-  sentinelLines(directives).findLast(({ setting }) => setting === name)?.name;
+  sentinelDirectivesIn(directives).findLast(({ setting }) => setting === name)?.name;
 
 const toLogin = (user: string | undefined, password: string | undefined): Login | undefined =>
   user === undefined || password === undefined ? undefined : { user, password };

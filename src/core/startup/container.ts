@@ -1,19 +1,19 @@
 /** The description of a container that `readStart` works from, whether the container exists or is only defined. */
-import type { FileContent } from './content';
+import type { TracedFileContent } from './content';
 import type { KnownImage } from './images';
-import { type TracedText, untraced, type Word } from './traced';
+import { type TracedText, type TracedWord, toUntracedText } from './traced';
 
 /** `unseen`: it may be a file, a folder or nothing. A file that cannot be read is never taken for absent. */
-export type FileState =
-  | { readonly kind: 'text'; readonly content: FileContent }
+export type ContainerFileState =
+  | { readonly kind: 'text'; readonly content: TracedFileContent }
   | { readonly kind: 'absent' | 'folder' | 'unseen' };
 
-export type Environment = ReadonlyMap<string, TracedText>;
+export type TracedEnvironment = ReadonlyMap<string, TracedText>;
 
 export interface ContainerDefinition {
   /** Its entry point, and then its command. */
-  readonly command: readonly Word[];
-  readonly environment: Environment;
+  readonly command: readonly TracedWord[];
+  readonly environment: TracedEnvironment;
   readonly folder: string;
   /** Undefined if the table of images does not know it. */
   readonly image: KnownImage | undefined;
@@ -21,12 +21,12 @@ export interface ContainerDefinition {
   readonly isRestart: boolean;
   /** The master name that its running sentinel uses. It reveals the image's default, which depends on the version. */
   readonly masterName?: string | undefined;
-  readonly file: (path: string) => FileState;
+  readonly file: (path: string) => ContainerFileState;
   /**
    * The kind of entry at a path, as far as that is known without fetching it. An engine would send a folder with all
    * its files.
    */
-  readonly kindOf: (path: string) => FileState['kind'];
+  readonly entryKindAt: (path: string) => ContainerFileState['kind'];
   /** The innermost mount that contains a path. */
   readonly mountAt: (path: string) => { readonly target: string; readonly isReadOnly: boolean } | undefined;
   /** Whether the user has put something else in the place of one of the image's own files. */
@@ -44,9 +44,9 @@ export function resolveContainerPath(folder: string, path: string): string {
 export const containerBaseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Reads `NAME=value`. */
-export const parseAssignment = (line: string): [string, TracedText] => [
+export const parseEnvAssignment = (line: string): [string, TracedText] => [
   line.slice(0, line.indexOf('=')),
-  untraced(line.slice(line.indexOf('=') + 1)),
+  toUntracedText(line.slice(line.indexOf('=') + 1)),
 ];
 
 /** A master named in a sentinel's file. */
@@ -57,14 +57,14 @@ export interface MonitoredMaster {
 }
 
 /** A name that one container has for another, as with `--link`. */
-export interface ContainerAlias {
+export interface ContainerLinkAlias {
   /** Its name, or the beginning of its id. */
   readonly container: string;
   readonly alias: string;
 }
 
 /** The sources of a server's configuration when its container starts. Contains secrets. */
-export interface ConfigSource {
+export interface ServerConfigSource {
   /** Its Compose service. */
   readonly service: string | undefined;
   readonly entryPoint?: readonly string[];

@@ -2,7 +2,7 @@
  * The content of a file, line by line. The sample redis.conf, which many people copy, has 100 KB of comments, so the
  * characters of a line are traced only once somebody needs them.
  */
-import { splitTracedLines, type TracedText, textOf, traceFile } from './traced';
+import { splitTracedLines, type TracedText, tracedTextToString, traceFileContent } from './traced';
 import { hasUnknownChars } from './unknown-text';
 
 export class TracedLine {
@@ -11,18 +11,18 @@ export class TracedLine {
   /** @param text with its line break, unless it is the last */
   private constructor(
     readonly text: string,
-    readonly isKnown: boolean,
+    readonly isFullyKnown: boolean,
     chars: TracedText | (() => TracedText),
   ) {
     this.#chars = chars;
   }
 
   static of(chars: TracedText): TracedLine {
-    return new TracedLine(textOf(chars), !hasUnknownChars(chars), chars);
+    return new TracedLine(tracedTextToString(chars), !hasUnknownChars(chars), chars);
   }
 
   static inFile(file: string, text: string, start: number): TracedLine {
-    return new TracedLine(text, true, () => traceFile(file, text, start));
+    return new TracedLine(text, true, () => traceFileContent(file, text, start));
   }
 
   get chars(): TracedText {
@@ -31,17 +31,18 @@ export class TracedLine {
   }
 }
 
-export type FileContent = readonly TracedLine[];
+export type TracedFileContent = readonly TracedLine[];
 
-export const toFileContent = (chars: TracedText): FileContent => splitTracedLines(chars).map(TracedLine.of);
+export const toTracedFileContent = (chars: TracedText): TracedFileContent =>
+  splitTracedLines(chars).map(TracedLine.of);
 
-export const contentChars = (content: FileContent): TracedText => content.flatMap(({ chars }) => chars);
+export const contentChars = (content: TracedFileContent): TracedText => content.flatMap(({ chars }) => chars);
 
-export const contentLength = (content: FileContent): number =>
+export const contentLength = (content: TracedFileContent): number =>
   content.reduce((sum, { text }) => sum + text.length, 0);
 
 /** Appends content. The appended part continues a last line that has no line break. */
-export function appendContent(before: FileContent, after: FileContent): FileContent {
+export function appendContent(before: TracedFileContent, after: TracedFileContent): TracedFileContent {
   const last = before.at(-1);
   const first = after[0];
   if (!last || !first || last.text.endsWith('\n')) return before.concat(after);
@@ -54,9 +55,9 @@ const MAX_CACHED_CHARS = 2_000_000;
 const MAX_CACHED_FILES = 64;
 
 /** The most recently used file is first. */
-let cache: { readonly file: string; readonly text: string; readonly content: FileContent }[] = [];
+let cache: { readonly file: string; readonly text: string; readonly content: TracedFileContent }[] = [];
 
-export function cachedFileContent(file: string, text: string): FileContent {
+export function cachedFileContent(file: string, text: string): TracedFileContent {
   const cachedEntry = cache.find((one) => one.file === file && one.text === text);
   const entry = cachedEntry ?? { file, text, content: linesInFile(file, text) };
   let size = 0;
@@ -69,5 +70,5 @@ export function cachedFileContent(file: string, text: string): FileContent {
   return entry.content;
 }
 
-const linesInFile = (file: string, text: string): FileContent =>
+const linesInFile = (file: string, text: string): TracedFileContent =>
   Array.from(text.matchAll(/[^\n]+\n?|\n/g), ({ 0: line, index }) => TracedLine.inFile(file, line, index));

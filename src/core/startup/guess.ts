@@ -5,17 +5,17 @@
 
 import { type ContainerDefinition, containerBaseName } from './container';
 import { isServerProgram } from './images';
-import { initialContext, initialState } from './read-start';
+import { initialShellContext, initialShellState } from './read-start';
 import type { ServerCommand } from './server-command';
-import { evaluate } from './shell/evaluate';
-import { Expander } from './shell/expand';
+import { evaluateShellCommand } from './shell/evaluate';
+import { WordExpander } from './shell/expand';
 import { parseLeadingWords } from './shell/parse';
-import { ShellRun } from './shell/run';
-import { plainWord, untraced, type Word, wordOf } from './traced';
-import { SCRIPT_LIMITS, StepBudget, UnknownStart } from './unknown';
-import { unknownValue } from './unknown-text';
+import { ShellSimulation } from './shell/run';
+import { type TracedWord, toTracedWord, toUntracedText, toUntracedWord } from './traced';
+import { SCRIPT_LIMITS, StepBudget, UnknownStartError } from './unknown';
+import { unknownSingleValue } from './unknown-text';
 
-export interface ServerGuess {
+export interface ServerCommandGuess {
   readonly command: ServerCommand;
   /** Whether the container may start several servers. */
   readonly mayStartSeveral: boolean;
@@ -25,13 +25,13 @@ export interface ServerGuess {
 const LOOP_OR_BACKGROUND_PATTERN = /(?<![&>])&(?![&>])|\bdo\b|--daemonize\s+yes/;
 
 /** The server that a container's command names, also inside the argument of a shell. */
-export function guessFromCommand(container: ContainerDefinition): ServerGuess | undefined {
+export function guessServerFromCommand(container: ContainerDefinition): ServerCommandGuess | undefined {
   const { command, image } = container;
-  const isServer = ({ value }: Word) => !/\s/.test(value) && isServerProgram(containerBaseName(value));
+  const isServer = ({ value }: TracedWord) => !/\s/.test(value) && isServerProgram(containerBaseName(value));
   const argsStart = command.findIndex(({ value }) => value.endsWith('docker-entrypoint.sh')) + 1;
   if (image?.family === 'official' && argsStart > 0 && /^--|\.conf$/.test(command[argsStart]?.value ?? ''))
     return {
-      command: [plainWord(`${image.product}-server`), ...command.slice(argsStart)],
+      command: [toUntracedWord(`${image.product}-server`), ...command.slice(argsStart)],
       mayStartSeveral: false,
     };
   const scripts = command.map(({ value }) =>
@@ -54,7 +54,10 @@ const COMMAND_PREFIX_PATTERN =
   /(?:^|[;&)]|\b(?:then|else)\s)\s*(?:exec\s+)?(?:\S+\.sh\s+|(?:gosu|su-exec)\s+\S+\s+)?[^\s#]*$/;
 
 /** The commands with which a script may start a server. */
-export const guessFromScript = (script: string, container: ContainerDefinition): ServerCommand[] =>
+export const guessServerCommandsInScript = (
+  script: string,
+  container: ContainerDefinition,
+): ServerCommand[] =>
   findServerCommands(
     script,
     container,
@@ -71,31 +74,35 @@ const MAX_PREFIX_LENGTH = 200;
 
 const MAX_COMMAND_LENGTH = 8192;
 
-/** @param isStart is given what precedes a program's name in its line */
+/** @param isCommandPrefix is given what precedes a program's name in its line */
 function findServerCommands(
   fullScript: string,
   container: ContainerDefinition,
-  isStart: (before: string) => boolean,
+  isCommandPrefix: (before: string) => boolean,
 ): ServerCommand[] {
   const script = fullScript.slice(0, SCRIPT_LIMITS.script).replaceAll('\r', '');
   const mentions = [...script.matchAll(SERVER_PROGRAM_PATTERN)].slice(0, MAX_MENTIONS);
-  const run = new ShellRun({ ...container, file: () => ({ kind: 'unseen' }) }, new StepBudget(), evaluate);
+  const simulation = new ShellSimulation(
+    { ...container, file: () => ({ kind: 'unseen' }) },
+    new StepBudget(),
+    evaluateShellCommand,
+  );
   // The script may have set any variable that the container lacks.
-  const state = { ...initialState(container), mayHaveNounset: true };
+  const state = { ...initialShellState(container), mayHaveNounset: true };
   return mentions.flatMap(({ 0: match, 1: program = '', index }) => {
     const lineStart = script.lastIndexOf('\n', index) + 1;
-    if (!isStart(script.slice(Math.max(lineStart, index - MAX_PREFIX_LENGTH), index))) return [];
+    if (!isCommandPrefix(script.slice(Math.max(lineStart, index - MAX_PREFIX_LENGTH), index))) return [];
     const from = index + match.length;
-    const args = parseLeadingWords(untraced(script.slice(from, from + MAX_COMMAND_LENGTH))).flatMap(
+    const args = parseLeadingWords(toUntracedText(script.slice(from, from + MAX_COMMAND_LENGTH))).flatMap(
       (word) => {
         try {
-          return new Expander(state, initialContext(), run).expandFields(word);
+          return new WordExpander(state, initialShellContext(), simulation).expandFields(word);
         } catch (error) {
-          if (!(error instanceof UnknownStart)) throw error;
-          return wordOf(unknownValue());
+          if (!(error instanceof UnknownStartError)) throw error;
+          return toTracedWord(unknownSingleValue());
         }
       },
     );
-    return [[plainWord(program), ...args]];
+    return [[toUntracedWord(program), ...args]];
   });
 }

@@ -28,7 +28,7 @@ export interface OfficialImage extends ImageConventions {
 }
 
 /** Its command starts the server, with /redis-stack.conf if there is one. */
-export interface StackImage extends ImageConventions {
+export interface RedisStackImage extends ImageConventions {
   readonly family: 'stack';
 }
 
@@ -40,22 +40,26 @@ export interface BitnamiImage extends ImageConventions {
   readonly configFile: string;
 }
 
-export type KnownImage = OfficialImage | StackImage | BitnamiImage;
+export type KnownImage = OfficialImage | RedisStackImage | BitnamiImage;
 
 export const OFFICIAL_ENTRY_POINT = '/usr/local/bin/docker-entrypoint.sh';
 
 /** The start script of a Compose project that any release has exported. It runs its arguments, and copies a file only once. */
-export const isExportedScript = (script: string): boolean =>
+export const isExportedComposeStartScript = (script: string): boolean =>
   /^#!\/bin\/sh\n# (?:On first start, gives the server a writable copy|Gives the server a copy) of its configuration/.test(
     script,
   );
 
 /** Matches Bitnami's scripts. Their folder has changed from version to version, and the root has links to them. */
-export const BITNAMI_SCRIPT = /^(?:\/opt\/bitnami\/.*)?\/(entrypoint|run)\.sh$/;
+export const BITNAMI_SCRIPT_PATTERN = /^(?:\/opt\/bitnami\/.*)?\/(entrypoint|run)\.sh$/;
 
-export const STACK_COMMAND = '/entrypoint.sh';
+export const REDIS_STACK_COMMAND = '/entrypoint.sh';
 
-const officialImage = (product: ServerProduct, names: string[], extraFlags?: string): OfficialImage => ({
+const defineOfficialImage = (
+  product: ServerProduct,
+  names: string[],
+  extraFlags?: string,
+): OfficialImage => ({
   family: 'official',
   product,
   names,
@@ -69,7 +73,7 @@ const officialImage = (product: ServerProduct, names: string[], extraFlags?: str
   extraFlagsVariable: extraFlags,
 });
 
-function bitnamiImage(product: ServerProduct, kind: BitnamiImage['kind']): BitnamiImage {
+function defineBitnamiImage(product: ServerProduct, kind: BitnamiImage['kind']): BitnamiImage {
   const app = kind === 'data' ? product : `${product}-${kind}`;
   const scripts = `/opt/bitnami/scripts/${app}`;
   const appNameEntry = `BITNAMI_APP_NAME=${app}`;
@@ -95,22 +99,22 @@ function bitnamiImage(product: ServerProduct, kind: BitnamiImage['kind']): Bitna
 
 /** The more specific come first, since users also set variables such as REDIS_VERSION themselves. */
 export const KNOWN_IMAGES: readonly KnownImage[] = [
-  bitnamiImage('redis', 'data'),
-  bitnamiImage('redis', 'sentinel'),
-  bitnamiImage('redis', 'cluster'),
-  bitnamiImage('valkey', 'data'),
-  bitnamiImage('valkey', 'sentinel'),
-  bitnamiImage('valkey', 'cluster'),
+  defineBitnamiImage('redis', 'data'),
+  defineBitnamiImage('redis', 'sentinel'),
+  defineBitnamiImage('redis', 'cluster'),
+  defineBitnamiImage('valkey', 'data'),
+  defineBitnamiImage('valkey', 'sentinel'),
+  defineBitnamiImage('valkey', 'cluster'),
   {
     family: 'stack',
     product: 'redis',
     names: ['redis/redis-stack', 'redis/redis-stack-server'],
     envPrefixes: ['REDISBLOOM_ARGS='],
-    defaults: { entrypoint: [], cmd: [STACK_COMMAND], env: [], workingDir: '/' },
+    defaults: { entrypoint: [], cmd: [REDIS_STACK_COMMAND], env: [], workingDir: '/' },
     extraFlagsVariable: 'REDIS_ARGS',
   },
-  officialImage('valkey', ['valkey/valkey'], 'VALKEY_EXTRA_FLAGS'),
-  officialImage('redis', ['redis', 'library/redis']),
+  defineOfficialImage('valkey', ['valkey/valkey'], 'VALKEY_EXTRA_FLAGS'),
+  defineOfficialImage('redis', ['redis', 'library/redis']),
 ];
 
 /** The full name of a variable of Bitnami. Its Valkey images call the master the primary. */
@@ -120,13 +124,13 @@ export const bitnamiVariableName = ({ product }: Pick<BitnamiImage, 'product'>, 
 export const BITNAMI_DEFAULTS = { masterPort: '6379', quorum: '2' } as const;
 
 /** The master name that Bitnami's sentinels use by default. */
-export const defaultMasterName = (product: ServerProduct): string =>
+export const bitnamiDefaultMasterName = (product: ServerProduct): string =>
   product === 'redis' ? 'mymaster' : 'myprimary';
 
-export const isReplicaMode = (mode: string): boolean => mode === 'slave' || mode === 'replica';
+export const isBitnamiReplicaMode = (mode: string): boolean => mode === 'slave' || mode === 'replica';
 
 /** The image that has this name, also on a mirror. */
-export function imageNamed(reference: string): KnownImage | undefined {
+export function findKnownImageByName(reference: string): KnownImage | undefined {
   const parts = (reference.split('@', 1)[0] ?? '').split('/');
   const last = parts.pop()?.split(':', 1)[0] ?? '';
   const owner = parts.at(-1);
@@ -141,13 +145,13 @@ export function findKnownImage(
   { entrypoint, cmd, env }: Omit<ImageDefaults, 'workingDir'>,
 ): KnownImage | undefined {
   const matchesEnv = ({ envPrefixes }: KnownImage) =>
-    envPrefixes.some((mark) => env.some((one) => `${one}\n`.startsWith(mark)));
+    envPrefixes.some((prefix) => env.some((one) => `${one}\n`.startsWith(prefix)));
   // Recent official images of Redis have no variable of their own.
   const matchesCommand = ({ family, product }: KnownImage) =>
     family === 'official' &&
     entrypoint.at(-1) === 'docker-entrypoint.sh' &&
     (cmd[0] === `${product}-server` || cmd[0] === `${product}-sentinel`);
-  const byName = imageNamed(reference);
+  const byName = findKnownImageByName(reference);
   const byEnv = KNOWN_IMAGES.find(matchesEnv);
   return byEnv?.family === 'bitnami' ? byEnv : (byName ?? byEnv ?? KNOWN_IMAGES.find(matchesCommand));
 }

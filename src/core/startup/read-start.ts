@@ -4,38 +4,45 @@
  */
 import { type Text, text } from '../model/text';
 import { BitnamiVariables } from './bitnami';
-import { type ContainerDefinition, type FileState, resolveContainerPath } from './container';
-import type { FileContent } from './content';
+import { type ContainerDefinition, type ContainerFileState, resolveContainerPath } from './container';
+import type { TracedFileContent } from './content';
 import { directivesOfArguments, directivesOfFile, type TracedDirective } from './directives';
 import type { BitnamiImage } from './images';
 import { configFileArgOf, isSentinelCommand } from './server-command';
-import { evaluate } from './shell/evaluate';
+import { evaluateShellCommand } from './shell/evaluate';
 import { splitFields } from './shell/expand';
 import { evaluateProgram } from './shell/launch';
-import { type ProgramLaunch, type ServerLaunch, type ShellContext, ShellRun } from './shell/run';
+import { type ProgramLaunch, type ServerLaunch, type ShellContext, ShellSimulation } from './shell/run';
 import { newShellState, type ShellState } from './shell/state';
-import { plainWord, type SourceSpan, type TracedText, textOf, type Word, wordOf } from './traced';
+import {
+  type SourceSpan,
+  type TracedText,
+  type TracedWord,
+  toTracedWord,
+  toUntracedWord,
+  tracedTextToString,
+} from './traced';
 import {
   SCRIPT_LIMITS,
-  type StartFault,
+  type StartMistake,
   StepBudget,
-  tooComplexError,
-  UnknownStart,
+  scriptTooComplexError,
+  UnknownStartError,
   unsupportedCommandError,
 } from './unknown';
-import { hasUnknownChars, isKnownWord } from './unknown-text';
+import { hasUnknownChars, isFullyKnownWord } from './unknown-text';
 
 export type { ProgramLaunch };
 
-export interface KnownServer {
+export interface KnownServerStart {
   readonly kind: 'server';
   readonly isSentinel: boolean;
   /** In the order in which the server reads them. */
   readonly directives: readonly TracedDirective[];
   /** The program and its arguments; undefined if the image's scripts decide them. */
-  readonly command: readonly Word[] | undefined;
+  readonly command: readonly TracedWord[] | undefined;
   /** Its configuration file, and whether a script writes that at each start. */
-  readonly file: { readonly path: string; readonly isWritten: boolean } | undefined;
+  readonly file: { readonly path: string; readonly isWrittenByScript: boolean } | undefined;
   readonly variables: BitnamiVariables | undefined;
   readonly folder: string;
   /** The name of the variable whose words the image appends to the server's arguments, whether or not it is set. */
@@ -48,20 +55,20 @@ export interface KnownServer {
   readonly directivesWithMissingFolder: readonly TracedDirective[];
 }
 
-export type OtherStart =
+export type NonServerOrUnknownStart =
   /** It runs `redis-cli --cluster create`. */
   | {
       readonly kind: 'creator';
       readonly launch: ProgramLaunch;
       /** Whether the service cannot succeed once the cluster exists. */
-      readonly failsIfCreated: boolean;
+      readonly failsIfClusterExists: boolean;
     }
   /** What it starts is unknown. `why` names the first form that is not followed, and contains no values. */
   | {
       readonly kind: 'script';
       readonly why: Text;
       readonly span: SourceSpan | undefined;
-      readonly fault?: StartFault | undefined;
+      readonly fault?: StartMistake | undefined;
     }
   /** The server's configuration file. */
   | {
@@ -75,19 +82,19 @@ export type OtherStart =
  * What a container starts. A script may still fail before that, for a reason that only its run shows, such as a name
  * that is not found.
  */
-export function readStart(
+export function analyzeContainerStart(
   container: ContainerDefinition,
   budget = new StepBudget(),
-): KnownServer | OtherStart {
+): KnownServerStart | NonServerOrUnknownStart {
   try {
     return interpretStart(container, budget);
   } catch (error) {
-    if (!(error instanceof UnknownStart)) throw error;
+    if (!(error instanceof UnknownStartError)) throw error;
     return { kind: 'script', why: error.why, span: error.span, fault: error.fault };
   }
 }
 
-export const initialState = ({
+export const initialShellState = ({
   environment,
   folder,
 }: Pick<ContainerDefinition, 'environment' | 'folder'>): ShellState => ({
@@ -98,113 +105,151 @@ export const initialState = ({
   hasStartedServer: false,
 });
 
-export const initialContext = (): ShellContext => ({
+export const initialShellContext = (): ShellContext => ({
   dialect: 'sh',
   open: [],
   isCondition: false,
-  isLast: false,
+  isLastCommand: false,
   isBehindShell: false,
   isInPipeline: false,
   isViaEntryPoint: false,
-  depth: 0,
+  callDepth: 0,
   exit: { outcome: {} },
 });
 
 /** @returns the state in which the container's command has succeeded; undefined if it cannot */
-function runCommand(run: ShellRun): ShellState | undefined {
-  const { container } = run;
-  const state = initialState(container);
-  const call = { name: '', args: [], state, context: initialContext(), span: undefined, run };
+function evaluateContainerCommand(simulation: ShellSimulation): ShellState | undefined {
+  const { container } = simulation;
+  const state = initialShellState(container);
+  const call = {
+    name: '',
+    args: [],
+    state,
+    context: initialShellContext(),
+    span: undefined,
+    run: simulation,
+  };
   return evaluateProgram(container.command, call).ok;
 }
 
-function failsIfCreated(container: ContainerDefinition, budget: StepBudget): boolean {
-  const run = new ShellRun(container, budget, evaluate);
-  run.doesCreationSucceed = false;
-  return runCommand(run) === undefined;
+function failsIfClusterExists(container: ContainerDefinition, budget: StepBudget): boolean {
+  const simulation = new ShellSimulation(container, budget, evaluateShellCommand);
+  simulation.doesClusterCreationSucceed = false;
+  return evaluateContainerCommand(simulation) === undefined;
 }
 
-function interpretStart(container: ContainerDefinition, budget: StepBudget): KnownServer | OtherStart {
-  const run = new ShellRun(container, budget, evaluate);
-  const successState = runCommand(run);
-  const [launch, ...others] = run.servers;
-  const [creator] = run.clusterCreators;
+function interpretStart(
+  container: ContainerDefinition,
+  budget: StepBudget,
+): KnownServerStart | NonServerOrUnknownStart {
+  const simulation = new ShellSimulation(container, budget, evaluateShellCommand);
+  const successState = evaluateContainerCommand(simulation);
+  const [launch, ...others] = simulation.servers;
+  const [creator] = simulation.clusterCreators;
   if (!launch) {
-    const differs = ({ words }: ProgramLaunch) =>
+    const differsFromFirstCreator = ({ words }: ProgramLaunch) =>
       serializeWords(words) !== serializeWords(creator?.words ?? []);
-    if (creator && !run.clusterCreators.some(differs))
-      return { kind: 'creator', launch: creator, failsIfCreated: failsIfCreated(container, budget) };
-    throw new UnknownStart(text('it starts no server'));
+    if (creator && !simulation.clusterCreators.some(differsFromFirstCreator))
+      return {
+        kind: 'creator',
+        launch: creator,
+        failsIfClusterExists: failsIfClusterExists(container, budget),
+      };
+    throw new UnknownStartError(text('it starts no server'));
   }
-  const span = launch.words[0]?.outerSpan;
-  if (creator) throw new UnknownStart(text('it also creates a cluster'), creator.words[0]?.outerSpan);
+  const span = launch.words[0]?.spanWithQuotes;
+  if (creator)
+    throw new UnknownStartError(text('it also creates a cluster'), creator.words[0]?.spanWithQuotes);
   if (others.length > 0 || (successState && successState.hasStartedServer !== true))
-    throw new UnknownStart(
+    throw new UnknownStartError(
       text('how the server starts depends on a condition that is known only when the script runs'),
       span,
     );
   const { image } = container;
-  if (launch.startedBy === 'image' && image?.family === 'bitnami') return bitnamiStart(image, launch, run);
-  return launch.startedBy === 'image' ? stackStart(launch, run) : plainStart(launch, launch.words, run);
+  if (launch.startedBy === 'image' && image?.family === 'bitnami')
+    return analyzeBitnamiStart(image, launch, simulation);
+  return launch.startedBy === 'image'
+    ? analyzeRedisStackStart(launch, simulation)
+    : analyzeDirectStart(launch, launch.words, simulation);
 }
 
-const serializeWords = (words: readonly Word[]): string => JSON.stringify(words.map(({ value }) => value));
+const serializeWords = (words: readonly TracedWord[]): string =>
+  JSON.stringify(words.map(({ value }) => value));
 
 /** The words in the variable that an image appends without quotes. */
-const splitFlags = (chars: TracedText = []): Word[] =>
-  splitFields([{ chars, kind: 'split' }]).map((field) => wordOf(field));
+const splitFlags = (chars: TracedText = []): TracedWord[] =>
+  splitFields([{ chars, kind: 'split' }]).map((field) => toTracedWord(field));
 
-function plainStart(launch: ServerLaunch, words: readonly Word[], run: ShellRun): KnownServer | OtherStart {
+function analyzeDirectStart(
+  launch: ServerLaunch,
+  words: readonly TracedWord[],
+  simulation: ShellSimulation,
+): KnownServerStart | NonServerOrUnknownStart {
   const { state, environment, isBehindShell } = launch;
-  const extraFlagsVariable = launch.hasExtraFlags ? run.container.image?.extraFlagsVariable : undefined;
+  const extraFlagsVariable = launch.appendsExtraFlags
+    ? simulation.container.image?.extraFlagsVariable
+    : undefined;
   const flags = splitFlags(
     extraFlagsVariable === undefined ? undefined : environment.get(extraFlagsVariable),
   );
   const configFileArg = configFileArgOf(words);
-  const folder = run.resolvePath(state, plainWord('.'));
-  const path = configFileArg && run.resolvePath(state, configFileArg);
-  const file = path === undefined ? undefined : run.fileState(state, path);
-  const isWritten = path !== undefined && state.files.has(path);
+  const folder = simulation.resolvePath(state, toUntracedWord('.'));
+  const path = configFileArg && simulation.resolvePath(state, configFileArg);
+  const file = path === undefined ? undefined : simulation.fileState(state, path);
+  const isWrittenByScript = path !== undefined && state.files.has(path);
   if (path !== undefined && file?.kind !== 'text') {
-    if (!isWritten)
-      return { kind: 'unreadable', path, isAbsent: file?.kind === 'absent', span: configFileArg?.outerSpan };
-    throw new UnknownStart(
+    if (!isWrittenByScript)
+      return {
+        kind: 'unreadable',
+        path,
+        isAbsent: file?.kind === 'absent',
+        span: configFileArg?.spanWithQuotes,
+      };
+    throw new UnknownStartError(
       text('a part of the configuration is known only when the script runs'),
-      configFileArg?.outerSpan,
+      configFileArg?.spanWithQuotes,
     );
   }
   const directives = [
-    ...(file?.kind === 'text' ? directivesOfFile(file.content, run.budget) : []),
+    ...(file?.kind === 'text' ? directivesOfFile(file.content, simulation.budget) : []),
     ...directivesOfArguments(words, configFileArg ? 2 : 1),
     ...directivesOfArguments(flags, 0),
   ];
   return {
     kind: 'server',
     isSentinel: isSentinelCommand([...words, ...flags]),
-    directives: withIncluded(directives, state, run),
+    directives: expandIncludes(directives, state, simulation),
     command: words,
-    file: path === undefined ? undefined : { path, isWritten },
+    file: path === undefined ? undefined : { path, isWrittenByScript },
     variables: undefined,
     folder,
     extraFlagsVariable,
     isBehindShell,
     waitsForMaster: false,
-    directivesWithMissingFolder: directives.filter((one) => lacksFolder(one, state, run)),
+    directivesWithMissingFolder: directives.filter((one) => namesMissingFolder(one, state, simulation)),
   };
 }
 
-function lacksFolder({ words: [name, value] }: TracedDirective, state: ShellState, run: ShellRun): boolean {
-  if (!/^(?:dir|logfile)$/i.test(name?.value ?? '') || !value?.value.startsWith('/') || !isKnownWord(value))
+function namesMissingFolder(
+  { words: [name, value] }: TracedDirective,
+  state: ShellState,
+  simulation: ShellSimulation,
+): boolean {
+  if (
+    !/^(?:dir|logfile)$/i.test(name?.value ?? '') ||
+    !value?.value.startsWith('/') ||
+    !isFullyKnownWord(value)
+  )
     return false;
   const folder = resolveContainerPath(value.value, name?.value.toLowerCase() === 'dir' ? '.' : '..');
-  return run.kindOf(state, folder) === 'absent';
+  return simulation.entryKindAt(state, folder) === 'absent';
 }
 
 /** Replaces each `include` by the directives of its file. The server changes its folder as soon as it reads `dir`. */
-function withIncluded(
+function expandIncludes(
   topLevel: readonly TracedDirective[],
   startState: ShellState,
-  run: ShellRun,
+  simulation: ShellSimulation,
 ): TracedDirective[] {
   const directives: TracedDirective[] = [];
   let state = startState;
@@ -213,22 +258,25 @@ function withIncluded(
       const [first, value] = directive.words;
       const name = first?.value.toLowerCase();
       if (name === 'dir' && value) {
-        const isLocated = isKnownWord(value) && (state.folder !== undefined || value.value.startsWith('/'));
+        const isFolderKnown =
+          isFullyKnownWord(value) && (state.folder !== undefined || value.value.startsWith('/'));
         state = {
           ...state,
-          folder: isLocated ? resolveContainerPath(state.folder ?? '/', value.value) : undefined,
+          folder: isFolderKnown ? resolveContainerPath(state.folder ?? '/', value.value) : undefined,
         };
       }
       if (name !== 'include') {
         directives.push(directive);
         continue;
       }
-      if (depth >= SCRIPT_LIMITS.calls) throw tooComplexError(first?.outerSpan);
-      const isPlain = value !== undefined && directive.words.length === 2 && !/[*?[]/.test(value.value);
-      const file = isPlain ? run.fileState(state, run.resolvePath(state, value)) : undefined;
+      if (depth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(first?.spanWithQuotes);
+      const isLiteralPath = value !== undefined && directive.words.length === 2 && !/[*?[]/.test(value.value);
+      const file = isLiteralPath
+        ? simulation.fileState(state, simulation.resolvePath(state, value))
+        : undefined;
       if (file?.kind !== 'text')
-        throw new UnknownStart(text('it includes a file that cannot be read'), first?.outerSpan);
-      add(directivesOfFile(file.content, run.budget), depth + 1);
+        throw new UnknownStartError(text('it includes a file that cannot be read'), first?.spanWithQuotes);
+      add(directivesOfFile(file.content, simulation.budget), depth + 1);
     }
   };
   add(topLevel, 0);
@@ -238,81 +286,111 @@ function withIncluded(
 const IMAGE_ORIGIN = { kind: 'image' } as const;
 
 const imageDirective = (...words: string[]): TracedDirective => ({
-  words: words.map(plainWord),
+  words: words.map(toUntracedWord),
   origin: IMAGE_ORIGIN,
 });
 
 /** A file for which an image's script looks. The image lacks it, so it is absent unless it is seen or mounted alone. */
-function optionalFile(path: string, { state }: ServerLaunch, run: ShellRun): FileContent | undefined {
-  const file: FileState = run.fileState(state, path);
+function readOptionalImageFile(
+  path: string,
+  { state }: ServerLaunch,
+  simulation: ShellSimulation,
+): TracedFileContent | undefined {
+  const file: ContainerFileState = simulation.fileState(state, path);
   if (file.kind === 'text') return file.content;
-  if (state.files.has(path) || run.container.mountAt(path)?.target === path)
-    throw new UnknownStart(text('{0} is missing or cannot be read', path), undefined, {
+  if (state.files.has(path) || simulation.container.mountAt(path)?.target === path)
+    throw new UnknownStartError(text('{0} is missing or cannot be read', path), undefined, {
       kind: 'unreadFile',
       path,
     });
   return undefined;
 }
 
-const STACK_FILE = '/redis-stack.conf';
+const REDIS_STACK_CONFIG_FILE = '/redis-stack.conf';
 
-function stackStart(launch: ServerLaunch, run: ShellRun): KnownServer | OtherStart {
-  const hasFile = optionalFile(STACK_FILE, launch, run) !== undefined;
+function analyzeRedisStackStart(
+  launch: ServerLaunch,
+  simulation: ShellSimulation,
+): KnownServerStart | NonServerOrUnknownStart {
+  const hasFile = readOptionalImageFile(REDIS_STACK_CONFIG_FILE, launch, simulation) !== undefined;
   const folder = launch.environment.get('REDIS_DATA_DIR') ?? [];
-  if (hasUnknownChars(folder) || /\s/.test(textOf(folder)))
-    throw unsupportedCommandError(launch.words[0]?.outerSpan);
-  const options = ['--dir', textOf(folder) || '/data', '--protected-mode', 'no', '--daemonize', 'no'];
-  const words = ['redis-server', ...(hasFile ? [STACK_FILE] : []), ...options].map(plainWord);
-  const start = plainStart({ ...launch, state: { ...launch.state, folder: '/opt/redis-stack' } }, words, run);
+  if (hasUnknownChars(folder) || /\s/.test(tracedTextToString(folder)))
+    throw unsupportedCommandError(launch.words[0]?.spanWithQuotes);
+  const options = [
+    '--dir',
+    tracedTextToString(folder) || '/data',
+    '--protected-mode',
+    'no',
+    '--daemonize',
+    'no',
+  ];
+  const words = ['redis-server', ...(hasFile ? [REDIS_STACK_CONFIG_FILE] : []), ...options].map(
+    toUntracedWord,
+  );
+  const start = analyzeDirectStart(
+    { ...launch, state: { ...launch.state, folder: '/opt/redis-stack' } },
+    words,
+    simulation,
+  );
   if (start.kind !== 'server') return start;
-  const isImplied = ({ origin }: TracedDirective): boolean =>
+  const isAddedByImage = ({ origin }: TracedDirective): boolean =>
     origin.kind === 'argument' && origin.args === words;
-  const directives = start.directives.map((one) => (isImplied(one) ? { ...one, origin: IMAGE_ORIGIN } : one));
+  const directives = start.directives.map((one) =>
+    isAddedByImage(one) ? { ...one, origin: IMAGE_ORIGIN } : one,
+  );
   return { ...start, directives, command: undefined };
 }
 
-function bitnamiStart(image: BitnamiImage, launch: ServerLaunch, run: ShellRun): KnownServer {
-  const { container, budget } = run;
+function analyzeBitnamiStart(
+  image: BitnamiImage,
+  launch: ServerLaunch,
+  simulation: ShellSimulation,
+): KnownServerStart {
+  const { container, budget } = simulation;
   const { state, environment, words } = launch;
   // The entry point has written the configuration before any script of the user could change something.
-  const isChanged = [...environment].some(([name, value]) => container.environment.get(name) !== value);
-  if (isChanged || state.files.size > 0) throw unsupportedCommandError(words[0]?.outerSpan);
-  const isUsualBuild = [...image.defaults.cmd, '/run.sh'].includes(words[0]?.value ?? '');
-  const variables = new BitnamiVariables(image, container, isUsualBuild);
+  const isEnvironmentChanged = [...environment].some(
+    ([name, value]) => container.environment.get(name) !== value,
+  );
+  if (isEnvironmentChanged || state.files.size > 0) throw unsupportedCommandError(words[0]?.spanWithQuotes);
+  const hasStandardScriptPaths = [...image.defaults.cmd, '/run.sh'].includes(words[0]?.value ?? '');
+  const variables = new BitnamiVariables(image, container, hasStandardScriptPaths);
   const { product, kind, configFile } = image;
   const mountedFolder = `/opt/bitnami/${product}/mounted-etc`;
   const path =
     kind === 'sentinel'
       ? `/bitnami/${product}-sentinel/conf/sentinel.conf`
       : `${mountedFolder}/${product}.conf`;
-  const mountedConfig = optionalFile(path, launch, run);
+  const mountedConfig = readOptionalImageFile(path, launch, simulation);
   // The scripts edit these in place, and only in the lines that are there.
   if (container.isReplaced(configFile) || (mountedConfig && kind === 'cluster'))
-    throw new UnknownStart(text('the image edits a configuration file of yours at each start'));
+    throw new UnknownStartError(text('the image edits a configuration file of yours at each start'));
   const overridesPath = variables.value('OVERRIDES_FILE') || `${mountedFolder}/overrides.conf`;
   const overridesConfig =
-    mountedConfig || kind === 'sentinel' ? undefined : optionalFile(overridesPath, launch, run);
+    mountedConfig || kind === 'sentinel'
+      ? undefined
+      : readOptionalImageFile(overridesPath, launch, simulation);
   const flags = splitFlags(
     image.extraFlagsVariable === undefined ? undefined : variables.tracedValue('EXTRA_FLAGS'),
   );
   const directives = [
     ...(mountedConfig
       ? directivesOfFile(mountedConfig, budget)
-      : generatedDirectives(variables, launch, run)),
+      : generatedDirectives(variables, launch, simulation)),
     ...(overridesConfig ? directivesOfFile(overridesConfig, budget) : []),
     ...(mountedConfig ? [imageDirective('daemonize', 'no')] : []),
-    ...(kind === 'cluster' && overridesConfig ? clusterLogin(variables) : []),
+    ...(kind === 'cluster' && overridesConfig ? clusterPasswordDirectives(variables) : []),
     ...directivesOfArguments(flags, 0),
     ...directivesOfArguments(words, 1),
   ];
   return {
     kind: 'server',
     isSentinel: kind === 'sentinel',
-    directives: withIncluded(directives, state, run),
+    directives: expandIncludes(directives, state, simulation),
     command: undefined,
-    file: mountedConfig && kind === 'sentinel' ? { path, isWritten: false } : undefined,
+    file: mountedConfig && kind === 'sentinel' ? { path, isWrittenByScript: false } : undefined,
     variables: mountedConfig ? undefined : variables,
-    folder: run.resolvePath(state, plainWord('.')),
+    folder: simulation.resolvePath(state, toUntracedWord('.')),
     extraFlagsVariable: image.extraFlagsVariable,
     isBehindShell: launch.isBehindShell,
     waitsForMaster: kind === 'data' && !mountedConfig,
@@ -321,7 +399,7 @@ function bitnamiStart(image: BitnamiImage, launch: ServerLaunch, run: ShellRun):
 }
 
 /** A cluster node gets its password as arguments, which override its files. */
-function clusterLogin(variables: BitnamiVariables): TracedDirective[] {
+function clusterPasswordDirectives(variables: BitnamiVariables): TracedDirective[] {
   const directives = variables.allowsEmptyPassword ? [] : variables.directives();
   return directives.filter(({ words }) => /^(?:requirepass|masterauth)$/.test(words[0]?.value ?? ''));
 }
@@ -330,17 +408,19 @@ function clusterLogin(variables: BitnamiVariables): TracedDirective[] {
 function generatedDirectives(
   variables: BitnamiVariables,
   { state }: ServerLaunch,
-  run: ShellRun,
+  simulation: ShellSimulation,
 ): TracedDirective[] {
   const { product, kind, configFile } = variables.image;
   const previousConfig =
-    run.container.isRestart && kind !== 'sentinel' ? run.fileState(state, configFile) : undefined;
+    simulation.container.isRestart && kind !== 'sentinel'
+      ? simulation.fileState(state, configFile)
+      : undefined;
   if (previousConfig?.kind === 'text') {
     // After CONFIG REWRITE, the file may lack the line that a variable would replace.
     const names = new Set(previousConfig.content.map(({ text: line }) => /^#*\s*([\w-]+) /.exec(line)?.[1]));
-    const replacing = variables.directives().filter(({ words }) => names.has(words[0]?.value));
-    const fileDirectives = directivesOfFile(previousConfig.content, run.budget);
-    return [...fileDirectives.filter(({ words }) => words[0]?.value !== 'include'), ...replacing];
+    const overridingDirectives = variables.directives().filter(({ words }) => names.has(words[0]?.value));
+    const fileDirectives = directivesOfFile(previousConfig.content, simulation.budget);
+    return [...fileDirectives.filter(({ words }) => words[0]?.value !== 'include'), ...overridingDirectives];
   }
   if (kind === 'sentinel') return variables.directives();
   const modeDirective =

@@ -11,7 +11,7 @@ export interface OffsetRange {
 }
 
 /** A YAML scalar, with its quotes. */
-export interface ScalarRange extends OffsetRange {
+export interface YamlScalarRange extends OffsetRange {
   readonly style: 'plain' | 'single' | 'double' | 'block';
   /** Inside brackets or braces, a plain scalar ends at any of them, and at a comma. */
   readonly isInFlow: boolean;
@@ -19,7 +19,7 @@ export interface ScalarRange extends OffsetRange {
 
 export interface SourceSpan extends OffsetRange {
   readonly file: string;
-  readonly scalar?: ScalarRange | undefined;
+  readonly scalar?: YamlScalarRange | undefined;
 }
 
 export interface TracedChar {
@@ -41,32 +41,33 @@ export interface TracedChar {
 
 export type TracedText = readonly TracedChar[];
 
-export interface Word {
+export interface TracedWord {
   readonly value: string;
   readonly chars: TracedText;
   /** With its quotes; undefined if it is written in none of the user's files. */
-  readonly outerSpan: SourceSpan | undefined;
+  readonly spanWithQuotes: SourceSpan | undefined;
   /** Set if it is an item of a YAML list. */
-  readonly isItem?: boolean;
+  readonly isYamlListItem?: boolean;
 }
 
-export const textOf = (chars: TracedText): string => chars.map(({ char }) => char).join('');
+export const tracedTextToString = (chars: TracedText): string => chars.map(({ char }) => char).join('');
 
-export const untraced = (text: string): TracedText => text.split('').map((char) => ({ char, spans: [] }));
+export const toUntracedText = (text: string): TracedText =>
+  text.split('').map((char) => ({ char, spans: [] }));
 
-export const traceFile = (file: string, content: string, from = 0): TracedText =>
+export const traceFileContent = (file: string, content: string, from = 0): TracedText =>
   content.split('').map((char, i) => ({ char, spans: [{ file, start: from + i, end: from + i + 1 }] }));
 
-export const wordOf = (chars: TracedText, outer = spanOf(chars)): Word => ({
-  value: textOf(chars),
+export const toTracedWord = (chars: TracedText, outer = sourceSpanOf(chars)): TracedWord => ({
+  value: tracedTextToString(chars),
   chars,
-  outerSpan: outer,
+  spanWithQuotes: outer,
 });
 
-export const plainWord = (value: string): Word => wordOf(untraced(value));
+export const toUntracedWord = (value: string): TracedWord => toTracedWord(toUntracedText(value));
 
 /** From the first to the last character. @param depth how many variables to follow */
-export function spanOf(chars: TracedText, depth = 0): SourceSpan | undefined {
+export function sourceSpanOf(chars: TracedText, depth = 0): SourceSpan | undefined {
   const first = chars[0]?.spans[depth];
   const last = chars.at(-1)?.spans[depth];
   return first && last && first.file === last.file && first.start <= last.end
@@ -75,10 +76,10 @@ export function spanOf(chars: TracedText, depth = 0): SourceSpan | undefined {
 }
 
 /** Where some text can be changed as a whole: where it is used, and then in the definitions of its variable. */
-export function spansOf(chars: TracedText): SourceSpan[] {
+export function editableSpansOf(chars: TracedText): SourceSpan[] {
   const spans: SourceSpan[] = [];
   for (let depth = 0; ; depth++) {
-    const span = spanOf(chars, depth);
+    const span = sourceSpanOf(chars, depth);
     if (!span) return spans;
     spans.push(span);
     if (chars.some((char) => char.spans[depth]?.start !== span.start)) return spans;
@@ -90,26 +91,26 @@ export function substituteVariable(
   value: TracedText,
   reference: TracedText,
   variable: string,
-  unset?: string,
+  unsetVariableName?: string,
 ): TracedText {
-  const referenceSpan = spanOf(reference);
+  const referenceSpan = sourceSpanOf(reference);
   const chars: TracedText = value.length > 0 ? value : [{ char: '', spans: [] }];
   return chars.map((tracedChar) => ({
     ...tracedChar,
     variable,
-    unset: unset ?? tracedChar.unset,
+    unset: unsetVariableName ?? tracedChar.unset,
     spans: referenceSpan ? [referenceSpan, ...tracedChar.spans] : tracedChar.spans,
   }));
 }
 
 /** The character for which an escape sequence stands, in the place of the whole sequence. */
 export function unescapedChar(char: string, sequence: TracedText): TracedChar {
-  const span = spanOf(sequence);
+  const span = sourceSpanOf(sequence);
   return { ...sequence.at(-1), char, spans: span ? [span] : [] };
 }
 
 /** Marks the place of an empty value, right after its opening quote. */
-export const emptyMarkAfter = (quote: TracedChar | undefined): TracedChar => ({
+export const emptyValuePlaceholderAfter = (quote: TracedChar | undefined): TracedChar => ({
   char: '',
   spans: (quote?.spans ?? []).slice(0, 1).map((span) => ({ ...span, start: span.end })),
 });
@@ -125,7 +126,8 @@ export function splitTracedLines(chars: TracedText): TracedText[] {
 }
 
 /** Without the marks of empty values, so that positions in it are those in its text. */
-export const withoutEmptyMarks = (chars: TracedText): TracedText => chars.filter(({ char }) => char !== '');
+export const withoutEmptyValuePlaceholders = (chars: TracedText): TracedText =>
+  chars.filter(({ char }) => char !== '');
 
 /** Caches where the lines of the last file begin. A file may have thousands of problems, each with a position. */
 let lineStartCache = { written: '', starts: [0] };

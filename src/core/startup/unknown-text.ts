@@ -1,21 +1,21 @@
-import { spanOf, type TracedText, textOf, type Word } from './traced';
+import { sourceSpanOf, type TracedText, type TracedWord, tracedTextToString } from './traced';
 
-export const isKnownWord = ({ chars }: Word): boolean => !hasUnknownChars(chars);
+export const isFullyKnownWord = ({ chars }: TracedWord): boolean => !hasUnknownChars(chars);
 
 /** One value that only a running script knows, such as an address that it looks up. */
-export const unknownValue = (source: TracedText = []): TracedText => [
-  { char: '?', spans: [spanOf(source) ?? []].flat(), isUnknown: true },
+export const unknownSingleValue = (source: TracedText = []): TracedText => [
+  { char: '?', spans: [sourceSpanOf(source) ?? []].flat(), isUnknown: true },
 ];
 
 /** Text of which nothing is known, not even how many words or lines it has. */
-export const unknownText = (source: TracedText = []): TracedText => [
-  { char: '?', spans: [spanOf(source) ?? []].flat(), isUnknown: true, isOpenEnded: true },
+export const unknownArbitraryText = (source: TracedText = []): TracedText => [
+  { char: '?', spans: [sourceSpanOf(source) ?? []].flat(), isUnknown: true, isOpenEnded: true },
 ];
 
 export const hasUnknownChars = (chars: TracedText): boolean => chars.some(({ isUnknown }) => isUnknown);
 
-export const isOpenEnded = (chars: TracedText): boolean => chars.some((one) => one.isOpenEnded);
+export const mayBeSeveralValues = (chars: TracedText): boolean => chars.some((one) => one.isOpenEnded);
 
 /** Whether text is one word for a shell and for a server alike, and no option. */
 export const isSingleValue = (chars: TracedText): boolean =>
-  !isOpenEnded(chars) && !/^--|[\s"'\\*]/.test(textOf(chars));
+  !mayBeSeveralValues(chars) && !/^--|[\s"'\\*]/.test(tracedTextToString(chars));

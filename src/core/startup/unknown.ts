@@ -5,46 +5,48 @@ import { type Text, text } from '../model/text';
 import type { SourceSpan } from './traced';
 
 /** Why a start is not only unknown, but wrong. `lineBreak`: what was meant as further arguments is run as a command. */
-export type StartFault =
+export type StartMistake =
   | { readonly kind: 'lineBreak' | 'foldedDocument' | 'carriageReturn' | 'byteOrderMark' }
   | { readonly kind: 'noValue'; readonly option: string; readonly isLast: boolean }
   | { readonly kind: 'unreadFile' | 'replacedMount'; readonly path: string };
 
-export class UnknownStart extends Error {
+export class UnknownStartError extends Error {
   override readonly name = 'UnknownStart';
 
   /** @param why contains no values, since any of them may be a password */
   constructor(
     readonly why: Text,
     readonly span?: SourceSpan | undefined,
-    readonly fault?: StartFault | undefined,
+    readonly fault?: StartMistake | undefined,
   ) {
     super(why.key);
   }
 }
 
-export const unsupportedSyntaxError = (form: string, span: SourceSpan | undefined): UnknownStart =>
-  new UnknownStart(text('the script uses “{0}” in a way that is not followed', form), span);
+export const unsupportedSyntaxError = (form: string, span: SourceSpan | undefined): UnknownStartError =>
+  new UnknownStartError(text('the script uses “{0}” in a way that is not followed', form), span);
 
-export const invalidSyntaxError = (span: SourceSpan | undefined): UnknownStart =>
-  new UnknownStart(text('the script has a syntax error, or syntax that is not followed'), span);
+export const invalidSyntaxError = (span: SourceSpan | undefined): UnknownStartError =>
+  new UnknownStartError(text('the script has a syntax error, or syntax that is not followed'), span);
 
-export const unsupportedCommandError = (span: SourceSpan | undefined): UnknownStart =>
-  new UnknownStart(text('it runs a program whose effects are not known'), span);
+export const unsupportedCommandError = (span: SourceSpan | undefined): UnknownStartError =>
+  new UnknownStartError(text('it runs a program whose effects are not known'), span);
 
-export const wouldFailError = (span: SourceSpan | undefined, fault?: StartFault): UnknownStart =>
-  new UnknownStart(text('a command of the script would fail'), span, fault);
+export const commandWouldFailError = (
+  span: SourceSpan | undefined,
+  mistake?: StartMistake,
+): UnknownStartError => new UnknownStartError(text('a command of the script would fail'), span, mistake);
 
-export const tooComplexError = (span?: SourceSpan): UnknownStart =>
-  new UnknownStart(text('its scripts or files are too large, or nested too deeply'), span);
+export const scriptTooComplexError = (span?: SourceSpan): UnknownStartError =>
+  new UnknownStartError(text('its scripts or files are too large, or nested too deeply'), span);
 
 export const SCRIPT_LIMITS = {
   /** Characters in one script. */
   script: 65_536,
   /** Blocks, quotes and substitutions inside each other. */
-  nesting: 32,
+  maxNestingDepth: 32,
   /** Scripts, functions and wrappers that call each other, and files that include each other. */
-  calls: 12,
+  maxCallDepth: 12,
   /** Commands, characters and lines that are handled for one start. A comment line is one step. */
   steps: 500_000,
 } as const;
@@ -56,6 +58,6 @@ export class StepBudget {
   /** @throws UnknownStart */
   spend(steps: number): void {
     this.steps += steps;
-    if (this.steps > SCRIPT_LIMITS.steps) throw tooComplexError();
+    if (this.steps > SCRIPT_LIMITS.steps) throw scriptTooComplexError();
   }
 }

@@ -1,11 +1,11 @@
 import { ACTIVITY_KINDS, ACTIVITY_SEVERITIES, type ActivityEntry } from '../model/activity-entry';
 import type { DataLoss } from '../model/losses/data-loss';
 import {
-  type ClientImpact,
+  type DrillClientImpact,
+  type DrillProgramRun,
   type DrillReport,
-  type ProgramRun,
+  type DrillScriptRun,
   SCRIPT_ENDINGS,
-  type ScriptRun,
   STORED_FAULTS,
 } from '../model/observed/drill-report';
 import { isSlotMoveList } from '../model/slots/migration-progress';
@@ -25,9 +25,9 @@ import {
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
 import { isProgramImpact, isProgramsReport } from './program-reports';
-import { lossRevision, type SharedEntry } from './shared-entry';
+import { lossEntryRevision, type SharedActivityEntry } from './shared-entry';
 
-const isClientImpact = objectWith<ClientImpact>({
+const isClientImpact = objectWith<DrillClientImpact>({
   master: isString,
   waits: listOf(objectWith({ fromMs: isNumber, forMs: isNumber })),
   acknowledged: isCount,
@@ -41,13 +41,13 @@ const isRequestSummary = objectWith({
   recovered: isBoolean,
 });
 
-const isProgramRun = objectWith<ProgramRun>({
+const isProgramRun = objectWith<DrillProgramRun>({
   command: isString,
   exitCode: optional(isNumber),
   requests: optional(objectWith({ url: isString, summary: isRequestSummary })),
 });
 
-const isScriptRun = objectWith<ScriptRun>({
+const isScriptRun = objectWith<DrillScriptRun>({
   name: isString,
   ...guardForFields(isNumber, 'fromMs', 'tookMs'),
   ending: oneOf(SCRIPT_ENDINGS),
@@ -122,7 +122,7 @@ export const isActivityEntry = objectWith<ActivityEntry>({
 });
 
 /** Whether a value read from an engine is a shared activity entry. */
-export const isSharedEntry = objectWith<SharedEntry>({
+export const isSharedActivityEntry = objectWith<SharedActivityEntry>({
   entry: isActivityEntry,
   revision: isNumber,
   unique: isBoolean,
@@ -130,9 +130,9 @@ export const isSharedEntry = objectWith<SharedEntry>({
 });
 
 /** Wraps an entry of which nothing else is known, as the workspace stores it. */
-export const toSharedEntry = (entry: ActivityEntry): SharedEntry => ({
+export const toSharedActivityEntry = (entry: ActivityEntry): SharedActivityEntry => ({
   entry,
-  revision: lossRevision(entry),
+  revision: lossEntryRevision(entry),
   observed: [],
   unique: true,
 });

@@ -1,4 +1,4 @@
-import type { Shape } from '../model/spec';
+import type { TopologyShape } from '../model/spec';
 
 /** The built-in steps, which wire each shape. Progress is stored as a count, so steps can only be added at the end. */
 const STEP_IDS = {
@@ -7,6 +7,7 @@ const STEP_IDS = {
   cluster: ['meet', 'pair', 'slots', 'spread'],
 } as const;
 
-export type BuiltInStepId = (typeof STEP_IDS)[Shape][number];
+export type BuiltInExerciseStepId = (typeof STEP_IDS)[TopologyShape][number];
 
-export const BUILT_IN_STEPS: Readonly<Record<Shape, readonly BuiltInStepId[]>> = STEP_IDS;
+export const BUILT_IN_EXERCISE_STEPS: Readonly<Record<TopologyShape, readonly BuiltInExerciseStepId[]>> =
+  STEP_IDS;

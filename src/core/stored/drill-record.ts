@@ -6,21 +6,29 @@ import {
   NEVER_DUE_SAVE_POINTS,
   type StoredDrill,
 } from '../model/observed/interrupted-drill';
-import { type Guard, isString, listOf, matching, objectWith, oneOf, optional } from '../model/util/guards';
+import {
+  type Guard,
+  isString,
+  listOf,
+  objectWith,
+  oneOf,
+  optional,
+  stringMatching,
+} from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 
 /** Up to release 2.0.0, the record also had the node's previous settings. */
-interface RecordWithSettings extends DrillRecord {
+interface LegacyDrillRecord extends DrillRecord {
   readonly memory?: { readonly limit: string; readonly policy: string };
   readonly saving?: { readonly points: string; readonly processes: number };
   readonly settings?: DrillSettings;
 }
 
-const isRestorable: Guard = (settings) =>
+const areRestorableSettings: Guard = (settings) =>
   isRecord(settings) &&
   Object.entries(settings).every(([name, value]) => DRILL_SETTINGS.includes(name) && isString(value));
 
-const isDrillRecord = objectWith<RecordWithSettings>({
+const isDrillRecord = objectWith<LegacyDrillRecord>({
   node: isString,
   container: isString,
   neighbors: optional(listOf(isString)),
@@ -29,9 +37,9 @@ const isDrillRecord = objectWith<RecordWithSettings>({
   networks: listOf(objectWith({ name: isString })),
   keys: listOf((key) => isString(key) && key.includes(DRILL_KEY_MARKER)),
   processLimit: optional(Number.isSafeInteger),
-  memory: optional(objectWith({ limit: matching(/^\d+$/), policy: matching(/^[\w-]+$/) })),
-  saving: optional(objectWith({ points: matching(/^[\d ]*$/), processes: Number.isSafeInteger })),
-  settings: optional(isRestorable),
+  memory: optional(objectWith({ limit: stringMatching(/^\d+$/), policy: stringMatching(/^[\w-]+$/) })),
+  saving: optional(objectWith({ points: stringMatching(/^[\d ]*$/), processes: Number.isSafeInteger })),
+  settings: optional(areRestorableSettings),
 });
 
 /** Parses a record. Anyone can write labels, so incomplete or malformed records give undefined rather than an error. */

@@ -215,20 +215,25 @@ const EVENT_TEXTS = {
   failoverPending: text('Failover of {0}: no new master yet'),
 };
 
-export type EventId = keyof typeof EVENT_TEXTS;
+export type ActivityEventId = keyof typeof EVENT_TEXTS;
 
-export const isEventId = (id: unknown): id is EventId =>
+export const isActivityEventId = (id: unknown): id is ActivityEventId =>
   typeof id === 'string' && Object.hasOwn(EVENT_TEXTS, id);
 
-export const storedEventText = (id: EventId, ...args: TextArg[]): Text => ({ ...EVENT_TEXTS[id], args });
+export const activityEventText = (id: ActivityEventId, ...args: TextArg[]): Text => ({
+  ...EVENT_TEXTS[id],
+  args,
+});
 
-const EVENT_ID_BY_KEY = new Map(Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as EventId]));
+const EVENT_ID_BY_KEY = new Map(
+  Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as ActivityEventId]),
+);
 
 /** The id of the event that has this text; undefined unless it is the current wording of one. */
-export const eventIdOf = ({ key }: Text): EventId | undefined => EVENT_ID_BY_KEY.get(key);
+export const activityEventIdOf = ({ key }: Text): ActivityEventId | undefined => EVENT_ID_BY_KEY.get(key);
 
 /** Releases up to 1.8 stored no ids. These are their wordings of the events that views tell apart. */
-const LEGACY_WORDINGS: Readonly<Partial<Record<EventId, readonly string[]>>> = {
+const LEGACY_WORDINGS: Readonly<Partial<Record<ActivityEventId, readonly string[]>>> = {
   mastersAgree: ['a majority of the masters agree that {0} is down'],
   sentinelsAgree: [
     'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
@@ -243,5 +248,5 @@ const LEGACY_WORDINGS: Readonly<Partial<Record<EventId, readonly string[]>>> = {
 };
 
 /** Whether a text, which may have been stored, describes one of these events. */
-export const isEventText = ({ key }: Text, ids: readonly EventId[]): boolean =>
+export const isTextOfAnyEvent = ({ key }: Text, ids: readonly ActivityEventId[]): boolean =>
   ids.some((id) => EVENT_TEXTS[id].key === key || LEGACY_WORDINGS[id]?.includes(key));

@@ -1,6 +1,6 @@
 /** An exercise as its file describes it. Plans are stored as they are, so a field can be added, but never changed. */
 
-import type { Shape } from '../model/spec';
+import type { TopologyShape } from '../model/spec';
 import type { Text } from '../model/text';
 
 /** A text in one language, or in each that the editor speaks. `<master>` and the like stand for the names of nodes. */
@@ -14,7 +14,7 @@ export interface ExercisePlan {
   /** False removes hints and solutions. */
   readonly help?: boolean;
   /** The fields of a topology file. */
-  readonly topology: { readonly shape: Shape; readonly [field: string]: unknown };
+  readonly topology: { readonly shape: TopologyShape; readonly [field: string]: unknown };
   readonly prepare?: readonly ExerciseAction[];
   readonly steps: readonly ExerciseStep[];
 }
@@ -108,7 +108,7 @@ export type ExerciseNodeNames = Readonly<Record<string, string>>;
 
 /** @param nodes in the order of their creation */
 export function mapRolesToNodeNames(
-  shape: Shape,
+  shape: TopologyShape,
   nodes: readonly { readonly name: string; readonly role: string }[],
 ): ExerciseNodeNames {
   const counts = new Map<string, number>();

@@ -1,4 +1,4 @@
-import type { Shape } from '../model/spec';
+import type { TopologyShape } from '../model/spec';
 import { isText, type Text } from '../model/text';
 import {
   type Guard,
@@ -12,16 +12,16 @@ import {
   recordWithValues,
 } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
-import { BUILT_IN_STEPS } from './built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS } from './built-in-steps';
 import {
+  EXERCISE_HELP_KINDS,
   type ExerciseNote,
   type ExerciseProgress,
-  HELP_KINDS,
-  mergeProgress,
-  notesOf,
+  exerciseNotesOfKind,
+  mergeExerciseProgress,
 } from './exercise-progress';
 import { LABEL } from './labels';
-import { unpackRecords } from './records';
+import { unpackRecordsFromLabel } from './records';
 
 interface CopiedKeysRecord {
   /** ms since 1970. */
@@ -45,13 +45,13 @@ const isLocalizedString: Guard = (value) =>
 
 const isPlan = objectWith({
   title: isLocalizedString,
-  topology: objectWith({ shape: oneOf(Object.keys(BUILT_IN_STEPS)) }),
+  topology: objectWith({ shape: oneOf(Object.keys(BUILT_IN_EXERCISE_STEPS)) }),
   steps: listOf(
     objectWith({ title: isLocalizedString, text: isLocalizedString, check: optional(listOf(isRecord)) }),
   ),
 });
 
-const isObservedCommand = objectWith({
+const isRecordedReply = objectWith({
   node: isString,
   line: isString,
   reply: listOf(isString),
@@ -62,9 +62,9 @@ const GUARD_BY_NOTE_KIND: Readonly<Record<ExerciseNote['kind'], Guard>> = {
   start: objectWith({ plan: isPlan, names: recordWithValues(isString) }),
   ready: isRecord,
   answer: objectWith({ step: isNumber, choice: isNumber }),
-  help: objectWith({ step: isNumber, help: oneOf(HELP_KINDS) }),
-  ran: objectWith({ step: isNumber, seen: listOf(isObservedCommand) }),
-  done: objectWith({ step: isNumber, seen: listOf(isObservedCommand) }),
+  help: objectWith({ step: isNumber, help: oneOf(EXERCISE_HELP_KINDS) }),
+  ran: objectWith({ step: isNumber, seen: listOf(isRecordedReply) }),
+  done: objectWith({ step: isNumber, seen: listOf(isRecordedReply) }),
 };
 
 const isExerciseNote = (value: unknown): value is ExerciseNote =>
@@ -82,17 +82,18 @@ export function readStoredExercise(volumes: readonly Readonly<Record<string, str
   const progressRecords = volumes.flatMap((labels) => {
     const [, shape, done] = /^(replication|sentinel|cluster)-(\d+)$/.exec(labels[LABEL.exercise] ?? '') ?? [];
     return shape
-      ? { shape: shape as Shape, done: Number(done), ...parseCopiedKeys(labels[LABEL.copiedKeys]) }
+      ? { shape: shape as TopologyShape, done: Number(done), ...parseCopiedKeys(labels[LABEL.copiedKeys]) }
       : [];
   });
   const [furthest] = progressRecords.sort((a, b) => b.done - a.done || b.at - a.at);
   const notes = volumes.flatMap(({ [LABEL.exerciseNote]: packed }) =>
-    packed ? (unpackRecords(packed, isExerciseNote) ?? []) : [],
+    packed ? (unpackRecordsFromLabel(packed, isExerciseNote) ?? []) : [],
   );
-  const shape = furthest?.shape ?? notesOf({ notes }, 'start')[0]?.plan.topology.shape;
-  const done = shape && furthest ? Math.min(furthest.done, BUILT_IN_STEPS[shape].length) : 0;
+  const shape = furthest?.shape ?? exerciseNotesOfKind({ notes }, 'start')[0]?.plan.topology.shape;
+  const done = shape && furthest ? Math.min(furthest.done, BUILT_IN_EXERCISE_STEPS[shape].length) : 0;
   return {
-    progress: shape && mergeProgress({ shape, done, copiedKeys: furthest?.nodes }, { shape, done, notes }),
+    progress:
+      shape && mergeExerciseProgress({ shape, done, copiedKeys: furthest?.nodes }, { shape, done, notes }),
     isEnded: volumes.some((labels) => labels[LABEL.exercise] === 'ended'),
   };
 }
@@ -125,7 +126,7 @@ export const isExerciseAttempt = objectWith<ExerciseAttempt>({
   ...guardForFields(listOf(isString), 'attempts', 'dockerRun'),
   at: isNumber,
   progress: objectWith({
-    shape: oneOf(Object.keys(BUILT_IN_STEPS)),
+    shape: oneOf(Object.keys(BUILT_IN_EXERCISE_STEPS)),
     done: isNumber,
     notes: optional(listOf(isExerciseNote)),
   }),

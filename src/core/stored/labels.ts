@@ -1,7 +1,7 @@
 import type { IntendedRole } from '../model/snapshot';
-import type { Shape, Spec } from '../model/spec';
+import type { Spec, TopologyShape } from '../model/spec';
 import { topologyNameProblem } from '../model/validate-spec';
-import { isShape, readSpec } from './spec';
+import { isShape, parseStoredSpec } from './spec';
 
 const PREFIX = 'redis-topology-lab.';
 
@@ -32,7 +32,7 @@ export const LABEL = {
   /** On a node's volume: the settings that its container was created with, as JSON. It may be missing. */
   containerSettings: `${PREFIX}container-settings`,
   /** On the volume that marks a restore or an import as unfinished (restore-records.ts), as JSON. */
-  restoring: `${PREFIX}restoring`,
+  restoreRecord: `${PREFIX}restoring`,
   /** On the volume that notes temporary changes (change-notes.ts), as JSON. On the container that mounts it: its name. */
   changes: `${PREFIX}changes`,
   /** On the volumes that record what was done to take a server down safely (take-down-records.ts), as JSON. */
@@ -41,10 +41,10 @@ export const LABEL = {
   partition: `${PREFIX}partition`,
   /** On a backup's volumes, which belong to no topology: its id, its name, and the name of its topology. */
   saved: `${PREFIX}saved`,
-  savedName: `${PREFIX}saved-name`,
-  savedFrom: `${PREFIX}saved-from`,
+  backupName: `${PREFIX}saved-name`,
+  backupTopologyName: `${PREFIX}saved-from`,
   /** On the volume that marks a backup as complete: the backup's description, as JSON. */
-  savedRecord: `${PREFIX}saved-record`,
+  backupRecord: `${PREFIX}saved-record`,
   /** On helper containers, which are not nodes; each has a value of its own. */
   held: `${PREFIX}held`,
   /** On the container whose network the nodes share (shared-network.ts): the ports that it publishes for them. */
@@ -59,7 +59,7 @@ export const LABEL = {
   activity: `${PREFIX}activity`,
   activityEntries: `${PREFIX}activity-entries`,
   /** On the volume that keeps the spec of a changed topology (applied-records.ts), as JSON. */
-  applied: `${PREFIX}applied`,
+  appliedSpec: `${PREFIX}applied`,
   /** On the volume that records the progress of an exercise (learn/exercises/exercise-volumes.ts). */
   exercise: `${PREFIX}exercise`,
   /** Beside it: the keys that the nodes have merely copied, as JSON. */
@@ -110,7 +110,7 @@ export interface TopologyLabels {
 
 /** What a container's labels say about its node. */
 export interface NodeLabels extends TopologyLabels {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly node: string;
   readonly role: IntendedRole;
   readonly index: number;
@@ -128,7 +128,7 @@ export interface NodeLabels extends TopologyLabels {
 const ROLES: readonly IntendedRole[] = ['master', 'replica', 'sentinel'];
 
 /** The labels for any resource that belongs to a topology. */
-export const writeTopologyLabels = ({
+export const buildTopologyLabels = ({
   topology,
   name,
   file = '',
@@ -151,9 +151,9 @@ export function readTopologyLabels(labels: Readonly<Record<string, string>>): To
  * The labels for a node's container. Labels that do not apply are set to an empty string; otherwise the container would
  * inherit them from its image, and `docker commit` creates images that carry a node's labels.
  */
-export function writeNodeLabels(labels: NodeLabels): Record<string, string> {
+export function buildNodeLabels(labels: NodeLabels): Record<string, string> {
   return {
-    ...writeTopologyLabels(labels),
+    ...buildTopologyLabels(labels),
     [LABEL.shape]: labels.shape,
     [LABEL.node]: labels.node,
     [LABEL.role]: labels.role,
@@ -168,10 +168,10 @@ export function writeNodeLabels(labels: NodeLabels): Record<string, string> {
   };
 }
 
-const isOurLabel = (label: string): boolean => label.startsWith(PREFIX);
+const isTopologyLabLabel = (label: string): boolean => label.startsWith(PREFIX);
 
-export const hasOurLabels = (labels: Readonly<Record<string, string>>): boolean =>
-  Object.keys(labels).some(isOurLabel);
+export const hasTopologyLabLabels = (labels: Readonly<Record<string, string>>): boolean =>
+  Object.keys(labels).some(isTopologyLabLabel);
 
 /** The labels that mark helper containers. We never write the same value twice. */
 const HELPER_LABELS: readonly string[] = [LABEL.held, LABEL.drill, LABEL.temporary];
@@ -189,7 +189,7 @@ export function withoutInheritedLabels(
     Object.hasOwn(imageLabels, label) && imageLabels[label] === labels[label];
   const isNode = labels[LABEL.topology] !== undefined && !isInherited(LABEL.topology);
   const shouldKeep = (label: string) =>
-    !isOurLabel(label) || (isNode && !HELPER_LABELS.includes(label)) || !isInherited(label);
+    !isTopologyLabLabel(label) || (isNode && !HELPER_LABELS.includes(label)) || !isInherited(label);
   return Object.fromEntries(Object.entries(labels).filter(([label]) => shouldKeep(label)));
 }
 
@@ -198,19 +198,19 @@ export function withoutInheritedLabels(
  * validated without zod, because they are read at activation, which does not load it.
  */
 export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLabels | undefined {
-  const get = (key: string): string | undefined => {
+  const labelValue = (key: string): string | undefined => {
     const value: unknown = Object.hasOwn(labels, key) ? labels[key] : undefined;
     return typeof value === 'string' && value !== '' ? value : undefined;
   };
-  const topology = get(LABEL.topology);
-  const name = get(LABEL.name);
-  const shape = get(LABEL.shape);
-  const node = get(LABEL.node);
-  const role = ROLES.find((one) => one === get(LABEL.role));
-  const index = parseIntegerInRange(get(LABEL.index), 0, 100_000);
-  const port = parseIntegerInRange(get(LABEL.port), 1, 65_535);
-  const nodes = parseIntegerInRange(get(LABEL.nodes), 1, 100_000);
-  const shardText = get(LABEL.shard);
+  const topology = labelValue(LABEL.topology);
+  const name = labelValue(LABEL.name);
+  const shape = labelValue(LABEL.shape);
+  const node = labelValue(LABEL.node);
+  const role = ROLES.find((one) => one === labelValue(LABEL.role));
+  const index = parseIntegerInRange(labelValue(LABEL.index), 0, 100_000);
+  const port = parseIntegerInRange(labelValue(LABEL.port), 1, 65_535);
+  const nodes = parseIntegerInRange(labelValue(LABEL.nodes), 1, 100_000);
+  const shardText = labelValue(LABEL.shard);
   const shard = parseIntegerInRange(shardText, 0, 16_383);
   if (!isSafeName(topology) || !isSafeName(node) || name === undefined || topologyNameProblem(name, []))
     return undefined;
@@ -220,8 +220,8 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
   return {
     topology,
     name,
-    file: get(LABEL.file),
-    machine: get(LABEL.machine),
+    file: labelValue(LABEL.file),
+    machine: labelValue(LABEL.machine),
     shape,
     node,
     role,
@@ -229,9 +229,9 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
     shard,
     port,
     nodes,
-    addition: get(LABEL.addition),
-    creator: get(LABEL.creator),
-    spec: readSpec(get(LABEL.spec), shape),
+    addition: labelValue(LABEL.addition),
+    creator: labelValue(LABEL.creator),
+    spec: parseStoredSpec(labelValue(LABEL.spec), shape),
   };
 }
 

@@ -10,7 +10,7 @@ import { LABEL, type NodeLabels, readNodeLabels, readTopologyLabels } from './la
  * The labels for a node's volume.
  * @param containerLabels the labels of its container
  */
-export const writeVolumeLabels = (
+export const buildNodeVolumeLabels = (
   containerLabels: Readonly<Record<string, string>>,
   { memoryMb, pidsLimit, publishOn, encryptNetwork }: ContainerSettings,
 ): Record<string, string> => ({
@@ -36,9 +36,9 @@ export interface NodeVolume {
 
 /** Undefined if it is not the volume of a node. Every version has named them `<container>-<beginning of the id>`. */
 export function readNodeVolume({ name: volume, labels: rawLabels }: VolumeRow): NodeVolume | undefined {
-  const owner = readTopologyLabels(rawLabels);
-  if (!owner) return undefined;
-  const { topology, name } = owner;
+  const topologyLabels = readTopologyLabels(rawLabels);
+  if (!topologyLabels) return undefined;
+  const { topology, name } = topologyLabels;
   const [, container = '', port, sentinel] =
     new RegExp(`^(${name}-(?:(\\d{1,5})|(sentinel-\\d+)))-${topology.slice(0, 8)}$`).exec(volume) ?? [];
   if (container === '') return undefined;
@@ -53,12 +53,12 @@ export function readNodeVolume({ name: volume, labels: rawLabels }: VolumeRow): 
     machine: rawLabels[LABEL.machine] || undefined,
     addition: rawLabels[LABEL.addition] || undefined,
     labels,
-    settings: readSettings(rawLabels[LABEL.containerSettings]),
+    settings: parseContainerSettings(rawLabels[LABEL.containerSettings]),
   };
 }
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
-function readSettings(json = ''): ContainerSettings | undefined {
+function parseContainerSettings(json = ''): ContainerSettings | undefined {
   const value = parseJson(json);
   if (!isRecord(value)) return undefined;
   const { memoryMb, pidsLimit, publishOn, encryptNetwork } = value;

@@ -13,7 +13,7 @@ import {
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
 
-export const IDENTITY_GUARDS = guardForFields(isString, 'name', 'library', 'user', 'host');
+export const PROGRAM_IDENTITY_GUARDS = guardForFields(isString, 'name', 'library', 'user', 'host');
 
 /** JSON turns an endless time into null. */
 const isOptionalTime: Guard = (value) => isNumber(value ?? 0);
@@ -36,7 +36,7 @@ const isClientWork = objectWith({
 
 /** Whether a value read from storage or a message is the impact on a program. */
 export const isProgramImpact = objectWith<ProgramImpact>({
-  ...IDENTITY_GUARDS,
+  ...PROGRAM_IDENTITY_GUARDS,
   ...guardForFields(isNumber, 'connections', 'silentMs', 'fromMs'),
   ...guardForFields(optional(isNumber), 'perSecond', 'pauseMs', 'missingConnections', 'missingConsumers'),
   ...guardForFields(optional(isNumber), 'lostWrites', 'possiblyLostWrites', 'abandonedWrites'),

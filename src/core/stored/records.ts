@@ -3,7 +3,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { isText } from '../model/text';
 import { isRecord } from '../model/util/json';
-import { eventIdOf, isEventId, storedEventText } from './event-texts';
+import { activityEventIdOf, activityEventText, isActivityEventId } from './event-texts';
 
 /**
  * Releases up to 1.8 wrote no number, and no ids. They still read this format, so they can share an engine. Raise it only
@@ -19,28 +19,28 @@ const MAX_UNPACKED_BYTES = 64 * 1024 * 1024;
 
 /** Adds the event id to a text. The wording stays beside the id, for a reader that does not know the id. */
 function addEventId(_field: string, value: unknown): unknown {
-  const id = isText(value) && eventIdOf(value);
+  const id = isText(value) && activityEventIdOf(value);
   return id ? { ...value, id } : value;
 }
 
 /** Gives parsed event texts their current wording, in place, which is several times as fast as a reviver. */
 function applyCurrentWording(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
-  if (isRecord(value) && isEventId(value.id) && isText(value)) {
-    Object.assign(value, storedEventText(value.id, ...value.args));
+  if (isRecord(value) && isActivityEventId(value.id) && isText(value)) {
+    Object.assign(value, activityEventText(value.id, ...value.args));
     delete value.id;
   }
   for (const part of Object.values(value)) applyCurrentWording(part);
 }
 
-export const serializeRecords = (records: readonly object[]): string =>
+export const serializeVersionedRecords = (records: readonly object[]): string =>
   JSON.stringify(
     records.map((record) => ({ ...record, format: FORMAT_VERSION })),
     addEventId,
   );
 
 /** The records still have to be checked. One of a later format is undefined. @throws SyntaxError */
-export function parseRecords(json: string): unknown[] | undefined {
+export function parseVersionedRecords(json: string): unknown[] | undefined {
   const records: unknown = JSON.parse(json);
   if (!Array.isArray(records)) return undefined;
   applyCurrentWording(records);
@@ -52,8 +52,8 @@ export function parseRecords(json: string): unknown[] | undefined {
 }
 
 /** The value for a label. Undefined if it would be too large. */
-export function packRecords(records: readonly object[]): string | undefined {
-  const json = serializeRecords(records);
+export function packRecordsForLabel(records: readonly object[]): string | undefined {
+  const json = serializeVersionedRecords(records);
   const packed = deflateRawSync(json).toString('base64');
   return packed.length <= MAX_LABEL_CHARACTERS && Buffer.byteLength(json) <= MAX_UNPACKED_BYTES
     ? packed
@@ -61,10 +61,13 @@ export function packRecords(records: readonly object[]): string | undefined {
 }
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. So does one of a later format. */
-export function unpackRecords<T>(packed: string, isValid: (value: unknown) => value is T): T[] | undefined {
+export function unpackRecordsFromLabel<T>(
+  packed: string,
+  isValid: (value: unknown) => value is T,
+): T[] | undefined {
   try {
     const json = inflateRawSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_UNPACKED_BYTES });
-    const records = parseRecords(json.toString());
+    const records = parseVersionedRecords(json.toString());
     return records?.every(isValid) ? records : undefined;
   } catch {
     // Not written by this version.

@@ -3,7 +3,7 @@ import { lossDetailScore } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
 
 /** An entry as it is stored for other windows, each of which adds what it knows. */
-export interface SharedEntry {
+export interface SharedActivityEntry {
   readonly entry: ActivityEntry;
   /** Increases when the window that made the entry changes it. */
   readonly revision: number;
@@ -16,11 +16,11 @@ export interface SharedEntry {
 }
 
 /** More than the detail score of a loss can add up to, so that no later record of the loss undoes a dismissal. */
-export const DISMISSAL_REVISIONS = 1000;
+export const DISMISSAL_REVISION_BONUS = 1000;
 
 /** Any process may write the entry of a loss, so its revision says how much it knows. */
-export const lossRevision = ({ loss, lostData }: ActivityEntry): number =>
-  (lostData ? lossDetailScore(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
+export const lossEntryRevision = ({ loss, lostData }: ActivityEntry): number =>
+  (lostData ? lossDetailScore(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISION_BONUS : 0);
 
 /** Two windows may observe the same thing this far apart. */
 const OBSERVATION_TOLERANCE_MS = 15_000;
@@ -28,33 +28,36 @@ const OBSERVATION_TOLERANCE_MS = 15_000;
 /** The tolerance for exact times, which differ only by how well each window knows the servers' clock. */
 const EXACT_OBSERVATION_TOLERANCE_MS = 2500;
 
-const PROMOTION = /^role .* master$/;
+const PROMOTION_OBSERVATION_PATTERN = /^role .* master$/;
 
 /**
  * Adds entries to a list so that it reports everything once. What several windows have observed stays as the list has
  * it, unless the new entry says more: that it was part of a failover or an operation.
  * @returns the remaining entries of the list, followed by the incoming ones that were added
  */
-export function mergeEntries(
-  current: readonly SharedEntry[],
-  incoming: readonly SharedEntry[],
-): SharedEntry[] {
+export function mergeSharedActivityEntries(
+  current: readonly SharedActivityEntry[],
+  incoming: readonly SharedActivityEntry[],
+): SharedActivityEntry[] {
   const currentById = new Map(current.map((one) => [one.entry.id, one]));
   const added = incoming.filter((candidate) => {
     const existingEntry = currentById.get(candidate.entry.id);
     return existingEntry
       ? existingEntry.revision < candidate.revision
-      : !current.some((other) => isCoveredBy(candidate, other));
+      : !current.some((other) => isEntryCoveredBy(candidate, other));
   });
   const addedIds = new Set(added.map((one) => one.entry.id));
   const remaining = current.filter(
-    (one) => !addedIds.has(one.entry.id) && !added.some((other) => isCoveredBy(one, other)),
+    (one) => !addedIds.has(one.entry.id) && !added.some((other) => isEntryCoveredBy(one, other)),
   );
   return [...remaining, ...added];
 }
 
 /** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
-export function isCoveredBy({ entry, observed, unique }: SharedEntry, other: SharedEntry): boolean {
+export function isEntryCoveredBy(
+  { entry, observed, unique }: SharedActivityEntry,
+  other: SharedActivityEntry,
+): boolean {
   if (unique) return false;
   const sharedObservations = observed.filter(([subject, at, isExact]) =>
     other.observed.some(
@@ -65,8 +68,9 @@ export function isCoveredBy({ entry, observed, unique }: SharedEntry, other: Sha
     ),
   );
   // The process that ran a failover may have observed little of it, and so has a window that was not viewing it.
-  const saysMore = other.unique || (!entry.takeover && other.observed.length > observed.length);
-  const isSameFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
-  if (isSameFailover && sharedObservations.some(([what]) => PROMOTION.test(what))) return true;
+  const isOtherMoreDetailed = other.unique || (!entry.takeover && other.observed.length > observed.length);
+  const isSameFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && isOtherMoreDetailed;
+  if (isSameFailover && sharedObservations.some(([what]) => PROMOTION_OBSERVATION_PATTERN.test(what)))
+    return true;
   return isMajority(sharedObservations.length, observed.length);
 }

@@ -1,5 +1,5 @@
 import { containsPassword } from '../model/mask';
-import { APP_RIGHTS, type Shape, type Spec } from '../model/spec';
+import { APP_RIGHTS, type Spec, type TopologyShape } from '../model/spec';
 import { type Guard, isNumber, isString, listOf, objectWith, oneOf, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 import {
@@ -10,15 +10,15 @@ import {
   topologyNameProblem,
 } from '../model/validate-spec';
 
-const SHAPES: readonly unknown[] = ['replication', 'sentinel', 'cluster'] satisfies Shape[];
+const SHAPES: readonly unknown[] = ['replication', 'sentinel', 'cluster'] satisfies TopologyShape[];
 
-export const isShape = (value: unknown): value is Shape => SHAPES.includes(value);
+export const isShape = (value: unknown): value is TopologyShape => SHAPES.includes(value);
 
 /**
  * Reads the spec from a label's JSON. Returns undefined unless it is valid for the shape: callers rely on its fields
  * being present, and on nothing reaching a file or command that the user could not have asked for. Never throws.
  */
-export function readSpec(json: string | undefined, shape: Shape): Spec | undefined {
+export function parseStoredSpec(json: string | undefined, shape: TopologyShape): Spec | undefined {
   const value = parseJson(json);
   // Version 1.0 accepted some passwords as extra configuration lines. Servers have the topology's own password without
   // them, and from here they would reach files, exports, and the labels of new nodes. It also accepted a node timeout,
@@ -30,7 +30,7 @@ export function readSpec(json: string | undefined, shape: Shape): Spec | undefin
   return isSpec(value, shape) ? value : undefined;
 }
 
-const NUMERIC_FIELDS: Readonly<Record<Shape, readonly string[]>> = {
+const NUMERIC_FIELDS: Readonly<Record<TopologyShape, readonly string[]>> = {
   replication: ['replicas'],
   sentinel: [
     'replicas',
@@ -45,9 +45,9 @@ const NUMERIC_FIELDS: Readonly<Record<Shape, readonly string[]>> = {
 };
 
 const hasNoProblem =
-  (problem: (value: string) => unknown): Guard =>
+  (findProblem: (value: string) => unknown): Guard =>
   (value) =>
-    isString(value) && problem(value) === undefined;
+    isString(value) && findProblem(value) === undefined;
 
 const hasCommonFields = objectWith({
   name: hasNoProblem((name) => topologyNameProblem(name, [])),
@@ -63,7 +63,7 @@ const hasCommonFields = objectWith({
   firstPort: isNumber,
 });
 
-const isSpec = (value: unknown, shape: Shape): value is Spec =>
+const isSpec = (value: unknown, shape: TopologyShape): value is Spec =>
   hasCommonFields(value) &&
   value.shape === shape &&
   NUMERIC_FIELDS[shape].every((field) => isNumber(value[field]));

@@ -10,16 +10,16 @@ import {
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
 
-const isPosition = objectWith({ replicationId: isString, offset: isNumber });
+const isReplicationPosition = objectWith({ replicationId: isString, offset: isNumber });
 
 /** Anyone can write labels. The records of 1.7.0 have neither `files` nor `keys`. */
 export const isStopRecord = objectWith<StopRecord & { kind: string }>({
   kind: oneOf(['position']),
   node: isString,
-  ...guardForFields(listOf(isPosition), 'reaches', 'endsAt'),
-  links: listOf(objectWith({ from: isPosition, to: isPosition })),
+  ...guardForFields(listOf(isReplicationPosition), 'reaches', 'endsAt'),
+  links: listOf(objectWith({ from: isReplicationPosition, to: isReplicationPosition })),
   parts: listOf(isRecord),
   files: optional(listOf(isRecord)),
   keys: (keys) => isNumber(keys ?? 0),
-  killedAt: optional(isPosition),
+  killedAt: optional(isReplicationPosition),
 });

@@ -1,5 +1,5 @@
 import type { TakeDownRecord } from '../model/copies/take-down-record';
-import { HOLD_VALUES } from '../model/observed/hold';
+import { FAILOVER_HOLD_VALUES } from '../model/observed/hold';
 import { isRecord, isStringArray } from '../model/util/json';
 
 /** Anyone can write labels, and the value of a hold is sent to a server. */
@@ -8,7 +8,7 @@ export function isTakeDownRecord(value: unknown): value is TakeDownRecord {
   if (value.kind === 'hold')
     return (
       isStringArray([value.setting, value.value, value.masterName ?? '']) &&
-      Object.hasOwn(HOLD_VALUES, String(value.setting)) &&
+      Object.hasOwn(FAILOVER_HOLD_VALUES, String(value.setting)) &&
       /^[\w-]+$/.test(String(value.value))
     );
   if (value.files !== undefined && !(Array.isArray(value.files) && value.files.every(isRecord))) return false;

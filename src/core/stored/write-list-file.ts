@@ -7,11 +7,11 @@ import { isNumber, isString, listOf, objectWith, optional } from '../model/util/
 import { parseJson } from '../model/util/json';
 import type { TarFile } from '../model/util/tar-file';
 
-export const WRITE_LIST_FILE = 'own-writes.json.gz';
+export const UNREPLICATED_WRITES_FILE = 'own-writes.json.gz';
 
-export async function createWriteListFile(writes: readonly ReplicatedWrite[]): Promise<TarFile> {
+export async function createUnreplicatedWritesFile(writes: readonly ReplicatedWrite[]): Promise<TarFile> {
   const content = await promisify(gzip)(JSON.stringify(writes), { level: 1 });
-  return { path: WRITE_LIST_FILE, content, mode: 0o600, uid: 0, gid: 0 };
+  return { path: UNREPLICATED_WRITES_FILE, content, mode: 0o600, uid: 0, gid: 0 };
 }
 
 const isWrite = objectWith<ReplicatedWrite>({
@@ -25,7 +25,7 @@ const isWrite = objectWith<ReplicatedWrite>({
  * The writes in the file; undefined if it is not a list of writes.
  * @throws Error if it is not compressed
  */
-export async function parseWriteList(content: Buffer): Promise<ReplicatedWrite[] | undefined> {
+export async function parseUnreplicatedWritesFile(content: Buffer): Promise<ReplicatedWrite[] | undefined> {
   const writes = parseJson(String(await promisify(gunzip)(content)));
   return Array.isArray(writes) && writes.every(isWrite) ? writes : undefined;
 }

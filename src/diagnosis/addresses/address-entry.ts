@@ -5,7 +5,7 @@ import type { Login } from '../../core/model/secrets';
 import type { SentinelHello } from '../../core/redis/sentinel-events';
 
 /** Paths of PEM files, and the name to expect in certificates if it is not that of the host. */
-export interface TlsOptions {
+export interface AddressTlsOptions {
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -13,20 +13,20 @@ export interface TlsOptions {
 }
 
 /** The servers to watch, as the user entered them. The editor stores this, so it holds no secret. */
-export interface AddressEntry extends ServerUrl, TlsOptions {
+export interface WatchedAddressEntry extends ServerUrl, AddressTlsOptions {
   /** The announced addresses, as `host:port`, that may be sent the passwords. The seeds always may. */
   readonly allowed: readonly string[] | 'all';
   /** The servers that were last found from the seeds, as `host:port`. They are dialed if no seed answers. */
   readonly known?: readonly string[];
 }
 
-export interface AddressAccess {
-  readonly entry: AddressEntry;
+export interface AddressEntryWithLogins {
+  readonly entry: WatchedAddressEntry;
   /** Tried in this order: sentinels may have another login than data nodes. */
   readonly logins: readonly Login[];
 }
 
-export interface SurveyOptions {
+export interface AddressSurveyOptions {
   readonly log: Log;
   readonly now: () => number;
   /** Called after each answer of a server. */

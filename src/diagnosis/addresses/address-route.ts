@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { ServerLocalAddress } from '../../core/model/addresses/addresses';
 import type { ServerAddress } from '../../core/model/addresses/server-url';
-import { withMonitoredViews } from '../../core/model/answers/node-answers';
+import { withViewsOfMasters } from '../../core/model/answers/node-answers';
 import { formatHostPort } from '../../core/model/connection-info';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { parseInfo, parseServerFacts } from '../../core/model/parse/info';
@@ -23,11 +23,11 @@ import {
   type LiveAnswer,
   serverIdsIn,
 } from '../discovery/grouping/server-observation';
-import type { AddressAccess, AddressEntry } from './address-entry';
-import { queryOwnAddress } from './query-own-address';
+import type { AddressEntryWithLogins, WatchedAddressEntry } from './address-entry';
+import { queryServerLocalAddress } from './query-own-address';
 
 /** A balancer that picks one of three servers at random goes unnoticed in one of 81 cases. */
-const BALANCER_PROBES = 4;
+const LOAD_BALANCER_PROBE_COUNT = 4;
 
 /** An address that the user named or that a server announced, and the connection to it. */
 export class AddressRoute {
@@ -43,25 +43,25 @@ export class AddressRoute {
   target: ServerTarget;
   connection: NodeConnection;
   /** Whether there are passwords that the user has not allowed us to send to this address. */
-  readonly lacksConsent: boolean;
+  readonly lacksPasswordConsent: boolean;
   readonly #logins: readonly Login[];
-  readonly #entry: AddressEntry;
-  #ownAddress: ServerLocalAddress | undefined;
+  readonly #entry: WatchedAddressEntry;
+  #serverLocalAddress: ServerLocalAddress | undefined;
   /** The run id and link state for which `#ownAddress` was queried. */
-  #ownAddressKey = '';
+  #localAddressCacheKey = '';
 
   constructor(
     readonly address: ServerAddress,
     readonly isSeed: boolean,
-    { entry, logins }: AddressAccess,
+    { entry, logins }: AddressEntryWithLogins,
     /** The `host:port` that a server announced, if another one is dialed in its place. */
-    readonly announced: readonly string[] = [],
+    readonly announcedAddresses: readonly string[] = [],
     isNamedByUser = isSeed,
   ) {
     this.name = formatHostPort(address);
-    const isAllowed = isNamedByUser || entry.allowed === 'all' || entry.allowed.includes(this.name);
-    this.lacksConsent = !isAllowed && logins.length > 0;
-    this.#logins = isAllowed ? logins : [];
+    const maySendPasswords = isNamedByUser || entry.allowed === 'all' || entry.allowed.includes(this.name);
+    this.lacksPasswordConsent = !maySendPasswords && logins.length > 0;
+    this.#logins = maySendPasswords ? logins : [];
     this.#entry = entry;
     this.target = this.#targetWith(this.#logins[0]);
     this.connection = new NodeConnection(this.target);
@@ -75,11 +75,11 @@ export class AddressRoute {
 
   /** @param masterNames the masters of this topology; a sentinel may monitor others as well */
   toObservation(topologyId: string, masterNames: readonly string[]): AddressObservation {
-    const { name, address, isSeed, isShared = false, lacksConsent, remoteAddress } = this;
-    const answer = withMonitoredViews(this.answer, masterNames);
+    const { name, address, isSeed, isShared = false, lacksPasswordConsent, remoteAddress } = this;
+    const answer = withViewsOfMasters(this.answer, masterNames);
     const liveAnswer = 'server' in answer ? answer : undefined;
     const lastAnswer = liveAnswer ?? this.lastAnswer;
-    const { host: internalHost, port, isDirect } = this.#ownAddress ?? {};
+    const { host: internalHost, port, isDirect } = this.#serverLocalAddress ?? {};
     const dialedAddresses = isShared ? [] : [`${address.host}:${address.port}`];
     return {
       id: name,
@@ -88,11 +88,11 @@ export class AddressRoute {
       port: address.port,
       isSeed,
       isShared,
-      lacksConsent,
+      lacksPasswordConsent,
       answer,
       liveAnswer,
       lastAnswer,
-      ownAddress: this.#ownAddress,
+      localAddress: this.#serverLocalAddress,
       kind: lastAnswer ? kindOfAnswer(lastAnswer) : 'data',
       // A server that is silent here may have moved to another address.
       ids: liveAnswer ? serverIdsIn(liveAnswer) : [],
@@ -100,18 +100,18 @@ export class AddressRoute {
         ...dialedAddresses,
         ...(remoteAddress && remoteAddress !== name ? [remoteAddress] : []),
         ...(liveAnswer && internalHost && !isDirect && !isShared ? [`${internalHost}:${port}`] : []),
-        ...this.announced,
+        ...this.announcedAddresses,
         ...this.aliases,
       ],
-      isLocked: refusesOurPassword({ answer }),
+      rejectsOurLogin: refusesOurPassword({ answer }),
       lastTopologyId: this.lastAnswer && topologyId,
       explicitGroupKey: topologyId,
     };
   }
 
   /** Whether new connections reach another server than the one that has answered. Never throws. */
-  async leadsToOtherServers(runId: string): Promise<boolean> {
-    for (let i = 0; i < BALANCER_PROBES; i++) {
+  async probeForOtherServers(runId: string): Promise<boolean> {
+    for (let i = 0; i < LOAD_BALANCER_PROBE_COUNT; i++) {
       using connection = new NodeConnection(this.target);
       // A connection that fails shows no other server; if the failure lasts, the next round reports it.
       const info = await connection.run(['INFO', 'server'], timeLimits.reply).catch(() => undefined);
@@ -125,17 +125,17 @@ export class AddressRoute {
   async query(now: () => number): Promise<NodeAnswer> {
     const answer = await this.#queryWithLogins(now);
     if (!('server' in answer)) return answer;
-    const isLinked =
+    const isLinkedReplica =
       answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up';
-    const ownAddressKey = `${answer.server.runId} ${isLinked}`;
-    if (ownAddressKey === this.#ownAddressKey) return answer;
+    const localAddressCacheKey = `${answer.server.runId} ${isLinkedReplica}`;
+    if (localAddressCacheKey === this.#localAddressCacheKey) return answer;
     try {
-      const ownAddress = await queryOwnAddress(this.connection, this.address, isLinked);
-      const previousHost = this.#ownAddressKey.startsWith(answer.server.runId)
-        ? this.#ownAddress?.host
+      const localAddress = await queryServerLocalAddress(this.connection, this.address, isLinkedReplica);
+      const previousHost = this.#localAddressCacheKey.startsWith(answer.server.runId)
+        ? this.#serverLocalAddress?.host
         : undefined;
-      this.#ownAddress = { ...ownAddress, host: ownAddress.host ?? previousHost };
-      this.#ownAddressKey = ownAddressKey;
+      this.#serverLocalAddress = { ...localAddress, host: localAddress.host ?? previousHost };
+      this.#localAddressCacheKey = localAddressCacheKey;
       return answer;
     } catch (error) {
       return { kind: 'unreachable', since: now(), reason: 'timeout', cause: errorMessage(error) };
@@ -171,7 +171,7 @@ export class AddressRoute {
       ([name, value]) => (value ? [`--${name}`, value] : []),
     );
     return {
-      clientOptions: [
+      redisCliOptions: [
         '-h',
         this.address.host,
         '-p',
@@ -182,7 +182,7 @@ export class AddressRoute {
       key: `${this.name} ${login && this.#logins.indexOf(login)}`,
       name: this.name,
       published: this.address,
-      isUserAddress: this.isSeed,
+      isUserGivenAddress: this.isSeed,
       ...(login && { login: async () => login }),
       ...(this.#entry.tls && { tls: () => readTlsIdentity(this.address, this.#entry) }),
     };
@@ -192,11 +192,11 @@ export class AddressRoute {
 /** Nodes announce IP addresses, and often share a certificate for the name that the user gave. @throws Failure */
 async function readTlsIdentity(
   { host }: ServerAddress,
-  { seeds, cacert, cert, key = cert, sni }: AddressEntry,
+  { seeds, cacert, cert, key = cert, sni }: WatchedAddressEntry,
 ): Promise<TlsIdentity> {
   return {
     authority: cacert === undefined ? '' : await readPem(cacert),
-    hosts: [...(sni ? [sni] : []), host, ...seeds.map((seed) => seed.host)],
+    acceptedHosts: [...(sni ? [sni] : []), host, ...seeds.map((seed) => seed.host)],
     clientCertificate:
       cert && key ? { certificate: await readPem(cert), key: await readPem(key) } : undefined,
   };

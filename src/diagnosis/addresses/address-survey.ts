@@ -16,7 +16,7 @@ import { hostToDial } from '../discovery/grouping/address-resolver';
 import { memberAddressesOf, toAddressTopology } from '../discovery/grouping/addressed-topology';
 import { groupServers, type ServerGroup } from '../discovery/grouping/group-servers';
 import type { AddressObservation } from '../discovery/grouping/server-observation';
-import { type AddressAccess, helloToPeerReport, type SurveyOptions } from './address-entry';
+import { type AddressEntryWithLogins, type AddressSurveyOptions, helloToPeerReport } from './address-entry';
 import { AddressRoute } from './address-route';
 
 /** How often to retry a server that has never answered or rejects our login, and to listen for sentinels. */
@@ -33,21 +33,21 @@ export class AddressSurvey {
   readonly id: string;
   readonly name: string;
   readonly #routes = new Map<string, AddressRoute>();
-  readonly #options: SurveyOptions;
+  readonly #options: AddressSurveyOptions;
   readonly #pendingQueries = new Map<AddressRoute, Promise<void>>();
   readonly #masterNames = new Set<string>();
   /** Every `ip:port` of the names that the user gave. */
-  readonly #resolvedSeeds = new Map<AddressRoute, readonly string[]>();
+  readonly #resolvedAddressesBySeed = new Map<AddressRoute, readonly string[]>();
   #sentinelHellos: { readonly route: AddressRoute; readonly sentinels: readonly PeerReport[] } | undefined;
-  #listenedAt = Number.NEGATIVE_INFINITY;
-  #listening: Promise<void> | undefined;
-  #maybeSentinels = true;
+  #lastHelloListenAt = Number.NEGATIVE_INFINITY;
+  #pendingHelloListen: Promise<void> | undefined;
+  #mayHaveUndetectedSentinels = true;
   #runningPollCount = 0;
   #isDisposed = false;
 
   constructor(
-    readonly access: AddressAccess,
-    options: SurveyOptions,
+    readonly access: AddressEntryWithLogins,
+    options: AddressSurveyOptions,
   ) {
     const { seeds, masterName } = access.entry;
     const firstSeed = seeds.slice(0, 1).map(formatHostPort).join();
@@ -80,7 +80,7 @@ export class AddressSurvey {
       origin: 'address',
       tls: tls ? (cert ? 'mutual' : 'server') : undefined,
       monitors: [...this.#masterNames],
-      maybeSentinels: this.#maybeSentinels,
+      maybeSentinels: this.#mayHaveUndetectedSentinels,
       ...(sharedAddresses.length > 0 && { sharedAddresses }),
     });
   }
@@ -101,13 +101,13 @@ export class AddressSurvey {
         now - queriedAt > RETRY_INTERVAL_MS,
     );
     while (dueRoutes.length > 0 && !this.#isDisposed) {
-      await Promise.all(dueRoutes.map((route) => this.#queryOnce(route)));
-      this.#dialRemembered();
-      this.#listening ??= this.#listenForSentinels().finally(() => {
-        this.#listening = undefined;
+      await Promise.all(dueRoutes.map((route) => this.#queryUnlessPending(route)));
+      this.#dialRememberedServers();
+      this.#pendingHelloListen ??= this.#listenForSentinels().finally(() => {
+        this.#pendingHelloListen = undefined;
       });
-      await this.#listening;
-      if (await this.#findSharedSeeds(this.#updateRoutes())) this.#updateRoutes();
+      await this.#pendingHelloListen;
+      if (await this.#detectLoadBalancedSeeds(this.#updateRoutes())) this.#updateRoutes();
       dueRoutes = this.routes.filter(({ answer }) => answer.kind === 'pending');
     }
   }
@@ -117,7 +117,7 @@ export class AddressSurvey {
     for (const { connection } of this.routes) connection.close();
   }
 
-  #queryOnce(route: AddressRoute): Promise<void> {
+  #queryUnlessPending(route: AddressRoute): Promise<void> {
     return getOrCreate(this.#pendingQueries, route, () =>
       this.#queryAndStore(route).finally(() => this.#pendingQueries.delete(route)),
     );
@@ -125,7 +125,8 @@ export class AddressSurvey {
 
   async #queryAndStore(route: AddressRoute): Promise<void> {
     const answer = await route.query(this.#options.now);
-    if (route.isSeed && 'server' in answer && !this.#resolvedSeeds.has(route)) await this.#resolveSeed(route);
+    if (route.isSeed && 'server' in answer && !this.#resolvedAddressesBySeed.has(route))
+      await this.#resolveSeed(route);
     if (this.#isDisposed || this.#routes.get(route.name) !== route) return route.connection.close();
     route.answer = answer;
     const previousRunId = route.lastAnswer?.server.runId;
@@ -141,14 +142,17 @@ export class AddressSurvey {
     return new Promise((resolve) =>
       dns.lookup(host, { all: true }, (error, dnsRecords) => {
         if (error) this.#options.log.debug(`addresses of ${host}: ${errorMessage(error)}`);
-        this.#resolvedSeeds.set(seed, error ? [] : dnsRecords.map(({ address }) => `${address}:${port}`));
+        this.#resolvedAddressesBySeed.set(
+          seed,
+          error ? [] : dnsRecords.map(({ address }) => `${address}:${port}`),
+        );
         resolve();
       }),
     );
   }
 
   /** If none of the seeds has answered, dials the servers that were last found from them. */
-  #dialRemembered(): void {
+  #dialRememberedServers(): void {
     if (this.routes.some(({ answer, lastAnswer }) => lastAnswer || 'server' in answer)) return;
     const { allowed, known = [] } = this.access.entry;
     for (const address of [...known, ...(allowed === 'all' ? [] : allowed)].flatMap(
@@ -166,12 +170,12 @@ export class AddressSurvey {
       this.#sentinelHellos = undefined;
       return;
     }
-    if (now() - this.#listenedAt < RETRY_INTERVAL_MS) return;
-    this.#listenedAt = now();
+    if (now() - this.#lastHelloListenAt < RETRY_INTERVAL_MS) return;
+    this.#lastHelloListenAt = now();
     const sentinels = await collectSentinelHellos(dataRoute.target).catch(
       warnOnError(log, `sentinels of ${dataRoute.name}`),
     );
-    this.#maybeSentinels = !sentinels;
+    this.#mayHaveUndetectedSentinels = !sentinels;
     for (const { masterName } of sentinels || []) this.#masterNames.add(masterName);
     this.#sentinelHellos = { route: dataRoute, sentinels: (sentinels || []).map(helloToPeerReport) };
   }
@@ -181,14 +185,15 @@ export class AddressSurvey {
    * the address by which the peers know its server needs no such test.
    * @returns whether there were any
    */
-  async #findSharedSeeds(group: ServerGroup<AddressObservation>): Promise<boolean> {
+  async #detectLoadBalancedSeeds(group: ServerGroup<AddressObservation>): Promise<boolean> {
     const sharedFlags = await Promise.all(
       group.members.map(async (member) => {
         const seed = this.#routes.get(member.id);
         if (!seed?.isSeed || seed.isShared || !member.liveAnswer || group.members.length < 2) return false;
         const memberAddresses = memberAddressesOf(member, group);
         const otherAddresses =
-          this.#resolvedSeeds.get(seed)?.filter((address) => !memberAddresses.includes(address)) ?? [];
+          this.#resolvedAddressesBySeed.get(seed)?.filter((address) => !memberAddresses.includes(address)) ??
+          [];
         if (
           group.members.some((one) =>
             otherAddresses.some((address) => group.addresses.get(one)?.has(address)),
@@ -200,7 +205,7 @@ export class AddressSurvey {
             group.addresses.get(member)?.has(one),
           );
           seed.isShared = false;
-          seed.isShared = !isAnnounced && (await seed.leadsToOtherServers(member.liveAnswer.server.runId));
+          seed.isShared = !isAnnounced && (await seed.probeForOtherServers(member.liveAnswer.server.runId));
         }
         return seed.isShared;
       }),
@@ -236,10 +241,10 @@ export class AddressSurvey {
   }
 
   #groupRoutes(): ServerGroup<AddressObservation> {
-    const names = [...this.#masterNames];
+    const masterNames = [...this.#masterNames];
     const [group] = groupServers(
       this.routes.map((route) => ({
-        ...route.toObservation(this.id, names),
+        ...route.toObservation(this.id, masterNames),
         sentinelHellos: route === this.#sentinelHellos?.route ? this.#sentinelHellos.sentinels : [],
       })),
     );
@@ -257,16 +262,18 @@ export class AddressSurvey {
     const directRoutes = members.flatMap((member) => {
       const { isShared, isSeed, lastAnswer, answer, address } = member;
       // An announced host name is only a label, unless cluster-preferred-endpoint-type says otherwise.
-      const isUnresolved =
+      const hasUnresolvableHostname =
         !isSeed &&
         !lastAnswer &&
         !isIpAddress(address.host) &&
         answer.kind === 'unreachable' &&
         answer.reason === 'route';
-      if (!isShared && !isUnresolved) return [];
-      const announced = [...(addresses.get(member) ?? [])].flatMap((one) => parseServerAddress(one) ?? []);
+      if (!isShared && !hasUnresolvableHostname) return [];
+      const announcedAddresses = [...(addresses.get(member) ?? [])].flatMap(
+        (one) => parseServerAddress(one) ?? [],
+      );
       const [reporterAddress = address] = isShared ? [] : this.access.entry.seeds;
-      return announced.flatMap(({ host, port }) =>
+      return announcedAddresses.flatMap(({ host, port }) =>
         this.#getOrOpenRoute({ host: hostToDial(host, reporterAddress), port }),
       );
     });
@@ -274,13 +281,13 @@ export class AddressSurvey {
   }
 
   /** The route to an address, which is opened if there is none; empty if the address cannot be dialed. */
-  #getOrOpenRoute(address: ServerAddress, announced: readonly string[] = []): AddressRoute[] {
+  #getOrOpenRoute(address: ServerAddress, announcedAddresses: readonly string[] = []): AddressRoute[] {
     if (!isValidAddress(address) || this.#isDisposed || this.#routes.size >= MAX_ROUTES) return [];
     // If the user gave a password for redis.example.com, it may also be sent to each IP address that this name resolves to.
-    const isNamedByUser = [...this.#resolvedSeeds.values()].some((all) =>
-      all.includes(`${address.host}:${address.port}`),
+    const isNamedByUser = [...this.#resolvedAddressesBySeed.values()].some((seedAddresses) =>
+      seedAddresses.includes(`${address.host}:${address.port}`),
     );
-    const openRoute = () => new AddressRoute(address, false, this.access, announced, isNamedByUser);
+    const openRoute = () => new AddressRoute(address, false, this.access, announcedAddresses, isNamedByUser);
     return [getOrCreate(this.#routes, formatHostPort(address), openRoute)];
   }
 }

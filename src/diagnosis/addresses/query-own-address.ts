@@ -7,33 +7,34 @@ const addressField = (reply: unknown, name: string): ServerAddress | undefined =
   parseServerAddress(new RegExp(` ${name}=(\\S+)`).exec(String(reply))?.[1] ?? '');
 
 /** A port forward arrives here. Other loopback addresses tell servers on one machine apart. */
-const isTunnelEnd = ({ host }: ServerAddress): boolean => host === '127.0.0.1' || host === '::1';
+const isPortForwardTarget = ({ host }: ServerAddress): boolean => host === '127.0.0.1' || host === '::1';
 
 /**
  * Whether we reach a server at its own address, and otherwise what that address is. Before 6.2, or if CLIENT is
  * forbidden, only its port can be compared.
- * @param isLinked whether it is a replica that is connected to its master. That link shows its address even through a
+ * @param isLinkedReplica whether it is a replica that is connected to its master. That link shows its address even through a
  *   port forward
  * @throws NoRoute, NoReply
  */
-export async function queryOwnAddress(
+export async function queryServerLocalAddress(
   connection: NodeConnection,
-  dialed: ServerAddress,
-  isLinked: boolean,
+  dialedAddress: ServerAddress,
+  isLinkedReplica: boolean,
 ): Promise<ServerLocalAddress> {
   const [info, clientInfo, masterLink] = await connection.batch([
     ['INFO', 'server'],
     ['CLIENT', 'INFO'],
-    ...(isLinked ? [['CLIENT', 'LIST', 'TYPE', 'master']] : []),
+    ...(isLinkedReplica ? [['CLIENT', 'LIST', 'TYPE', 'master']] : []),
   ]);
   const localAddress = addressField(clientInfo, 'laddr');
-  const port = localAddress?.port ?? (Number(parseInfo(String(info)).get('tcp_port')) || dialed.port);
+  const port = localAddress?.port ?? (Number(parseInfo(String(info)).get('tcp_port')) || dialedAddress.port);
   const isSameSocket =
     !localAddress ||
     (localAddress.host === connection.remoteAddress &&
-      (!isTunnelEnd(localAddress) || addressField(clientInfo, 'addr')?.port === connection.localPort));
+      (!isPortForwardTarget(localAddress) ||
+        addressField(clientInfo, 'addr')?.port === connection.localPort));
   const host = [localAddress, addressField(masterLink, 'laddr')].find(
-    (address) => address && !isTunnelEnd(address),
+    (address) => address && !isPortForwardTarget(address),
   )?.host;
-  return { isDirect: isSameSocket && port === dialed.port, host, port };
+  return { isDirect: isSameSocket && port === dialedAddress.port, host, port };
 }

@@ -5,17 +5,21 @@
 
 import {
   ANNOUNCED_LOOPBACK,
+  findPublishedAddress,
   isIpAddress,
   isLocalhost,
   isLoopback,
-  publishedAt,
   remoteHostOf,
 } from '../../core/model/addresses/addresses';
-import { connectionInfo, formatHostPort, natMapOf } from '../../core/model/connection-info';
-import { lacks, type ServerCapability, supports } from '../../core/model/images/server-capabilities';
+import { buildConnectionInfo, formatHostPort, natMapOf } from '../../core/model/connection-info';
+import {
+  type ServerCapability,
+  serverLacks,
+  serverSupports,
+} from '../../core/model/images/server-capabilities';
 import type {
-  AccessVerdict,
   ClientAccessFix,
+  ClientAccessVerdict,
   ClientOrigin,
   NodeAccessFix,
 } from '../../core/model/observed/client-access';
@@ -24,11 +28,11 @@ import { quoteConfigArg } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
-import { type ClientWalk, findReachableAddress } from './client-route';
-import { DEFAULT_BRIDGE, HostPorts, PORT_PLACEHOLDER } from './host-ports';
+import { type ClientProbeResults, findReachableNodeAddress } from './client-route';
+import { DEFAULT_BRIDGE_NETWORK, HostPortAllocator, PUBLISHED_PORT_PLACEHOLDER } from './host-ports';
 
 /** Stands for the machine's address where the user gave none. It has several, and we do not guess. */
 const HOST_IP_PLACEHOLDER = 'HOST_IP';
@@ -41,19 +45,19 @@ type AddressMap = ClientAccessFix['addressMap'];
 
 type NodeAccessChange = Pick<NodeAccessFix, 'publish' | 'settings'>;
 
-interface AccessRecipe {
-  readonly changeOf: (node: NodeSnapshot) => NodeAccessChange;
+interface AccessFixRecipe {
+  readonly changeForNode: (node: NodeSnapshot) => NodeAccessChange;
   readonly notes: readonly Text[];
 }
 
 /** @param containerVerdict whether a client in the servers' network can connect */
-export function planAccessFix(
-  walk: ClientWalk,
+export function planClientAccessFix(
+  probeResults: ClientProbeResults,
   topology: TopologySnapshot,
   clientLocation: ClientOrigin,
-  containerVerdict: Pick<AccessVerdict, 'answer'>,
+  containerVerdict: Pick<ClientAccessVerdict, 'answer'>,
 ): ClientAccessFix {
-  const addressMap = clientLocation === 'host' ? addressMapOf(walk, topology) : {};
+  const addressMap = clientLocation === 'host' ? addressMapOf(probeResults, topology) : {};
   const alternative = describeAlternative(
     addressMap,
     describeInNetworkClient(clientLocation, containerVerdict.answer, topology),
@@ -71,7 +75,7 @@ export function planAccessFix(
           )
         : text(
             'For other machines, create it with {0} set to 0.0.0.0, and with a login. Clients of sentinels or a cluster also need an address map there.',
-            userAction('publishOn'),
+            userActionTitle('publishOn'),
           );
     return { nodes: [], notes: [recreateNote], alternative, addressMap };
   }
@@ -82,8 +86,8 @@ export function planAccessFix(
     );
     return { nodes: [], notes: wouldRecreateHelp ? [recreateNote] : [], alternative, addressMap };
   }
-  const host = clientLocation === 'host' ? publishingHostOf(walk, topology) : HOST_IP_PLACEHOLDER;
-  const unreachableAddresses = walk.redirections
+  const host = clientLocation === 'host' ? publishingHostOf(probeResults, topology) : HOST_IP_PLACEHOLDER;
+  const unreachableAddresses = probeResults.probedRedirections
     .filter(({ outcome }) => outcome === 'silent')
     .map((one) => one.address);
   if (
@@ -99,10 +103,11 @@ export function planAccessFix(
     );
     return { nodes: [], notes: [...commonNotes([], addressMap, topology), note], alternative, addressMap };
   }
-  const { changeOf, notes } =
-    (clientLocation === 'container' && containerNameRecipe(topology)) || recipeFor(host, walk, topology);
+  const { changeForNode, notes } =
+    (clientLocation === 'container' && containerNameRecipe(topology)) ||
+    recipeFor(host, probeResults, topology);
   const nodes = topology.nodes
-    .map((node): NodeAccessFix => ({ nodeId: node.id, name: node.name, ...changeOf(node) }))
+    .map((node): NodeAccessFix => ({ nodeId: node.id, name: node.name, ...changeForNode(node) }))
     .filter(({ publish, settings }) => publish.length + settings.length > 0);
   return { nodes, notes: [...notes, ...commonNotes(nodes, addressMap, topology)], alternative, addressMap };
 }
@@ -118,16 +123,18 @@ export const ALLOW_EXTERNAL_CLIENTS_FIX: ClientAccessFix = {
 };
 
 /** Empty if a master has no port that could be mapped: a client needs all of them. */
-function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): AddressMap {
+function addressMapOf(probeResults: ClientProbeResults, topology: TopologySnapshot): AddressMap {
   const placeholderAddress =
-    topology.origin === 'address' ? `${publishingHostOf(walk, topology)}:${PORT_PLACEHOLDER}` : undefined;
-  const pairs = walk.redirections
+    topology.origin === 'address'
+      ? `${publishingHostOf(probeResults, topology)}:${PUBLISHED_PORT_PLACEHOLDER}`
+      : undefined;
+  const pairs = probeResults.probedRedirections
     .filter(({ outcome }) => outcome !== 'reached')
-    .map(({ address: clientLocation, node, role }) => {
-      const reachableAddress = node && findReachableAddress(walk, node);
+    .map(({ address: announcedAddress, node, role }) => {
+      const reachableAddress = node && findReachableNodeAddress(probeResults, node);
       return {
         role,
-        from: formatHostPort(clientLocation),
+        from: formatHostPort(announcedAddress),
         to: reachableAddress ? formatHostPort(reachableAddress) : placeholderAddress,
       };
     });
@@ -137,7 +144,7 @@ function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): AddressMap 
 
 function describeInNetworkClient(
   clientLocation: ClientOrigin,
-  answer: AccessVerdict['answer'],
+  answer: ClientAccessVerdict['answer'],
   { nodes }: TopologySnapshot,
 ): Text {
   const [networkOwner, ...otherOwners] = new Set(
@@ -163,14 +170,14 @@ function describeAlternative(
   inNetworkMessage: Text,
   topology: TopologySnapshot,
 ): Text {
-  const announced = Object.keys(addressMap);
-  if (announced.length === 0) return inNetworkMessage;
-  const generatedNatMap = natMapOf(connectionInfo(topology, 'host', false));
-  return announced.every((address) => address in generatedNatMap)
+  const announcedAddresses = Object.keys(addressMap);
+  if (announcedAddresses.length === 0) return inNetworkMessage;
+  const generatedNatMap = natMapOf(buildConnectionInfo(topology, 'host', false));
+  return announcedAddresses.every((address) => address in generatedNatMap)
     ? text(
         '{0} The code from {1} works here too, if its library can translate addresses, because it has this map:',
         inNetworkMessage,
-        userAction('connectionCode'),
+        userActionTitle('connectionCode'),
       )
     : text(
         '{0} A client here works if it has this address map, such as natMap in ioredis:',
@@ -179,28 +186,35 @@ function describeAlternative(
 }
 
 /** The host at which the user, or their choice of an engine, says that the ports are published. */
-function publishingHostOf({ entries }: ClientWalk, { origin, engine, nodes }: TopologySnapshot): string {
+function publishingHostOf(
+  { entries }: ClientProbeResults,
+  { origin, engine, nodes }: TopologySnapshot,
+): string {
   if (origin === 'address') return entries[0]?.address.host ?? HOST_IP_PLACEHOLDER;
-  const [published] = nodes.flatMap(({ container }) => publishedAt(engine, container) ?? []);
+  const [published] = nodes.flatMap(({ container }) => findPublishedAddress(engine, container) ?? []);
   return published?.onlyOn ?? published?.host ?? remoteHostOf(engine) ?? ANNOUNCED_LOOPBACK;
 }
 
-function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): AccessRecipe {
-  const isForClientsOnly =
+function recipeFor(
+  host: string,
+  probeResults: ClientProbeResults,
+  topology: TopologySnapshot,
+): AccessFixRecipe {
+  const announcesToClientsOnly =
     topology.shape === 'replication' ||
-    (topology.shape === 'cluster' && canAnnounceToClientsOnly(walk, topology));
+    (topology.shape === 'cluster' && canAnnounceToClientsOnly(probeResults, topology));
   // The servers have to reach each other there too, and these settings take no name.
   const announcedHost =
-    isForClientsOnly || (isIpAddress(host) && !isLocalhost(host)) ? host : HOST_IP_PLACEHOLDER;
-  const ports = new HostPorts(announcedHost, walk, topology);
+    announcesToClientsOnly || (isIpAddress(host) && !isLocalhost(host)) ? host : HOST_IP_PLACEHOLDER;
+  const ports = new HostPortAllocator(announcedHost, probeResults, topology);
   if (topology.shape === 'sentinel') return sentinelRecipe(announcedHost, ports, topology);
   if (topology.shape === 'cluster')
-    return isForClientsOnly
+    return announcesToClientsOnly
       ? clientsOnlyRecipe(host, ports, topology)
       : clusterAddressRecipe(announcedHost, ports);
   const master = authoritativeMaster(topology);
   return {
-    changeOf: (node) => ({
+    changeForNode: (node) => ({
       publish: node === master ? ports.hostPortFor(node, node.port).publish : [],
       settings: [],
     }),
@@ -210,25 +224,27 @@ function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): 
 
 /** Nodes that do not respond are left out. */
 const allServersSupport = ({ nodes }: TopologySnapshot, capability: ServerCapability): boolean =>
-  nodes.every(({ answer }) => !('server' in answer) || supports(answer.server, capability));
+  nodes.every(({ answer }) => !('server' in answer) || serverSupports(answer.server, capability));
 
 const supportsHostnames = ({ answer }: NodeSnapshot): boolean =>
-  !('server' in answer && lacks(answer.server, 'clusterAnnounceHostname'));
+  !('server' in answer && serverLacks(answer.server, 'clusterAnnounceHostname'));
 
-const announcesOwnPort = (node: NodeSnapshot): boolean =>
+const announcesListeningPort = (node: NodeSnapshot): boolean =>
   Number(settingValueOf(node, 'cluster-announce-port') ?? node.port) === node.port;
 
 /**
  * Whether the cluster bus can stay as it is. Replicas use the announced port too, except for Valkey 9's client port.
  */
-function canAnnounceToClientsOnly(walk: ClientWalk, topology: TopologySnapshot): boolean {
+function canAnnounceToClientsOnly(probeResults: ClientProbeResults, topology: TopologySnapshot): boolean {
   const { nodes, origin } = topology;
   if (allServersSupport(topology, 'clusterAnnounceClientPort')) return true;
   const externalPortOf = (node: NodeSnapshot): number | undefined =>
-    origin === 'address' ? findReachableAddress(walk, node)?.port : node.container?.publishedPort;
-  const isUsable = (node: NodeSnapshot): boolean =>
-    (externalPortOf(node) ?? node.port) === node.port && announcesOwnPort(node) && supportsHostnames(node);
-  return new Set(nodes.map(({ port }) => port)).size === nodes.length && nodes.every(isUsable);
+    origin === 'address' ? findReachableNodeAddress(probeResults, node)?.port : node.container?.publishedPort;
+  const canKeepBusAddress = (node: NodeSnapshot): boolean =>
+    (externalPortOf(node) ?? node.port) === node.port &&
+    announcesListeningPort(node) &&
+    supportsHostnames(node);
+  return new Set(nodes.map(({ port }) => port)).size === nodes.length && nodes.every(canKeepBusAddress);
 }
 
 const CLIENT_IP_SETTING = 'cluster-announce-client-ipv4';
@@ -254,7 +270,11 @@ const APPLIES_AT_ONCE_NOTE = text(
   'CONFIG SET applies these settings at once. Add them to your files or commands too.',
 );
 
-function clientsOnlyRecipe(host: string, ports: HostPorts, topology: TopologySnapshot): AccessRecipe {
+function clientsOnlyRecipe(
+  host: string,
+  ports: HostPortAllocator,
+  topology: TopologySnapshot,
+): AccessFixRecipe {
   // Our own operations tell by the host name where a cluster's clients are.
   const canAnnounceClientIp =
     allServersSupport(topology, 'clusterAnnounceClientIp') &&
@@ -262,7 +282,7 @@ function clientsOnlyRecipe(host: string, ports: HostPorts, topology: TopologySna
     (host === HOST_IP_PLACEHOLDER || /^[\d.]+$/.test(host));
   const canAnnounceClientPort = allServersSupport(topology, 'clusterAnnounceClientPort');
   return {
-    changeOf: (node) => {
+    changeForNode: (node) => {
       const { port, publish } = ports.hostPortFor(
         node,
         node.port,
@@ -294,7 +314,8 @@ function clientsOnlyRecipe(host: string, ports: HostPorts, topology: TopologySna
 
 /** A name that leads to a node's container only, and that a server accepts as a host name. */
 function containerNameOf({ container }: NodeSnapshot, { nodes }: TopologySnapshot): string | undefined {
-  if (!container || [DEFAULT_BRIDGE, HOST_NETWORK].includes(container.networkName ?? '')) return undefined;
+  if (!container || [DEFAULT_BRIDGE_NETWORK, HOST_NETWORK].includes(container.networkName ?? ''))
+    return undefined;
   const { id, service, name, sharedNetwork } = container;
   const isScaled = nodes.some((one) => one.container?.service === service && one.container?.id !== id);
   const names = sharedNetwork ? [sharedNetwork.holder] : [isScaled ? undefined : service, name];
@@ -302,12 +323,12 @@ function containerNameOf({ container }: NodeSnapshot, { nodes }: TopologySnapsho
 }
 
 /** Undefined if the nodes cannot name their containers to clients without a change to their own links. */
-function containerNameRecipe(topology: TopologySnapshot): AccessRecipe | undefined {
-  const isUsable = (node: NodeSnapshot): boolean =>
-    supportsHostnames(node) && announcesOwnPort(node) && containerNameOf(node, topology) !== undefined;
-  if (topology.shape !== 'cluster' || !topology.nodes.every(isUsable)) return undefined;
+function containerNameRecipe(topology: TopologySnapshot): AccessFixRecipe | undefined {
+  const canAnnounceContainerName = (node: NodeSnapshot): boolean =>
+    supportsHostnames(node) && announcesListeningPort(node) && containerNameOf(node, topology) !== undefined;
+  if (topology.shape !== 'cluster' || !topology.nodes.every(canAnnounceContainerName)) return undefined;
   return {
-    changeOf: (node) => ({
+    changeForNode: (node) => ({
       publish: [],
       settings: [
         ...hostnameSettings(containerNameOf(node, topology) ?? ''),
@@ -323,26 +344,26 @@ function containerNameRecipe(topology: TopologySnapshot): AccessRecipe | undefin
   };
 }
 
-const clusterAddressRecipe = (host: string, ports: HostPorts): AccessRecipe => ({
-  changeOf: (node) => {
-    const client = ports.hostPortFor(node, node.port);
+const clusterAddressRecipe = (host: string, ports: HostPortAllocator): AccessFixRecipe => ({
+  changeForNode: (node) => {
+    const clientPortMapping = ports.hostPortFor(node, node.port);
     const containerBusPort = Number(
       settingValueOf(node, 'cluster-port') ?? node.port + CLUSTER_BUS_PORT_OFFSET,
     );
-    const bus =
-      typeof client.port === 'number'
-        ? ports.hostPortFor(node, containerBusPort, client.port + CLUSTER_BUS_PORT_OFFSET)
+    const busPortMapping =
+      typeof clientPortMapping.port === 'number'
+        ? ports.hostPortFor(node, containerBusPort, clientPortMapping.port + CLUSTER_BUS_PORT_OFFSET)
         : { port: BUS_PORT_PLACEHOLDER, publish: [`${BUS_PORT_PLACEHOLDER}:${containerBusPort}`] };
     const directive =
       settingValueOf(node, 'tls-cluster') === 'yes' ? 'cluster-announce-tls-port' : 'cluster-announce-port';
     return {
-      publish: [...client.publish, ...bus.publish],
+      publish: [...clientPortMapping.publish, ...busPortMapping.publish],
       settings: [
         `cluster-announce-ip ${host}`,
-        `${directive} ${client.port}`,
-        `cluster-announce-bus-port ${bus.port}`,
+        `${directive} ${clientPortMapping.port}`,
+        `cluster-announce-bus-port ${busPortMapping.port}`,
         ...overrideIfSet(node, CLIENT_IP_SETTING, host),
-        ...overrideIfSet(node, clientPortSettingOf(node), client.port),
+        ...overrideIfSet(node, clientPortSettingOf(node), clientPortMapping.port),
         ...preferIpSettings(node),
       ],
     };
@@ -352,7 +373,7 @@ const clusterAddressRecipe = (host: string, ports: HostPorts): AccessRecipe => (
   ],
 });
 
-function sentinelRecipe(host: string, ports: HostPorts, topology: TopologySnapshot): AccessRecipe {
+function sentinelRecipe(host: string, ports: HostPortAllocator, topology: TopologySnapshot): AccessFixRecipe {
   const master =
     authoritativeMaster(topology) ?? topology.nodes.find(({ intended }) => intended === 'master');
   const masterPort = master && ports.hostPortFor(master, master.port).port;
@@ -361,7 +382,7 @@ function sentinelRecipe(host: string, ports: HostPorts, topology: TopologySnapsh
   // A sentinel that cannot be asked from here needs the new address as much as the others.
   const fallbackViews = topology.nodes.map(viewsOf).find(Boolean) ?? [];
   return {
-    changeOf: (node) => {
+    changeForNode: (node) => {
       const { port, publish } = ports.hostPortFor(node, node.port);
       const views = viewsOf(node) ?? fallbackViews;
       const settings =
@@ -394,28 +415,28 @@ function commonNotes(
   addressMap: AddressMap,
   topology: TopologySnapshot,
 ): Text[] {
-  const lines = [
+  const fixText = [
     ...nodes.flatMap(({ publish, settings }) => [...publish, ...settings]),
     ...Object.values(addressMap),
   ].join('\n');
   const ports = nodes.flatMap(({ publish }) => publish);
-  const recreatesData = topology.nodes.some(
+  const recreatesDataNode = topology.nodes.some(
     (node) =>
       observedRole(node) !== 'sentinel' && nodes.some((one) => one.nodeId === node.id && one.publish[0]),
   );
-  const backupCommand = topology.origin === 'address' ? '“redis-cli --rdb”' : userAction('backUp');
+  const backupCommand = topology.origin === 'address' ? '“redis-cli --rdb”' : userActionTitle('backUp');
   return [
-    lines.includes(HOST_IP_PLACEHOLDER) &&
+    fixText.includes(HOST_IP_PLACEHOLDER) &&
       text(
         'Replace {0} with an IP address of the Docker host that both the containers and your clients can reach. 127.0.0.1 does not work for that.',
         HOST_IP_PLACEHOLDER,
       ),
-    lines.includes(PORT_PLACEHOLDER) &&
+    fixText.includes(PUBLISHED_PORT_PLACEHOLDER) &&
       text(
         'Replace {0} with the port on the host that leads to that node, as “docker ps” shows it.',
-        PORT_PLACEHOLDER,
+        PUBLISHED_PORT_PLACEHOLDER,
       ),
-    lines.includes(MASTER_PORT_PLACEHOLDER) &&
+    fixText.includes(MASTER_PORT_PLACEHOLDER) &&
       text('Replace {0} with the port on the host that leads to the master.', MASTER_PORT_PLACEHOLDER),
     topology.nodes.some(({ evidence }) => evidence?.container?.ports?.some(({ isRandom }) => isRandom)) &&
       text(
@@ -424,14 +445,14 @@ function commonNotes(
     ports.some((one) => !one.startsWith(ANNOUNCED_LOOPBACK)) &&
       topology.nodes.some(({ container }) => isLoopback(container?.publishedOn ?? '')) &&
       text('These ports replace those that are published on a loopback address.'),
-    lines.includes(BUS_PORT_PLACEHOLDER) &&
+    fixText.includes(BUS_PORT_PLACEHOLDER) &&
       text('Replace {0} with a free port for each node, such as that port plus 10000.', BUS_PORT_PLACEHOLDER),
-    recreatesData &&
+    recreatesDataNode &&
       text(
         'Only a new container can publish another port, and it starts empty unless its data folder is on a named volume or mounted. Save the data first with {0}, and replace one container at a time.',
         backupCommand,
       ),
-    lines.includes('cluster-announce-bus-port')
+    fixText.includes('cluster-announce-bus-port')
       ? text(
           'Other machines can reach these ports too. A password protects only the client ports: whoever reaches a bus port can join the cluster. Only a firewall or TLS (“tls-cluster yes”) protects the bus.',
         )

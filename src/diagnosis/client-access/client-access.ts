@@ -10,7 +10,7 @@ import { type Text, text } from '../../core/model/text';
  * The location that the user requested, if it fails; without a request, the first that fails although a client may be
  * meant to be there.
  */
-export function findFailingLocation(
+export function findFailingClientLocation(
   access: ClientAccess | undefined,
   requestedLocation?: ClientOrigin,
 ): ClientOrigin | undefined {
@@ -24,11 +24,11 @@ export function findFailingLocation(
  * The failing location, if a check mark would promise that the user's program works. Docker publishes a port to other
  * machines by default, so that alone does not say that a client is there.
  */
-export function findLocationToWarnAbout(
+export function findClientLocationToWarnAbout(
   access: ClientAccess | undefined,
   requestedLocation?: ClientOrigin,
 ): ClientOrigin | undefined {
-  const location = findFailingLocation(access, requestedLocation);
+  const location = findFailingClientLocation(access, requestedLocation);
   return location === 'remote' && !requestedLocation ? undefined : location;
 }
 
@@ -62,7 +62,7 @@ export function describeAccessVerdict(access: ClientAccess, location: ClientOrig
 export const describeClientAccess = (access: ClientAccess, location: ClientOrigin): Text =>
   text('{0}: {1}', CLIENT_LOCATION_LABELS[location], describeAccessVerdict(access, location));
 
-export const FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
+export const ACCESS_FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
   host: text('For a client on this machine'),
   container: text('For a client in a container'),
   remote: text('For a client on another machine'),

@@ -17,7 +17,7 @@ export interface NodeEndpoint {
 }
 
 /** A node, and the address at which a client first connects to it. */
-export type EntryPoint = NodeEndpoint & { readonly node: NodeSnapshot };
+export type ClientEntryPoint = NodeEndpoint & { readonly node: NodeSnapshot };
 
 export interface ClientRedirection extends NodeEndpoint {
   readonly role: 'master' | 'replica';
@@ -28,10 +28,10 @@ export interface ClientRedirection extends NodeEndpoint {
 }
 
 /** The results of trying the addresses that a client on this machine would try. */
-export interface ClientWalk {
+export interface ClientProbeResults {
   /** The address of each node that the user gave, or that is published. */
-  readonly entries: readonly (EntryPoint & ConnectionOutcome)[];
-  readonly redirections: readonly (ClientRedirection & ConnectionOutcome)[];
+  readonly entries: readonly (ClientEntryPoint & ConnectionOutcome)[];
+  readonly probedRedirections: readonly (ClientRedirection & ConnectionOutcome)[];
   /** The redirections of all nodes, also of those at which no client on this machine can begin. */
   readonly allRedirections: readonly ClientRedirection[];
   /** The addresses at which further servers of a topology watched by address have answered us. */
@@ -41,8 +41,8 @@ export interface ClientWalk {
 }
 
 /** An address that leads to a node from this machine. */
-export const findReachableAddress = (
-  { entries, otherEndpoints = [] }: ClientWalk,
+export const findReachableNodeAddress = (
+  { entries, otherEndpoints = [] }: ClientProbeResults,
   { id }: NodeSnapshot,
 ): ServerAddress | undefined =>
   [...entries.filter(({ outcome }) => outcome === 'reached'), ...otherEndpoints].find(
@@ -50,7 +50,10 @@ export const findReachableAddress = (
   )?.address;
 
 /** The nodes whose addresses a client is configured with. */
-export function entryNodesOf({ entries }: ClientWalk, topology: TopologySnapshot): readonly NodeSnapshot[] {
+export function entryNodesOf(
+  { entries }: ClientProbeResults,
+  topology: TopologySnapshot,
+): readonly NodeSnapshot[] {
   const { shape, origin, nodes } = topology;
   const entryNodes = entries.map(({ node }) => node);
   const candidates = origin === 'address' ? entryNodes : nodes;
@@ -87,10 +90,10 @@ export function sentinelRedirections(
 /** Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them. */
 export function clusterRedirections(
   reply: unknown,
-  queriedEntry: EntryPoint,
+  queriedEntry: ClientEntryPoint,
   topology: TopologySnapshot,
 ): ClientRedirection[] {
-  const byId = new Map(topology.nodes.map((node) => [clusterViewOf(node)?.myId, node]));
+  const nodesByClusterId = new Map(topology.nodes.map((node) => [clusterViewOf(node)?.myId, node]));
   const view = clusterViewOf(queriedEntry.node);
   return asArray(reply).flatMap((range) =>
     asArray(range)
@@ -104,27 +107,27 @@ export function clusterRedirections(
           isSelfReported: id === view?.myId,
           // An endpoint that is empty or null means the host that was asked.
           address: { host: host ? String(host) : queriedEntry.address.host, port: Number(port) },
-          node: byId.get(String(id)) ?? (peer && findNodeAt(topology, peer.ip, peer.port)),
+          node: nodesByClusterId.get(String(id)) ?? (peer && findNodeAt(topology, peer.ip, peer.port)),
         };
       }),
   );
 }
 
 /** A node that is down fails every client, and the findings say so. Nothing is learned about its address. */
-export const isKnownToBeUp = (node: NodeSnapshot | undefined, topology: TopologySnapshot): boolean =>
+export const isNodeReportedUp = (node: NodeSnapshot | undefined, topology: TopologySnapshot): boolean =>
   node !== undefined && ('server' in node.answer || peerReportOn(node, topology)?.isUp === true);
 
 /** Whether only a node itself gives this address, and others give one that works. No MOVED reply has it then. */
-export function isContradictedByPeers<R extends ClientRedirection>(
+export function isSelfAddressContradictedByPeers<R extends ClientRedirection>(
   endpoint: R,
   redirections: readonly R[],
-  works: (other: R) => boolean,
+  isWorkingAddress: (other: R) => boolean,
 ): boolean {
   if (!endpoint.isSelfReported) return false;
   const peerReports = redirections.filter(
     ({ node, isSelfReported }) => !isSelfReported && node?.id === endpoint.node?.id,
   );
-  return peerReports.length > 0 && peerReports.every(works);
+  return peerReports.length > 0 && peerReports.every(isWorkingAddress);
 }
 
 export const describeRedirection = ({ shape }: TopologySnapshot, address: Text): Text =>
@@ -132,7 +135,7 @@ export const describeRedirection = ({ shape }: TopologySnapshot, address: Text):
     ? text('the cluster redirects it to {0}', address)
     : text('the sentinels send it to {0}', address);
 
-/** Describes what happens to a client that takes its map from a node for which {@link isContradictedByPeers} holds. */
+/** Describes what happens to a client that takes its map from a node for which {@link isSelfAddressContradictedByPeers} holds. */
 export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text =>
   text(
     'one that begins at {0} is first sent to {1}, and stalls or fails',
@@ -141,17 +144,20 @@ export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text 
   );
 
 /** Adds the evidence to a walk's nodes. They have none, because the walk runs while the evidence is gathered. */
-export function withNodeEvidence({ nodes }: TopologySnapshot, walk: ClientWalk): ClientWalk {
+export function withNodeEvidence(
+  { nodes }: TopologySnapshot,
+  probeResults: ClientProbeResults,
+): ClientProbeResults {
   const evidence = new Map(nodes.map((node) => [node.id, node.evidence]));
   const addEvidence = <S extends NodeEndpoint>(endpoint: S): S =>
     endpoint.node
       ? { ...endpoint, node: { ...endpoint.node, evidence: evidence.get(endpoint.node.id) } }
       : endpoint;
-  const { entries, redirections, allRedirections } = walk;
+  const { entries, probedRedirections, allRedirections } = probeResults;
   return {
-    ...walk,
+    ...probeResults,
     entries: entries.map(addEvidence),
-    redirections: redirections.map(addEvidence),
+    probedRedirections: probedRedirections.map(addEvidence),
     allRedirections: allRedirections.map(addEvidence),
   };
 }

@@ -1,18 +1,22 @@
 import { ANNOUNCED_LOOPBACK, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import type { PortBinding } from '../../core/model/observed/evidence/container';
+import type { PortBindingEvidence } from '../../core/model/observed/evidence/container';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
-import { type ClientWalk, findReachableAddress } from './client-route';
+import { type ClientProbeResults, findReachableNodeAddress } from './client-route';
 
 /** Stands for a port that only the user knows. */
-export const PORT_PLACEHOLDER = 'PUBLISHED_PORT';
+export const PUBLISHED_PORT_PLACEHOLDER = 'PUBLISHED_PORT';
 
 const MAX_PORT = 65_535;
 
 /** Docker's network for containers that are given none. */
-export const DEFAULT_BRIDGE = 'bridge';
+export const DEFAULT_BRIDGE_NETWORK = 'bridge';
 
-export function publishedPortsOf({ port, container, evidence }: NodeSnapshot): readonly PortBinding[] {
+export function publishedPortsOf({
+  port,
+  container,
+  evidence,
+}: NodeSnapshot): readonly PortBindingEvidence[] {
   const inspectedPorts = evidence?.container?.ports ?? [];
   if (container?.publishedPort === undefined) return inspectedPorts;
   return [
@@ -21,20 +25,20 @@ export function publishedPortsOf({ port, container, evidence }: NodeSnapshot): r
   ];
 }
 
-interface HostPort {
+interface HostPortChoice {
   readonly port: number | string;
   /** The port mappings to add; empty if the port is known to be published. */
   readonly publish: readonly string[];
 }
 
 /** The port on the host for each port of a container: the one that it has, or else one that no other node has. */
-export class HostPorts {
-  readonly #chosenPorts = new Map<string, HostPort>();
+export class HostPortAllocator {
+  readonly #chosenPorts = new Map<string, HostPortChoice>();
   readonly #takenPorts: Set<number>;
 
   constructor(
     private readonly host: string,
-    private readonly walk: ClientWalk,
+    private readonly probeResults: ClientProbeResults,
     private readonly topology: TopologySnapshot,
   ) {
     this.#takenPorts = new Set(
@@ -46,13 +50,13 @@ export class HostPorts {
    * @param preferredPort the number to choose if it is free. Without it, a server watched by address whose port is
    * unknown gets a placeholder
    */
-  hostPortFor(node: NodeSnapshot, containerPort: number, preferredPort?: number): HostPort {
+  hostPortFor(node: NodeSnapshot, containerPort: number, preferredPort?: number): HostPortChoice {
     return getOrCreate(this.#chosenPorts, `${node.id} ${containerPort}`, () =>
-      this.#choose(node, containerPort, preferredPort),
+      this.#choosePort(node, containerPort, preferredPort),
     );
   }
 
-  #choose(node: NodeSnapshot, containerPort: number, preferredPort: number | undefined): HostPort {
+  #choosePort(node: NodeSnapshot, containerPort: number, preferredPort: number | undefined): HostPortChoice {
     const isForOtherMachines = !isLocalhost(this.host);
     const existingMapping = this.#publishedPortsOf(node).find((one) => one.inside === containerPort);
     const isUsable =
@@ -60,7 +64,7 @@ export class HostPorts {
     if (isUsable) return { port: existingMapping.outside, publish: [] };
     if (node.container?.networkName === 'host') return { port: containerPort, publish: [] };
     if (this.topology.origin === 'address' && preferredPort === undefined)
-      return { port: PORT_PLACEHOLDER, publish: [] };
+      return { port: PUBLISHED_PORT_PLACEHOLDER, publish: [] };
     let port =
       existingMapping?.outside ??
       (preferredPort !== undefined && preferredPort <= MAX_PORT ? preferredPort : containerPort);
@@ -72,9 +76,9 @@ export class HostPorts {
     };
   }
 
-  #publishedPortsOf(node: NodeSnapshot): readonly PortBinding[] {
+  #publishedPortsOf(node: NodeSnapshot): readonly PortBindingEvidence[] {
     if (node.container) return publishedPortsOf(node);
-    const reachableAddress = findReachableAddress(this.walk, node);
+    const reachableAddress = findReachableNodeAddress(this.probeResults, node);
     return reachableAddress ? [{ inside: node.port, outside: reachableAddress.port, on: '' }] : [];
   }
 }

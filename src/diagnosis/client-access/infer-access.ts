@@ -4,45 +4,45 @@
  */
 
 import {
-  isBoundLocally,
-  isHostAlias,
+  isBoundToLoopbackOnly,
+  isDockerHostAlias,
   isIpAddress,
   isLocalhost,
   isLoopback,
 } from '../../core/model/addresses/addresses';
 import { formatHostPort } from '../../core/model/connection-info';
-import { joinFirstNames } from '../../core/model/node-names';
-import type { AccessVerdict, ClientOrigin } from '../../core/model/observed/client-access';
+import { joinFirstThreeNames } from '../../core/model/node-names';
+import type { ClientAccessVerdict, ClientOrigin } from '../../core/model/observed/client-access';
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { isInProtectedMode } from '../links/handshake';
-import { isOwnHost, settingValueOf } from '../links/link-ends';
+import { isHostOfNode, settingValueOf } from '../links/link-ends';
 import { HOST_NETWORK } from '../networks';
 import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-fix';
 import {
+  type ClientProbeResults,
   type ClientRedirection,
-  type ClientWalk,
   describeRedirection,
   describeStaleSelfAddress,
   entryNodesOf,
-  isContradictedByPeers,
-  isKnownToBeUp,
+  isNodeReportedUp,
+  isSelfAddressContradictedByPeers,
 } from './client-route';
-import { DEFAULT_BRIDGE, publishedPortsOf } from './host-ports';
+import { DEFAULT_BRIDGE_NETWORK, publishedPortsOf } from './host-ports';
 
 type InferredLocation = Exclude<ClientOrigin, 'host'>;
 
-export interface AccessJudgment extends Omit<AccessVerdict, 'isTried'> {
+export interface ClientAccessJudgment extends Omit<ClientAccessVerdict, 'isTried'> {
   /** Whether other announcements or published ports would help. */
   readonly isFixable?: boolean;
   /** Set if the fix publishes ports, which serves other machines too. */
   readonly fixServesOtherMachines?: boolean;
 }
 
-export const unknownAccess = (reason: Text): AccessJudgment => ({ answer: 'unknown', reason });
+export const unknownAccessJudgment = (reason: Text): ClientAccessJudgment => ({ answer: 'unknown', reason });
 
-const accessWithCaveat = (reason: Text): AccessJudgment => ({ answer: 'yes', reason });
+const accessWithCaveat = (reason: Text): ClientAccessJudgment => ({ answer: 'yes', reason });
 
 /** Why an address does not lead to its server, or may not. */
 interface Obstacle {
@@ -57,12 +57,12 @@ const DEFAULT_GATEWAY = '172.17.0.1';
 const isOnHostNetwork = ({ container }: NodeSnapshot): boolean => container?.networkName === HOST_NETWORK;
 
 /** The built-in engine runs its servers as processes, each on a loopback address of its own. */
-const isProcess = ({ container }: NodeSnapshot): boolean =>
+const runsAsLocalProcess = ({ container }: NodeSnapshot): boolean =>
   container?.networkName !== HOST_NETWORK && !container?.sharedNetwork && isLoopback(container?.ip ?? '');
 
 /** Why a server admits nobody from beyond its own loopback address. */
 export function describeLoopbackRestriction(node: NodeSnapshot): Text | undefined {
-  if (isBoundLocally((settingValueOf(node, 'bind') ?? '').split(' ')))
+  if (isBoundToLoopbackOnly((settingValueOf(node, 'bind') ?? '').split(' ')))
     return text('{0} is bound to its loopback address', node.name);
   return isInProtectedMode(node)
     ? text('{0} is in protected mode, without a password', node.name)
@@ -89,21 +89,23 @@ const externalPortsOf = (node: NodeSnapshot): number[] =>
 
 function obstacleAt(
   clientLocation: InferredLocation,
-  { address: place, node, isPortOnly }: ClientRedirection,
-  walk: ClientWalk,
+  { address: redirectAddress, node, isPortOnly }: ClientRedirection,
+  probeResults: ClientProbeResults,
   topology: TopologySnapshot,
 ): Obstacle | undefined {
-  const { host, port } = place;
-  const address = isPortOnly ? text('port {0}', port) : formatHostPort(place);
+  const { host, port } = redirectAddress;
+  const address = isPortOnly ? text('port {0}', port) : formatHostPort(redirectAddress);
   const certainObstacle = (description: Text): Obstacle => ({ isCertain: true, what: description });
   const possibleObstacle = {
     isCertain: false,
     what: text('{0}, which may not lead to that server from there', address),
   };
   const sharesHostNetwork = node !== undefined && needsHostNetwork(clientLocation, node);
-  const wrongPort = certainObstacle(text('{0}, where {1} does not listen', address, node?.name ?? ''));
+  const wrongPortObstacle = certainObstacle(
+    text('{0}, where {1} does not listen', address, node?.name ?? ''),
+  );
   const checkListeningPort = (): Obstacle | undefined =>
-    node && listeningPortsOf(node).includes(port) ? undefined : wrongPort;
+    node && listeningPortsOf(node).includes(port) ? undefined : wrongPortObstacle;
   const hostKind = isPortOnly ? 'host' : classifyAddress(host, topology);
   if (hostKind === 'loopback')
     return sharesHostNetwork
@@ -111,8 +113,8 @@ function obstacleAt(
       : certainObstacle(text('{0}, its own loopback address', address));
   const restriction = node && !sharesHostNetwork && describeLoopbackRestriction(node);
   if (restriction) return certainObstacle(text('{0}, but {1}', address, restriction));
-  const isReached = walk.redirections.some(
-    (one) => one.outcome === 'reached' && formatHostPort(one.address) === formatHostPort(place),
+  const isReached = probeResults.probedRedirections.some(
+    (one) => one.outcome === 'reached' && formatHostPort(one.address) === formatHostPort(redirectAddress),
   );
   if (!node?.container) return isReached && isIpAddress(host) ? undefined : possibleObstacle;
   if (isPortOnly && clientLocation === 'container') return checkListeningPort();
@@ -120,13 +122,13 @@ function obstacleAt(
     if (clientLocation === 'remote')
       return certainObstacle(text('{0}, which exists only inside Docker', address));
     // A proxy in another container may lead to it.
-    if (!isOwnHost(node, host)) return isReached ? undefined : possibleObstacle;
-    const isNameless = !isIpAddress(host) && node.container.networkName === DEFAULT_BRIDGE;
-    return isNameless
+    if (!isHostOfNode(node, host)) return isReached ? undefined : possibleObstacle;
+    const isUnresolvableName = !isIpAddress(host) && node.container.networkName === DEFAULT_BRIDGE_NETWORK;
+    return isUnresolvableName
       ? certainObstacle(text('{0}, but the default bridge resolves no names', address))
       : checkListeningPort();
   }
-  const isAlias = !isPortOnly && isHostAlias(host);
+  const isAlias = !isPortOnly && isDockerHostAlias(host);
   const isGateway =
     host === DEFAULT_GATEWAY || topology.nodes.some(({ container }) => container?.gateways?.includes(host));
   if (clientLocation === 'remote' && (isAlias || isGateway))
@@ -146,19 +148,19 @@ function obstacleAt(
 }
 
 /** Where a client begins, or why it cannot. */
-function inferEntry(
+function inferEntryAccess(
   clientLocation: InferredLocation,
   entryNodes: readonly NodeSnapshot[],
   topology: TopologySnapshot,
-): AccessJudgment {
-  const noAccess = (reason: Text, isFixable: boolean): AccessJudgment => ({
+): ClientAccessJudgment {
+  const noAccess = (reason: Text, isFixable: boolean): ClientAccessJudgment => ({
     answer: 'no',
     reason,
     isFixable,
     isIntended: true,
   });
   const sharesHostNetwork = (node: NodeSnapshot): boolean => needsHostNetwork(clientLocation, node);
-  if (entryNodes.every(isProcess))
+  if (entryNodes.every(runsAsLocalProcess))
     return noAccess(text('the servers are processes on loopback addresses of this machine'), false);
   const acceptingNodes = entryNodes.filter(
     (node) => sharesHostNetwork(node) || !describeLoopbackRestriction(node),
@@ -167,7 +169,7 @@ function inferEntry(
   if (acceptingNodes.length === 0 && restriction)
     return { ...noAccess(restriction, false), cure: ALLOW_EXTERNAL_CLIENTS_FIX };
   if (topology.origin === 'address')
-    return unknownAccess(text('run “status” with the address there to find out'));
+    return unknownAccessJudgment(text('run “status” with the address there to find out'));
   const node = acceptingNodes.find(
     (one) => clientLocation === 'container' || externalPortsOf(one).length > 0,
   );
@@ -178,61 +180,69 @@ function inferEntry(
     return noAccess(
       loopbackAddress
         ? text('the ports are published on {0} only', loopbackAddress)
-        : text('no port of {0} is published', joinFirstNames(acceptingNodes)),
+        : text('no port of {0} is published', joinFirstThreeNames(acceptingNodes)),
       true,
     );
   }
   if (clientLocation === 'remote')
-    return unknownAccess(
+    return unknownAccessJudgment(
       text('port {0} of the Docker host works, unless a firewall blocks it', externalPortsOf(node)[0] ?? ''),
     );
   if (sharesHostNetwork(node)) return accessWithCaveat(text('only with {0}', '--network host'));
   if (isOnHostNetwork(node))
     return accessWithCaveat(text('only at an address of this machine, or with {0}', '--network host'));
   const { name, ip = '', networkName = '', sharedNetwork } = node.container;
-  if (networkName === DEFAULT_BRIDGE)
+  if (networkName === DEFAULT_BRIDGE_NETWORK)
     return accessWithCaveat(
       text('only at addresses such as {0}, as the default bridge resolves no names', `${ip}:${node.port}`),
     );
-  const seed = `${sharedNetwork?.holder ?? name}:${node.port}`;
+  const seedAddress = `${sharedNetwork?.holder ?? name}:${node.port}`;
   return {
     answer: 'yes',
-    way: sharedNetwork ? text('at {0}', seed) : text('at {0} on the network {1}', seed, networkName),
+    way: sharedNetwork
+      ? text('at {0}', seedAddress)
+      : text('at {0} on the network {1}', seedAddress, networkName),
   };
 }
 
 /** @param downReason why no client can work at the moment, wherever it is */
-export function inferAccess(
+export function inferClientAccess(
   clientLocation: InferredLocation,
-  walk: ClientWalk,
+  probeResults: ClientProbeResults,
   topology: TopologySnapshot,
   downReason: Text | undefined,
-): AccessJudgment {
-  const entryNodes = entryNodesOf(walk, topology).filter(
+): ClientAccessJudgment {
+  const entryNodes = entryNodesOf(probeResults, topology).filter(
     (node) => 'server' in node.answer && (node.container || topology.origin === 'address'),
   );
-  if (entryNodes.length === 0) return unknownAccess(text('no server to begin at is responding'));
-  const entryJudgment = inferEntry(clientLocation, entryNodes, topology);
+  if (entryNodes.length === 0) return unknownAccessJudgment(text('no server to begin at is responding'));
+  const entryJudgment = inferEntryAccess(clientLocation, entryNodes, topology);
   if (entryJudgment.answer === 'no') return entryJudgment;
-  if (downReason) return unknownAccess(downReason);
+  if (downReason) return unknownAccessJudgment(downReason);
   const obstacles = new Map(
-    walk.allRedirections.map((redirection) => [
+    probeResults.allRedirections.map((redirection) => [
       redirection,
-      obstacleAt(clientLocation, redirection, walk, topology),
+      obstacleAt(clientLocation, redirection, probeResults, topology),
     ]),
   );
-  const staleRedirections = walk.allRedirections.filter(
+  const staleRedirections = probeResults.allRedirections.filter(
     (redirection) =>
       obstacles.get(redirection) &&
-      isContradictedByPeers(redirection, walk.allRedirections, (other) => !obstacles.get(other)),
+      isSelfAddressContradictedByPeers(
+        redirection,
+        probeResults.allRedirections,
+        (other) => !obstacles.get(other),
+      ),
   );
-  const obstructed = walk.allRedirections.flatMap((redirection) => {
+  const obstructedRedirections = probeResults.allRedirections.flatMap((redirection) => {
     const obstacle = obstacles.get(redirection);
-    return obstacle && !staleRedirections.includes(redirection) && isKnownToBeUp(redirection.node, topology)
+    return obstacle &&
+      !staleRedirections.includes(redirection) &&
+      isNodeReportedUp(redirection.node, topology)
       ? { ...redirection, ...obstacle }
       : [];
   });
-  const blockedMaster = obstructed.find(({ role, isCertain }) => role === 'master' && isCertain);
+  const blockedMaster = obstructedRedirections.find(({ role, isCertain }) => role === 'master' && isCertain);
   if (blockedMaster)
     return {
       answer: 'no',
@@ -242,15 +252,20 @@ export function inferAccess(
         : { isFixable: true }),
       // Servers that the user reaches at a loopback address, and that name no other, are a setup for one machine.
       isIntended:
-        topology.origin === 'address' && walk.entries.every(({ address }) => isLocalhost(address.host)),
+        topology.origin === 'address' &&
+        probeResults.entries.every(({ address }) => isLocalhost(address.host)),
     };
   if (topology.origin === 'address') return entryJudgment;
-  const doubtfulMaster = obstructed.find(({ role }) => role === 'master');
-  if (doubtfulMaster)
-    return { answer: 'unknown', reason: describeRedirection(topology, doubtfulMaster.what), isFixable: true };
+  const possiblyBlockedMaster = obstructedRedirections.find(({ role }) => role === 'master');
+  if (possiblyBlockedMaster)
+    return {
+      answer: 'unknown',
+      reason: describeRedirection(topology, possiblyBlockedMaster.what),
+      isFixable: true,
+    };
   if (staleRedirections[0])
     return { answer: entryJudgment.answer, reason: describeStaleSelfAddress(staleRedirections[0]) };
-  const blockedReplica = obstructed.find(({ isCertain }) => isCertain);
+  const blockedReplica = obstructedRedirections.find(({ isCertain }) => isCertain);
   if (!blockedReplica) return entryJudgment;
   return {
     answer: entryJudgment.answer,

@@ -1,122 +1,139 @@
-import { publishedAt, remoteHostOf } from '../../core/model/addresses/addresses';
+import { findPublishedAddress, remoteHostOf } from '../../core/model/addresses/addresses';
 import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { formatHostPort } from '../../core/model/connection-info';
-import { joinFirstNames } from '../../core/model/node-names';
+import { joinFirstThreeNames } from '../../core/model/node-names';
 import type {
-  AccessVerdict,
   ClientAccess,
+  ClientAccessVerdict,
   ClientOrigin,
   ConnectionOutcome,
 } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { planAccessFix } from './access-fix';
+import { planClientAccessFix } from './access-fix';
 import {
-  type ClientWalk,
+  type ClientProbeResults,
   describeRedirection,
   describeStaleSelfAddress,
   entryNodesOf,
-  isContradictedByPeers,
-  isKnownToBeUp,
+  isNodeReportedUp,
+  isSelfAddressContradictedByPeers,
   type NodeEndpoint,
   withNodeEvidence,
 } from './client-route';
-import { type AccessJudgment, describeLoopbackRestriction, inferAccess, unknownAccess } from './infer-access';
+import {
+  type ClientAccessJudgment,
+  describeLoopbackRestriction,
+  inferClientAccess,
+  unknownAccessJudgment,
+} from './infer-access';
 
-type EndpointVisit = NodeEndpoint & ConnectionOutcome;
+type ProbedEndpoint = NodeEndpoint & ConnectionOutcome;
 
-const hasFailed = ({ outcome, node }: EndpointVisit, topology: TopologySnapshot): boolean =>
-  outcome !== 'reached' && outcome !== 'unverified' && isKnownToBeUp(node, topology);
+const hasProbeFailed = ({ outcome, node }: ProbedEndpoint, topology: TopologySnapshot): boolean =>
+  outcome !== 'reached' && outcome !== 'unverified' && isNodeReportedUp(node, topology);
 
-function describeVisit(visit: EndpointVisit): Text {
-  const address = formatHostPort(visit.address);
-  const barrier =
-    visit.outcome !== 'reached' && visit.node?.container && describeLoopbackRestriction(visit.node);
-  if (barrier && visit.outcome !== 'other') return text('{0}, but {1}', address, barrier);
-  switch (visit.outcome) {
+function describeProbe(probe: ProbedEndpoint): Text {
+  const address = formatHostPort(probe.address);
+  const loopbackRestriction =
+    probe.outcome !== 'reached' && probe.node?.container && describeLoopbackRestriction(probe.node);
+  if (loopbackRestriction && probe.outcome !== 'other')
+    return text('{0}, but {1}', address, loopbackRestriction);
+  switch (probe.outcome) {
     case 'reached':
       return text('{0}', address);
     case 'silent':
-      return text('{0}, which cannot be reached from here ({1})', address, visit.cause);
+      return text('{0}, which cannot be reached from here ({1})', address, probe.cause);
     case 'refused':
-      return text('{0}, where the server rejects it ({1})', address, visit.cause);
+      return text('{0}, where the server rejects it ({1})', address, probe.cause);
     case 'other':
       return text('{0}, which leads to another server or program from here', address);
     case 'unverified':
-      return text('{0}, where the server could not be identified ({1})', address, visit.cause);
+      return text('{0}, where the server could not be identified ({1})', address, probe.cause);
   }
 }
 
-function describeInconclusiveVisit(visit: EndpointVisit): Text {
-  return visit.outcome === 'unverified'
-    ? text('it connects to {0}', describeVisit(visit))
-    : text('{0} is not responding', visit.node?.name ?? formatHostPort(visit.address));
+function describeInconclusiveProbe(probe: ProbedEndpoint): Text {
+  return probe.outcome === 'unverified'
+    ? text('it connects to {0}', describeProbe(probe))
+    : text('{0} is not responding', probe.node?.name ?? formatHostPort(probe.address));
 }
 
 /** @param topology with its evidence, which makes the fix exact */
-export function judgeAccess(rawWalk: ClientWalk, topology: TopologySnapshot): Omit<ClientAccess, 'machine'> {
-  const walk = withNodeEvidence(topology, rawWalk);
-  const downReason = findDownReason(walk, topology);
-  const host =
-    judgeEntry(walk, topology) ??
-    (downReason ? unknownAccess(downReason) : judgeRedirections(walk, topology));
-  const container = inferAccess('container', walk, topology, downReason);
-  const remote = inferAccess('remote', walk, topology, downReason);
+export function judgeClientAccess(
+  resultsWithoutEvidence: ClientProbeResults,
+  topology: TopologySnapshot,
+): Omit<ClientAccess, 'machine'> {
+  const probeResults = withNodeEvidence(topology, resultsWithoutEvidence);
+  const downReason = findTopologyDownReason(probeResults, topology);
+  const hostJudgment =
+    judgeEntryAccess(probeResults, topology) ??
+    (downReason ? unknownAccessJudgment(downReason) : judgeRedirections(probeResults, topology));
+  const containerJudgment = inferClientAccess('container', probeResults, topology, downReason);
+  const remoteJudgment = inferClientAccess('remote', probeResults, topology, downReason);
   const toVerdict = (
     clientLocation: ClientOrigin,
-    { isFixable, fixServesOtherMachines, ...judgment }: AccessJudgment,
+    { isFixable, fixServesOtherMachines, ...judgment }: ClientAccessJudgment,
     isTried: boolean,
-  ): AccessVerdict => ({
+  ): ClientAccessVerdict => ({
     ...judgment,
     isTried,
     // Whoever created it here has chosen where its clients are.
     isIntended: judgment.isIntended || (clientLocation !== 'host' && topology.origin === 'created'),
     cure: isFixable
-      ? planAccessFix(walk, topology, fixServesOtherMachines ? 'remote' : clientLocation, container)
+      ? planClientAccessFix(
+          probeResults,
+          topology,
+          fixServesOtherMachines ? 'remote' : clientLocation,
+          containerJudgment,
+        )
       : judgment.cure,
   });
   // For a remote engine, this machine is another machine.
   const isRemote = topology.origin !== 'address' && remoteHostOf(topology.engine) !== undefined;
   const isRemoteProvenByHost =
-    isRemote && host.answer === 'yes' && !host.reason && remote.answer === 'unknown';
+    isRemote && hostJudgment.answer === 'yes' && !hostJudgment.reason && remoteJudgment.answer === 'unknown';
   return {
-    host: toVerdict('host', host, walk.entries.length > 0),
-    container: toVerdict('container', container, false),
-    remote: toVerdict('remote', isRemoteProvenByHost ? host : remote, isRemoteProvenByHost),
+    host: toVerdict('host', hostJudgment, probeResults.entries.length > 0),
+    container: toVerdict('container', containerJudgment, false),
+    remote: toVerdict('remote', isRemoteProvenByHost ? hostJudgment : remoteJudgment, isRemoteProvenByHost),
   };
 }
 
 /** Undefined if a client reaches one of the addresses that it is configured with. */
-function judgeEntry(walk: ClientWalk, topology: TopologySnapshot): AccessJudgment | undefined {
-  const entryNodes = entryNodesOf(walk, topology);
-  const visits = walk.entries.filter(({ node }) => entryNodes.some(({ id }) => id === node.id));
-  if (visits.some(({ outcome }) => outcome === 'reached')) return undefined;
-  const [visit] = visits;
-  const failedVisit = visits.find((one) => hasFailed(one, topology));
-  if (failedVisit && !visits.some(({ outcome }) => outcome === 'unverified'))
-    return { answer: 'no', reason: text('it connects to {0}', describeVisit(failedVisit)) };
-  if (visit) return unknownAccess(describeInconclusiveVisit(visit));
-  const running = entryNodes.filter((node) => node.container && 'server' in node.answer);
-  if (running.length === 0)
-    return unknownAccess(
+function judgeEntryAccess(
+  probeResults: ClientProbeResults,
+  topology: TopologySnapshot,
+): ClientAccessJudgment | undefined {
+  const entryNodes = entryNodesOf(probeResults, topology);
+  const entryProbes = probeResults.entries.filter(({ node }) => entryNodes.some(({ id }) => id === node.id));
+  if (entryProbes.some(({ outcome }) => outcome === 'reached')) return undefined;
+  const [probe] = entryProbes;
+  const failedProbe = entryProbes.find((one) => hasProbeFailed(one, topology));
+  if (failedProbe && !entryProbes.some(({ outcome }) => outcome === 'unverified'))
+    return { answer: 'no', reason: text('it connects to {0}', describeProbe(failedProbe)) };
+  if (probe) return unknownAccessJudgment(describeInconclusiveProbe(probe));
+  const runningNodes = entryNodes.filter((node) => node.container && 'server' in node.answer);
+  if (runningNodes.length === 0)
+    return unknownAccessJudgment(
       entryNodes[0]
-        ? text('{0} is not responding', joinFirstNames(entryNodes))
+        ? text('{0} is not responding', joinFirstThreeNames(entryNodes))
         : text('no master is responding'),
     );
-  const onlyOn = publishedAt(topology.engine, running[0]?.container)?.onlyOn;
+  const onlyOn = findPublishedAddress(topology.engine, runningNodes[0]?.container)?.onlyOn;
   return {
     answer: 'no',
     reason: onlyOn
       ? text('the ports are published only on the loopback address of {0}', onlyOn)
-      : text('no port of {0} is published', joinFirstNames(running)),
+      : text('no port of {0} is published', joinFirstThreeNames(runningNodes)),
     isFixable: true,
   };
 }
 
 /** Why clients fail wherever they are, so that their addresses cannot be judged; undefined if they do not. */
-function findDownReason(
-  { entries, allRedirections, slotMapError }: ClientWalk,
+function findTopologyDownReason(
+  { entries, allRedirections, slotMapError }: ClientProbeResults,
   { nodes }: TopologySnapshot,
 ): Text | undefined {
   if (slotMapError) return slotMapError;
@@ -128,10 +145,13 @@ function findDownReason(
   const views = sentinels.flatMap((answer) => answer.views);
   if (sentinels.length > 0 && views.every(({ flags }) => hasDownFlag(flags)))
     return text('the sentinels know no working master');
-  const demoted = allRedirections.find(
+  const redirectionToDemotedMaster = allRedirections.find(
     ({ role, node }) => role === 'master' && node && observedRole(node) === 'replica',
   );
-  return demoted && text('it is sent to {0}, which is a replica now', demoted.node?.name ?? '');
+  return (
+    redirectionToDemotedMaster &&
+    text('it is sent to {0}, which is a replica now', redirectionToDemotedMaster.node?.name ?? '')
+  );
 }
 
 /** A client of another kind fails at the same address. */
@@ -140,44 +160,51 @@ const CLIENT_REQUIREMENTS: Partial<Record<TopologySnapshot['shape'], Text>> = {
   sentinel: text('if it asks the sentinels for the master'),
 };
 
-function judgeRedirections(walk: ClientWalk, topology: TopologySnapshot): AccessJudgment {
-  const isStale = (visit: ClientWalk['redirections'][number]): boolean =>
-    visit.outcome === 'silent' &&
-    isContradictedByPeers(visit, walk.redirections, ({ outcome }) => outcome === 'reached');
-  const followedVisits = walk.redirections.filter((visit) => !isStale(visit));
-  const masters = followedVisits.filter(({ role }) => role === 'master');
+function judgeRedirections(
+  probeResults: ClientProbeResults,
+  topology: TopologySnapshot,
+): ClientAccessJudgment {
+  const isStale = (probe: ClientProbeResults['probedRedirections'][number]): boolean =>
+    probe.outcome === 'silent' &&
+    isSelfAddressContradictedByPeers(
+      probe,
+      probeResults.probedRedirections,
+      ({ outcome }) => outcome === 'reached',
+    );
+  const followedRedirections = probeResults.probedRedirections.filter((probe) => !isStale(probe));
+  const masters = followedRedirections.filter(({ role }) => role === 'master');
   // Another address does not help if the server itself rejects clients, or listens only inside its container.
-  const isFixable = (visit: EndpointVisit): boolean => {
-    const entry = walk.entries.find(({ node }) => node.id === visit.node?.id);
-    return visit.outcome !== 'refused' && !(entry && hasFailed(entry, topology));
+  const isFixable = (probe: ProbedEndpoint): boolean => {
+    const entry = probeResults.entries.find(({ node }) => node.id === probe.node?.id);
+    return probe.outcome !== 'refused' && !(entry && hasProbeFailed(entry, topology));
   };
-  const failedVisit = masters.find((visit) => hasFailed(visit, topology));
-  if (failedVisit)
+  const failedProbe = masters.find((probe) => hasProbeFailed(probe, topology));
+  if (failedProbe)
     return {
       answer: 'no',
-      reason: describeRedirection(topology, describeVisit(failedVisit)),
-      isFixable: isFixable(failedVisit),
+      reason: describeRedirection(topology, describeProbe(failedProbe)),
+      isFixable: isFixable(failedProbe),
     };
-  const inconclusiveVisit = masters.find(({ outcome }) => outcome !== 'reached');
-  if (inconclusiveVisit) return unknownAccess(describeInconclusiveVisit(inconclusiveVisit));
-  const staleVisit = walk.redirections.find(isStale);
-  if (staleVisit) return { answer: 'yes', reason: describeStaleSelfAddress(staleVisit) };
-  const failedReplicaVisit = followedVisits.find((visit) => hasFailed(visit, topology));
-  if (failedReplicaVisit)
+  const inconclusiveProbe = masters.find(({ outcome }) => outcome !== 'reached');
+  if (inconclusiveProbe) return unknownAccessJudgment(describeInconclusiveProbe(inconclusiveProbe));
+  const staleRedirection = probeResults.probedRedirections.find(isStale);
+  if (staleRedirection) return { answer: 'yes', reason: describeStaleSelfAddress(staleRedirection) };
+  const failedReplicaProbe = followedRedirections.find((probe) => hasProbeFailed(probe, topology));
+  if (failedReplicaProbe)
     return {
       answer: 'yes',
-      reason: text('for reads or after a failover it may be sent to {0}', describeVisit(failedReplicaVisit)),
-      isFixable: isFixable(failedReplicaVisit),
+      reason: text('for reads or after a failover it may be sent to {0}', describeProbe(failedReplicaProbe)),
+      isFixable: isFixable(failedReplicaProbe),
     };
-  return { answer: 'yes', way: CLIENT_REQUIREMENTS[topology.shape], ...findCaveats(walk, topology) };
+  return { answer: 'yes', way: CLIENT_REQUIREMENTS[topology.shape], ...findCaveats(probeResults, topology) };
 }
 
 function findCaveats(
-  { entries, redirections }: ClientWalk,
+  { entries, probedRedirections }: ClientProbeResults,
   topology: TopologySnapshot,
-): Partial<AccessJudgment> {
+): Partial<ClientAccessJudgment> {
   const [entry] = entries;
-  const isOnlyInDocker = ({ node: { container } }: ClientWalk['entries'][number]): boolean =>
+  const isOnlyInDocker = ({ node: { container } }: ClientProbeResults['entries'][number]): boolean =>
     container !== undefined && container.networkName !== 'host' && container.publishedPort === undefined;
   if (entry && entries.every(isOnlyInDocker))
     return {
@@ -191,7 +218,7 @@ function findCaveats(
     };
   const hasOnlyReplicas =
     topology.origin === 'address' && entries.every(({ node }) => observedRole(node) === 'replica');
-  return entry && hasOnlyReplicas && redirections.length === 0
+  return entry && hasOnlyReplicas && probedRedirections.length === 0
     ? { reason: text('{0} is a replica, and writes belong on its master', formatHostPort(entry.address)) }
     : {};
 }

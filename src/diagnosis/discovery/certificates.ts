@@ -22,7 +22,7 @@ const identityCache = new WeakMap<DiscoveredContainer, CachedIdentity>();
  * from the containers through the engine and kept in memory only, no longer than the container is known.
  * @throws Failure if a required file is not configured or cannot be read
  */
-export function certificatesOf(
+export function readContainerCertificates(
   engine: Engine,
   container: DiscoveredContainer,
   now: number,
@@ -38,7 +38,7 @@ export function certificatesOf(
  * The engine cannot copy files that exist only in memory (tmpfs), such as secrets in a swarm. The container reads those
  * itself.
  */
-async function read(engine: Engine, id: string, path: string): Promise<string> {
+async function readFileOrCat(engine: Engine, id: string, path: string): Promise<string> {
   const content = await readContainerFile(engine, id, path);
   if (content !== undefined) return content.toString('utf8');
   const { exitCode, stdout, stderr } = await execInContainer(engine, id, ['cat', path], {
@@ -61,7 +61,7 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
       next: adviseAddingSettings('tls-ca-cert-file'),
     });
   const readRequiredFile = (path: string, what: Text): Promise<string> =>
-    read(engine, id, path).catch((error: unknown) => {
+    readFileOrCat(engine, id, path).catch((error: unknown) => {
       const next = text('Restore the file at the configured path. The connection is retried automatically.');
       throw new Failure(what, { why: errorMessage(error), next, cause: error });
     });

@@ -1,5 +1,5 @@
-import { type ContainerRow, nameBeforeSetAside } from '../../core/docker/containers/container-row';
-import { DEFAULT_SENTINEL_PORT, type Startup } from '../../core/docker/servers/read-startup';
+import { type ContainerRow, containerNameBeforeSetAside } from '../../core/docker/containers/container-row';
+import { DEFAULT_SENTINEL_PORT, type ServerStartup } from '../../core/docker/servers/read-startup';
 import { composeServiceOf } from '../../core/model/compose-labels';
 import type { ContainerFacts, NodeAnswer } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
@@ -14,7 +14,7 @@ import {
 
 /** A container that may run servers, and what is known about them so far. */
 export class DiscoveredContainer {
-  startup: Startup | undefined;
+  startup: ServerStartup | undefined;
   /** The container whose network it shares. */
   networkOwner: ContainerRow | undefined;
   /** Whether other containers share its network. */
@@ -27,12 +27,12 @@ export class DiscoveredContainer {
   probeAttempts = 0;
   isBeingExamined = false;
   /** Ports that other servers mention and that have not been probed yet. */
-  readonly referencedPorts = new Set<number>();
+  readonly unprobedReferencedPorts = new Set<number>();
   /** Ports where something other than a server replied. They are not probed again. */
-  readonly foreignPorts = new Set<number>();
+  readonly nonServerPorts = new Set<number>();
   /** Its addresses when it last ran. Its replicas go on mentioning them after it has stopped. */
   #lastAddresses: readonly string[] = [];
-  readonly #queuedPorts = new Set<number>();
+  readonly #portsEverQueued = new Set<number>();
   readonly #tlsPorts = new Set<number>();
 
   constructor(public row: ContainerRow) {
@@ -61,14 +61,14 @@ export class DiscoveredContainer {
     return this.startup?.tls?.shouldUseTls || this.#tlsPorts.has(port);
   }
 
-  markTlsPort(port: number): void {
+  recordTlsPort(port: number): void {
     this.#tlsPorts.add(port);
   }
 
   isDueForProbe(now: number): boolean {
     if (this.isBeingExamined || now < this.nextProbeAt) return false;
     if (this.isRunning)
-      return this.servers.size === 0 || this.notRunSinceDiscovery || this.referencedPorts.size > 0;
+      return this.servers.size === 0 || this.notRunSinceDiscovery || this.unprobedReferencedPorts.size > 0;
     return this.isInactive && this.startup === undefined;
   }
 
@@ -82,9 +82,9 @@ export class DiscoveredContainer {
     if (!this.isRunning && row.facts.state === 'running') {
       this.nextProbeAt = 0;
       this.probeAttempts = 0;
-      this.#queuedPorts.clear();
+      this.#portsEverQueued.clear();
       this.#tlsPorts.clear();
-      this.foreignPorts.clear();
+      this.nonServerPorts.clear();
       for (const server of this.servers.values()) server.answer = undefined;
     }
     // A container that stopped before its server answered, such as a sentinel that rejects its own file, is known only
@@ -102,28 +102,28 @@ export class DiscoveredContainer {
    * @returns whether the port is new
    */
   addReferencedPort(port: number): boolean {
-    if (this.servers.has(port) || this.#queuedPorts.has(port)) return false;
-    this.#queuedPorts.add(port);
-    this.referencedPorts.add(port);
+    if (this.servers.has(port) || this.#portsEverQueued.has(port)) return false;
+    this.#portsEverQueued.add(port);
+    this.unprobedReferencedPorts.add(port);
     return true;
   }
 
   /** The container is running, and servers respond on these ports. Drops other servers known only from its files. */
-  markResponding(ports: readonly number[]): void {
+  setRespondingPorts(ports: readonly number[]): void {
     this.notRunSinceDiscovery = false;
     for (const port of this.servers.keys()) if (!ports.includes(port)) this.servers.delete(port);
   }
 
   /** Forgets a port that leads to the server of another container. */
-  markForeignPort(port: number): void {
+  excludePort(port: number): void {
     this.servers.delete(port);
-    this.foreignPorts.add(port);
+    this.nonServerPorts.add(port);
   }
 
   /** The servers on these ports. Adds those that are not known yet. */
-  getOrAddServers(ports: readonly number[], idsOnFile?: readonly string[]): readonly DiscoveredServer[] {
+  getOrAddServers(ports: readonly number[], storedNodeIds?: readonly string[]): readonly DiscoveredServer[] {
     return ports.map((port) =>
-      getOrCreate(this.servers, port, () => new DiscoveredServer(this, port, idsOnFile)),
+      getOrCreate(this.servers, port, () => new DiscoveredServer(this, port, storedNodeIds)),
     );
   }
 }
@@ -136,14 +136,14 @@ export class DiscoveredServer {
   lastTopologyId: string | undefined;
   /** The latest answer from a time when it responded. */
   #lastLiveAnswer: LiveAnswer | undefined;
-  #mentionKey = '';
+  #groupingKey = '';
 
   constructor(
     readonly container: DiscoveredContainer,
     /** The port it listens on in its container's network. */
     readonly port: number,
     /** The cluster node id or sentinel id from its files, for a server that has not answered yet. */
-    readonly idsOnFile: readonly string[] = [],
+    readonly storedNodeIds: readonly string[] = [],
   ) {}
 
   /**
@@ -178,10 +178,10 @@ export class DiscoveredServer {
   storeAnswer(answer: NodeAnswer): boolean {
     this.answer = answer;
     if (answer.kind !== 'data' && answer.kind !== 'sentinel') return false;
-    const newMentionKey = groupingKeyOf(answer);
-    const hasChanged = newMentionKey !== this.#mentionKey;
+    const newGroupingKey = groupingKeyOf(answer);
+    const hasChanged = newGroupingKey !== this.#groupingKey;
     this.#lastLiveAnswer = answer;
-    this.#mentionKey = newMentionKey;
+    this.#groupingKey = newGroupingKey;
     return hasChanged;
   }
 
@@ -195,8 +195,9 @@ export class DiscoveredServer {
       port: this.port,
       id: this.id,
       name: this.name,
-      kind: lastLiveAnswer ? kindOfAnswer(lastLiveAnswer) : kindByFile(startup, this.port),
-      isLocked: !lastLiveAnswer && this.answer?.kind === 'unreachable' && this.answer.reason === 'auth',
+      kind: lastLiveAnswer ? kindOfAnswer(lastLiveAnswer) : kindFromStartup(startup, this.port),
+      rejectsOurLogin:
+        !lastLiveAnswer && this.answer?.kind === 'unreachable' && this.answer.reason === 'auth',
       aliases: networkOwner
         ? [networkOwner.facts.name, composeServiceOf(networkOwner) ?? []].flat()
         : (startup?.aliases ?? []),
@@ -209,7 +210,7 @@ export class DiscoveredServer {
       notRunSinceDiscovery,
       formerAddresses,
       liveAnswer: isResponding ? lastLiveAnswer : undefined,
-      ids: lastLiveAnswer ? serverIdsIn(lastLiveAnswer) : this.idsOnFile,
+      ids: lastLiveAnswer ? serverIdsIn(lastLiveAnswer) : this.storedNodeIds,
       lastTopologyId: this.lastTopologyId,
       configuredMonitors: lastLiveAnswer ? [] : (startup?.monitors ?? []),
       configuredMaster: startup?.mayStartSeveral && lastLiveAnswer ? undefined : startup?.likelyReplicaOf,
@@ -217,10 +218,10 @@ export class DiscoveredServer {
   }
 }
 
-function kindByFile(startup: Startup | undefined, port: number): ContainerObservation['kind'] {
+function kindFromStartup(startup: ServerStartup | undefined, port: number): ContainerObservation['kind'] {
   if (startup?.isSentinel || (port === DEFAULT_SENTINEL_PORT && !startup?.isServer)) return 'sentinel';
   return startup?.clusterFile ? 'cluster' : 'data';
 }
 
 /** A container that was set aside while it was being recreated is still the same node. */
-const stableNameOf = ({ name, id }: ContainerFacts): string => nameBeforeSetAside(name, id) ?? name;
+const stableNameOf = ({ name, id }: ContainerFacts): string => containerNameBeforeSetAside(name, id) ?? name;

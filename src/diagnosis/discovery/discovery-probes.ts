@@ -1,25 +1,29 @@
 import type { Engine } from '../../core/docker/engine';
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { readListeningPorts } from '../../core/docker/networks/ports';
-import { readStartup, readStoredNodeIds, type Startup } from '../../core/docker/servers/read-startup';
+import {
+  readServerStartup,
+  readStoredNodeIds,
+  type ServerStartup,
+} from '../../core/docker/servers/read-startup';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
 import type { DiscoveryOptions } from '../../core/monitor/discoverer';
-import { connectionKey, serverTarget } from '../../core/monitor/server-target';
+import { buildServerTarget, connectionPoolKey } from '../../core/monitor/server-target';
 import type { NodeConnection } from '../../core/redis/connection';
 import { queryNode } from '../../core/redis/queries/query-node';
 import type { TlsIdentity } from '../../core/redis/tls';
 import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
-import { areNeighbors } from './grouping/container-proximity';
-import { answersTls, type ProbeVerdict, probeServer } from './probe';
+import { areDeployedTogether } from './grouping/container-proximity';
+import { answersTlsHandshake, type PortProbeVerdict, probeServer } from './probe';
 
 interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. Rejects with a Failure. */
-  readonly identityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
+  readonly tlsIdentityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
 }
 
 /** How long to wait before probing a container again that turned out not to run a server. */
@@ -37,7 +41,7 @@ const MAX_CONCURRENT_READS = 4;
 export class DiscoveryProbes {
   readonly #examinations = new Set<Promise<void>>();
   /** Examinations of running containers whose command does not rule out a server. Views wait only for these. */
-  readonly #likelyExaminations = new Set<Promise<void>>();
+  readonly #likelyServerExaminations = new Set<Promise<void>>();
   /** One timer per container that waits for another attempt, since their delays differ. */
   readonly #retryTimers = new Set<NodeJS.Timeout>();
   #activeReadCount = 0;
@@ -59,7 +63,7 @@ export class DiscoveryProbes {
     return this.#examinations.size > 0;
   }
 
-  examineDue(candidates: Iterable<DiscoveredContainer>): void {
+  examineDueContainers(candidates: Iterable<DiscoveredContainer>): void {
     const engine = this.#engine;
     if (!engine) return;
     const containers = [...candidates];
@@ -67,7 +71,9 @@ export class DiscoveryProbes {
     for (const container of containers) {
       if (!container.isDueForProbe(this.options.now())) continue;
       // A topology would be reported without its stopped nodes if they had to wait for their turn.
-      const isUrgent = containers.some((other) => other.isRunning && areNeighbors(other.row, container.row));
+      const isUrgent = containers.some(
+        (other) => other.isRunning && areDeployedTogether(other.row, container.row),
+      );
       if (!isUrgent && this.#activeReadCount >= MAX_CONCURRENT_READS) this.#queue.push(container);
       else this.#startExamination(engine, container);
     }
@@ -92,11 +98,14 @@ export class DiscoveryProbes {
     const notifyChange = () => {
       if (this.#engine === engine) this.options.onChange();
     };
-    const { promise: likelyExamination, resolve: resolveLikely } = Promise.withResolvers<void>();
-    if (blocksViews) this.#likelyExaminations.add(likelyExamination);
+    const { promise: likelyServerExamination, resolve: resolveLikely } = Promise.withResolvers<void>();
+    if (blocksViews) this.#likelyServerExaminations.add(likelyServerExamination);
     const unblockViews = () => {
       resolveLikely();
-      if (this.#likelyExaminations.delete(likelyExamination) && this.#likelyExaminations.size === 0)
+      if (
+        this.#likelyServerExaminations.delete(likelyServerExamination) &&
+        this.#likelyServerExaminations.size === 0
+      )
         notifyChange();
     };
     const examination = this.#examineSafely(engine, container, unblockViews).finally(() => {
@@ -111,7 +120,7 @@ export class DiscoveryProbes {
 
   /** Waits until containers have been examined, for at most the given time. @returns whether there were any */
   async waitForExaminations(timeoutMs: number, scope: 'likely' | 'all'): Promise<boolean> {
-    const examinations = scope === 'all' ? this.#examinations : this.#likelyExaminations;
+    const examinations = scope === 'all' ? this.#examinations : this.#likelyServerExaminations;
     if (examinations.size === 0) return false;
     const { promise: timeout, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, timeoutMs);
@@ -132,7 +141,7 @@ export class DiscoveryProbes {
     try {
       await (container.isRunning
         ? this.#examineRunning(engine, container, unblockViews)
-        : this.#readStopped(engine, container));
+        : this.#examineStopped(engine, container));
     } catch (error) {
       // An error of the engine says nothing about the container.
       container.probeAttempts++;
@@ -147,29 +156,29 @@ export class DiscoveryProbes {
     unblockViews: () => void,
   ): Promise<void> {
     const { now } = this.options;
-    const startup = await readStartup(engine, container.row.facts.id);
+    const startup = await readServerStartup(engine, container.row.facts.id);
     container.startup = startup;
     if (!startup.isServer) unblockViews();
-    const tools = this.#toolsFor(engine, container);
-    const referencedPorts = [...container.referencedPorts];
-    container.referencedPorts.clear();
+    const tools = this.#createProbeTools(engine, container);
+    const referencedPorts = [...container.unprobedReferencedPorts];
+    container.unprobedReferencedPorts.clear();
     if (container.servers.size > 0 && !container.notRunSinceDiscovery) {
-      const { servers } = await probePorts(await filterOwnPorts(referencedPorts, tools), tools);
+      const { servers } = await probePorts(await filterToContainerPorts(referencedPorts, tools), tools);
       return this.#queryNewServers(container, servers, tools);
     }
     const { verdict, servers } = await probeContainer(startup, tools);
     container.probeAttempts++;
     if (servers.length > 0) {
-      container.markResponding(servers);
+      container.setRespondingPorts(servers);
       return this.#queryNewServers(container, servers, tools);
     }
     if (startup.isServer && verdict !== 'other') {
       // A server that hangs, keeps crashing or was never started by its script still belongs to its topology.
-      if (!startup.isStarting) await this.#addFromFiles(engine, container, startup);
+      if (!startup.isStarting) await this.#addServerFromFiles(engine, container, startup);
       this.#scheduleRetry(container);
       return;
     }
-    container.markResponding([]);
+    container.setRespondingPorts([]);
     container.nextProbeAt = now() + REPROBE_DELAY_MS;
   }
 
@@ -188,7 +197,7 @@ export class DiscoveryProbes {
   async #queryNewServers(
     container: DiscoveredContainer,
     ports: readonly number[],
-    { connect }: ProbeTools,
+    { connect }: PortProbeTools,
   ): Promise<void> {
     const { now } = this.options;
     await Promise.all(
@@ -199,18 +208,22 @@ export class DiscoveryProbes {
   }
 
   /** A stopped server cannot be queried, but its command and files may show which topology it belongs to. */
-  async #readStopped(engine: Engine, container: DiscoveredContainer): Promise<void> {
+  async #examineStopped(engine: Engine, container: DiscoveredContainer): Promise<void> {
     this.#activeReadCount++;
     try {
-      const startup = await readStartup(engine, container.row.facts.id);
-      if (startup.isServer) await this.#addFromFiles(engine, container, startup);
+      const startup = await readServerStartup(engine, container.row.facts.id);
+      if (startup.isServer) await this.#addServerFromFiles(engine, container, startup);
       else container.startup = startup;
     } finally {
       this.#activeReadCount--;
     }
   }
 
-  async #addFromFiles(engine: Engine, container: DiscoveredContainer, startup: Startup): Promise<void> {
+  async #addServerFromFiles(
+    engine: Engine,
+    container: DiscoveredContainer,
+    startup: ServerStartup,
+  ): Promise<void> {
     const ids = await readStoredNodeIds(engine, container.row.facts.id, startup);
     container.startup = startup;
     container.notRunSinceDiscovery = true;
@@ -224,47 +237,57 @@ export class DiscoveryProbes {
   async #isWaitingForDns(engine: Engine, container: DiscoveredContainer): Promise<boolean> {
     if (!(await isWaitingForDns(engine, container.row.facts.id))) return false;
     if (container.servers.size === 0 && container.startup?.isServer)
-      await this.#addFromFiles(engine, container, container.startup);
+      await this.#addServerFromFiles(engine, container, container.startup);
     return true;
   }
 
-  #toolsFor(engine: Engine, container: DiscoveredContainer): ProbeTools {
+  #createProbeTools(engine: Engine, container: DiscoveredContainer): PortProbeTools {
     const { connections, log } = this.options;
     const serverAt = (port: number) => container.servers.get(port) ?? new DiscoveredServer(container, port);
     const targetAt = (server: DiscoveredServer) => {
       const login = () => this.options.loginOf(server);
-      const target = serverTarget(engine, server.node, login, () => this.options.identityOf(server));
+      const target = buildServerTarget(engine, server.node, login, () => this.options.tlsIdentityOf(server));
       const isSentinel = container.startup?.isSentinel === true;
       return { ...target, isSentinel, isWaitingForDns: () => this.#isWaitingForDns(engine, container) };
     };
     const connect = (port: number) => {
       const server = serverAt(port);
-      return connections.to(connectionKey(server.node), targetAt(server));
+      return connections.to(connectionPoolKey(server.node), targetAt(server));
     };
     const probeTls = async (port: number) => {
-      const isTls = await answersTls(targetAt(serverAt(port)));
-      if (isTls) container.markTlsPort(port);
+      const isTls = await answersTlsHandshake(targetAt(serverAt(port)));
+      if (isTls) container.recordTlsPort(port);
       return isTls;
     };
     const close = (port: number) => {
       // Polling would have to find out again that it is blocked.
-      if (!connect(port).sentinelStalls.isStalling) connections.drop(connectionKey(serverAt(port).node));
+      if (!connect(port).sentinelStallDetector.isStalling)
+        connections.closeConnection(connectionPoolKey(serverAt(port).node));
     };
-    const { row, foreignPorts } = container;
+    const { row, nonServerPorts } = container;
     const sharesNetwork =
-      row.hostNetwork || container.isNetworkOwner || container.startup?.joins !== undefined;
-    return { engine, log, container: row.facts, sharesNetwork, connect, probeTls, close, foreignPorts };
+      row.hostNetwork || container.isNetworkOwner || container.startup?.networkContainerId !== undefined;
+    return {
+      engine,
+      log,
+      container: row.facts,
+      sharesNetwork,
+      connect,
+      probeTls,
+      close,
+      foreignPorts: nonServerPorts,
+    };
   }
 }
 
 interface ContainerProbeResult {
   /** The most informative verdict among its ports. */
-  readonly verdict: ProbeVerdict;
+  readonly verdict: PortProbeVerdict;
   /** The ports where servers respond, in ascending order. */
   readonly servers: readonly number[];
 }
 
-export interface ProbeTools {
+export interface PortProbeTools {
   readonly engine: Engine;
   readonly log: Log;
   readonly container: Pick<ContainerFacts, 'id' | 'name'>;
@@ -287,7 +310,7 @@ const MAX_PROBED_PORTS = 24;
 /** The offset from a cluster node's port to its cluster bus port. */
 const BUS_PORT_OFFSET = 10_000;
 
-const VERDICT_DESCRIPTIONS: Readonly<Record<ProbeVerdict, string>> = {
+const VERDICT_DESCRIPTIONS: Readonly<Record<PortProbeVerdict, string>> = {
   server: 'a Redis or Valkey server',
   sealed: 'it requires TLS and rejected the connection',
   closed: 'nothing is listening',
@@ -296,7 +319,7 @@ const VERDICT_DESCRIPTIONS: Readonly<Record<ProbeVerdict, string>> = {
   other: 'not a Redis or Valkey server',
 };
 
-const VERDICTS_BY_PRIORITY: readonly ProbeVerdict[] = [
+const VERDICTS_BY_PRIORITY: readonly PortProbeVerdict[] = [
   'server',
   'sealed',
   'other',
@@ -306,13 +329,16 @@ const VERDICTS_BY_PRIORITY: readonly ProbeVerdict[] = [
 ];
 
 /** A `sealed` port counts as a server because of its command and configuration. */
-const isServerVerdict = (verdict: ProbeVerdict) => verdict === 'server' || verdict === 'sealed';
+const isServerVerdict = (verdict: PortProbeVerdict) => verdict === 'server' || verdict === 'sealed';
 
 /**
  * Finds the servers in a container. If its command starts a single server, only that server's port is probed;
  * otherwise, every port that the container's own processes listen on. Each port gets one attempt.
  */
-export async function probeContainer(startup: Startup, tools: ProbeTools): Promise<ContainerProbeResult> {
+export async function probeContainer(
+  startup: ServerStartup,
+  tools: PortProbeTools,
+): Promise<ContainerProbeResult> {
   const expectedPort = startup.expectedPort;
   const startsSingleServer = startup.isServer && !startup.mayStartSeveral;
   const probeOnePort = startsSingleServer ? probePlainThenTls : probePort;
@@ -321,7 +347,7 @@ export async function probeContainer(startup: Startup, tools: ProbeTools): Promi
     const isConclusive = verdict !== 'closed' || startup.port !== undefined;
     if (isConclusive) return { verdict, servers: isServerVerdict(verdict) ? [expectedPort] : [] };
   }
-  const ports = await readOwnPorts(tools);
+  const ports = await readContainerClientPorts(tools);
   return probePorts(
     startup.mayStartSeveral ? ports : pickLikeliestPort(ports, expectedPort),
     tools,
@@ -332,7 +358,7 @@ export async function probeContainer(startup: Startup, tools: ProbeTools): Promi
 /** Probes each of these ports once. */
 async function probePorts(
   ports: readonly number[],
-  tools: ProbeTools,
+  tools: PortProbeTools,
   probeOnePort = probePort,
 ): Promise<ContainerProbeResult> {
   const verdicts = await Promise.all(
@@ -350,14 +376,14 @@ async function probePorts(
  * If a known server hangs up, it may use TLS although its configuration does not say so. Or it only started listening
  * during the probe, so it is probed again in either case.
  */
-async function probePlainThenTls(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+async function probePlainThenTls(port: number, tools: PortProbeTools): Promise<PortProbeVerdict> {
   const verdict = await probePort(port, tools);
   if (verdict !== 'hungUp') return verdict;
   await tools.probeTls(port);
   return probePort(port, tools);
 }
 
-async function probePort(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+async function probePort(port: number, tools: PortProbeTools): Promise<PortProbeVerdict> {
   if (tools.foreignPorts.has(port)) return 'other';
   const rawVerdict = await probeServer(tools.connect(port), timeLimits.poll);
   // Without certificates, no connection was attempted, so first check whether anything is listening.
@@ -371,19 +397,22 @@ async function probePort(port: number, tools: ProbeTools): Promise<ProbeVerdict>
 const pickLikeliestPort = (ports: readonly number[], expected: number): readonly number[] =>
   ports.includes(expected) ? [expected] : ports.slice(0, 1);
 
-async function filterOwnPorts(ports: readonly number[], tools: ProbeTools): Promise<readonly number[]> {
+async function filterToContainerPorts(
+  ports: readonly number[],
+  tools: PortProbeTools,
+): Promise<readonly number[]> {
   if (!tools.sharesNetwork || ports.length === 0) return ports;
-  const ownPorts = await readOwnPorts(tools);
-  return ports.filter((port) => ownPorts.includes(port));
+  const containerPorts = await readContainerClientPorts(tools);
+  return ports.filter((port) => containerPorts.includes(port));
 }
 
 /** The ports that the container's processes listen on, in ascending order, without cluster bus ports. */
-async function readOwnPorts({
+async function readContainerClientPorts({
   engine,
   log,
   container,
   sharesNetwork,
-}: ProbeTools): Promise<readonly number[]> {
+}: PortProbeTools): Promise<readonly number[]> {
   try {
     const ports = await readListeningPorts(engine, container.id, sharesNetwork === true);
     return ports.filter((port) => !ports.includes(port - BUS_PORT_OFFSET));

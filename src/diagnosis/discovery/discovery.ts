@@ -1,9 +1,9 @@
 import { networkInterfaces } from 'node:os';
 import {
   type ContainerRow,
+  containerNameBeforeSetAside,
+  isContainerRunningOrPaused,
   isDuplicateDuringReplacement,
-  isRunningOrPaused,
-  nameBeforeSetAside,
 } from '../../core/docker/containers/container-row';
 import type { Engine } from '../../core/docker/engine';
 import { isLocalhost } from '../../core/model/addresses/addresses';
@@ -12,16 +12,16 @@ import type { Login } from '../../core/model/secrets';
 import type { ContainerFacts, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { getOrCreate, groupBy } from '../../core/model/util/collections';
-import type { Discoverer, DiscoveryOptions, ServerLocation } from '../../core/monitor/discoverer';
-import { connectionKey } from '../../core/monitor/server-target';
+import type { DiscoveryOptions, ServerDiscoverer, ServerLocation } from '../../core/monitor/discoverer';
+import { connectionPoolKey } from '../../core/monitor/server-target';
 import type { TlsIdentity } from '../../core/redis/tls';
 import type { TlsFilePaths } from '../../core/startup/configuration';
 import { LABEL } from '../../core/stored/labels';
-import { certificatesOf } from './certificates';
+import { readContainerCertificates } from './certificates';
 import { DiscoveredContainer, type DiscoveredServer } from './discovered-container';
 import { DiscoveryProbes } from './discovery-probes';
 import { toDiscoveredTopology } from './grouping/discovered-topology';
-import { doubtAbout } from './grouping/doubts';
+import { findGroupingDoubt } from './grouping/doubts';
 import { groupServers, type ServerGroup } from './grouping/group-servers';
 import { isSoleConfiguredServer } from './grouping/same-server';
 import {
@@ -31,7 +31,7 @@ import {
   serverIdsIn,
 } from './grouping/server-observation';
 import { SavedLogins } from './saved-logins';
-import { assignIdsAndNames } from './topology-identity';
+import { assignTopologyIdsAndNames } from './topology-identity';
 
 /** How often to compare the saved logins with the engine's containers: once a day. */
 const LOGIN_CLEANUP_INTERVAL_MS = 86_400_000;
@@ -40,7 +40,7 @@ const LOGIN_CLEANUP_INTERVAL_MS = 86_400_000;
  * Discovers servers that this extension did not create, and keeps their latest answers. It only reads from them, over
  * the same connection that is later used for polling.
  */
-export class Discovery implements Discoverer {
+export class ServerDiscovery implements ServerDiscoverer {
   readonly #options: DiscoveryOptions;
   readonly #logins: SavedLogins;
   readonly #probes: DiscoveryProbes;
@@ -49,7 +49,7 @@ export class Discovery implements Discoverer {
   readonly #explicitGroups = new Map<string, readonly string[]>();
   #engine: Engine | undefined;
   /** When the saved logins were last compared with the engine's containers, ms since 1970. */
-  #loginsComparedAt = 0;
+  #loginsPrunedAt = 0;
 
   constructor(options: DiscoveryOptions) {
     this.#options = options;
@@ -57,13 +57,13 @@ export class Discovery implements Discoverer {
     this.#probes = new DiscoveryProbes({
       ...options,
       loginOf: (server) => this.#loginOf(server),
-      identityOf: (server) => this.#identityOf(server),
+      tlsIdentityOf: (server) => this.#tlsIdentityOf(server),
     });
   }
 
   setEngine(engine: Engine | undefined): void {
     this.#engine = engine;
-    this.#loginsComparedAt = 0;
+    this.#loginsPrunedAt = 0;
     this.#containers.clear();
     this.#probes.setEngine(engine);
   }
@@ -72,11 +72,11 @@ export class Discovery implements Discoverer {
     return this.#options.settings().enabled;
   }
 
-  get busy(): boolean {
+  get isExamining(): boolean {
     return this.#probes.isBusy;
   }
 
-  isUsing(key: string): boolean {
+  isUsingConnection(key: string): boolean {
     const colonIndex = key.lastIndexOf(':');
     const container = this.#containers.get(key.slice(0, colonIndex));
     return (
@@ -89,7 +89,7 @@ export class Discovery implements Discoverer {
     const { ignore } = this.#options.settings();
     const candidateRows = new Map(
       rows
-        .filter((row) => !row.labels && mayBeServer(row) && !isContainerIgnored(row.facts.name, ignore))
+        .filter((row) => !row.labels && mayRunServer(row) && !isContainerIgnored(row.facts.name, ignore))
         .filter((row) => !isDuplicateDuringReplacement(row, rows))
         .map((row) => [row.facts.id, row]),
     );
@@ -99,8 +99,8 @@ export class Discovery implements Discoverer {
       if (this.enabled && !rows.some(({ facts }) => facts.id === id)) void this.#forgetLogins(container);
     }
     // Podman does not list whose network a container shares, so that is known only once it has been inspected.
-    const networkOwnerIdOf = ({ joins, facts }: ContainerRow) =>
-      joins ?? this.#containers.get(facts.id)?.startup?.joins;
+    const networkOwnerIdOf = ({ networkContainerId, facts }: ContainerRow) =>
+      networkContainerId ?? this.#containers.get(facts.id)?.startup?.networkContainerId;
     const networkOwnerIds = new Set(rows.map(networkOwnerIdOf));
     for (const [id, listedRow] of candidateRows) {
       const networkOwnerId = networkOwnerIdOf(listedRow);
@@ -112,9 +112,9 @@ export class Discovery implements Discoverer {
       container.networkOwner = networkOwner;
       container.isNetworkOwner = networkOwnerIds.has(id);
     }
-    if (this.enabled && this.#options.now() - this.#loginsComparedAt > LOGIN_CLEANUP_INTERVAL_MS)
-      void this.#compareLogins(rows);
-    if (mayProbe) this.#probes.examineDue(this.#containers.values());
+    if (this.enabled && this.#options.now() - this.#loginsPrunedAt > LOGIN_CLEANUP_INTERVAL_MS)
+      void this.#pruneLogins(rows);
+    if (mayProbe) this.#probes.examineDueContainers(this.#containers.values());
   }
 
   waitForExaminations(timeoutMs: number, scope: 'likely' | 'all' = 'likely'): Promise<boolean> {
@@ -131,12 +131,12 @@ export class Discovery implements Discoverer {
     const serversById = new Map(this.#allServers().map((server) => [server.id, server]));
     dropMisroutedAnswers([...serversById.values()]);
     const explicitGroups = [...this.#explicitGroups.values(), ...(this.#options.settings().together ?? [])];
-    const observations = [...serversById.values()].map(({ observation: record }) => {
-      const { name, id } = record.row.facts;
+    const observations = [...serversById.values()].map(({ observation }) => {
+      const { name, id } = observation.row.facts;
       return {
-        ...record,
+        ...observation,
         explicitGroupKey: explicitGroups
-          .find((list) => list.includes(nameBeforeSetAside(name, id) ?? name))
+          .find((list) => list.includes(containerNameBeforeSetAside(name, id) ?? name))
           ?.join(),
       };
     });
@@ -144,34 +144,34 @@ export class Discovery implements Discoverer {
       [...this.#explicitGroups].find(([, list]) =>
         members.some(({ explicitGroupKey }) => explicitGroupKey === list.join()),
       )?.[0];
-    const hostAddresses = hostAddressesOf(engine);
+    const hostAddresses = localInterfaceAddressesOf(engine);
     const groups = groupServers(
       [...observations, ...observationsOfCreatedNodes(rows, createdTopologies)],
       hostAddresses,
     );
     // A proxy would otherwise turn into a node whenever the server behind it is down.
-    for (const [duplicate, server] of groups.flatMap(({ duplicates }) => [...duplicates]))
+    for (const [duplicate, server] of groups.flatMap(({ memberByDuplicate }) => [...memberByDuplicate]))
       if (
         duplicate.startsServer
           ? isSoleConfiguredServer(server) && !isSoleConfiguredServer(duplicate)
           : server.startsServer || server.isCreatedByUs
       )
-        serversById.get(duplicate.id)?.container.markForeignPort(duplicate.port);
-    const topologies = [...assignIdsAndNames(groups, engine.id)].map(([group, { id, name }]) =>
+        serversById.get(duplicate.id)?.container.excludePort(duplicate.port);
+    const topologies = [...assignTopologyIdsAndNames(groups, engine.id)].map(([group, { id, name }]) =>
       toDiscoveredTopology(
         group,
-        { id, name: explicitNameOf(group) ?? name, doubt: doubtAbout(group, groups) },
+        { id, name: explicitNameOf(group) ?? name, doubt: findGroupingDoubt(group, groups) },
         {
           engine: engine.id,
           hostAddresses,
-          previous: previous.get(id),
+          previousSnapshot: previous.get(id),
           answerOf: ({ id }) => serversById.get(id)?.answer,
           now: this.#options.now(),
         },
       ),
     );
     // A partly discovered topology could keep an id that differs from the one in other windows.
-    for (const { id, nodes } of this.busy ? [] : topologies) {
+    for (const { id, nodes } of this.isExamining ? [] : topologies) {
       for (const node of nodes) {
         const server = this.#serverAt(node);
         if (server) server.lastTopologyId = id;
@@ -189,7 +189,7 @@ export class Discovery implements Discoverer {
     return this.#allServers().find(({ container }) => container.row.facts.name === name)?.container.row.facts;
   }
 
-  get stoppedNames(): string[] {
+  get stoppedServerContainerNames(): string[] {
     return [...this.#containers.values()].flatMap(({ row: { facts } }) =>
       facts.state === 'exited' ? [facts.name] : [],
     );
@@ -204,9 +204,9 @@ export class Discovery implements Discoverer {
     return server && this.#loginOf(server);
   }
 
-  async identityOf(node: ServerLocation): Promise<TlsIdentity | undefined> {
+  async tlsIdentityOf(node: ServerLocation): Promise<TlsIdentity | undefined> {
     const server = this.#serverAt(node);
-    return server && this.#identityOf(server);
+    return server && this.#tlsIdentityOf(server);
   }
 
   tlsFilesOf(node: ServerLocation): TlsFilePaths | undefined {
@@ -216,46 +216,46 @@ export class Discovery implements Discoverer {
 
   tryLogin(node: ServerLocation, login: Login): void {
     const server = this.#serverAt(node);
-    if (server) this.#logins.useUnsaved(connectionKey(server.node), login);
+    if (server) this.#logins.useWithoutSaving(connectionPoolKey(server.node), login);
   }
 
   async keepLogin(node: ServerLocation): Promise<void> {
     const server = this.#serverAt(node);
-    if (server) await this.#logins.save(connectionKey(server.node));
+    if (server) await this.#logins.save(connectionPoolKey(server.node));
   }
 
   discardLogin(node: ServerLocation): void {
     const server = this.#serverAt(node);
-    if (server) this.#logins.discard(connectionKey(server.node));
+    if (server) this.#logins.discardUnsaved(connectionPoolKey(server.node));
   }
 
   copyLogin({ container, port }: ServerLocation, newContainerId: string): Promise<void> {
     const replacement = { port, container: container && { ...container, id: newContainerId } };
-    return this.#logins.copy(connectionKey({ port, container }), connectionKey(replacement));
+    return this.#logins.copy(connectionPoolKey({ port, container }), connectionPoolKey(replacement));
   }
 
   async #forgetLogins({ servers, row }: DiscoveredContainer): Promise<void> {
     try {
-      for (const { node } of servers.values()) await this.#logins.forget(connectionKey(node));
+      for (const { node } of servers.values()) await this.#logins.deleteSaved(connectionPoolKey(node));
     } catch (error) {
       this.#options.log.warn(`a password for ${row.facts.name} could not be deleted: ${errorMessage(error)}`);
     }
   }
 
-  async #compareLogins(rows: readonly ContainerRow[]): Promise<void> {
-    this.#loginsComparedAt = this.#options.now();
+  async #pruneLogins(rows: readonly ContainerRow[]): Promise<void> {
+    this.#loginsPrunedAt = this.#options.now();
     const ids = new Set(rows.map(({ facts }) => facts.id));
     await this.#logins
-      .pruneUnseen(ids)
+      .pruneLoginsOfRemovedContainers(ids)
       .catch(warnOnError(this.#options.log, 'old passwords could not be deleted'));
   }
 
   async #loginOf({ node, container }: DiscoveredServer): Promise<Login | undefined> {
-    return (await this.#logins.get(connectionKey(node))) ?? container.startup?.login;
+    return (await this.#logins.get(connectionPoolKey(node))) ?? container.startup?.login;
   }
 
-  async #identityOf({ tls, container }: DiscoveredServer): Promise<TlsIdentity | undefined> {
-    return this.#engine && tls && certificatesOf(this.#engine, container, this.#options.now());
+  async #tlsIdentityOf({ tls, container }: DiscoveredServer): Promise<TlsIdentity | undefined> {
+    return this.#engine && tls && readContainerCertificates(this.#engine, container, this.#options.now());
   }
 
   #allServers(): DiscoveredServer[] {
@@ -273,10 +273,10 @@ export class Discovery implements Discoverer {
  * queried again, so their answers are dropped.
  */
 function dropMisroutedAnswers(servers: readonly DiscoveredServer[]): void {
-  const answering = servers
+  const answeringServers = servers
     .map((server) => ({ server, record: server.observation }))
     .filter(({ record }) => record.liveAnswer?.server.runId && isSoleConfiguredServer(record));
-  for (const sameRunId of groupBy(answering, ({ record }) => record.liveAnswer?.server.runId))
+  for (const sameRunId of groupBy(answeringServers, ({ record }) => record.liveAnswer?.server.runId))
     if (new Set(sameRunId.map(({ record }) => networkNamespaceOf(record.row))).size > 1)
       for (const { server } of sameRunId) server.answer = undefined;
 }
@@ -287,13 +287,13 @@ const SERVER_NAME_PATTERN = /redis|valkey|keydb|sentinel/i;
 const USUAL_SERVER_PORTS: ReadonlySet<number> = new Set([6379, 26_379, 7000, 7001, 7002, 7003, 7004, 7005]);
 
 /** Whether a container's image, command, or port suggests a server. Only its answer confirms it. */
-export function mayBeServer({ facts, command, ports, rawLabels }: ContainerRow): boolean {
+export function mayRunServer({ facts, command, ports, rawLabels }: ContainerRow): boolean {
   // A temporary helper container of ours, such as a server that reads a backup.
   if (LABEL.held in rawLabels || LABEL.probe in rawLabels) return false;
   return (
     SERVER_NAME_PATTERN.test(facts.image) ||
     SERVER_NAME_PATTERN.test(command) ||
-    ports.some(({ inside }) => USUAL_SERVER_PORTS.has(inside))
+    ports.some(({ containerPort }) => USUAL_SERVER_PORTS.has(containerPort))
   );
 }
 
@@ -320,12 +320,12 @@ function addReferencedPorts(
   topologies: readonly TopologySnapshot[],
   containers: readonly DiscoveredContainer[],
 ): boolean {
-  const running = containers.filter(({ isRunning, servers }) => isRunning && servers.size > 0);
+  const runningContainers = containers.filter(({ isRunning, servers }) => isRunning && servers.size > 0);
   let isAnyNew = false;
   for (const { nodes } of topologies) {
     const containerIds = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
     for (const externalNode of nodes.filter(({ container }) => !container))
-      for (const candidate of running)
+      for (const candidate of runningContainers)
         if (
           isAddressOfContainer(candidate, externalNode, containerIds) &&
           candidate.addReferencedPort(externalNode.port)
@@ -349,7 +349,7 @@ function isAddressOfContainer(
     : row.addresses.some((address) => address.ip === ip);
 }
 
-export const hostAddressesOf = ({ local }: Engine): string[] =>
+export const localInterfaceAddressesOf = ({ local }: Engine): string[] =>
   local ? Object.values(networkInterfaces()).flatMap((list) => (list ?? []).map((one) => one.address)) : [];
 
 /** The nodes of the topologies created here: a discovered server may replicate or monitor one of them. */
@@ -390,7 +390,7 @@ export function withNetworkOfOwner(row: ContainerRow, networkOwner: ContainerRow
   if (!networkOwner) return row;
   const { name, id, ip, networkName, networkId, gateways = [], publishedOn } = networkOwner.facts;
   const { addresses, networks, hostNetwork } = networkOwner;
-  const isUp = isRunningOrPaused(row);
+  const isUp = isContainerRunningOrPaused(row);
   const sharedNetwork = hostNetwork ? undefined : { holder: name, ip };
   return {
     ...row,
@@ -399,6 +399,6 @@ export function withNetworkOfOwner(row: ContainerRow, networkOwner: ContainerRow
     networks,
     ports: isUp ? networkOwner.ports : [],
     hostNetwork,
-    joins: id,
+    networkContainerId: id,
   };
 }

@@ -6,14 +6,14 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { findLockedSentinels } from '../../topologies/failover/find-sentinels';
-import { failWith } from '../../topologies/nodes/server-errors';
+import { findPasswordRefusingSentinels } from '../../topologies/failover/find-sentinels';
+import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
 
 /**
  * Tries a login on discovered servers and remembers it for those that accept it.
  * @throws Failure naming the first server that rejects it
  */
-export async function enterPassword(
+export async function tryAndSaveLogin(
   monitor: EngineMonitor,
   nodeIds: readonly string[],
   login: Login,
@@ -34,8 +34,8 @@ export async function enterPassword(
     monitor.resetConnection(node);
     // Once a server reveals what it belongs to, it may have moved to another topology.
     const topology = monitor.store.topologies.find((t) => t.nodes.some(isSameServer));
-    const refreshed = topology && (await monitor.queryNodes(topology.id));
-    const answer = refreshed?.nodes.find(isSameServer)?.answer;
+    const refreshedTopology = topology && (await monitor.queryNodes(topology.id));
+    const answer = refreshedTopology?.nodes.find(isSameServer)?.answer;
     if (answer?.kind === 'unreachable' && answer.reason === 'auth') {
       monitor.discovery.discardLogin(node);
       monitor.resetConnection(node);
@@ -54,7 +54,7 @@ export async function enterPassword(
  * @returns the topology that they form, which may have another id and name; servers that reject the login stay locked
  * @throws Failure if all reject it
  */
-export async function unlockTopology(
+export async function logInToTopology(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
   login: Login,
@@ -63,28 +63,33 @@ export async function unlockTopology(
   const serverKeyOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
   const triedKeys = new Set<string>();
   const rejections: Failure[] = [];
-  let current = topology;
-  const isLocked = (node: NodeSnapshot): boolean => discoveredCapabilities(node, current).includes('locked');
+  let currentTopology = topology;
+  const isLocked = (node: NodeSnapshot): boolean =>
+    discoveredCapabilities(node, currentTopology).includes('locked');
   const isLockedAndUntried = (node: NodeSnapshot): boolean =>
     !triedKeys.has(serverKeyOf(node)) && isLocked(node);
   const findSentinelsWithoutLogin = (): Promise<NodeSnapshot[]> =>
-    findLockedSentinels(monitor, current).catch(failWith(text('{0} could not be checked', current.name)));
+    findPasswordRefusingSentinels(monitor, currentTopology).catch(
+      rethrowAsFailure(text('{0} could not be checked', currentTopology.name)),
+    );
   const findNextLocked = async (): Promise<NodeSnapshot | undefined> =>
-    current.nodes.find(isLockedAndUntried) ?? (await findSentinelsWithoutLogin()).find(isLockedAndUntried);
+    currentTopology.nodes.find(isLockedAndUntried) ??
+    (await findSentinelsWithoutLogin()).find(isLockedAndUntried);
   const anchorNode = topology.nodes.find(hasContainer);
   if (!anchorNode || topology.origin !== 'discovered') return topology;
   for (let node = await findNextLocked(); node; node = await findNextLocked()) {
     triedKeys.add(serverKeyOf(node));
-    await enterPassword(monitor, [node.id], login, operation).catch((error: unknown) => {
+    await tryAndSaveLogin(monitor, [node.id], login, operation).catch((error: unknown) => {
       if (!(error instanceof Failure && error.remedies.includes('enterPassword'))) throw error;
       rejections.push(error);
     });
     await monitor.relist();
-    const regrouped = monitor.store.topologies.find(({ nodes }) =>
+    const regroupedTopology = monitor.store.topologies.find(({ nodes }) =>
       nodes.map(serverKeyOf).includes(serverKeyOf(anchorNode)),
     );
-    current = (regrouped && (await monitor.queryNodes(regrouped.id))) ?? current;
+    currentTopology =
+      (regroupedTopology && (await monitor.queryNodes(regroupedTopology.id))) ?? currentTopology;
   }
   if (topology.nodes.some(isLocked) && rejections.length === triedKeys.size) throw rejections[0];
-  return current;
+  return currentTopology;
 }

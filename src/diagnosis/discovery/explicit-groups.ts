@@ -3,7 +3,7 @@ import { findStoppedTopology } from '../../core/docker/records/stopped-topologie
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { relistAllEngines, topologyNamed } from '../../core/sessions/lookup';
+import { findListedTopology, relistAllEngines } from '../../core/sessions/lookup';
 import { unknownTopologyFailure } from '../../topologies/find-topologies';
 
 /** The containers that stand for a discovered topology. Its sentinels may also monitor others. */
@@ -17,14 +17,17 @@ export function identifyingContainersOf({ nodes }: TopologySnapshot): string[] {
 /**
  * Treats topologies and containers that were created elsewhere as one complete topology, for as long as this process
  * runs. The list becomes its name, so that advice names it in a way that works in the next command.
- * @param list their names, separated by commas
+ * @param commaSeparatedNames their names, separated by commas
  * @throws Failure if one of them does not exist, or was created here
  */
-export async function groupExplicitly({ sessions, monitor }: Application, list: string): Promise<void> {
+export async function groupAsOneTopology(
+  { sessions, monitor }: Application,
+  commaSeparatedNames: string,
+): Promise<void> {
   await relistAllEngines(sessions);
-  const names = list.split(',').flatMap((name) => name.trim() || []);
+  const names = commaSeparatedNames.split(',').flatMap((name) => name.trim() || []);
   const containers = names.flatMap((name) => {
-    const topology = topologyNamed(sessions, name)?.topology;
+    const topology = findListedTopology(sessions, name)?.topology;
     if (topology?.origin === 'created')
       throw new Failure(
         text('{0} was created by Topology Lab, so other servers cannot be grouped with it', name),
@@ -33,7 +36,7 @@ export async function groupExplicitly({ sessions, monitor }: Application, list: 
     if (monitor.discovery.containerNamed(name)) return [name];
     throw unknownTopologyFailure(sessions, name);
   });
-  monitor.discovery.groupContainers(list, containers);
+  monitor.discovery.groupContainers(commaSeparatedNames, containers);
 }
 
 /**
@@ -45,7 +48,7 @@ export async function regroupStoppedTopology(
   { monitor }: Application,
   idOrName: string,
 ): Promise<string | undefined> {
-  const stopped = await findStoppedTopology(await monitor.connect(), idOrName);
-  if (stopped) monitor.discovery.groupContainers(stopped.name, stopped.containers);
-  return stopped?.name;
+  const stoppedTopology = await findStoppedTopology(await monitor.connect(), idOrName);
+  if (stoppedTopology) monitor.discovery.groupContainers(stoppedTopology.name, stoppedTopology.containers);
+  return stoppedTopology?.name;
 }

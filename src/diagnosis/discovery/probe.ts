@@ -14,7 +14,7 @@ import { timeLimits } from '../../core/time-limits';
  * - `sealed`: it requires TLS, and we cannot connect.
  * - `other`: it does not speak the Redis protocol.
  */
-export type ProbeVerdict = 'server' | 'sealed' | 'closed' | 'silent' | 'hungUp' | 'other';
+export type PortProbeVerdict = 'server' | 'sealed' | 'closed' | 'silent' | 'hungUp' | 'other';
 
 const VERDICT_BY_OUTCOME = { refused: 'closed', hungUp: 'hungUp', unreachable: 'silent' } as const;
 
@@ -25,9 +25,9 @@ const REDIS_ERROR_CODES = ['NOAUTH', 'WRONGPASS', 'NOPERM', 'LOADING', 'MASTERDO
  * Checks with a single attempt whether a connection leads to a server. Never throws.
  * @param timeoutMs how long to wait for the answer, ms
  */
-export async function probeServer(connection: NodeConnection, timeoutMs: number): Promise<ProbeVerdict> {
+export async function probeServer(connection: NodeConnection, timeoutMs: number): Promise<PortProbeVerdict> {
   try {
-    const info = await connection.sentinelStalls.runUnlessStalled(() =>
+    const info = await connection.sentinelStallDetector.runUnlessStalled(() =>
       connection.run(['INFO', 'server'], timeoutMs),
     );
     return typeof info === 'string' && /^(redis|valkey)_version:/m.test(info) ? 'server' : 'other';
@@ -44,10 +44,12 @@ export async function probeServer(connection: NodeConnection, timeoutMs: number)
  * Whether the other side answers a TLS greeting within 1.5 s, over the first route that leads there. Nothing else is
  * sent: no authority is trusted, so the handshake ends after the greeting. Never throws.
  */
-export async function answersTls(target: ServerTarget): Promise<boolean> {
+export async function answersTlsHandshake(target: ServerTarget): Promise<boolean> {
   try {
     // A server without TLS takes the greeting for the start of a command and waits silently for the rest.
-    (await startTls(await dialServer(target), { authority: NO_AUTHORITY }, timeLimits.poll)).destroy();
+    (
+      await startTls(await dialServer(target), { authority: PLACEHOLDER_AUTHORITY }, timeLimits.poll)
+    ).destroy();
     return true;
   } catch (error) {
     return isTlsTrustError(error);
@@ -55,7 +57,7 @@ export async function answersTls(target: ServerTarget): Promise<boolean> {
 }
 
 /** Not empty: without any authority, the publicly trusted ones would apply. */
-const NO_AUTHORITY = 'nobody';
+const PLACEHOLDER_AUTHORITY = 'nobody';
 
 const isRedisError = (error: ServerError) =>
   REDIS_ERROR_CODES.includes(error.code) || /\b(AUTH|password|max number of clients)\b/.test(error.message);

@@ -27,7 +27,7 @@ export class SavedLogins {
   }
 
   /** Uses a login for this session only, to find out whether the server accepts it. */
-  useUnsaved(serverKey: string, login: Login): void {
+  useWithoutSaving(serverKey: string, login: Login): void {
     this.#enteredLogins.set(serverKey, login);
   }
 
@@ -42,7 +42,7 @@ export class SavedLogins {
   }
 
   /** Drops the login after the server rejected it. */
-  discard(serverKey: string): void {
+  discardUnsaved(serverKey: string): void {
     this.#enteredLogins.delete(serverKey);
   }
 
@@ -50,13 +50,13 @@ export class SavedLogins {
   async copy(fromKey: string, toKey: string): Promise<void> {
     const login = await this.get(fromKey);
     if (!login) return;
-    this.useUnsaved(toKey, login);
+    this.useWithoutSaving(toKey, login);
     await this.save(toKey);
   }
 
   /** Deletes the login after its container was removed. */
-  async forget(serverKey: string): Promise<void> {
-    this.discard(serverKey);
+  async deleteSaved(serverKey: string): Promise<void> {
+    this.discardUnsaved(serverKey);
     await this.#secrets.delete(passwordKey(serverKey));
     await this.#secrets.delete(userKey(serverKey));
     await this.#updateLastSeen((lastSeen) => lastSeen.delete(serverKey));
@@ -66,14 +66,14 @@ export class SavedLogins {
    * Notes which containers an engine has, and deletes the logins for those that no engine has had for a month: they were
    * removed while no window was open. One engine alone does not prove it, as others may have the same address.
    */
-  async pruneUnseen(containerIds: ReadonlySet<string>): Promise<void> {
+  async pruneLoginsOfRemovedContainers(containerIds: ReadonlySet<string>): Promise<void> {
     const now = this.#now();
     await this.#updateLastSeen((lastSeen) => {
       for (const serverKey of lastSeen.keys())
         if (containerIds.has(serverKey.replace(/:\d+$/, ''))) lastSeen.set(serverKey, now);
     });
     for (const [serverKey, seenAt] of await this.#readLastSeen())
-      if (now - seenAt > MAX_UNSEEN_AGE_MS) await this.forget(serverKey);
+      if (now - seenAt > MAX_UNSEEN_AGE_MS) await this.deleteSaved(serverKey);
   }
 
   /** When each server with a saved login was last seen, ms since 1970. */

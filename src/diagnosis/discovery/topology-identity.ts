@@ -10,17 +10,17 @@ import type { ContainerObservation } from './grouping/server-observation';
  * smallest node id, or else from the data nodes' first container name, and from the engine, since another engine may
  * have containers with the same names. Within a window, a group keeps the id that most of its members had before.
  */
-export function assignIdsAndNames(
+export function assignTopologyIdsAndNames(
   groups: readonly ServerGroup[],
   engineId: string,
 ): ReadonlyMap<ServerGroup, Pick<TopologySnapshot, 'id' | 'name'>> {
   const baseNames = groups.map(baseNameOf);
   const takenIds = new Set<string>();
-  const bySize = [...groups].sort((a, b) => b.members.length - a.members.length);
+  const groupsBySize = [...groups].sort((a, b) => b.members.length - a.members.length);
   return new Map(
-    bySize.map((group) => {
+    groupsBySize.map((group) => {
       const derivedId = deriveId(withoutContestedReplicas(group, groups), engineId);
-      const candidateIds = [...formerIds(group), derivedId];
+      const candidateIds = [...formerTopologyIds(group), derivedId];
       const id = candidateIds.find((one) => !takenIds.has(one)) ?? `${derivedId}-${takenIds.size}`;
       takenIds.add(id);
       const name = baseNameOf(group);
@@ -34,7 +34,7 @@ export function assignIdsAndNames(
  * The former ids of at least half of the members, most common first. Sentinels count only if there are no data nodes,
  * or to break a tie, as they may belong to several topologies.
  */
-function formerIds({ members }: ServerGroup): string[] {
+function formerTopologyIds({ members }: ServerGroup): string[] {
   const previousIds = identifyingMembers(members).flatMap((s) => s.lastTopologyId ?? []);
   const countWithSentinels = ([id]: string[]): number =>
     members.filter(({ lastTopologyId }) => lastTopologyId === id).length;
@@ -51,15 +51,15 @@ function formerIds({ members }: ServerGroup): string[] {
 function withoutContestedReplicas(group: ServerGroup, groups: readonly ServerGroup[]): ServerGroup {
   const viewsOf = ({ members }: ServerGroup) =>
     members.flatMap(({ liveAnswer }) => (liveAnswer?.kind === 'sentinel' ? liveAnswer.views : []));
-  const ownMasterRunIds = new Set(viewsOf(group).map(({ masterRunId }) => masterRunId));
+  const groupMasterRunIds = new Set(viewsOf(group).map(({ masterRunId }) => masterRunId));
   const contestedRunIds = groups
     .flatMap(viewsOf)
-    .filter(({ masterRunId }) => !ownMasterRunIds.has(masterRunId))
+    .filter(({ masterRunId }) => !groupMasterRunIds.has(masterRunId))
     .flatMap(({ replicas }) => replicas.map(({ runId }) => runId));
   const members = group.members.filter(
     ({ liveAnswer }) => liveAnswer?.kind !== 'data' || !contestedRunIds.includes(liveAnswer.server.runId),
   );
-  return ownMasterRunIds.size > 0 && members.length > 0 ? { ...group, members } : group;
+  return groupMasterRunIds.size > 0 && members.length > 0 ? { ...group, members } : group;
 }
 
 function deriveId({ members, missing }: ServerGroup, engineId: string): string {
@@ -71,9 +71,9 @@ function deriveId({ members, missing }: ServerGroup, engineId: string): string {
   const [firstServerId] = identifyingMembers(members)
     .map((s) => s.id)
     .sort();
-  const anchor =
+  const hashInput =
     nodeIds.sort()[0] ?? firstServerId ?? missing.map((g) => `${g.ip}:${g.port}`).sort()[0] ?? '';
-  return `found-${createHash('sha256').update(`${engineId} ${anchor}`).digest('hex').slice(0, 12)}`;
+  return `found-${createHash('sha256').update(`${engineId} ${hashInput}`).digest('hex').slice(0, 12)}`;
 }
 
 /** The members that identify a topology: its data nodes, or its sentinels if there are none. */

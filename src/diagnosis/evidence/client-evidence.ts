@@ -1,8 +1,8 @@
-import { BUILT_IN_SETTING } from '../../core/docker/endpoint';
+import { BUILT_IN_ENGINE_SETTING } from '../../core/docker/endpoint';
 import type { Engine } from '../../core/docker/engine';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
-import type { ClientEvidence } from '../../core/model/observed/evidence/server';
+import type { CliAccessEvidence } from '../../core/model/observed/evidence/server';
 import type { ObservedSettings } from '../../core/model/observed/evidence/settings';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
@@ -14,25 +14,25 @@ export async function readClientEvidence(
   node: NodeSnapshot,
   settings: ObservedSettings | undefined,
   { engine, targetTo, hasOurCertificates }: EvidenceRound,
-): Promise<ClientEvidence> {
+): Promise<CliAccessEvidence> {
   const target = targetTo(node.id);
   const login = await target?.login?.();
   const loginFacts = { user: login?.user, needsPassword: login !== undefined };
   if (!engine) {
-    const { passwordInPod, clientOptions: options = [] } = target ?? {};
+    const { passwordInPod, redisCliOptions: options = [] } = target ?? {};
     const podLoginFacts = passwordInPod ? { needsPassword: false, passwordInPod } : {};
     return { ...loginFacts, ...podLoginFacts, docker: undefined, options };
   }
   const container = requireContainer(node);
   let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
   if (hasOurCertificates) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, own: undefined };
-  else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
+  else if (node.tls) tls = (await readServerStartup(engine, container.id)).tls?.files;
   return {
     ...loginFacts,
     docker: dockerCommand(engine, container.machine),
-    engineOptions: engineOptions(engine),
+    engineOptions: engineCliArgs(engine),
     options: [
-      ...hostOption(settings?.bind),
+      ...hostCliArgs(settings?.bind),
       '-p',
       String(node.port),
       ...(login?.user === undefined ? [] : ['--user', login.user]),
@@ -42,7 +42,7 @@ export async function readClientEvidence(
 }
 
 /** The client connects to 127.0.0.1 by default, where a server may not listen. */
-function hostOption(bind = ''): string[] {
+function hostCliArgs(bind = ''): string[] {
   const hosts = bind.split(' ').map((host) => host.replace(/^-/, ''));
   const isLocal = hosts.some((host) => ['', '*', '0.0.0.0', '127.0.0.1', 'localhost'].includes(host));
   return isLocal ? [] : ['-h', hosts[0] === '::*' ? '::1' : (hosts[0] ?? '')];
@@ -50,19 +50,19 @@ function hostOption(bind = ''): string[] {
 
 /** Names the engine unless `docker` chooses the same by itself. */
 function dockerCommand(engine: Engine, machine: string | undefined): string[] {
-  const member =
+  const machineEngine =
     machine === undefined
       ? engine
       : engine.members[engine.machineFacts.findIndex(({ name }) => name === machine)];
-  const { source, host, name, tls } = (member ?? engine).endpoint;
+  const { source, host, name, tls } = (machineEngine ?? engine).endpoint;
   if (source !== 'setting' && source !== 'built-in' && machine === undefined) return ['docker'];
   // `docker -H` would lack the TLS certificates, which are stored with the Docker context.
   return tls && name !== host ? ['docker', '--context', name] : ['docker', '-H', host];
 }
 
-function engineOptions({ endpoint: { source, name } }: Engine): string[] {
-  return source === BUILT_IN_SETTING
-    ? ['--engine', BUILT_IN_SETTING]
+function engineCliArgs({ endpoint: { source, name } }: Engine): string[] {
+  return source === BUILT_IN_ENGINE_SETTING
+    ? ['--engine', BUILT_IN_ENGINE_SETTING]
     : source === 'setting'
       ? ['--engine', name]
       : [];

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { Engine } from '../../core/docker/engine';
-import { openTunnel } from '../../core/docker/exec/exec';
-import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
+import { openExecTunnel } from '../../core/docker/exec/exec';
+import { claimedSlotsOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type {
   ClusterEvidence,
@@ -11,16 +11,16 @@ import type {
 import type { ConfigEvidence } from '../../core/model/observed/evidence/data-node';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { sourceCan } from '../../core/model/sources';
+import { sourceHasAbility } from '../../core/model/sources';
 import { hostOf, keyCountOf, requireContainer } from '../../core/model/topology';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp } from '../../core/redis/dial';
-import { countKeysInSlots } from '../../core/redis/queries/query-evidence';
+import { querySlotKeyCounts } from '../../core/redis/queries/query-evidence';
 import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { areNeighbors } from '../discovery/grouping/container-proximity';
-import { createsOnlyMasters } from '../repair-plans/create-cluster';
+import { areDeployedTogether } from '../discovery/grouping/container-proximity';
+import { commandCreatesOnlyMasters } from '../repair-plans/create-cluster';
 import type { EvidenceRound } from './evidence-round';
 
 /** Counts a cluster node's keys in doubtful slots, and tries its addresses. @throws NoRoute, NoReply, ServerError */
@@ -32,8 +32,8 @@ export async function readClusterEvidence(
 ): Promise<ClusterEvidence> {
   const announcesOtherAddress = Object.keys(config?.announced ?? {}).length > 0;
   return {
-    strayKeys: await countStrayKeys(node, connection, round),
-    addressReachable: round.engine && (await isReachable(node, round.engine)),
+    strayKeys: await countKeysInUnownedOrOpenSlots(node, connection, round),
+    addressReachable: round.engine && (await isReachableFromThisMachine(node, round.engine)),
     misannounced: announcesOtherAddress ? await probeAnnouncedAddress(node, round) : undefined,
   };
 }
@@ -43,13 +43,13 @@ export async function readClusterEvidence(
  */
 const MAX_SLOTS_WITHOUT_PROBING = 100;
 
-async function countStrayKeys(
+async function countKeysInUnownedOrOpenSlots(
   node: NodeSnapshot,
   connection: NodeConnection,
   { doubtfulSlots, topology }: EvidenceRound,
 ): Promise<ClusterEvidence['strayKeys']> {
-  if (sourceCan(topology, 'probe') || doubtfulSlots.length <= MAX_SLOTS_WITHOUT_PROBING)
-    return countKeysInSlots(connection, doubtfulSlots);
+  if (sourceHasAbility(topology, 'probe') || doubtfulSlots.length <= MAX_SLOTS_WITHOUT_PROBING)
+    return querySlotKeyCounts(connection, doubtfulSlots);
   return keyCountOf(node) === 0 ? [] : undefined;
 }
 
@@ -57,10 +57,10 @@ async function countStrayKeys(
  * Whether this machine can reach a cluster node as a client running here would have to: at the address in redirections.
  * As what a node says about its own address may be outdated, its container's address will do, too.
  */
-async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
+async function isReachableFromThisMachine(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
   if (!engine.local) return false;
   let reachable: boolean | undefined;
-  for (const address of [{ ip: hostOf(node), port: node.port }, selfPeer(node)]) {
+  for (const address of [{ ip: hostOf(node), port: node.port }, myselfEntryOf(node)]) {
     if (!address?.ip || reachable) continue;
     try {
       (await dialTcp(address.ip, address.port)).destroy();
@@ -81,19 +81,19 @@ async function probeAnnouncedAddress(
   node: NodeSnapshot,
   { engine, targetTo, topology }: EvidenceRound,
 ): Promise<MisannouncedEvidence | undefined> {
-  const { id, ip = '', port = 0 } = selfPeer(node) ?? {};
+  const { id, ip = '', port = 0 } = myselfEntryOf(node) ?? {};
   const target = targetTo(node.id);
   if (!engine || !target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
-  const ownContainer = requireContainer(node);
-  const neighbor = topology.nodes.find(
-    ({ container }) => container?.state === 'running' && container.id !== ownContainer.id,
+  const nodeContainer = requireContainer(node);
+  const nodeInOtherContainer = topology.nodes.find(
+    ({ container }) => container?.state === 'running' && container.id !== nodeContainer.id,
   );
-  const tunnel = () => openTunnel(engine, requireContainer(neighbor ?? node).id, port, ip);
+  const tunnel = () => openExecTunnel(engine, requireContainer(nodeInOtherContainer ?? node).id, port, ip);
   const probeResults: string[] = [];
   for (const route of [
-    { published: { host: ip, port }, tunnel: undefined },
-    { published: undefined, tunnel },
+    { published: { host: ip, port }, openTunnel: undefined },
+    { published: undefined, openTunnel: tunnel },
   ]) {
     using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...route });
     try {
@@ -118,20 +118,24 @@ export async function readStrandedKeys(
   previous: ClusterEvidence | undefined,
   { isRoutine, topology, connectionTo }: EvidenceRound,
 ): Promise<StrandedKeys | undefined> {
-  if (!sourceCan(topology, 'probe')) return undefined;
+  if (!sourceHasAbility(topology, 'probe')) return undefined;
   const previousKeys = previous?.strandedKeys;
   if (isRoutine && previousKeys?.kind === 'none' && openSlots(topology).length > 0) return previousKeys;
   return queryStrandedKeys(await connectionTo(node.id));
 }
 
 /** Whether a container beside a cluster node without slots creates the cluster without replicas. */
-export function isMeantAsMaster(node: NodeSnapshot, { topology, rows }: EvidenceRound): boolean | undefined {
-  if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
+export function isIntendedAsClusterMaster(
+  node: NodeSnapshot,
+  { topology, rows }: EvidenceRound,
+): boolean | undefined {
+  if (topology.origin !== 'discovered' || !myselfEntryOf(node) || claimedSlotsOf(node).length > 0)
+    return undefined;
   const nodeRow = rows.find(({ facts }) => facts.id === node.container?.id);
   return rows.some(
     (row) =>
       nodeRow !== undefined &&
-      (row === nodeRow || areNeighbors(nodeRow, row)) &&
-      createsOnlyMasters(row.command, topology.nodes.length),
+      (row === nodeRow || areDeployedTogether(nodeRow, row)) &&
+      commandCreatesOnlyMasters(row.command, topology.nodes.length),
   );
 }

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readLogTail } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
-import { readContainerFile, readPlainFile } from '../../core/docker/files/files';
+import { readContainerFile, readRegularFile } from '../../core/docker/files/files';
 import { readListeningPorts } from '../../core/docker/networks/ports';
 import { readBundledModules } from '../../core/docker/servers/start-server';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
@@ -13,7 +13,7 @@ import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-n
 import type { CertificateEvidence, ModulesEvidence } from '../../core/model/observed/evidence/engine';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { NODE_CERTIFICATE } from '../../topologies/server-config/tls';
+import { NODE_CERTIFICATE_PATH } from '../../topologies/server-config/tls';
 import type { EvidenceRound } from './evidence-round';
 import { type InspectedContainer, inspectedMountsOf } from './mounts';
 
@@ -79,12 +79,12 @@ function findPortConflict(
     ...rows.map(({ facts }) => facts),
     ...allNodes.flatMap(({ container, answer }) => ('server' in answer && container) || []),
   ];
-  const portOwner = containers.find(
+  const conflictingContainer = containers.find(
     ({ id, publishedPort }) => id !== Id && neededPorts.some((one) => one === publishedPort),
   );
-  return portOwner?.publishedPort === undefined
+  return conflictingContainer?.publishedPort === undefined
     ? undefined
-    : { port: portOwner.publishedPort, by: portOwner.name };
+    : { port: conflictingContainer.publishedPort, by: conflictingContainer.name };
 }
 
 /**
@@ -96,7 +96,7 @@ export async function readCertificateEvidence(
   containerId: string,
 ): Promise<CertificateEvidence | undefined> {
   const [nodePem, authorityPem] = await Promise.all(
-    [NODE_CERTIFICATE, CA_CERTIFICATE_PATH].map((file) =>
+    [NODE_CERTIFICATE_PATH, CA_CERTIFICATE_PATH].map((file) =>
       readContainerFile(engine, containerId, `${DATA_DIR}/${file}`),
     ),
   );
@@ -123,7 +123,7 @@ export async function readModulesEvidence(
   isResponding: boolean,
 ): Promise<ModulesEvidence | undefined> {
   const modules = await readBundledModules(engine, container);
-  const file = modules && (await readPlainFile(engine, container.Id, modules.configFile));
+  const file = modules && (await readRegularFile(engine, container.Id, modules.configFile));
   const lines = file ? bundledModuleLines(file.content.toString('utf8'), modules.from) : [];
   if (!modules || lines.length === 0) return undefined;
   return {

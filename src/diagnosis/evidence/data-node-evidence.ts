@@ -1,4 +1,4 @@
-import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import type { ClusterEvidence } from '../../core/model/observed/evidence/cluster';
 import type {
   ConfigEvidence,
@@ -9,8 +9,8 @@ import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { sourceCan } from '../../core/model/sources';
-import { areWritesPaused, queryMissingCommands } from '../../core/redis/queries/query-access';
+import { sourceHasAbility } from '../../core/model/sources';
+import { areWritesPaused, queryDisabledFailoverCommands } from '../../core/redis/queries/query-access';
 import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
 import { readClusterEvidence } from './cluster-evidence';
 import type { EvidenceRound } from './evidence-round';
@@ -27,7 +27,7 @@ export async function readDataNodeEvidence(
   const connection = await round.connectionTo(node.id);
   const [dataEvidence, missingCommands] = await Promise.all([
     queryDataEvidence(connection, round.now),
-    queryMissingCommands(connection),
+    queryDisabledFailoverCommands(connection),
   ]);
   const { config, counters } = dataEvidence;
   const isCluster = node.answer.kind === 'data' && node.answer.cluster !== undefined;
@@ -68,13 +68,13 @@ const hasSameBufferLimit = (
   current.replicaBufferLimit === previous.replicaBufferLimit;
 
 /** Whether a master has paused writes; undefined if it has no slot to ask about. */
-export async function probeWritePause(
+export async function probeWhetherWritesPaused(
   node: NodeSnapshot,
   round: EvidenceRound,
 ): Promise<DataNodeEvidence['writesPaused']> {
-  if (!sourceCan(round.topology, 'probe')) return 'unknown';
+  if (!sourceHasAbility(round.topology, 'probe')) return 'unknown';
   const target = round.targetTo(node.id);
-  const slots = selfPeer(node) && ownSlots(node);
+  const slots = myselfEntryOf(node) && claimedSlotsOf(node);
   if (!target || slots?.length === 0) return undefined;
   for (let i = 0; ; i++) {
     const key = `topology-lab:never-written:{${i}}`;

@@ -3,13 +3,13 @@
 
 export * from '../../core/activity/activity-rules';
 export { AddressSurvey } from '../addresses/address-survey';
-export { clientAccessFromWalk, walkAsClient } from '../client-access/client-walk';
-export { doubtfulSlots } from '../cluster-views';
+export { clientAccessFromProbe, probeEndpointsAsClient } from '../client-access/client-walk';
+export { unownedOrOpenSlots } from '../cluster-views';
 export { openSlotsRule } from '../findings/cluster/open-slots';
-export { ALL_RULES, evaluateNow, evaluateRules } from '../findings/evaluate-rules';
-export { describeGaps, gapsIn } from '../findings/inputs';
-export { failoverConditions } from '../findings/outlook/failover-conditions';
+export { ALL_RULES, evaluateRules, evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
+export { describeCheckGaps, findCheckGaps } from '../findings/inputs';
+export { evaluateFailoverConditions } from '../findings/outlook/failover-conditions';
 export { withRepairAsCommands } from '../findings/repairs/repair-commands';
-export { settleTimeMs } from '../findings/settling';
+export { requiredSamplingDurationMs } from '../findings/settling';
 export { PodSurvey } from '../kubernetes/pod-survey';
-export { gatherEvidence } from './collect-evidence';
+export { gatherNodeEvidence } from './collect-evidence';

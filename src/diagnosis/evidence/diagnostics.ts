@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
+import { hasSlowNodes, isNodeSlow } from '../../core/model/answers/slow-nodes';
 import { debugOnError, throwIfCancelled } from '../../core/model/failure';
 import { isNotResponding } from '../../core/model/health/node-health';
 import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
@@ -11,7 +11,7 @@ import type { Log } from '../../core/model/log';
 import { hidesFindings } from '../../core/model/manual-mode';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeEvidence } from '../../core/model/observed/evidence/node-evidence';
-import type { Examination, FailoverCondition } from '../../core/model/rules/examination';
+import type { FailoverCondition, TopologyExamination } from '../../core/model/rules/examination';
 import type { Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { containerOrPodId, containerStatusOf, isReadOnly } from '../../core/model/sources';
@@ -22,21 +22,21 @@ import { deepEqual } from '../../core/model/util/deep-equal';
 import { Emitter } from '../../core/model/util/emitter';
 import { pollIntervalMs } from '../../core/monitor/polling';
 import type { Diagnoser } from '../../core/monitor/roles';
-import type { Store } from '../../core/monitor/store';
+import type { TopologyStore } from '../../core/monitor/store';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import type { FirstSeen } from '../findings/evaluate-rules';
+import type { FirstSeenByFindingId } from '../findings/evaluate-rules';
 
 type RulesModule = typeof import('./diagnosis-rules');
 
 /** The parts of an engine monitor that diagnostics need. */
 interface DiagnosticsSource {
-  readonly store: Store;
+  readonly store: TopologyStore;
   readonly log: Log;
   readonly now: () => number;
   /** Servers that are watched by address have no engine. */
   connect?(): Promise<Engine>;
-  outputOf?(nodeId: string): Promise<string>;
+  readPodLog?(nodeId: string): Promise<string>;
   queryNodes(topologyId: string): Promise<unknown>;
   connectionTo(nodeId: string): Promise<NodeConnection>;
   targetTo(nodeId: string): ServerTarget | undefined;
@@ -60,7 +60,7 @@ const MIN_GATHER_INTERVAL_MS = 2000;
  */
 const MAX_EVALUATION_AGE_MS = 5000;
 
-const MAX_CONCURRENT_NODES = 6;
+const MAX_CONCURRENT_NODE_QUERIES = 6;
 
 const NO_FINDINGS: readonly Finding[] = [];
 
@@ -71,14 +71,14 @@ interface GatheredEvidence {
   readonly evidence: NodeEvidence;
 }
 
-interface TopologyDiagnostics {
+interface TopologyDiagnosisState {
   evidence: Map<string, GatheredEvidence>;
   gatheredAt: number;
   /** The operations as they were when the evidence was gathered. */
   operationsAtGathering?: TopologySnapshot['runningOperations'];
   fingerprint: string;
-  gathering: Promise<void> | undefined;
-  since: FirstSeen;
+  pendingGathering: Promise<void> | undefined;
+  since: FirstSeenByFindingId;
   evaluatedSnapshot: TopologySnapshot | undefined;
   evaluatedAt: number;
   findings: readonly Finding[];
@@ -90,7 +90,7 @@ interface TopologyDiagnostics {
 export class Diagnostics implements Diagnoser {
   readonly #source: DiagnosticsSource;
   readonly #isMovingSlots: (topologyId: string) => boolean;
-  readonly #states = new Map<string, TopologyDiagnostics>();
+  readonly #states = new Map<string, TopologyDiagnosisState>();
   readonly #changed = new Emitter<string>();
   readonly onChange = this.#changed.subscribe;
   readonly #timer: NodeJS.Timeout;
@@ -121,7 +121,7 @@ export class Diagnostics implements Diagnoser {
     return this.#states.get(topologyId)?.conditions ?? [];
   }
 
-  examinedTopology(topologyId: string): TopologySnapshot | undefined {
+  topologyWithEvidence(topologyId: string): TopologySnapshot | undefined {
     const topology = this.#source.store.get(topologyId);
     return topology && this.#withEvidence(topology);
   }
@@ -131,8 +131,8 @@ export class Diagnostics implements Diagnoser {
     if (!topology) return NO_FINDINGS;
     // A round in progress may have queried the nodes before the latest change. Its errors are reported to whoever
     // started it.
-    await this.#stateOf(topologyId).gathering?.catch(() => undefined);
-    await this.#gather(topology, false);
+    await this.#stateOf(topologyId).pendingGathering?.catch(() => undefined);
+    await this.#gatherEvidence(topology, false);
     return this.#evaluate(topologyId);
   }
 
@@ -140,17 +140,17 @@ export class Diagnostics implements Diagnoser {
     topologyId: string,
     signal?: AbortSignal,
     { evenIfHidden = false } = {},
-  ): Promise<Examination | undefined> {
+  ): Promise<TopologyExamination | undefined> {
     const { now } = this.#source;
     const rulesModule = await this.#loadRules();
     await this.#waitForSlowNodes(topologyId, signal);
     await this.examine(topologyId);
-    const firstSample = this.examinedTopology(topologyId);
+    const firstSample = this.topologyWithEvidence(topologyId);
     const startedAt = now();
     // The first pauses are short: the replicas of a busy master are always a few milliseconds behind.
     for (let pauseMs = 0; ; pauseMs = Math.min(pauseMs * 4 + 10, 500)) {
       if (signal) throwIfCancelled(signal);
-      const topology = this.examinedTopology(topologyId);
+      const topology = this.topologyWithEvidence(topologyId);
       if (!firstSample || !topology) return undefined;
       if (!evenIfHidden && topology.manual?.hiddenFindings) {
         const { reason } = topology.manual.hiddenFindings;
@@ -160,15 +160,19 @@ export class Diagnostics implements Diagnoser {
           nodes: [],
           rules: rulesModule.ALL_RULES.map(({ id }) => id),
         } as const;
-        return { topology, findings: NO_FINDINGS, gaps: [gap] };
+        return { topology, findings: NO_FINDINGS, uncheckedInputs: [gap] };
       }
-      const findings = rulesModule.evaluateNow(topology, now(), this.#activeRules(topologyId, rulesModule));
-      if (now() - startedAt >= rulesModule.settleTimeMs(firstSample, topology, findings))
+      const findings = rulesModule.evaluateRulesWithoutDelay(
+        topology,
+        now(),
+        this.#activeRules(topologyId, rulesModule),
+      );
+      if (now() - startedAt >= rulesModule.requiredSamplingDurationMs(firstSample, topology, findings))
         return {
           topology,
           findings: this.#withOfferedRemedies(findings, topology, rulesModule),
-          gaps: rulesModule.gapsIn(topology, rulesModule.ALL_RULES),
-          conditions: rulesModule.failoverConditions(topology, findings),
+          uncheckedInputs: rulesModule.findCheckGaps(topology, rulesModule.ALL_RULES),
+          conditions: rulesModule.evaluateFailoverConditions(topology, findings),
         };
       await sleep(pauseMs);
       await this.#source.queryNodes(topologyId);
@@ -181,10 +185,10 @@ export class Diagnostics implements Diagnoser {
   async probeAsClient(
     topologyId: string,
   ): Promise<(topologyWithEvidence: TopologySnapshot) => ClientAccess | undefined> {
-    const { clientAccessFromWalk, walkAsClient } = await this.#loadRules();
+    const { clientAccessFromProbe, probeEndpointsAsClient } = await this.#loadRules();
     const topology = this.#source.store.get(topologyId);
-    const walk = topology && (await walkAsClient(this.#source, topology));
-    return (topologyWithEvidence) => clientAccessFromWalk(walk, topologyWithEvidence);
+    const probeResults = topology && (await probeEndpointsAsClient(this.#source, topology));
+    return (topologyWithEvidence) => clientAccessFromProbe(probeResults, topologyWithEvidence);
   }
 
   dispose(): void {
@@ -217,7 +221,7 @@ export class Diagnostics implements Diagnoser {
         gatheredAt,
         operationsAtGathering,
         fingerprint,
-        gathering,
+        pendingGathering,
         evaluatedSnapshot,
         evaluatedAt,
         since,
@@ -229,15 +233,17 @@ export class Diagnostics implements Diagnoser {
           operationsAtGathering?.some(({ endedAt }) => endedAt === undefined)) ||
         topology.runningOperations?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
         (age > MIN_GATHER_INTERVAL_MS && fingerprint !== evidenceFingerprint(topology));
-      if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || isOutdated))
-        this.#gather(topology, true).catch(debugOnError(this.#source.log, `evidence of ${topology.name}`));
+      if (!pendingGathering && (age > gatherIntervalMs(gatheredAt, since) || isOutdated))
+        this.#gatherEvidence(topology, true).catch(
+          debugOnError(this.#source.log, `evidence of ${topology.name}`),
+        );
       // Large topologies are polled less often than every tick, and are the most expensive to evaluate.
       const isDue =
         topology !== evaluatedSnapshot ||
         now() - evaluatedAt >=
           pollIntervalMs(EVALUATE_INTERVAL_MS, topology.nodes.length) - EVALUATE_INTERVAL_MS / 2;
       if (isDue) this.#evaluate(topology.id);
-      this.#forgetSettledOperations(topology);
+      this.#forgetFinishedOperations(topology);
     }
   }
 
@@ -248,32 +254,36 @@ export class Diagnostics implements Diagnoser {
     if (!evaluatedSnapshot || !topology || !this.#source.isViewed(id)) return;
     if (hidesFindings(evaluatedSnapshot) !== hidesFindings(topology)) return void this.#evaluate(id);
     if (findings.every(({ severity }) => severity === 'info')) return;
-    const isUnchanged = (node: NodeSnapshot, i: number): boolean =>
+    const isNodeStatusUnchanged = (node: NodeSnapshot, i: number): boolean =>
       node === evaluatedSnapshot.nodes[i] || statusKeyOf(node) === statusKeyOf(evaluatedSnapshot.nodes[i]);
-    if (topology.nodes.length !== evaluatedSnapshot.nodes.length || !topology.nodes.every(isUnchanged))
+    if (
+      topology.nodes.length !== evaluatedSnapshot.nodes.length ||
+      !topology.nodes.every(isNodeStatusUnchanged)
+    )
       this.#evaluate(id);
   }
 
   /** An operation is over once the answers and the evidence from after its end leave nothing to explain. */
-  #forgetSettledOperations(topology: TopologySnapshot): void {
-    const { gathering, gatheredAt, fingerprint, findings } = this.#stateOf(topology.id);
-    if (!topology.runningOperations || gathering || fingerprint !== evidenceFingerprint(topology)) return;
+  #forgetFinishedOperations(topology: TopologySnapshot): void {
+    const { pendingGathering, gatheredAt, fingerprint, findings } = this.#stateOf(topology.id);
+    if (!topology.runningOperations || pendingGathering || fingerprint !== evidenceFingerprint(topology))
+      return;
     const oldestObservationAt = Math.min(
       gatheredAt,
       ...topology.nodes.flatMap(({ answer }) => ('at' in answer ? answer.at : [])),
     );
-    if (displayStateOf(toDisplaySnapshot(topology), findings).isExplained) return;
+    if (displayStateOf(toDisplaySnapshot(topology), findings).isExplainedByOperations) return;
     for (const runningOperation of topology.runningOperations)
       if (runningOperation.endedAt !== undefined && runningOperation.endedAt < oldestObservationAt)
         this.#source.store.runningOperations.forget(runningOperation);
   }
 
-  #stateOf(id: string): TopologyDiagnostics {
+  #stateOf(id: string): TopologyDiagnosisState {
     return getOrCreate(this.#states, id, () => ({
       evidence: new Map(),
       gatheredAt: Number.NEGATIVE_INFINITY,
       fingerprint: '',
-      gathering: undefined,
+      pendingGathering: undefined,
       since: new Map(),
       evaluatedSnapshot: undefined,
       evaluatedAt: 0,
@@ -284,9 +294,11 @@ export class Diagnostics implements Diagnoser {
   #withEvidence(topology: TopologySnapshot): TopologySnapshot {
     const evidence = this.#states.get(topology.id)?.evidence;
     const nodes = topology.nodes.map((node) => {
-      const gathered = evidence?.get(node.id);
-      return gathered && node.answer.kind !== 'notAsked' && gathered.containerKey === containerOrPodId(node)
-        ? { ...node, evidence: gathered.evidence }
+      const gatheredEvidence = evidence?.get(node.id);
+      return gatheredEvidence &&
+        node.answer.kind !== 'notAsked' &&
+        gatheredEvidence.containerKey === containerOrPodId(node)
+        ? { ...node, evidence: gatheredEvidence.evidence }
         : node;
     });
     return { ...topology, nodes };
@@ -309,7 +321,7 @@ export class Diagnostics implements Diagnoser {
   ): readonly Finding[] {
     if (!isReadOnly(topology)) return findings;
     return findings.map((finding) =>
-      withRepairAsCommands(finding, topology, (id) => this.#source.targetTo(id)?.clientOptions ?? []),
+      withRepairAsCommands(finding, topology, (id) => this.#source.targetTo(id)?.redisCliOptions ?? []),
     );
   }
 
@@ -324,10 +336,12 @@ export class Diagnostics implements Diagnoser {
     const topologyWithEvidence = this.#withEvidence(topology);
     // Evidence from before a node answered lacks its settings, which would read as a refusal. So may evidence from the
     // middle of an operation.
-    const isCurrent =
-      !topology.runningOperations && !state.gathering && state.fingerprint === evidenceFingerprint(topology);
-    const notChecked = isCurrent
-      ? rulesModule.describeGaps(rulesModule.gapsIn(topologyWithEvidence, rulesModule.ALL_RULES))
+    const isEvidenceCurrent =
+      !topology.runningOperations &&
+      !state.pendingGathering &&
+      state.fingerprint === evidenceFingerprint(topology);
+    const notChecked = isEvidenceCurrent
+      ? rulesModule.describeCheckGaps(rulesModule.findCheckGaps(topologyWithEvidence, rulesModule.ALL_RULES))
       : state.notChecked;
     const evaluation = rulesModule.evaluateRules(
       topologyWithEvidence,
@@ -339,9 +353,9 @@ export class Diagnostics implements Diagnoser {
     state.evaluatedSnapshot = topology;
     state.evaluatedAt = now;
     // The rules have run all the same, so that a finding has lasted long enough when the user asks for it.
-    const isHidden = hidesFindings(topology);
+    const areFindingsHidden = hidesFindings(topology);
     const findings = this.#withOfferedRemedies(evaluation.findings, topologyWithEvidence, rulesModule);
-    const pendingIds = [...evaluation.since.keys()].filter(
+    const pendingFindingIds = [...evaluation.since.keys()].filter(
       (findingId) => !findings.some((finding) => finding.id === findingId),
     );
     // Until a server has been asked, its missing evidence would read as "ACL is not available".
@@ -349,7 +363,7 @@ export class Diagnostics implements Diagnoser {
       (node) => observedRole(node) && !(node.evidence && state.evidence.get(node.id)?.wasAnswering),
     );
     const conditions = rulesModule
-      .failoverConditions(topologyWithEvidence, findings, pendingIds)
+      .evaluateFailoverConditions(topologyWithEvidence, findings, pendingFindingIds)
       .map((condition) =>
         isAnyUnqueried && condition.outcome === 'notChecked'
           ? { ...condition, reason: text('not checked yet') }
@@ -360,7 +374,7 @@ export class Diagnostics implements Diagnoser {
       notChecked: state.notChecked,
       conditions: state.conditions ?? [],
     };
-    const result = isHidden
+    const result = areFindingsHidden
       ? { findings: NO_FINDINGS, notChecked: undefined, conditions: [] }
       : hasSlowNodes(topology)
         ? {
@@ -372,7 +386,7 @@ export class Diagnostics implements Diagnoser {
       Object.assign(state, result);
       this.#changed.emit(id);
     }
-    return isHidden ? NO_FINDINGS : findings;
+    return areFindingsHidden ? NO_FINDINGS : findings;
   }
 
   /** Drops old findings of topologies no longer viewed, so that they are not shown as current. */
@@ -386,24 +400,24 @@ export class Diagnostics implements Diagnoser {
   }
 
   /** Runs one round at a time; concurrent callers share it. @throws Failure if the engine does not respond */
-  #gather(topology: TopologySnapshot, isRoutine: boolean): Promise<void> {
+  #gatherEvidence(topology: TopologySnapshot, isRoutine: boolean): Promise<void> {
     const state = this.#stateOf(topology.id);
-    state.gathering ??= this.#runGatherRound(topology, state, isRoutine).finally(() => {
-      state.gathering = undefined;
+    state.pendingGathering ??= this.#runGatherRound(topology, state, isRoutine).finally(() => {
+      state.pendingGathering = undefined;
     });
-    return state.gathering;
+    return state.pendingGathering;
   }
 
   async #runGatherRound(
     topology: TopologySnapshot,
-    state: TopologyDiagnostics,
+    state: TopologyDiagnosisState,
     isRoutine: boolean,
   ): Promise<void> {
     const { log, now, store } = this.#source;
     state.gatheredAt = now();
     state.operationsAtGathering = topology.runningOperations;
     state.fingerprint = evidenceFingerprint(topology);
-    const { doubtfulSlots, gatherEvidence } = await this.#loadRules();
+    const { unownedOrOpenSlots, gatherNodeEvidence } = await this.#loadRules();
     const engine = await this.#source.connect?.();
     const [rows, records] = engine
       ? await Promise.all([listAllContainers(engine), readTakeDownRecords(engine, topology.id)])
@@ -417,21 +431,21 @@ export class Diagnostics implements Diagnoser {
       now,
       connectionTo: (id: string) => this.#source.connectionTo(id),
       targetTo: (id: string) => this.#source.targetTo(id),
-      outputOf: this.#source.outputOf?.bind(this.#source),
+      outputOf: this.#source.readPodLog?.bind(this.#source),
       rows,
       records,
       pauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
       allNodes,
-      doubtfulSlots: doubtfulSlots(topology),
+      doubtfulSlots: unownedOrOpenSlots(topology),
       hasOurCertificates: topology.origin === 'created' && topology.spec?.tls === true,
       isRoutine,
     };
     const queriedNodes = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
-    await pLimit(MAX_CONCURRENT_NODES).map(queriedNodes, async (node) => {
+    await pLimit(MAX_CONCURRENT_NODE_QUERIES).map(queriedNodes, async (node) => {
       const previous = state.evidence.get(node.id);
       const previousEvidence =
         previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
-      const evidence = await gatherEvidence(node, previousEvidence, round);
+      const evidence = await gatherNodeEvidence(node, previousEvidence, round);
       const wasAnswering = observedRole(node) !== undefined;
       state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
     });
@@ -444,7 +458,7 @@ function filterFindingsForSlowNodes(
   previousFindings: readonly Finding[],
   topology: TopologySnapshot,
 ): readonly Finding[] {
-  const downNodes = topology.nodes.filter((node) => isNotResponding(node) && !isSlow(node, topology));
+  const downNodes = topology.nodes.filter((node) => isNotResponding(node) && !isNodeSlow(node, topology));
   return findings.flatMap((finding) =>
     downNodes.some(({ id }) => finding.nodes.includes(id))
       ? finding
@@ -460,7 +474,7 @@ function statusKeyOf(node: NodeSnapshot | undefined): string | undefined {
 }
 
 /** A new problem is checked again soon, then less and less often: it may pass, or its cause may reach the log later. */
-function gatherIntervalMs(gatheredAt: number, firstSeen: FirstSeen): number {
+function gatherIntervalMs(gatheredAt: number, firstSeen: FirstSeenByFindingId): number {
   const problemAge = gatheredAt - Math.max(...firstSeen.values());
   return firstSeen.size === 0
     ? MAX_GATHER_INTERVAL_MS

@@ -1,7 +1,7 @@
 import type { ErrorCounts } from '../../core/model/observed/evidence/access';
 
 /** Each connection of our own sends one PING before it logs in. */
-const OWN_NOAUTH_ERRORS = 2;
+const NOAUTH_ERRORS_CAUSED_BY_US = 2;
 
 export function errorCountIncreases(
   current: ErrorCounts | undefined,
@@ -12,6 +12,8 @@ export function errorCountIncreases(
     ([name, count]) => [name, count - (previous[name] ?? 0)] as const,
   );
   return Object.fromEntries(
-    increases.filter(([name, increase]) => increase > (name === 'errorstat_NOAUTH' ? OWN_NOAUTH_ERRORS : 0)),
+    increases.filter(
+      ([name, increase]) => increase > (name === 'errorstat_NOAUTH' ? NOAUTH_ERRORS_CAUSED_BY_US : 0),
+    ),
   );
 }

@@ -1,7 +1,7 @@
 import {
   type ContainerRow,
-  isReplacementFor,
-  nameBeforeSetAside,
+  containerNameBeforeSetAside,
+  isPendingReplacementFor,
 } from '../../core/docker/containers/container-row';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
 import type { EngineEvidence, LeftoverContainer } from '../../core/model/observed/evidence/engine';
@@ -16,9 +16,14 @@ export function findLeftoverContainer(
 ): LeftoverContainer | undefined {
   if (!container) return undefined;
   const { id, name, status, volumeName } = container;
-  if (nameBeforeSetAside(name, id) !== undefined || rows.some(({ facts }) => isReplacementFor(facts, id)))
+  if (
+    containerNameBeforeSetAside(name, id) !== undefined ||
+    rows.some(({ facts }) => isPendingReplacementFor(facts, id))
+  )
     return { kind: 'unreplaced', name, status };
-  const oldContainer = rows.find(({ facts }) => nameBeforeSetAside(facts.name, facts.id) === name)?.facts;
+  const oldContainer = rows.find(
+    ({ facts }) => containerNameBeforeSetAside(facts.name, facts.id) === name,
+  )?.facts;
   if (!oldContainer) return undefined;
   const folder = evidence.config?.dir || '/data';
   const mount = evidence.container?.mounts.find(({ destination }) => isWithinPath(folder, destination));

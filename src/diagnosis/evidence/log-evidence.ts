@@ -8,12 +8,12 @@ import type { LogEvidence, ServerLogEntry } from '../../core/model/observed/evid
 import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterOf, requireContainer } from '../../core/model/topology';
-import { isRestarting } from '../findings/restarting';
+import { isInRestartLoop } from '../findings/restarting';
 import { hasUnreachablePeer } from '../findings/sentinel/sentinel-reach';
 import { findFatalLine, findLastFatalLine, findLinkErrorLine } from '../logs/log-causes';
 import type { EvidenceRound } from './evidence-round';
 import type { InspectedContainer } from './mounts';
-import { createTryRead } from './try-read';
+import { createFailSafeReader } from './try-read';
 
 export const isMasterLinkDown = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'down';
@@ -22,8 +22,8 @@ export const isMasterLinkDown = ({ answer }: NodeSnapshot): boolean =>
 export async function readPodLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<LogEvidence> {
   const { outputOf } = round;
   const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
-  if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
-  const output = await createTryRead(node, round)('log', () => outputOf(node.id));
+  if (!outputOf || !node.pod || hasNoOutput || !mayLogExplainProblem(node, round.topology)) return {};
+  const output = await createFailSafeReader(node, round)('log', () => outputOf(node.id));
   return output === undefined ? { isLogUnreadable: true } : toLogEvidence(node, parseMaskedLog(output), []);
 }
 
@@ -34,11 +34,11 @@ export async function readContainerLogEvidence(
   inspected: InspectedContainer | undefined,
   round: EvidenceRound,
 ): Promise<LogEvidence> {
-  if (!needsLog(node, round.topology)) return {};
+  if (!mayLogExplainProblem(node, round.topology)) return {};
   // If the engine could not start the container, the log is from an earlier run.
   const [startError] = parseMaskedLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
   if (startError) return { fatalLine: startError.message };
-  const tryRead = createTryRead(node, round);
+  const tryRead = createFailSafeReader(node, round);
   const [output, logFileEntries = []] = await Promise.all([
     tryRead('log', () => readContainerOutput(engine, node)),
     tryRead('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
@@ -47,10 +47,10 @@ export async function readContainerLogEvidence(
 }
 
 /** Whether something is wrong with a node that its log may explain. @param node with its other evidence */
-function needsLog(node: NodeSnapshot, topology: TopologySnapshot): boolean {
+function mayLogExplainProblem(node: NodeSnapshot, topology: TopologySnapshot): boolean {
   const { answer, container, evidence } = node;
   if (container?.state === 'paused' || container?.machineIsAway) return false;
-  if (isRestarting(node) || isMasterLinkDown(node)) return true;
+  if (isInRestartLoop(node) || isMasterLinkDown(node)) return true;
   if (answer.kind === 'sentinel')
     return answer.tilt || hasUnreachablePeer(node) || evidence?.file?.wasSaved === false;
   if (answer.kind !== 'data') return answer.kind !== 'pending';
@@ -97,14 +97,14 @@ function toLogEvidence(
   logFileEntries: readonly ServerLogEntry[],
 ): LogEvidence {
   const log = logFileEntries.length > 0 ? logFileEntries : output;
-  const findFatal = isRestarting(node) ? findLastFatalLine : findFatalLine;
+  const findFatalMessage = isInRestartLoop(node) ? findLastFatalLine : findFatalLine;
   return {
     log,
     // Errors in the configuration go to the output even if there is a log file.
     fatalLine:
-      'server' in node.answer && !isRestarting(node)
+      'server' in node.answer && !isInRestartLoop(node)
         ? undefined
-        : (findFatal(logFileEntries) ?? findFatal(output)),
+        : (findFatalMessage(logFileEntries) ?? findFatalMessage(output)),
     linkError: isMasterLinkDown(node) ? findLinkErrorLine(log) : undefined,
   };
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
-import { readModifiedAt, readPlainFile } from '../../core/docker/files/files';
-import { wouldLookupBlock } from '../../core/docker/networks/name-lookups';
+import { readFileModifiedTime, readRegularFile } from '../../core/docker/files/files';
+import { wouldDnsLookupBlock } from '../../core/docker/networks/name-lookups';
 import { isIpAddress } from '../../core/model/addresses/addresses';
 import type { DnsLookupEvidence } from '../../core/model/observed/evidence/engine';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
@@ -21,11 +21,11 @@ type MasterHost = Pick<DnsLookupEvidence, 'name' | 'isGuess'>;
 
 /** The hosts that some text gives a sentinel for a master: in `monitor` lines, and in variables such as Bitnami's. */
 function masterHostsIn(content: string, { masterName }: SentinelView): string[] {
-  const code = content.replace(/^[ \t]*#.*$/gm, '');
-  const monitorLines = [...code.matchAll(/\bmonitor +(\S+) +([\w.:-]+) /g)].filter(
+  const uncommentedText = content.replace(/^[ \t]*#.*$/gm, '');
+  const monitorLines = [...uncommentedText.matchAll(/\bmonitor +(\S+) +([\w.:-]+) /g)].filter(
     ([, name = '']) => name === masterName || name.includes('$'),
   );
-  const variables = [...code.matchAll(/_(?:MASTER|PRIMARY)_HOST=([\w.:-]+)$/gm)];
+  const variables = [...uncommentedText.matchAll(/_(?:MASTER|PRIMARY)_HOST=([\w.:-]+)$/gm)];
   return [...monitorLines.map(([, , host = '']) => host), ...variables.map(([, host = '']) => host)];
 }
 
@@ -50,10 +50,10 @@ async function readConfiguredMasterHosts(
     .map((arg) => posix.resolve(Config.WorkingDir || '/', arg));
   const paths = [...new Set(namedPaths)].filter((path) => path !== node.evidence?.file?.path);
   for (const path of paths.slice(0, MAX_FILES_TO_READ)) {
-    const changedAt = await readModifiedAt(engine, Id, path);
+    const changedAt = await readFileModifiedTime(engine, Id, path);
     if (changedAt === undefined || changedAt > Date.parse(State.StartedAt)) continue;
     hosts.push(
-      ...masterHostsIn((await readPlainFile(engine, Id, path))?.content.toString('utf8') ?? '', view),
+      ...masterHostsIn((await readRegularFile(engine, Id, path))?.content.toString('utf8') ?? '', view),
     );
   }
   return [...new Set(hosts)];
@@ -94,23 +94,23 @@ async function findMasterHost(context: LookupContext): Promise<MasterHost | unde
  * @param previous the last result, which is reused for a while
  * @throws Failure
  */
-export async function readLookupEvidence(
+export async function readDnsLookupEvidence(
   context: LookupContext,
   previous: DnsLookupEvidence | undefined,
 ): Promise<DnsLookupEvidence | undefined> {
   const { engine, node, inspected, topology } = context;
   const host = await findMasterHost(context);
   if (host === undefined || host.name === '') return undefined;
-  const at = 'at' in node.answer ? node.answer.at : 0;
+  const answeredAt = 'at' in node.answer ? node.answer.at : 0;
   if (isIpAddress(host.name))
-    return node.evidence?.mayHideHostnames ? { ...host, at, blocks: undefined } : undefined;
+    return node.evidence?.mayHideHostnames ? { ...host, at: answeredAt, blocks: undefined } : undefined;
   // The test takes two seconds, and is about a master that still runs.
   if (topology.nodes.some((one) => one.container?.state === 'exited' && isNodeHostname(one, host.name)))
     return undefined;
   // The machine may have gone offline or online since.
-  if (previous?.name === host.name && at - previous.at < MAX_LOOKUP_AGE_MS)
+  if (previous?.name === host.name && answeredAt - previous.at < MAX_LOOKUP_AGE_MS)
     return { ...previous, isGuess: host.isGuess };
-  return { ...host, at, blocks: await wouldLookupBlock(engine, inspected.Id, host.name) };
+  return { ...host, at: answeredAt, blocks: await wouldDnsLookupBlock(engine, inspected.Id, host.name) };
 }
 
 const MAX_LOOKUP_AGE_MS = 50_000;

@@ -1,17 +1,21 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { isFolder } from '../../core/docker/files/files';
-import { listCopiedPaths } from '../../core/docker/images/images';
-import type { Startup } from '../../core/docker/servers/read-startup';
+import { isContainerFolder } from '../../core/docker/files/files';
+import { listImageCopyTargets } from '../../core/docker/images/images';
+import type { ServerStartup } from '../../core/docker/servers/read-startup';
 import { dataFilesOf, findMountOf, mountSourcePath } from '../../core/model/config/data-files';
 import type { DataNodeEvidence } from '../../core/model/observed/evidence/data-node';
-import type { EngineEvidence, OtherServer, UnreadConfig } from '../../core/model/observed/evidence/engine';
+import type {
+  EngineEvidence,
+  ServerSharingDataFiles,
+  UnreadConfigFile,
+} from '../../core/model/observed/evidence/engine';
 import type { ServerEvidence } from '../../core/model/observed/evidence/server';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
 import { queryDataEvidence } from '../../core/redis/queries/query-evidence';
-import { imageNamed } from '../../core/startup/images';
+import { findKnownImageByName } from '../../core/startup/images';
 import type { EvidenceRound } from './evidence-round';
 import { type InspectedContainer, inspectedMountsOf } from './mounts';
 
@@ -22,18 +26,18 @@ const SERVER_CONFIG_PATTERN = /\/(?![^/]*sentinel)[^/]*(redis|valkey)[^/]*\.conf
  * @param path the file in its command
  * @throws Failure
  */
-export async function findUnreadConfig(
+export async function findUnreadConfigFile(
   engine: Engine,
   inspected: InspectedContainer,
   path: string | undefined,
-  startup: Startup | undefined,
+  startup: ServerStartup | undefined,
   { configFile }: DataNodeEvidence,
-): Promise<UnreadConfig | undefined> {
+): Promise<UnreadConfigFile | undefined> {
   const binds = inspectedMountsOf(inspected).filter(({ type }) => type === 'bind');
   const namedPath = configFile || path;
   if (namedPath) {
     const mount = findMountOf(namedPath, binds);
-    return mount && (await isFolder(engine, inspected.Id, namedPath))
+    return mount && (await isContainerFolder(engine, inspected.Id, namedPath))
       ? { path: namedPath, source: mountSourcePath(namedPath, mount), isFolder: true, isNamed: true }
       : undefined;
   }
@@ -41,16 +45,16 @@ export async function findUnreadConfig(
   if (configFile !== '' || startup?.persistence === undefined) return undefined;
   const isUnusedConfigFile = (file: string): boolean =>
     SERVER_CONFIG_PATTERN.test(file) && !inspected.Args.some((arg) => arg.includes(file));
-  const mounted = binds.find(({ destination }) => isUnusedConfigFile(destination));
-  if (mounted)
+  const configMount = binds.find(({ destination }) => isUnusedConfigFile(destination));
+  if (configMount)
     return {
-      path: mounted.destination,
-      source: mounted.source,
-      isFolder: await isFolder(engine, inspected.Id, mounted.destination),
+      path: configMount.destination,
+      source: configMount.source,
+      isFolder: await isContainerFolder(engine, inspected.Id, configMount.destination),
     };
-  const copiedPath = imageNamed(inspected.Config.Image)
+  const copiedPath = findKnownImageByName(inspected.Config.Image)
     ? undefined
-    : (await listCopiedPaths(engine, inspected.Image)).find(isUnusedConfigFile);
+    : (await listImageCopyTargets(engine, inspected.Image)).find(isUnusedConfigFile);
   return copiedPath === undefined ? undefined : { path: copiedPath, source: undefined, isFolder: false };
 }
 
@@ -73,11 +77,11 @@ export function findServersSharingData(
 }
 
 /** Where a server of another topology keeps its data. @throws Failure, NoRoute, NoReply, ServerError */
-export async function readOtherServer(
+export async function readOtherServerDataFiles(
   engine: Engine,
   node: NodeSnapshot,
   { connectionTo, now }: EvidenceRound,
-): Promise<OtherServer> {
+): Promise<ServerSharingDataFiles> {
   const [inspected, dataEvidence] = await Promise.all([
     inspectContainer(engine, requireContainer(node).id),
     connectionTo(node.id).then((connection) => queryDataEvidence(connection, now)),

@@ -24,12 +24,12 @@ export async function readSentinelEvidence(
   round: EvidenceRound,
 ): Promise<QueriedSentinel> {
   const connection = await round.connectionTo(node.id);
-  const { configFile, ...evidence } = await connection.sentinelStalls.runUnlessStalled(() =>
+  const { configFile, ...evidence } = await connection.sentinelStallDetector.runUnlessStalled(() =>
     querySentinelEvidence(connection),
   );
   const mayHideHostnames =
     round.topology.origin !== 'created' &&
-    (await connection.sentinelStalls.runUnlessStalled(() => queryMayHideHostnames(connection)));
+    (await connection.sentinelStallDetector.runUnlessStalled(() => queryMayHideHostnames(connection)));
   return { evidence: { ...evidence, mayHideHostnames }, configFile };
 }
 

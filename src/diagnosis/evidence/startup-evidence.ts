@@ -1,4 +1,4 @@
-import type { Startup } from '../../core/docker/servers/read-startup';
+import type { ServerStartup } from '../../core/docker/servers/read-startup';
 import type { ObservedSettings } from '../../core/model/observed/evidence/settings';
 import type { StartupEvidence } from '../../core/model/observed/evidence/startup';
 import { pickStartupChoices } from '../../core/model/rules/owners-choice';
@@ -6,44 +6,43 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import { isMasterLinkDown } from './log-evidence';
 
-const isFirstProcess = ({ answer }: NodeSnapshot): boolean =>
-  'server' in answer && answer.server.processId === 1;
+const runsAsPid1 = ({ answer }: NodeSnapshot): boolean => 'server' in answer && answer.server.processId === 1;
 
 /** Whether a rule may ask how a node starts. @param settings the settings that its server has reported */
-export const needsStartup = (
+export const needsStartupEvidence = (
   node: NodeSnapshot,
   settings: ObservedSettings | undefined,
   topology: TopologySnapshot,
 ): boolean =>
   observedRole(node) === 'master' ||
   isMasterLinkDown(node) ||
-  !isFirstProcess(node) ||
+  !runsAsPid1(node) ||
   sharesSentinelId(node, topology) ||
   hasPossiblyIntendedSetting(node, settings, topology);
 
 /** @param startup undefined if it was not read */
-export function toStartupEvidence(node: NodeSnapshot, startup: Startup | undefined): StartupEvidence {
+export function toStartupEvidence(node: NodeSnapshot, startup: ServerStartup | undefined): StartupEvidence {
   const isMaster = observedRole(node) === 'master';
   return {
     startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
     startsWith:
       startup?.isServer && !startup.mayStartSeveral ? pickStartupChoices(startup.directives) : undefined,
-    isStartedByHand: startup && !isFirstProcess(node) && !startsNode(startup, node),
-    getsIdAtStart: startup?.getsIdAtStart,
+    isStartedByHand: startup && !runsAsPid1(node) && !startupStartsNode(startup, node),
+    getsIdAtStart: startup?.getsSameIdAtStart,
     followsAtStart: isMaster ? startup?.follows : undefined,
     persistenceAtStart: isMaster ? startup?.persistence : undefined,
   };
 }
 
-const startsNode = (
-  { isServer, mayStartSeveral, expectedPort, otherPort }: Startup,
+const startupStartsNode = (
+  { isServer, mayStartSeveral, expectedPort, otherPort }: ServerStartup,
   { port }: NodeSnapshot,
 ): boolean => isServer && (mayStartSeveral || port === expectedPort || port === otherPort);
 
-const sharesSentinelId = ({ id, answer: ownAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  ownAnswer.kind === 'sentinel' &&
+const sharesSentinelId = ({ id, answer: nodeAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  nodeAnswer.kind === 'sentinel' &&
   nodes.some(
-    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === ownAnswer.myId,
+    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === nodeAnswer.myId,
   );
 
 /**

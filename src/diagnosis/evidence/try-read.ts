@@ -2,10 +2,10 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { EvidenceRound } from './evidence-round';
 
-type TryRead = <T>(label: string, read: () => Promise<T>) => Promise<T | undefined>;
+type FailSafeReader = <T>(label: string, read: () => Promise<T>) => Promise<T | undefined>;
 
 /** Returns a wrapper under which a failed query leaves out its own piece of evidence, and no other. */
-export function createTryRead(node: NodeSnapshot, round: EvidenceRound): TryRead {
+export function createFailSafeReader(node: NodeSnapshot, round: EvidenceRound): FailSafeReader {
   return async (label, read) => {
     try {
       return await read();

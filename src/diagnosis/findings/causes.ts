@@ -10,15 +10,18 @@ const bySeverity = (a: Finding, b: Finding): number =>
 /**
  * Puts each finding that another one explains right after its root cause, and takes its repair away. A cause is as
  * severe as its worst symptom, and is reported as soon as one of them is.
- * @param dueIds the ids of the findings that have lasted long enough to be reported
+ * @param reportableIds the ids of the findings that have lasted long enough to be reported
  */
-export function arrangeByCause(findings: readonly Finding[], dueIds: ReadonlySet<string>): Finding[] {
+export function arrangeFindingsByCause(
+  findings: readonly Finding[],
+  reportableIds: ReadonlySet<string>,
+): Finding[] {
   const rootOf = createRootCauseLookup(findings);
   return findings
     .filter((finding) => rootOf(finding) === finding)
     .flatMap((cause) => {
-      const symptoms = findings.filter((f) => f !== cause && rootOf(f) === cause && dueIds.has(f.id));
-      if (symptoms.length === 0 && !dueIds.has(cause.id)) return [];
+      const symptoms = findings.filter((f) => f !== cause && rootOf(f) === cause && reportableIds.has(f.id));
+      if (symptoms.length === 0 && !reportableIds.has(cause.id)) return [];
       const [worst = cause] = [cause, ...symptoms].sort(bySeverity);
       return [{ cause: { ...cause, severity: worst.severity }, symptoms: symptoms.sort(bySeverity) }];
     })
@@ -35,14 +38,14 @@ function createRootCauseLookup(findings: readonly Finding[]): (finding: Finding)
   };
   for (const cause of findings) {
     for (const finding of findings) {
-      if (!causes.has(finding) && explains(cause, finding) && rootOf(cause) !== finding)
+      if (!causes.has(finding) && isExplanationFor(cause, finding) && rootOf(cause) !== finding)
         causes.set(finding, cause);
     }
   }
   return rootOf;
 }
 
-const explains = (cause: Finding, { rule, nodes }: Finding): boolean =>
+const isExplanationFor = (cause: Finding, { rule, nodes }: Finding): boolean =>
   (cause.explains ?? []).some(
     ({ rules, on }) =>
       rules.some((id) => id === rule) && (!on || (nodes.length > 0 && nodes.every((id) => on.includes(id)))),

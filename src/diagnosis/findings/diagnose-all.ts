@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { diagnosedHealth } from '../../core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../core/model/health/topology-health';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { Health, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
@@ -24,9 +24,15 @@ export async function diagnoseAllTopologies(
     // Removed in the meantime, perhaps by a job that runs beside this one.
     if (!examination) return [];
     const { topology, findings, conditions = [] } = examination;
-    const notes = interruptedDrillRemarks(app.forId(id), id);
+    const notes = interruptedDrillRemarks(app.forEngineHosting(id), id);
     return [
-      { engine: session.name, topology, health: diagnosedHealth(topology, findings), conditions, notes },
+      {
+        engine: session.name,
+        topology,
+        health: topologyHealthWithFindings(topology, findings),
+        conditions,
+        notes,
+      },
     ];
   });
   return (await Promise.all(summaries)).flat();

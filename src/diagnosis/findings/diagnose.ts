@@ -1,14 +1,14 @@
 import type { Application } from '../../core/application';
-import { requireExisting } from '../../core/model/failure';
-import { diagnosedHealth } from '../../core/model/health/topology-health';
+import { requireTopologyExists } from '../../core/model/failure';
+import { topologyHealthWithFindings } from '../../core/model/health/topology-health';
 import type { ClientAccess } from '../../core/model/observed/client-access';
-import type { Examination } from '../../core/model/rules/examination';
+import type { TopologyExamination } from '../../core/model/rules/examination';
 import type { Health } from '../../core/model/snapshot';
 
-export interface Diagnosis extends Examination {
+export interface Diagnosis extends TopologyExamination {
   /** Takes the findings into account. */
   readonly health: Health;
-  /** Only from {@link diagnoseForClients}. */
+  /** Only from {@link diagnoseWithClientAccess}. */
   readonly access?: ClientAccess | undefined;
 }
 
@@ -22,19 +22,19 @@ export async function diagnoseTopology(
   topologyId: string,
   signal?: AbortSignal,
 ): Promise<Diagnosis> {
-  const examination = requireExisting(await diagnostics.diagnose(topologyId, signal));
-  return { ...examination, health: diagnosedHealth(examination.topology, examination.findings) };
+  const examination = requireTopologyExists(await diagnostics.diagnose(topologyId, signal));
+  return { ...examination, health: topologyHealthWithFindings(examination.topology, examination.findings) };
 }
 
 /** Also tries, meanwhile, whether a client on this machine can connect. @throws Failure, Cancelled */
-export async function diagnoseForClients(
+export async function diagnoseWithClientAccess(
   app: Pick<Application, 'diagnostics'>,
   topologyId: string,
   signal?: AbortSignal,
 ): Promise<Diagnosis> {
-  const [diagnosis, accessOf] = await Promise.all([
+  const [diagnosis, accessFromProbe] = await Promise.all([
     diagnoseTopology(app, topologyId, signal),
     app.diagnostics.probeAsClient(topologyId),
   ]);
-  return { ...diagnosis, access: accessOf(diagnosis.topology) };
+  return { ...diagnosis, access: accessFromProbe(diagnosis.topology) };
 }

@@ -1,62 +1,74 @@
 import { observedPartitionOf } from '../../core/model/health/sides';
 import { adviceRemedy, type Remedy } from '../../core/model/rules/remedy';
-import { evidenceLine, type Finding, type FindingRule, type RuleMatch } from '../../core/model/rules/rule';
+import {
+  type Finding,
+  type FindingRule,
+  quotedEvidenceLine,
+  type RuleMatch,
+} from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { manualAdviceOf, manualCommandsOf } from '../repair-plans/manual-steps';
+import { manualShellCommandsOf, manualStepsAdviceOf } from '../repair-plans/manual-steps';
 import { findRepairRefusal } from '../repair-plans/plan-repair';
-import { arrangeByCause } from './causes';
-import { driftedAddress, misannounced } from './cluster/cluster-addresses';
-import { busUnreachable, cutPeers } from './cluster/cluster-bus';
+import { arrangeFindingsByCause } from './causes';
+import { driftedAddressRule, wrongAnnouncedAddressRule } from './cluster/cluster-addresses';
+import { busUnreachableRule, peersDisconnectedRule } from './cluster/cluster-bus';
 import {
-  equalEpochs,
-  leftoverClusterEntries,
-  lostMajority,
-  notInCluster,
-  sameNodeId,
+  equalEpochsRule,
+  leftoverClusterEntriesRule,
+  lostMajorityRule,
+  notInClusterRule,
+  sameNodeIdRule,
 } from './cluster/cluster-membership';
 import * as slotRules from './cluster/cluster-slots';
-import { searchCutOff } from './cluster/modules';
+import { searchCannotReachMastersRule } from './cluster/modules';
 import { openSlotsRule, strandedKeysRule } from './cluster/open-slots';
-import { timeSeriesOneShard } from './cluster/time-series';
+import { timeSeriesSeesOneShardRule } from './cluster/time-series';
 import * as containerRules from './containers/containers';
-import { containerExited, containerRestarting, notListening } from './containers/exits';
-import { machineStopped, machineUnresponsive, singlePointOfFailure } from './containers/machines';
-import { MISSING_PARTS_RULES } from './containers/missing-parts';
-import { partitioned } from './containers/partition';
-import { sharedData } from './containers/shared-data';
+import { containerExitedRule, containerRestartingRule, serverNotListeningRule } from './containers/exits';
+import { machineStoppedRule, machineUnresponsiveRule, singlePointOfFailureRule } from './containers/machines';
+import { MISSING_RESOURCE_RULES } from './containers/missing-parts';
+import { networkPartitionedRule } from './containers/partition';
+import { sharedDataFilesRule } from './containers/shared-data';
 import { runnableRules } from './inputs';
 import * as readinessRules from './outlook/failover-readiness';
-import { podNotChecked, podNotReady, podNotRunning, podsUnhealthy } from './pods/pods';
-import { serviceMissesMaster } from './pods/services';
-import { sentinelsWithMaster, slowLookups } from './replication/master-loss';
+import { podNotCheckedRule, podNotReadyRule, podNotRunningRule, podsUnhealthyRule } from './pods/pods';
+import { serviceMissesMasterRule } from './pods/services';
+import { sentinelsStopWithMasterRule, slowDnsLookupsRule } from './replication/master-loss';
 import {
-  demotedMaster,
-  masterLacksPassword,
-  noMaster,
+  demotedMasterRule,
+  masterLacksPasswordRule,
+  noMasterRule,
   twoMastersRule,
-  upstreamDown,
+  upstreamDownRule,
 } from './replication/masters';
 import * as setupRules from './replication/never-connected';
-import { announcesMaster, seenAtGateway } from './replication/replica-announcements';
-import { replicaBehind, syncLoop } from './replication/replica-sync';
+import {
+  replicaAnnouncesMasterAddressRule,
+  replicaAppearsAtGatewayRule,
+} from './replication/replica-announcements';
+import { fullSyncLoopRule, replicaBehindRule } from './replication/replica-sync';
 import * as replicationRules from './replication/replication';
 import * as linkRules from './replication/replication-links';
-import { mixedGroups } from './sentinel/foreign-sentinels';
-import { unwritableFile } from './sentinel/sentinel-file';
+import { mixedSentinelGroupsRule } from './sentinel/foreign-sentinels';
+import { unwritableSentinelFileRule } from './sentinel/sentinel-file';
 import * as reachRules from './sentinel/sentinel-reach';
 import * as settingRules from './sentinel/sentinel-settings';
 import * as viewRules from './sentinel/sentinel-views';
-import { staleReplicas, staleSentinels } from './sentinel/silent-peers';
-import { blockedCommands, renamedSentinel } from './servers/blocked-commands';
-import { settingsDiffer } from './servers/differing-settings';
+import { staleReplicasRule, staleSentinelsRule } from './sentinel/silent-peers';
+import { blockedCommandsRule, sentinelCommandRenamedRule } from './servers/blocked-commands';
+import { settingsDifferRule } from './servers/differing-settings';
 import * as leftBehind from './servers/left-behind';
-import { possibleFragment, serverDown, sharedAddress } from './servers/membership';
+import {
+  loadBalancedAddressRule,
+  possiblyIncompleteTopologyRule,
+  serverDownRule,
+} from './servers/membership';
 import * as connectionRules from './servers/refused-connections';
-import { cannotSaveRule, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
+import { cannotSaveRule, memoryFullRule, writesDeniedRule, writesPausedRule } from './servers/refused-writes';
 import { unreadConfigRule } from './servers/unread-config';
-import { wrongClients } from './servers/wrong-clients';
+import { wrongClientKindRule } from './servers/wrong-clients';
 
 /**
  * Every rule, by what it is about. Among equally serious findings, the order here decides, and causes come before their
@@ -64,168 +76,168 @@ import { wrongClients } from './servers/wrong-clients';
  */
 export const RULES_BY_CATEGORY: Readonly<Record<string, readonly FindingRule[]>> = {
   containers: [
-    ...MISSING_PARTS_RULES,
-    leftBehind.unfinishedCreation,
-    leftBehind.unfinishedAddition,
-    leftBehind.unfinishedChange,
-    partitioned,
-    leftBehind.containerSetAside,
-    containerExited,
-    containerRestarting,
-    notListening,
-    containerRules.modulesTwice,
-    containerRules.outOfMemory,
-    containerRules.portTaken,
-    containerRules.serverHangs,
-    containerRules.containerPaused,
-    containerRules.cutOffFromNetwork,
-    containerRules.expiringCertificate,
-    containerRules.certificateMissesAddress,
-    containerRules.noVolume,
+    ...MISSING_RESOURCE_RULES,
+    leftBehind.unfinishedCreationRule,
+    leftBehind.unfinishedAdditionRule,
+    leftBehind.unfinishedChangeRule,
+    networkPartitionedRule,
+    leftBehind.containerSetAsideRule,
+    containerExitedRule,
+    containerRestartingRule,
+    serverNotListeningRule,
+    containerRules.modulesLoadedTwiceRule,
+    containerRules.outOfMemoryRule,
+    containerRules.portTakenRule,
+    containerRules.serverHangsRule,
+    containerRules.containerPausedRule,
+    containerRules.cutOffFromNetworkRule,
+    containerRules.expiringCertificateRule,
+    containerRules.certificateMissesAddressRule,
+    containerRules.noVolumeRule,
     unreadConfigRule,
-    sharedData,
+    sharedDataFilesRule,
   ],
-  pods: [podNotRunning, podNotReady, podNotChecked, serviceMissesMaster, podsUnhealthy],
-  machines: [machineUnresponsive, machineStopped, singlePointOfFailure],
+  pods: [podNotRunningRule, podNotReadyRule, podNotCheckedRule, serviceMissesMasterRule, podsUnhealthyRule],
+  machines: [machineUnresponsiveRule, machineStoppedRule, singlePointOfFailureRule],
   clients: [
-    connectionRules.loopbackOnly,
-    connectionRules.protectedMode,
-    connectionRules.noUser,
-    connectionRules.tooManyClients,
-    connectionRules.busyScript,
-    connectionRules.serverLoading,
+    connectionRules.loopbackOnlyRule,
+    connectionRules.protectedModeRule,
+    connectionRules.noEnabledUserRule,
+    connectionRules.tooManyClientsRule,
+    connectionRules.busyScriptRule,
+    connectionRules.serverLoadingRule,
     cannotSaveRule,
-    memoryFull,
-    writesPaused,
-    writesDenied,
-    connectionRules.noHostname,
-    wrongClients,
+    memoryFullRule,
+    writesPausedRule,
+    writesDeniedRule,
+    connectionRules.noAnnouncedHostnameRule,
+    wrongClientKindRule,
   ],
   setup: [
-    setupRules.clusterNeverCreated,
+    setupRules.clusterNeverCreatedRule,
     // Repaired first: sentinels with one id would not find each other at the right address either.
-    setupRules.sameSentinelId,
-    setupRules.sentinelOtherNetwork,
-    setupRules.sentinelWrongAddress,
-    setupRules.sentinelsApart,
-    setupRules.linkToLoopback,
-    announcesMaster,
-    seenAtGateway,
-    masterLacksPassword,
-    possibleFragment,
-    sharedAddress,
-    serverDown,
+    setupRules.sameSentinelIdRule,
+    setupRules.sentinelOtherNetworkRule,
+    setupRules.sentinelWrongAddressRule,
+    setupRules.sentinelsNotDiscoveredRule,
+    setupRules.linkToLoopbackRule,
+    replicaAnnouncesMasterAddressRule,
+    replicaAppearsAtGatewayRule,
+    masterLacksPasswordRule,
+    possiblyIncompleteTopologyRule,
+    loadBalancedAddressRule,
+    serverDownRule,
   ],
   // First membership, then slot ownership, then the consequences.
   cluster: [
-    sameNodeId,
-    driftedAddress,
-    misannounced,
-    busUnreachable,
-    cutPeers,
-    notInCluster,
-    lostMajority,
-    slotRules.slotOwnerDown,
-    slotRules.unassignedSlots,
-    slotRules.twoOwners,
-    slotRules.viewsDiffer,
+    sameNodeIdRule,
+    driftedAddressRule,
+    wrongAnnouncedAddressRule,
+    busUnreachableRule,
+    peersDisconnectedRule,
+    notInClusterRule,
+    lostMajorityRule,
+    slotRules.slotOwnerDownRule,
+    slotRules.unassignedSlotsRule,
+    slotRules.twoSlotOwnersRule,
+    slotRules.slotViewsDifferRule,
     openSlotsRule,
     strandedKeysRule,
-    slotRules.refusesAll,
-    equalEpochs,
-    leftoverClusterEntries,
-    slotRules.masterWithoutReplica,
-    slotRules.unevenReplicas,
-    slotRules.unreachableRedirection,
-    searchCutOff,
-    timeSeriesOneShard,
+    slotRules.clusterRejectsAllCommandsRule,
+    equalEpochsRule,
+    leftoverClusterEntriesRule,
+    slotRules.masterWithoutReplicaRule,
+    slotRules.unevenReplicasRule,
+    slotRules.unreachableRedirectionRule,
+    searchCannotReachMastersRule,
+    timeSeriesSeesOneShardRule,
   ],
   sentinel: [
-    mixedGroups,
-    viewRules.idleSentinel,
-    viewRules.mastersDiffer,
-    viewRules.namesDiffer,
-    settingRules.noAuthPass,
-    reachRules.monitorsReplica,
-    reachRules.unresolvedName,
-    reachRules.sentinelCannotReach,
-    reachRules.unreachableReplica,
-    viewRules.failoverOfLiveMaster,
-    settingRules.noCandidate,
-    settingRules.noQuorum,
-    settingRules.sentinelTimeouts,
-    settingRules.quorumTooLarge,
-    staleSentinels,
-    staleReplicas,
-    settingRules.sentinelInTilt,
-    settingRules.tooFewSentinels,
-    viewRules.twoAddresses,
-    viewRules.unmonitoredName,
-    unwritableFile,
+    mixedSentinelGroupsRule,
+    viewRules.idleSentinelRule,
+    viewRules.sentinelsDisagreeOnMasterRule,
+    viewRules.masterNamesDifferRule,
+    settingRules.sentinelCannotLogInRule,
+    reachRules.sentinelsMonitorReplicaRule,
+    reachRules.unresolvedHostnameRule,
+    reachRules.sentinelCannotReachRule,
+    reachRules.unreachableReplicaRule,
+    viewRules.failoverOfLiveMasterRule,
+    settingRules.noPromotableReplicaRule,
+    settingRules.noQuorumRule,
+    settingRules.unusualSentinelTimeoutsRule,
+    settingRules.quorumTooLargeRule,
+    staleSentinelsRule,
+    staleReplicasRule,
+    settingRules.sentinelInTiltRule,
+    settingRules.tooFewSentinelsRule,
+    viewRules.twoMasterAddressesRule,
+    viewRules.settingForUnmonitoredMasterRule,
+    unwritableSentinelFileRule,
   ],
   replication: [
-    replicationRules.chainedReplica,
-    demotedMaster,
-    replicationRules.differingImages,
-    replicationRules.masterWithoutPersistence,
-    linkRules.linkOtherNetwork,
-    linkRules.linkProtectedMode,
-    linkRules.linkRefused,
-    linkRules.linkRing,
-    linkRules.linkToItself,
-    linkRules.linkUnexplained,
-    linkRules.linkWithoutPassword,
-    linkRules.linkWrongPassword,
-    linkRules.linkWrongPort,
-    replicationRules.mixedVersions,
-    noMaster,
-    replicationRules.outdatedAtStart,
-    replicaBehind,
-    replicationRules.smallBacklog,
-    linkRules.syncFails,
-    syncLoop,
-    replicationRules.tooFewGoodReplicas,
+    replicationRules.chainedReplicaRule,
+    demotedMasterRule,
+    replicationRules.differingImagesRule,
+    replicationRules.masterWithoutPersistenceRule,
+    linkRules.linkOtherNetworkRule,
+    linkRules.linkProtectedModeRule,
+    linkRules.linkToUnknownServerRule,
+    linkRules.replicationLoopRule,
+    linkRules.linkToItselfRule,
+    linkRules.linkUnexplainedRule,
+    linkRules.linkWithoutPasswordRule,
+    linkRules.linkWrongPasswordRule,
+    linkRules.linkWrongPortRule,
+    replicationRules.mixedVersionsRule,
+    noMasterRule,
+    replicationRules.loadsOutdatedDataAtRestartRule,
+    replicaBehindRule,
+    replicationRules.smallBacklogRule,
+    linkRules.syncFailsRule,
+    fullSyncLoopRule,
+    replicationRules.tooFewGoodReplicasRule,
     twoMastersRule,
-    replicationRules.unlimitedMemory,
-    upstreamDown,
-    replicationRules.writableReplica,
+    replicationRules.unlimitedMemoryRule,
+    upstreamDownRule,
+    replicationRules.writableReplicaRule,
   ],
   failover: [
-    leftBehind.failoverHeld,
-    blockedCommands,
-    readinessRules.failoverLogin,
-    readinessRules.failoverWrites,
-    readinessRules.failoverDisabled,
-    readinessRules.shortNodeTimeout,
-    readinessRules.noReplica,
-    readinessRules.tooFewMasters,
-    renamedSentinel,
-    sentinelsWithMaster,
-    slowLookups,
-    settingsDiffer,
+    leftBehind.failoverStillHeldRule,
+    blockedCommandsRule,
+    readinessRules.loginFailsAfterFailoverRule,
+    readinessRules.writesRejectedAfterFailoverRule,
+    readinessRules.failoverDisabledRule,
+    readinessRules.shortNodeTimeoutRule,
+    readinessRules.noReplicaRule,
+    readinessRules.tooFewMastersRule,
+    sentinelCommandRenamedRule,
+    sentinelsStopWithMasterRule,
+    slowDnsLookupsRule,
+    settingsDifferRule,
   ],
 };
 
 export const ALL_RULES = Object.values(RULES_BY_CATEGORY).flat();
 
 /** Findings of a single snapshot, including those that may resolve by themselves. Pure. @param now ms since 1970 */
-export function evaluateNow(
+export function evaluateRulesWithoutDelay(
   snapshot: TopologySnapshot,
   now: number,
   rules: readonly FindingRule[] = ALL_RULES,
 ): readonly Finding[] {
-  const undelayedRules = rules.map((rule) => ({ ...rule, afterMs: 0 }));
+  const undelayedRules = rules.map((rule) => ({ ...rule, reportAfterMs: 0 }));
   return evaluateRules(snapshot, new Map(), now, undelayedRules).findings;
 }
 
 /** When each problem was first seen without interruption since, in ms, by finding id. */
-export type FirstSeen = ReadonlyMap<string, number>;
+export type FirstSeenByFindingId = ReadonlyMap<string, number>;
 
 interface RuleEvaluation {
   /** The worst cause first, each followed by its symptoms. */
   readonly findings: readonly Finding[];
   /** Pass this in with the next snapshot. */
-  readonly since: FirstSeen;
+  readonly since: FirstSeenByFindingId;
 }
 
 /**
@@ -235,13 +247,13 @@ interface RuleEvaluation {
  */
 export function evaluateRules(
   snapshot: TopologySnapshot,
-  previousFirstSeen: FirstSeen,
+  previousFirstSeen: FirstSeenByFindingId,
   now: number,
   rules: readonly FindingRule[] = ALL_RULES,
 ): RuleEvaluation {
   const firstSeen = new Map<string, number>();
   const findings: Finding[] = [];
-  const dueIds = new Set<string>();
+  const reportableIds = new Set<string>();
   const expectedRuleIds = snapshot.manual?.expectedRuleIds ?? [];
   for (const rule of runnableRules(applicableRules(rules, snapshot), snapshot)) {
     if (expectedRuleIds.includes(rule.id)) continue;
@@ -249,20 +261,20 @@ export function evaluateRules(
       const id = `${rule.id}/${match.about}`;
       const firstSeenAt = previousFirstSeen.get(id) ?? now;
       firstSeen.set(id, firstSeenAt);
-      if (now - firstSeenAt >= rule.afterMs) dueIds.add(id);
+      if (now - firstSeenAt >= rule.reportAfterMs) reportableIds.add(id);
       const { severity = rule.severities[0] } = match;
-      const evidence = withoutRepeats(withStoppedNodes(match, snapshot));
+      const evidence = withoutRepeats(evidenceWithStoppedNodes(match, snapshot));
       findings.push({ ...match, evidence, severity, id, rule: rule.id, since: firstSeenAt });
     }
   }
   const hasSpecificFinding = findings.some(
-    ({ rule, severity }) => rule !== podsUnhealthy.id && severity !== 'info',
+    ({ rule, severity }) => rule !== podsUnhealthyRule.id && severity !== 'info',
   );
   const reportedFindings = hasSpecificFinding
-    ? findings.filter(({ rule }) => rule !== podsUnhealthy.id)
+    ? findings.filter(({ rule }) => rule !== podsUnhealthyRule.id)
     : findings;
   return {
-    findings: arrangeByCause(reportedFindings, dueIds).map((f) => ({
+    findings: arrangeFindingsByCause(reportedFindings, reportableIds).map((f) => ({
       ...f,
       ...replaceRefusedRepair(f.remedy, snapshot),
     })),
@@ -277,17 +289,19 @@ const withoutRepeats = (lines: RuleMatch['evidence']): RuleMatch['evidence'] =>
   );
 
 /** If starting nodes would help, their stopped state is evidence too. */
-function withStoppedNodes(
+function evidenceWithStoppedNodes(
   { evidence, remedy }: RuleMatch,
   { nodes }: TopologySnapshot,
 ): RuleMatch['evidence'] {
   const ids = remedy.kind === 'action' && remedy.repair.kind === 'startNodes' ? remedy.repair.nodes : [];
-  const unmentioned = nodes.filter(
+  const nodesWithoutEvidence = nodes.filter(
     ({ id, name }) => ids.includes(id) && !evidence.some(({ node }) => node === name),
   );
   return [
     ...evidence,
-    ...unmentioned.slice(0, 3).map((node) => evidenceLine(node, requireContainer(node).status)),
+    ...nodesWithoutEvidence
+      .slice(0, 3)
+      .map((node) => quotedEvidenceLine(node, requireContainer(node).status)),
   ];
 }
 
@@ -298,8 +312,8 @@ function replaceRefusedRepair(
 ): Pick<RuleMatch, 'remedy' | 'commands'> {
   const refusal = remedy.kind === 'action' && findRepairRefusal(remedy.repair, snapshot);
   if (!refusal) return { remedy };
-  const commands = manualCommandsOf(refusal, snapshot);
-  const next = manualAdviceOf(refusal, commands);
+  const commands = manualShellCommandsOf(refusal, snapshot);
+  const next = manualStepsAdviceOf(refusal, commands);
   const separator = refusal.why.key.endsWith('.') ? ' ' : '. ';
   const advice = next ? joinTexts([refusal.why, next], separator) : refusal.why;
   return { remedy: adviceRemedy(advice), ...(commands.length > 0 && { commands }) };
@@ -315,20 +329,27 @@ function applicableRules(rules: readonly FindingRule[], snapshot: TopologySnapsh
   const selectRules = (wantedRules: readonly FindingRule[]): FindingRule[] =>
     rules.filter(({ id }) => wantedRules.some((one) => one.id === id));
   if (state !== 'complete')
-    return selectRules(state === 'partial' ? MISSING_PARTS_RULES : [leftBehind.unfinishedCreation]);
+    return selectRules(state === 'partial' ? MISSING_RESOURCE_RULES : [leftBehind.unfinishedCreationRule]);
   if (observedPartitionOf(snapshot))
     return [
       RULES_BY_CATEGORY.containers ?? [],
       RULES_BY_CATEGORY.machines ?? [],
       RULES_BY_CATEGORY.clients ?? [],
-      [replicationRules.tooFewGoodReplicas],
+      [replicationRules.tooFewGoodReplicasRule],
     ].flatMap(selectRules);
   const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
   if (!isStopped) return rules;
-  const fatalErrorRules = nodes.some(({ evidence }) => evidence?.fatalLine) ? [containerRules.portTaken] : [];
+  const fatalErrorRules = nodes.some(({ evidence }) => evidence?.fatalLine)
+    ? [containerRules.portTakenRule]
+    : [];
   return [
-    MISSING_PARTS_RULES,
-    [leftBehind.containerSetAside, containerExited, containerRules.modulesTwice, containerRules.outOfMemory],
+    MISSING_RESOURCE_RULES,
+    [
+      leftBehind.containerSetAsideRule,
+      containerExitedRule,
+      containerRules.modulesLoadedTwiceRule,
+      containerRules.outOfMemoryRule,
+    ],
     fatalErrorRules,
   ].flatMap(selectRules);
 }

@@ -1,13 +1,13 @@
-import { isUnchecked } from '../../core/model/answers/peer-reports';
-import { whyNotAsked } from '../../core/model/health/node-health';
-import { joinFirstNames } from '../../core/model/node-names';
-import type { CheckGap } from '../../core/model/rules/examination';
+import { isUnpolledAndNotReportedDown } from '../../core/model/answers/peer-reports';
+import { describeWhyNotPolled } from '../../core/model/health/node-health';
+import { joinFirstThreeNames } from '../../core/model/node-names';
+import type { UncheckedInput } from '../../core/model/rules/examination';
 import type { FindingRule, RuleInput } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { hasContainerOrPod, type SourceAbility, sourceCan } from '../../core/model/sources';
+import { hasContainerOrPod, type ServerSourceAbility, sourceHasAbility } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import { serviceMissesMaster, servicesOfUnknownUse } from './pods/services';
+import { ambiguousServicesLeadingToReplica, serviceMissesMasterRule } from './pods/services';
 
 interface InputCheck {
   /** Whether a node has provided the input; undefined if it is not expected to. */
@@ -36,7 +36,7 @@ const sourceInputCheck = (isProvidedBy: (node: NodeSnapshot) => boolean): InputC
 });
 
 /** The inputs that only some sources have. */
-const REQUIRED_ABILITIES: Partial<Record<RuleInput, SourceAbility>> = {
+const SOURCE_ABILITY_BY_INPUT: Partial<Record<RuleInput, ServerSourceAbility>> = {
   container: 'containers',
   members: 'members',
   process: 'processes',
@@ -44,9 +44,9 @@ const REQUIRED_ABILITIES: Partial<Record<RuleInput, SourceAbility>> = {
   file: 'containers',
 };
 
-function sourceLacks(input: RuleInput, snapshot: TopologySnapshot): boolean {
-  const ability = REQUIRED_ABILITIES[input];
-  return ability !== undefined && !sourceCan(snapshot, ability);
+function sourceLacksInput(input: RuleInput, snapshot: TopologySnapshot): boolean {
+  const ability = SOURCE_ABILITY_BY_INPUT[input];
+  return ability !== undefined && !sourceHasAbility(snapshot, ability);
 }
 
 const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, InputCheck>> = {
@@ -96,9 +96,11 @@ const INPUT_CHECKS: Readonly<Record<Exclude<RuleInput, 'everyNode'>, InputCheck>
   },
 };
 
-const nodesLacking = (input: RuleInput, snapshot: TopologySnapshot): NodeSnapshot[] =>
+const nodesLackingInput = (input: RuleInput, snapshot: TopologySnapshot): NodeSnapshot[] =>
   snapshot.nodes.filter((node) =>
-    input === 'everyNode' ? isUnchecked(node, snapshot) : INPUT_CHECKS[input].isProvidedBy(node) === false,
+    input === 'everyNode'
+      ? isUnpolledAndNotReportedDown(node, snapshot)
+      : INPUT_CHECKS[input].isProvidedBy(node) === false,
   );
 
 /**
@@ -110,22 +112,29 @@ export function runnableRules(
   snapshot: TopologySnapshot,
 ): readonly FindingRule[] {
   const missingInputs = (['container', 'members', 'process'] as RuleInput[]).filter((one) =>
-    sourceLacks(one, snapshot),
+    sourceLacksInput(one, snapshot),
   );
-  if (nodesLacking('everyNode', snapshot).length > 0) missingInputs.push('everyNode');
-  return rules.filter(({ needs }) => !needs.some((input) => missingInputs.includes(input)));
+  if (nodesLackingInput('everyNode', snapshot).length > 0) missingInputs.push('everyNode');
+  return rules.filter(({ requiredInputs }) => !requiredInputs.some((input) => missingInputs.includes(input)));
 }
 
 /** Lists what the rules could not check in a snapshot with evidence. */
-export function gapsIn(snapshot: TopologySnapshot, rules: readonly FindingRule[]): CheckGap[] {
-  const toGap = (input: RuleInput, nodes: readonly NodeSnapshot[], reason: Text): CheckGap => ({
+export function findCheckGaps(snapshot: TopologySnapshot, rules: readonly FindingRule[]): UncheckedInput[] {
+  const toGap = (input: RuleInput, nodes: readonly NodeSnapshot[], reason: Text): UncheckedInput => ({
     input,
     reason,
     nodes: nodes.map(({ id }) => id),
-    rules: rules.filter(({ needs }) => needs.includes(input)).map(({ id }) => id),
+    rules: rules.filter(({ requiredInputs }) => requiredInputs.includes(input)).map(({ id }) => id),
   });
-  const gaps = groupBy(nodesLacking('everyNode', snapshot), (node) => whyNotAsked(node)?.key).map((nodes) =>
-    toGap('everyNode', nodes, text('{0} ({1})', joinFirstNames(nodes), whyNotAsked(nodes[0]) ?? '')),
+  const gaps = groupBy(
+    nodesLackingInput('everyNode', snapshot),
+    (node) => describeWhyNotPolled(node)?.key,
+  ).map((nodes) =>
+    toGap(
+      'everyNode',
+      nodes,
+      text('{0} ({1})', joinFirstThreeNames(nodes), describeWhyNotPolled(nodes[0]) ?? ''),
+    ),
   );
   for (const address of snapshot.silentAddresses ?? [])
     gaps.push(toGap('everyNode', [], text('{0} (nothing answers there)', address)));
@@ -136,22 +145,22 @@ export function gapsIn(snapshot: TopologySnapshot, rules: readonly FindingRule[]
     );
     gaps.push(toGap('everyNode', [], reason));
   }
-  const unknownServices = servicesOfUnknownUse(snapshot).map((name) => ({ name }));
-  if (unknownServices.length > 0) {
+  const servicesWithUnknownUse = ambiguousServicesLeadingToReplica(snapshot).map((name) => ({ name }));
+  if (servicesWithUnknownUse.length > 0) {
     const reason = text(
       'whether clients write through the Service {0} (it leads to a replica)',
-      joinFirstNames(unknownServices),
+      joinFirstThreeNames(servicesWithUnknownUse),
     );
-    gaps.push({ input: 'members', reason, nodes: [], rules: [serviceMissesMaster.id] });
+    gaps.push({ input: 'members', reason, nodes: [], rules: [serviceMissesMasterRule.id] });
   }
   for (const input of Object.keys(INPUT_CHECKS) as (keyof typeof INPUT_CHECKS)[]) {
-    const nodes = nodesLacking(input, snapshot);
+    const nodes = nodesLackingInput(input, snapshot);
     if (nodes.length === 0) continue;
     const reason =
-      (input === 'pause' || input === 'keys') && !sourceCan(snapshot, 'probe')
+      (input === 'pause' || input === 'keys') && !sourceHasAbility(snapshot, 'probe')
         ? text('paused writes and keys in the wrong slots (that would put load on the servers)')
-        : INPUT_CHECKS[sourceLacks(input, snapshot) ? 'container' : input].describeGap(
-            joinFirstNames(nodes),
+        : INPUT_CHECKS[sourceLacksInput(input, snapshot) ? 'container' : input].describeGap(
+            joinFirstThreeNames(nodes),
             nodes,
           );
     gaps.push(toGap(input, nodes, reason));
@@ -160,7 +169,7 @@ export function gapsIn(snapshot: TopologySnapshot, rules: readonly FindingRule[]
 }
 
 /** The gaps in one line; undefined if there are none. */
-export function describeGaps(gaps: readonly CheckGap[]): Text | undefined {
+export function describeCheckGaps(gaps: readonly UncheckedInput[]): Text | undefined {
   const reasons = groupBy(gaps, ({ reason }) => JSON.stringify(reason)).map(([{ reason }]) => reason);
   const joined = joinTexts(reasons, '; ');
   return joined && text('Not checked: {0}', joined);

@@ -3,19 +3,19 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { hasContainerOrPod } from '../../core/model/sources';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
-import { kubectlLogsLine, podClientLine } from '../kubernetes/kubectl-lines';
+import { kubectlLogsLine, redisCliInPodLine } from '../kubernetes/kubectl-lines';
 import { isLoginAccepted } from '../links/handshake';
 import {
-  isOwnHost,
+  isHostOfNode,
   type LinkListener,
-  listenersOf,
+  linkTargetListenersOf,
   type NodeLink,
   settingValueOf,
   usesTlsForLink,
 } from '../links/link-ends';
 import { networksOf } from '../networks';
-import { cliProgramOf } from '../repair-plans/manual-steps';
-import { applicableEntries, type ConditionalList } from './define-rule';
+import { redisCliNameOf } from '../repair-plans/manual-steps';
+import { type ConditionalList, flattenConditionalList } from './define-rule';
 
 // Advice for problems whose cause no rule knows: what was ruled out, and a command that shows more.
 
@@ -27,9 +27,9 @@ const dockerCommandFor = ({ evidence }: NodeSnapshot): readonly string[] =>
 function cliCommandFor(node: NodeSnapshot, ...execOptions: string[]): string[] {
   const { container, pod } = node;
   if (container)
-    return [...dockerCommandFor(node), 'exec', ...execOptions, container.name, cliProgramOf(node)];
+    return [...dockerCommandFor(node), 'exec', ...execOptions, container.name, redisCliNameOf(node)];
   if (!pod) return ['redis-cli'];
-  return [...pod.kubectl, 'exec', ...execOptions, pod.name, '-c', pod.container, '--', cliProgramOf(node)];
+  return [...pod.kubectl, 'exec', ...execOptions, pod.name, '-c', pod.container, '--', redisCliNameOf(node)];
 }
 
 const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
@@ -38,11 +38,11 @@ const tlsOptions = ({ tls, evidence }: NodeSnapshot): string[] =>
 /**
  * A shell line that sends a command to a node in the way that we reach it, and asks for the password if one is needed.
  */
-export function shellCommandFor(node: NodeSnapshot, ...command: string[]): string {
+export function redisCliLineFor(node: NodeSnapshot, ...command: string[]): string {
   const { client, access } = node.evidence ?? {};
   const asksForPassword = client?.needsPassword === true || (access?.unnamed ?? 'open') !== 'open';
   if (node.pod && client?.passwordInPod)
-    return `${podClientLine(node.pod, node, [cliProgramOf(node)])} ${shellCommandLine(...command)}`;
+    return `${redisCliInPodLine(node.pod, node, [redisCliNameOf(node)])} ${shellCommandLine(...command)}`;
   const hostArgs = hasContainerOrPod(node) ? [] : ['-h', hostOf(node) ?? node.name];
   return shellCommandLine(
     ...cliCommandFor(node, ...(asksForPassword ? ['-it'] : [])),
@@ -53,20 +53,20 @@ export function shellCommandFor(node: NodeSnapshot, ...command: string[]): strin
 }
 
 /** Shows the end of a node's log or, without a container, where that is. */
-export const logCommand = (node: NodeSnapshot): string =>
+export const showLogCommandLine = (node: NodeSnapshot): string =>
   node.container
     ? shellCommandLine(...dockerCommandFor(node), 'logs', '--tail', '50', node.container.name)
     : node.pod
       ? kubectlLogsLine(node.pod, ...(node.pod.state === 'restarting' ? ['--previous'] : []))
-      : shellCommandFor(node, 'CONFIG', 'GET', 'logfile');
+      : redisCliLineFor(node, 'CONFIG', 'GET', 'logfile');
 
 /** @param ruledOut only what was really checked */
 export function adviseNextStep(ruledOut: ConditionalList<Text>, next: Text): Text {
-  const list = joinTexts(applicableEntries(ruledOut), ', ');
+  const list = joinTexts(flattenConditionalList(ruledOut), ', ');
   return list ? text('Ruled out: {0}. {1}', list, next) : next;
 }
 
-export const adviseRunning = (command: string): Text => text('Next, run: {0}', command);
+export const adviseRunningCommand = (command: string): Text => text('Next, run: {0}', command);
 
 /** The options with which redis-cli makes the same handshake as a node does; undefined if it is not known to use TLS. */
 function handshakeOptions(link: NodeLink): string[] | undefined {
@@ -94,10 +94,18 @@ export function adviseOnUnexplainedLink(link: NodeLink): Text {
   const { from, to, dialed } = link;
   const { host, port } = dialed ?? { host: hostOf(to) ?? to.name, port: to.port };
   const tls = handshakeOptions(link) ?? tlsOptions(to);
-  const ping = shellCommandLine(...cliCommandFor(from), '-h', host, '-p', String(port), ...tls, 'PING');
+  const pingCommandLine = shellCommandLine(
+    ...cliCommandFor(from),
+    '-h',
+    host,
+    '-p',
+    String(port),
+    ...tls,
+    'PING',
+  );
   const next = hasContainerOrPod(from)
-    ? adviseRunning(ping)
-    : text('Next, run this on the machine of {0}: {1}', from.name, ping);
+    ? adviseRunningCommand(pingCommandLine)
+    : text('Next, run this on the machine of {0}: {1}', from.name, pingCommandLine);
   return adviseNextStep(
     ruledOutCausesOf(link),
     tls.length > 0
@@ -107,7 +115,7 @@ export function adviseOnUnexplainedLink(link: NodeLink): Text {
 }
 
 /** The files that a configuration includes are not read. */
-const hasAllSettings = (node: NodeSnapshot): boolean =>
+const wereAllSettingsRead = (node: NodeSnapshot): boolean =>
   node.evidence?.settings !== undefined &&
   (node.evidence.config !== undefined || !settingValueOf(node, 'include'));
 
@@ -117,8 +125,8 @@ const hasAllSettings = (node: NodeSnapshot): boolean =>
  */
 function dialedListener(link: NodeLink): LinkListener | undefined {
   const { to, dialed } = link;
-  return dialed && isOwnHost(to, dialed.host) && hasAllSettings(to)
-    ? listenersOf(link).find(({ port }) => port === dialed.port)
+  return dialed && isHostOfNode(to, dialed.host) && wereAllSettingsRead(to)
+    ? linkTargetListenersOf(link).find(({ port }) => port === dialed.port)
     : undefined;
 }
 
@@ -129,7 +137,7 @@ const hasCleanLog = ({ kind, from: { evidence } }: NodeLink): boolean =>
   evidence.linkError === undefined;
 
 /** The settings may be right, while a connection from before their change is still not logged in. */
-const refusesLogins = ({ evidence }: NodeSnapshot): boolean =>
+const hasRecentLoginErrors = ({ evidence }: NodeSnapshot): boolean =>
   Object.keys(evidence?.newErrors ?? {}).some((name) => /NOAUTH|WRONGPASS/.test(name));
 
 /**
@@ -143,10 +151,10 @@ function ruledOutCausesOf(link: NodeLink): ConditionalList<Text> {
     networksOf(from)?.some((name) => networksOf(to)?.includes(name)) && text('separate networks'),
     listener && text('a wrong port'),
     listener &&
-      hasAllSettings(from) &&
+      wereAllSettingsRead(from) &&
       listener.isTls === usesTlsForLink(from, link) &&
       text('TLS on only one side'),
-    hasAllSettings(from) && isLoginAccepted(link) && !refusesLogins(to) && text('the login'),
+    wereAllSettingsRead(from) && isLoginAccepted(link) && !hasRecentLoginErrors(to) && text('the login'),
     hasCleanLog(link) && text('known errors in the log'),
   ];
 }

@@ -1,12 +1,12 @@
 import { mayNodeRunOutsideEngine } from '../../core/model/rules/address-kind';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
-import type { MatchDraft, MatchRemedy } from './define-rule';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { RuleMatchDraft, RuleMatchRemedy } from './define-rule';
 
 // Advice for a node that the others cannot reach, and that we cannot see. It may well be running, and serving clients.
 
-export function adviseCheckingMachine(
+export function adviseCheckingRemoteMachine(
   { name }: Pick<NodeSnapshot, 'name'>,
   { shape }: TopologySnapshot,
 ): Text {
@@ -24,21 +24,21 @@ export function adviseCheckingMachine(
 /**
  * Replacing a master that is only cut off from here would make two, so that repair is made only if it is asked for.
  */
-export function withholdIfMasterUnseen(
+export function withholdRepairIfMasterOutsideEngine(
   masters: readonly (NodeSnapshot | undefined)[],
-  remedy: MatchDraft['remedy'],
+  remedy: RuleMatchDraft['remedy'],
   snapshot: TopologySnapshot,
-): MatchRemedy {
-  const unseenMaster = masters.find((node) => mayNodeRunOutsideEngine(node, snapshot));
-  if (!unseenMaster) return { remedy };
-  const advice = adviseCheckingMachine(unseenMaster, snapshot);
+): RuleMatchRemedy {
+  const masterOutsideEngine = masters.find((node) => mayNodeRunOutsideEngine(node, snapshot));
+  if (!masterOutsideEngine) return { remedy };
+  const advice = adviseCheckingRemoteMachine(masterOutsideEngine, snapshot);
   if (!('kind' in remedy)) return { remedy: advice };
   if (remedy.kind !== 'takeOver') return { remedy };
   return {
     remedy: text(
       '{0} {1}',
       advice,
-      text('Only if it has stopped for good, promote a replica with {0}.', userAction('failover')),
+      text('Only if it has stopped for good, promote a replica with {0}.', userActionTitle('failover')),
     ),
     withheld: remedy,
   };

@@ -3,7 +3,7 @@ import { shardsIn } from '../roles';
 
 // Rules for setups that work at present, but would make a failover fail or leave a node behind.
 
-export const canBeMaster = ({ answer }: NodeSnapshot): boolean =>
+export const isMasterOrPromotable = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
 
 /** Each data node with every other node of its shard that it may have to replicate. */
@@ -12,6 +12,6 @@ export const possibleReplicationLinks = (
 ): { replica: NodeSnapshot; master: NodeSnapshot }[] =>
   shardsIn(snapshot).flatMap(({ nodes }) =>
     nodes
-      .filter(canBeMaster)
+      .filter(isMasterOrPromotable)
       .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
   );

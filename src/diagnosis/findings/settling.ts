@@ -9,29 +9,32 @@ import { ALL_RULES } from './evaluate-rules';
  * How long after the first sample a single diagnosis should keep sampling, given the latest one. 0 if there is nothing
  * that more samples could change.
  */
-export function settleTimeMs(
-  first: TopologySnapshot,
-  latest: TopologySnapshot,
+export function requiredSamplingDurationMs(
+  firstSample: TopologySnapshot,
+  latestSample: TopologySnapshot,
   findings: readonly Finding[],
 ): number {
-  const settleTimes = rootCausesIn(findings).map(
+  const samplingDurations = rootCausesIn(findings).map(
     ({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.settleMs ?? 0,
   );
-  return Math.max(isCatchingUp(first, latest) ? REPLICA_LAG_TOLERANCE_MS + 1000 : 0, ...settleTimes);
+  return Math.max(
+    isCatchingUp(firstSample, latestSample) ? REPLICA_LAG_TOLERANCE_MS + 1000 : 0,
+    ...samplingDurations,
+  );
 }
 
 /** Whether a replica still lacks writes that its master had in the first sample, but not for long enough to report it. */
-function isCatchingUp(first: TopologySnapshot, latest: TopologySnapshot): boolean {
+function isCatchingUp(firstSample: TopologySnapshot, latestSample: TopologySnapshot): boolean {
   const targetOffsets = new Map(
-    replicasIn(first).map(({ node, replication }) => [
+    replicasIn(firstSample).map(({ node, replication }) => [
       node.id,
-      replication.offset + (lagBytes(node, first) ?? 0),
+      replication.offset + (lagBytes(node, firstSample) ?? 0),
     ]),
   );
-  return replicasIn(latest).some(
+  return replicasIn(latestSample).some(
     ({ node, replication }) =>
       replication.link === 'up' &&
       replication.offset < (targetOffsets.get(node.id) ?? 0) &&
-      sustainedLagBytes(node, latest) === undefined,
+      sustainedLagBytes(node, latestSample) === undefined,
   );
 }

@@ -1,15 +1,15 @@
 import type { Application } from '../../core/application';
-import { failedCheck, type ReadinessCheck } from '../../core/model/checks';
+import { findingToFailedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { assertFindingsShown } from '../../core/model/conditions';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isRestoring, lockedOutMessage } from '../../topologies/lockout/admit-clients';
+import { isRestoring, restoreLockoutMessage } from '../../topologies/lockout/admit-clients';
 import { verifyTopology } from '../../topologies/verify/verify-topology';
 import { diagnoseTopology } from './diagnose';
 
-export interface Verification {
+export interface TopologyVerification {
   readonly checks: readonly ReadinessCheck[];
   readonly conditions: readonly FailoverCondition[];
 }
@@ -24,7 +24,7 @@ export async function verifyAndDiagnose(
   topology: TopologySnapshot,
   allowWrites: boolean,
   operation: OperationContext,
-): Promise<Verification> {
+): Promise<TopologyVerification> {
   assertFindingsShown(topology);
   const isLockedOut = await isRestoring(app.monitor, topology.id);
   const readinessChecks = await verifyTopology(
@@ -33,7 +33,7 @@ export async function verifyAndDiagnose(
     allowWrites && !isLockedOut,
   );
   if (isLockedOut)
-    readinessChecks.push({ what: lockedOutMessage(topology.name), outcome: 'failed', evidence: [] });
+    readinessChecks.push({ what: restoreLockoutMessage(topology.name), outcome: 'failed', evidence: [] });
   const restore = app.monitor.store.get(topology.id)?.unfinishedRestore;
   if (restore && !restore.isDataWhole && !isLockedOut) {
     const what = text('The restore or import of "{0}" has not finished', restore.source);
@@ -50,21 +50,21 @@ export async function verifyAndDiagnose(
     ({ id, rule }) =>
       rule === 'stranded-keys' || conditions.some((condition) => condition.findings.includes(id)),
   );
-  const checks = [...readinessChecks, ...violations.map(failedCheck)];
-  const failed = checks.filter((check) => check.outcome === 'failed');
-  const severity = failed.length === 0 ? 'good' : 'error';
-  const result = summarizeChecks(checks, failed);
+  const checks = [...readinessChecks, ...violations.map(findingToFailedCheck)];
+  const failedChecks = checks.filter((check) => check.outcome === 'failed');
+  const severity = failedChecks.length === 0 ? 'good' : 'error';
+  const result = summarizeChecks(checks, failedChecks);
   const what = allowWrites ? result : text('{0}. {1}', result, text('Writes were not checked.'));
   app.activity.addEvent(topology.id, { severity, what, nodes: [] });
   return { checks, conditions };
 }
 
-function summarizeChecks(checks: readonly ReadinessCheck[], failed: readonly ReadinessCheck[]): Text {
+function summarizeChecks(checks: readonly ReadinessCheck[], failedChecks: readonly ReadinessCheck[]): Text {
   const failedList = joinTexts(
-    failed.map((check) => check.what),
+    failedChecks.map((check) => check.what),
     ', ',
   );
   return failedList
-    ? text('Verified: {0} of {1} checks failed: {2}', failed.length, checks.length, failedList)
+    ? text('Verified: {0} of {1} checks failed: {2}', failedChecks.length, checks.length, failedList)
     : text('Verified: all {0} checks passed', checks.length);
 }

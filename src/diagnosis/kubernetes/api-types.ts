@@ -2,7 +2,7 @@
 
 type Labels = Readonly<Record<string, string>>;
 
-export interface ApiContainer {
+export interface KubernetesContainer {
   readonly name: string;
   readonly image?: string;
   readonly command?: readonly string[];
@@ -26,14 +26,14 @@ export interface ApiContainer {
 }
 
 /** The keys of a Secret that a volume has, under other names. Without any, it has all keys. */
-export type ApiSecretItems = readonly { readonly key: string; readonly path: string }[];
+export type KubernetesSecretItems = readonly { readonly key: string; readonly path: string }[];
 
-interface ApiVolume {
+interface KubernetesVolume {
   readonly name: string;
-  readonly secret?: { readonly secretName: string; readonly items?: ApiSecretItems };
+  readonly secret?: { readonly secretName: string; readonly items?: KubernetesSecretItems };
   readonly projected?: {
     readonly sources?: readonly {
-      readonly secret?: { readonly name: string; readonly items?: ApiSecretItems };
+      readonly secret?: { readonly name: string; readonly items?: KubernetesSecretItems };
     }[];
   };
   readonly persistentVolumeClaim?: object;
@@ -41,21 +41,21 @@ interface ApiVolume {
   readonly nfs?: object;
 }
 
-interface ApiContainerState {
+interface KubernetesContainerState {
   readonly waiting?: { readonly reason?: string; readonly message?: string };
   readonly running?: { readonly startedAt?: string };
   readonly terminated?: { readonly exitCode: number; readonly reason?: string };
 }
 
-export interface ApiContainerStatus {
+export interface KubernetesContainerStatus {
   readonly name: string;
   readonly ready?: boolean;
   readonly restartCount?: number;
-  readonly state?: ApiContainerState;
-  readonly lastState?: ApiContainerState;
+  readonly state?: KubernetesContainerState;
+  readonly lastState?: KubernetesContainerState;
 }
 
-export interface ApiPod {
+export interface KubernetesPod {
   readonly metadata: {
     readonly name: string;
     readonly uid: string;
@@ -64,9 +64,9 @@ export interface ApiPod {
     readonly ownerReferences?: readonly { readonly kind: string; readonly name: string }[];
   };
   readonly spec: {
-    readonly containers: readonly ApiContainer[];
-    readonly initContainers?: readonly ApiContainer[];
-    readonly volumes?: readonly ApiVolume[];
+    readonly containers: readonly KubernetesContainer[];
+    readonly initContainers?: readonly KubernetesContainer[];
+    readonly volumes?: readonly KubernetesVolume[];
     readonly hostname?: string;
     readonly subdomain?: string;
     readonly nodeName?: string;
@@ -86,12 +86,12 @@ export interface ApiPod {
       readonly reason?: string;
       readonly message?: string;
     }[];
-    readonly containerStatuses?: readonly ApiContainerStatus[];
-    readonly initContainerStatuses?: readonly ApiContainerStatus[];
+    readonly containerStatuses?: readonly KubernetesContainerStatus[];
+    readonly initContainerStatuses?: readonly KubernetesContainerStatus[];
   };
 }
 
-export interface ApiService {
+export interface KubernetesService {
   readonly metadata: { readonly name: string; readonly labels?: Labels };
   readonly spec: {
     readonly selector?: Labels;
@@ -101,7 +101,7 @@ export interface ApiService {
   };
 }
 
-export interface ApiSecret {
+export interface EncodedKubernetesSecret {
   readonly metadata?: {
     readonly creationTimestamp?: string;
     readonly managedFields?: readonly {
@@ -117,6 +117,6 @@ export interface NamespaceListing {
   readonly namespace: string;
   /** `kubectl` with the options that select the context and the namespace. */
   readonly kubectl: readonly string[];
-  readonly pods: readonly ApiPod[];
-  readonly services: readonly ApiService[];
+  readonly pods: readonly KubernetesPod[];
+  readonly services: readonly KubernetesService[];
 }

@@ -1,7 +1,7 @@
 // No label is common to the charts, so pod specs only suggest where servers are. Their replies decide.
 
 import { isPodHost, type PodFacts } from '../../core/model/observed/pod-facts';
-import type { ApiContainer, ApiPod, NamespaceListing } from './api-types';
+import type { KubernetesContainer, KubernetesPod, NamespaceListing } from './api-types';
 import { toPodFacts } from './read-pod';
 import { containerCommandOf } from './secret-sources';
 import { selectsPod } from './services';
@@ -21,8 +21,8 @@ export interface PodServerCandidate {
   /** The name of its StatefulSet or Deployment, or its own. */
   readonly workload: string;
   readonly pod: PodFacts;
-  readonly apiPod: ApiPod;
-  readonly container: ApiContainer;
+  readonly apiPod: KubernetesPod;
+  readonly container: KubernetesContainer;
 }
 
 const SERVER_NAME_PATTERN = /redis|valkey|keydb|dragonfly|sentinel/i;
@@ -36,18 +36,18 @@ const SENTINEL_PORT = 26_379;
 const BUS_PORT = 16_379;
 const EXPORTER_PORT = 9121;
 
-const imageName = ({ image = '' }: ApiContainer): string =>
+const imageName = ({ image = '' }: KubernetesContainer): string =>
   image.replace(/@.*/, '').split('/').at(-1)?.replace(/:.*/, '') ?? '';
 
-const startsServer = (container: ApiContainer): boolean =>
+const startsServer = (container: KubernetesContainer): boolean =>
   /(redis|valkey|keydb)-(server|sentinel)/.test(containerCommandOf(container));
 
-const seemsSentinel = (container: ApiContainer): boolean =>
+const seemsSentinel = (container: KubernetesContainer): boolean =>
   /(^|-)sentinel$/.test(container.name) ||
   /sentinel/.test(imageName(container)) ||
   /-sentinel\b(?![-.\w])/.test(containerCommandOf(container));
 
-function declaredPorts(container: ApiContainer): number[] {
+function declaredPorts(container: KubernetesContainer): number[] {
   const isServer = SERVER_NAME_PATTERN.test(imageName(container)) || startsServer(container);
   return (container.ports ?? [])
     .filter(
@@ -61,7 +61,7 @@ function declaredPorts(container: ApiContainer): number[] {
     .map(({ containerPort }) => containerPort);
 }
 
-function guessedPort(container: ApiContainer): number {
+function guessedPort(container: KubernetesContainer): number {
   const configuredPort =
     /--(?:tls-)?port[ =]([1-9]\d*)/.exec(containerCommandOf(container))?.[1] ??
     container.env?.find(({ name }) => /^(REDIS|VALKEY|SENTINEL)_PORT(_NUMBER)?$/.test(name))?.value;
@@ -71,7 +71,7 @@ function guessedPort(container: ApiContainer): number {
 type PodListener = Pick<PodServerCandidate, 'container' | 'port' | 'isSentinel' | 'isCertain'>;
 
 /** The ports of a pod on which servers may listen, data nodes first. */
-function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
+function listenersIn({ spec, metadata, status }: KubernetesPod): PodListener[] {
   const ownerKind = metadata.ownerReferences?.[0]?.kind;
   // Such a pod has been replaced already.
   const isLeftover =
@@ -81,10 +81,10 @@ function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
   const containers = [...spec.containers, ...sidecars].filter(
     (one) => !TOOL_NAME_PATTERN.test(imageName(one)),
   );
-  const declared = containers.flatMap((container) =>
+  const declaredListeners = containers.flatMap((container) =>
     declaredPorts(container).map((port, i) => ({ container, port, isCertain: i === 0 })),
   );
-  const guessed = containers
+  const guessedListeners = containers
     .filter(
       (one) =>
         declaredPorts(one).length === 0 && (SERVER_NAME_PATTERN.test(imageName(one)) || startsServer(one)),
@@ -92,12 +92,13 @@ function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
     .map((container) => ({
       container,
       port: guessedPort(container),
-      isCertain: startsServer(container) || (containerCommandOf(container) === '' && declared.length === 0),
+      isCertain:
+        startsServer(container) || (containerCommandOf(container) === '' && declaredListeners.length === 0),
     }));
   // Sidecars use the server's image too, and some charts declare both ports on both containers.
   const portFitScore = ({ container, port }: Omit<PodListener, 'isSentinel'>): number =>
     Number(seemsSentinel(container) === (port === SENTINEL_PORT));
-  return [...declared.toSorted((a, b) => portFitScore(b) - portFitScore(a)), ...guessed]
+  return [...declaredListeners.toSorted((a, b) => portFitScore(b) - portFitScore(a)), ...guessedListeners]
     .filter(({ port }, i, all) => all.findIndex((other) => other.port === port) === i)
     .map((listener) => ({
       ...listener,
@@ -107,7 +108,7 @@ function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
     .sort((a, b) => Number(a.isSentinel) - Number(b.isSentinel));
 }
 
-function workloadOf({ metadata: { name, labels, ownerReferences: [owner] = [] } }: ApiPod): string {
+function workloadOf({ metadata: { name, labels, ownerReferences: [owner] = [] } }: KubernetesPod): string {
   const hash = labels?.['pod-template-hash'];
   return (
     (hash && owner?.name.endsWith(`-${hash}`) ? owner.name.slice(0, -hash.length - 1) : owner?.name) ?? name
@@ -123,7 +124,7 @@ const DEPLOYMENT_LABEL_SETS: readonly (readonly string[])[] = [
   ['release', 'app'],
 ];
 
-function deploymentKeyOf(pod: ApiPod): string {
+function deploymentKeyOf(pod: KubernetesPod): string {
   const { labels = {} } = pod.metadata;
   const keys = DEPLOYMENT_LABEL_SETS.find((labelSet) => labelSet.every((key) => key in labels));
   return keys ? keys.map((key) => `${key}=${labels[key]}`).join() : `workload ${workloadOf(pod)}`;

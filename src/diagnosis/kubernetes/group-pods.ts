@@ -31,7 +31,7 @@ export const peerReportsOfPod = ({ answer, sentinelHellos = [] }: QueriedPodServ
  * Groups the servers of a namespace into topologies: by what they say about each other, and by how they were deployed.
  * A peer that no pod has is a member only if it may be outside the namespace.
  */
-export function groupPods(
+export function groupPodServers(
   queriedServers: readonly QueriedPodServer[],
   listing: NamespaceListing,
 ): ServerGroup<AddressObservation>[] {
@@ -50,7 +50,7 @@ export function groupPods(
         (isCertain || answer.kind === 'notAsked' || (name === pod.name && hasServer(deploymentKey))),
     )
     .map((one) => toPodObservation(one, reports));
-  return groupServers(withOrphanedSentinels(observations)).map((group) => ({
+  return groupServers(attachOrphanedSentinels(observations)).map((group) => ({
     ...group,
     members: [
       ...group.members,
@@ -97,7 +97,7 @@ function toPodObservation(
  * Sentinels that know only the addresses of deleted pods have nothing in common with their data nodes any more. They
  * belong to the replication that lacks sentinels, if neither could be another.
  */
-function withOrphanedSentinels(observations: readonly AddressObservation[]): readonly AddressObservation[] {
+function attachOrphanedSentinels(observations: readonly AddressObservation[]): readonly AddressObservation[] {
   const groups = groupServers(observations);
   const [orphanedSentinels, ...moreOrphaned] = groups.filter(
     ({ members, missing }) =>

@@ -14,7 +14,7 @@ export const kubectlExecLine = ({ kubectl, name, container }: PodFacts, readsInp
  * A shell line that runs the client in a server's own container; the arguments of a command follow. The password is
  * taken from the container, or else from REDISCLI_AUTH through standard input, so that it is in no argument list.
  */
-export function podClientLine(
+export function redisCliInPodLine(
   pod: PodFacts,
   { evidence }: NodeSnapshot,
   client: readonly string[],
@@ -34,7 +34,7 @@ export function podClientLine(
  * A shell line that sets a variable to the password of a master, from its container; undefined if no master has it
  * there.
  */
-export function fetchPasswordLine(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
+export function passwordFromPodLine(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
   for (const { pod, evidence } of masters) {
     const passwordExpression = evidence?.client?.passwordInPod;
     if (pod && passwordExpression)
@@ -85,7 +85,7 @@ export const kubectlScaleLine = ({ kubectl, owner = '' }: PodFacts, replicas: nu
  * Warns of an operator or a pod restart that may undo commands sent to the servers of pods. Undefined if nothing is
  * known to undo them.
  */
-export function describeUndoRisk(
+export function describePodUndoRisk(
   commands: readonly string[],
   { nodes, shape }: TopologySnapshot,
 ): Text | undefined {

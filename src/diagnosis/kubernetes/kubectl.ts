@@ -48,7 +48,7 @@ export function kubernetesFailure(errorOutput: string): Failure {
   });
 }
 
-export const timeoutMessage = (timeoutMs: number): string => `no reply within ${timeoutMs / 1000} s`;
+export const noReplyMessage = (timeoutMs: number): string => `no reply within ${timeoutMs / 1000} s`;
 
 /**
  * Runs the user's kubectl to its end.
@@ -68,7 +68,7 @@ export async function runKubectl(
   kubectl.stop();
   if (exitCode === 0) return Buffer.concat(chunks).toString();
   throw kubernetesFailure(
-    exitCode === undefined ? `${kubectl.errorOutput}\n${timeoutMessage(timeoutMs)}` : kubectl.errorOutput,
+    exitCode === undefined ? `${kubectl.errorOutput}\n${noReplyMessage(timeoutMs)}` : kubectl.errorOutput,
   );
 }
 
@@ -138,7 +138,7 @@ export class RunningKubectl {
     if (line !== undefined) return line;
     this.stop();
     throw kubernetesFailure(
-      signal.aborted ? `${this.errorOutput}\n${timeoutMessage(timeoutMs)}` : this.errorOutput,
+      signal.aborted ? `${this.errorOutput}\n${noReplyMessage(timeoutMs)}` : this.errorOutput,
     );
   }
 
@@ -166,7 +166,7 @@ export async function listKubeContexts(): Promise<string[]> {
 }
 
 /** @throws Failure, also if the user may not list them */
-export async function listNamespaces(context: string): Promise<string[]> {
+export async function listKubeNamespaces(context: string): Promise<string[]> {
   const names = await runKubectl([
     `--context=${context}`,
     'get',
@@ -204,7 +204,7 @@ export async function resolveKubeTarget({ context, namespace }: Partial<KubeTarg
 }
 
 /** The pods to watch, as the user entered them. The editor stores this, so it holds no secret. */
-export interface NamespaceEntry extends KubeTarget {
+export interface WatchedNamespaceEntry extends KubeTarget {
   readonly selector?: string | undefined;
   /** Whether the user has agreed to the use of the passwords and certificates that pods refer to. */
   readonly readsSecrets: boolean;

@@ -4,17 +4,17 @@ import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import { getOrCreate } from '../../core/model/util/collections';
 import { parseJson } from '../../core/model/util/json';
-import type { ApiSecret } from './api-types';
+import type { EncodedKubernetesSecret } from './api-types';
 import {
   KubernetesLoginNeeded,
   type KubeTarget,
   kubernetesFailure,
+  noReplyMessage,
   RunningKubectl,
   runKubectl,
-  timeoutMessage,
 } from './kubectl';
 import { openPodSocket, PortForward } from './pod-socket';
-import { ApiProxy, type ClusterAccess, readClusterAccess } from './proxy';
+import { type KubeClusterAccess, KubectlProxy, readKubeClusterAccess } from './proxy';
 
 export interface KubernetesSecret {
   readonly data: Readonly<Record<string, string>>;
@@ -33,9 +33,9 @@ export class NamespaceClient {
   readonly #closeController = new AbortController();
   /** By the pod's uid and the port. */
   readonly #forwards = new Map<string, PortForward>();
-  #proxy: Promise<ApiProxy | undefined> | undefined;
+  #proxy: Promise<KubectlProxy | undefined> | undefined;
   #refusesWebSockets = false;
-  #access: Promise<ClusterAccess> | undefined;
+  #clusterAccess: Promise<KubeClusterAccess> | undefined;
   /** The kubectl of a request that has no reply yet. */
   #pendingKubectl: RunningKubectl | undefined;
 
@@ -51,9 +51,9 @@ export class NamespaceClient {
   }
 
   /** @throws Failure */
-  getClusterAccess(): Promise<ClusterAccess> {
-    this.#access ??= readClusterAccess(this.target.context);
-    return this.#access;
+  getClusterAccess(): Promise<KubeClusterAccess> {
+    this.#clusterAccess ??= readKubeClusterAccess(this.target.context);
+    return this.#clusterAccess;
   }
 
   /** @throws Failure, Cancelled */
@@ -65,7 +65,7 @@ export class NamespaceClient {
     if (signal.aborted) {
       const messages = [
         this.loginPrompt,
-        timeoutMessage(timeoutMs),
+        noReplyMessage(timeoutMs),
         ...(hasLoginPlugin ? ['while getting credentials'] : []),
       ];
       throw kubernetesFailure(messages.join('\n'));
@@ -129,7 +129,7 @@ export class NamespaceClient {
       await this.#rawRequestArgs(`secrets/${name}`),
       (await this.getClusterAccess()).timeoutMs,
     );
-    return decodeSecret((parseJson(reply) ?? {}) as ApiSecret);
+    return decodeSecret((parseJson(reply) ?? {}) as EncodedKubernetesSecret);
   }
 
   /** A running kubectl does not notice a new login in its configuration. */
@@ -139,7 +139,7 @@ export class NamespaceClient {
       () => undefined, // The proxy never ran, and its caller has already received the error.
     );
     this.#proxy = undefined;
-    this.#access = undefined;
+    this.#clusterAccess = undefined;
     this.#refusesWebSockets = false;
     for (const forward of this.#forwards.values()) forward.stop();
     this.#forwards.clear();
@@ -155,15 +155,15 @@ export class NamespaceClient {
     return [...this.kubectlOptions, ...rootOptions, 'get', '--raw', `${path}${this.#basePath}/${resource}`];
   }
 
-  async #startProxy(): Promise<ApiProxy | undefined> {
+  async #startProxy(): Promise<KubectlProxy | undefined> {
     const access = await this.getClusterAccess();
     if (this.#closeController.signal.aborted) throw new Cancelled();
-    this.#proxy ??= ApiProxy.start(this.kubectlOptions, this.target.namespace, access);
+    this.#proxy ??= KubectlProxy.start(this.kubectlOptions, this.target.namespace, access);
     return this.#proxy;
   }
 }
 
-function decodeSecret({ data = {}, metadata }: ApiSecret): KubernetesSecret {
+function decodeSecret({ data = {}, metadata }: EncodedKubernetesSecret): KubernetesSecret {
   const writes = metadata?.managedFields?.filter(({ fieldsV1 }) => fieldsV1?.['f:data']) ?? [];
   const times = [metadata?.creationTimestamp, ...writes.map(({ time }) => time)];
   return {

@@ -1,7 +1,7 @@
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseJson } from '../../core/model/util/json';
-import type { ApiPod, ApiService, NamespaceListing } from './api-types';
+import type { KubernetesPod, KubernetesService, NamespaceListing } from './api-types';
 import { kubernetesFailure } from './kubectl';
 import type { NamespaceClient } from './namespace-client';
 
@@ -17,9 +17,9 @@ interface ApiList<Item> {
 export class PodList {
   #listing: NamespaceListing | undefined;
   #listedAt = Number.NEGATIVE_INFINITY;
-  #watch: AbortController | undefined;
+  #watchController: AbortController | undefined;
   #resourceVersion = '';
-  #mayWatch = true;
+  #isWatchPermitted = true;
 
   constructor(
     private readonly client: NamespaceClient,
@@ -29,15 +29,19 @@ export class PodList {
   /** The same object for as long as nothing changes. @throws Failure */
   async getListing(now: number): Promise<NamespaceListing> {
     // A single query needs no watch.
-    if (this.#listing && this.#mayWatch && !this.#watch && this.#resourceVersion !== '') this.#startWatch();
-    if (this.#listing && now - this.#listedAt < MAX_LIST_AGE_MS[this.#watch ? 'watched' : 'unwatched'])
+    if (this.#listing && this.#isWatchPermitted && !this.#watchController && this.#resourceVersion !== '')
+      this.#startWatch();
+    if (
+      this.#listing &&
+      now - this.#listedAt < MAX_LIST_AGE_MS[this.#watchController ? 'watched' : 'unwatched']
+    )
       return this.#listing;
-    this.#watch?.abort();
-    this.#watch = undefined;
+    this.#watchController?.abort();
+    this.#watchController = undefined;
     this.#listing = undefined;
     // One after the other: without the proxy, each request could ask the user to log in.
-    const pods = await this.#list<ApiPod>('pods');
-    const services = await this.#list<ApiService>('services');
+    const pods = await this.#list<KubernetesPod>('pods');
+    const services = await this.#list<KubernetesService>('services');
     const { target, kubectlOptions } = this.client;
     this.#listedAt = now;
     this.#resourceVersion = pods.metadata.resourceVersion;
@@ -55,21 +59,21 @@ export class PodList {
   #startWatch(): void {
     const watch = new AbortController();
     const path = `pods?watch=1&resourceVersion=${encodeURIComponent(this.#resourceVersion)}`;
-    this.#watch = watch;
+    this.#watchController = watch;
     this.#resourceVersion = '';
     void this.client
       .streamLines(path, watch.signal, (line) => this.#applyWatchEvent(line))
       .catch((error: unknown) => {
         this.log.debug(`watching pods: ${errorMessage(error)}`);
-        this.#mayWatch = !/forbidden/i.test(errorMessage(error));
+        this.#isWatchPermitted = !/forbidden/i.test(errorMessage(error));
       })
       .finally(() => {
-        if (this.#watch === watch) this.#watch = undefined;
+        if (this.#watchController === watch) this.#watchController = undefined;
       });
   }
 
   #applyWatchEvent(line: string): void {
-    const { type, object } = (parseJson(line) ?? {}) as { type?: string; object?: ApiPod };
+    const { type, object } = (parseJson(line) ?? {}) as { type?: string; object?: KubernetesPod };
     if (!this.#listing || !object?.metadata.uid) return;
     const otherPods = this.#listing.pods.filter(({ metadata }) => metadata.name !== object.metadata.name);
     this.#listing = { ...this.#listing, pods: type === 'DELETED' ? otherPods : [...otherPods, object] };

@@ -23,14 +23,14 @@ export function whyNameIsNotInDns(
  * The domain after `.svc.` in a name, if it is not the usual one. A namespace does not show which domain the cluster
  * has.
  */
-export function unusualDomainOf(host: string): string | undefined {
+export function unusualClusterDomainOf(host: string): string | undefined {
   const domain = /\.svc\.(.+?)\.?$/.exec(host)?.[1];
   return domain === 'cluster.local' ? undefined : domain;
 }
 
 /** The likely reason why a server could not look up a name that means this pod. */
-export function whyUnresolved(host: string, pod: PodFacts): Text | undefined {
-  const domain = unusualDomainOf(host);
+export function whyPodNameUnresolved(host: string, pod: PodFacts): Text | undefined {
+  const domain = unusualClusterDomainOf(host);
   return (
     whyNameIsNotInDns(host, pod) ??
     (domain === undefined
@@ -40,11 +40,11 @@ export function whyUnresolved(host: string, pod: PodFacts): Text | undefined {
 }
 
 /** DNS caches the absence of a name for 30 s, and a log keeps its last failure for as long again. */
-const NEW_POD_SECONDS = 60;
+const MAX_NEW_POD_UPTIME_SECONDS = 60;
 
 /** Whether a failed lookup of a pod's name may be from the time before that pod was there. */
 export const mayLookupPredatePod = (host: string, { pod, answer }: NodeSnapshot): boolean =>
   pod !== undefined &&
-  whyUnresolved(host, pod) === undefined &&
+  whyPodNameUnresolved(host, pod) === undefined &&
   'server' in answer &&
-  (answer.server.uptimeSeconds ?? 0) < NEW_POD_SECONDS;
+  (answer.server.uptimeSeconds ?? 0) < MAX_NEW_POD_UPTIME_SECONDS;

@@ -27,7 +27,7 @@ import {
  * Reads as many of the Secrets as possible, and reports why the others could not be read. Undefined without the user's
  * consent.
  */
-export type ReadSecrets =
+export type PodSecretsReader =
   | ((
       names: readonly string[],
     ) => Promise<{ secrets: SecretDataByName; changedAt: ReadonlyMap<string, number>; problem?: string }>)
@@ -41,7 +41,11 @@ interface PodCredentials {
 /** How long to wait before querying a port again that has rejected our login, or that may not be a server. */
 const RETRY_DELAY_MS = 15_000;
 
-const notAsked = (reason: NotAskedReason, cause: string): NodeAnswer => ({ kind: 'notAsked', reason, cause });
+const notAskedAnswer = (reason: NotAskedReason, cause: string): NodeAnswer => ({
+  kind: 'notAsked',
+  reason,
+  cause,
+});
 
 /** One port of one pod, and the connection to it. A pod that replaces it gets another route. */
 export class PodRoute implements QueriedPodServer {
@@ -60,7 +64,7 @@ export class PodRoute implements QueriedPodServer {
   constructor(
     public candidate: PodServerCandidate,
     private readonly client: NamespaceClient,
-    private readonly readSecrets: ReadSecrets,
+    private readonly readSecrets: PodSecretsReader,
     private readonly now: () => number,
   ) {
     this.target = this.#targetWith(this.#credentials);
@@ -97,7 +101,7 @@ export class PodRoute implements QueriedPodServer {
     const isTunnelProblem = this.#tunnelError && !pod.isTerminating && !/not found/.test(this.#tunnelError);
     this.answer =
       answer.kind === 'unreachable' && isTunnelProblem
-        ? notAsked('outOfReach', this.#tunnelError ?? '')
+        ? notAskedAnswer('outOfReach', this.#tunnelError ?? '')
         : answer;
     if ('server' in answer) this.lastAnswer = answer;
     else if (this.answer.kind === 'notAsked' || !(isCertain || this.lastAnswer))
@@ -123,17 +127,17 @@ export class PodRoute implements QueriedPodServer {
     // A TLS server hangs up on a plain command.
     const mayNeedTls = answer.reason === 'trust' || (answer.reason === 'route' && !this.lastAnswer);
     if (mayNeedTls && tlsSecretNames.length > 0) {
-      if (!this.readSecrets) return notAsked('noConsent', 'it seems to require TLS');
+      if (!this.readSecrets) return notAskedAnswer('noConsent', 'it seems to require TLS');
       const { secrets, problem = 'its Secrets have no certificate' } = await this.readSecrets(tlsSecretNames);
       const tls = findPodCertificates(apiPod, container, secrets);
-      if (!tls) return notAsked('untrusted', problem);
+      if (!tls) return notAskedAnswer('untrusted', problem);
       // The pod's certificate may not be valid for client authentication, so we also try without a client certificate.
       answer = await this.#tryCredentials([
         { tls },
         { tls: { ...tls, clientCertificate: undefined, options: tls.options.slice(0, 3) } },
       ]);
       if (answer.kind === 'unreachable' && answer.reason === 'trust')
-        return notAsked('untrusted', answer.cause);
+        return notAskedAnswer('untrusted', answer.cause);
     }
     if (answer.kind !== 'unreachable' || !refusesOurPassword({ answer })) return answer;
     const secretsResult = await this.readSecrets?.(passwordSecretNamesOf(apiPod, container));
@@ -142,7 +146,7 @@ export class PodRoute implements QueriedPodServer {
       ...(secretsResult ? findPodPasswords(apiPod, container, secretsResult.secrets) : []),
     ];
     if (logins.length === 0)
-      return notAsked(secretsResult ? 'noLogin' : 'noConsent', secretsResult?.problem ?? answer.cause);
+      return notAskedAnswer(secretsResult ? 'noLogin' : 'noConsent', secretsResult?.problem ?? answer.cause);
     const { tls } = this.#credentials;
     answer = await this.#tryCredentials(logins.map((login) => ({ tls, login })));
     if (answer.kind !== 'unreachable' || !refusesOurPassword({ answer })) return answer;
@@ -165,9 +169,9 @@ export class PodRoute implements QueriedPodServer {
       const target = this.#targetWith(credentials);
       const connection = new NodeConnection(target);
       answer = await this.#queryOver(connection);
-      const isBetter = 'server' in answer || (!credentials.login && refusesOurPassword({ answer }));
-      (isBetter && !this.#isClosed ? this.connection : connection).close();
-      if (!isBetter) continue;
+      const gotFurther = 'server' in answer || (!credentials.login && refusesOurPassword({ answer }));
+      (gotFurther && !this.#isClosed ? this.connection : connection).close();
+      if (!gotFurther) continue;
       this.#credentials = credentials;
       this.target = target;
       this.connection = connection;
@@ -181,14 +185,14 @@ export class PodRoute implements QueriedPodServer {
     return {
       key: `${pod.uid} ${port}`,
       name,
-      clientOptions: [
+      redisCliOptions: [
         '-p',
         String(port),
         ...(tls?.options ?? []),
         ...(login?.user ? ['--user', login.user] : []),
       ],
       passwordInPod: login?.inPod,
-      tunnel: () =>
+      openTunnel: () =>
         this.client.connect(pod, port).catch((error: unknown) => {
           this.#tunnelError = errorMessage(error);
           throw error;

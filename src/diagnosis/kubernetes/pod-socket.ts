@@ -6,7 +6,7 @@ import type { WebSocket } from 'ws';
 import { SocketLike } from '../../core/socket-like';
 import { timeLimits } from '../../core/time-limits';
 import { kubernetesFailure, RunningKubectl } from './kubectl';
-import type { ApiProxy } from './proxy';
+import type { KubectlProxy } from './proxy';
 
 /** The first byte of a message that carries data (k8s.io/kubelet, cri/streaming/portforward/websocket.go). */
 const DATA_CHANNEL = 0;
@@ -53,7 +53,7 @@ class PodSocket extends SocketLike {
 }
 
 /** Succeeds even if nothing listens there: the stream then fails. @throws Failure, Error */
-export async function openPodSocket(proxy: ApiProxy, path: string): Promise<Duplex> {
+export async function openPodSocket(proxy: KubectlProxy, path: string): Promise<Duplex> {
   const { WebSocket } = await import('ws');
   return new Promise((resolve, reject) => {
     const socket = new WebSocket(`ws+unix://${proxy.socketPath}:${path}`, 'v4.channel.k8s.io', {

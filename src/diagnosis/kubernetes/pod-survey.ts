@@ -5,16 +5,16 @@ import { MAX_LOG_LINES } from '../../core/model/parse/parse-log';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
 import { collectSentinelHellos } from '../../core/redis/sentinel-events';
-import { helloToPeerReport, type SurveyOptions } from '../addresses/address-entry';
+import { type AddressSurveyOptions, helloToPeerReport } from '../addresses/address-entry';
 import { toAddressTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
 import { isCandidateAt, type PodServerCandidate, serverCandidatesIn } from './candidates';
-import { groupPods, peerReportsOfPod } from './group-pods';
-import { KubernetesLoginNeeded, kubernetesFailure, type NamespaceEntry, namespaceId } from './kubectl';
+import { groupPodServers, peerReportsOfPod } from './group-pods';
+import { KubernetesLoginNeeded, kubernetesFailure, namespaceId, type WatchedNamespaceEntry } from './kubectl';
 import { type KubernetesSecret, NamespaceClient } from './namespace-client';
 import { PodList } from './pod-list';
-import { PodRoute, type ReadSecrets } from './pod-route';
-import { type LabelSelector, parseLabelSelector } from './selector';
+import { PodRoute, type PodSecretsReader } from './pod-route';
+import { type LabelMatcher, parseLabelSelector } from './selector';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to retry a cluster that has failed. */
 const REPEAT_INTERVAL_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
@@ -30,15 +30,15 @@ export class PodSurvey {
   listError: Failure | undefined;
   readonly #client: NamespaceClient;
   readonly #podList: PodList;
-  readonly #matchesSelector: LabelSelector;
+  readonly #matchesSelector: LabelMatcher;
   readonly #routes = new Map<string, PodRoute>();
   readonly #pendingQueries = new Map<PodRoute, Promise<void>>();
-  readonly #limit = pLimit(MAX_CONCURRENT_QUERIES);
-  readonly #names = new TopologyNames();
+  readonly #limitConcurrentQueries = pLimit(MAX_CONCURRENT_QUERIES);
+  readonly #topologyNamer = new TopologyNamer();
   /** The keys of deployments that the selector leaves out, but whose pods are members of a topology that it selects. */
   readonly #mentionedDeployments = new Set<string>();
   /** By node name: when we listened there for sentinels, and whether that ruled out further ones. */
-  readonly #sentinelListens = new Map<string, { readonly at: number; areSentinelsKnown: boolean }>();
+  readonly #helloListenByNodeName = new Map<string, { readonly at: number; areSentinelsKnown: boolean }>();
   readonly #secretCache = new Map<
     string,
     { readonly at: number; readonly data: Promise<KubernetesSecret> }
@@ -52,8 +52,8 @@ export class PodSurvey {
 
   /** @throws Failure if the selector is not valid */
   constructor(
-    readonly entry: NamespaceEntry,
-    private readonly options: SurveyOptions,
+    readonly entry: WatchedNamespaceEntry,
+    private readonly options: AddressSurveyOptions,
   ) {
     this.id = namespaceId(entry);
     this.name = entry.namespace;
@@ -88,14 +88,14 @@ export class PodSurvey {
 
   topologies(): TopologySnapshot[] {
     if (!this.#listing || !this.#hasQueried) return [];
-    const groups = groupPods(this.routes, this.#listing);
-    const names = this.#names.assign(
+    const groups = groupPodServers(this.routes, this.#listing);
+    const names = this.#topologyNamer.assign(
       groups.map(({ members }) => members.flatMap(({ name }) => this.#routes.get(name)?.candidate ?? [])),
     );
     return groups.map((group, i) => {
       const name = names[i] ?? '';
       const maybeSentinels = !group.members.some(
-        (member) => this.#sentinelListens.get(member.name)?.areSentinelsKnown,
+        (member) => this.#helloListenByNodeName.get(member.name)?.areSentinelsKnown,
       );
       return toAddressTopology(group, {
         id: `${this.id}@${name}`,
@@ -114,10 +114,10 @@ export class PodSurvey {
     });
     await this.#pendingRelist;
     for (let dueRoutes = this.listError ? [] : this.routes; dueRoutes.length > 0 && !this.#isDisposed;) {
-      await Promise.all(dueRoutes.map((route) => this.#queryOnce(route)));
+      await Promise.all(dueRoutes.map((route) => this.#queryUnlessPending(route)));
       this.#hasQueried = true;
       await this.#listenForSentinels();
-      this.#followMentions();
+      this.#addMentionedDeployments();
       dueRoutes = this.routes.filter(({ answer }) => answer.kind === 'pending');
     }
     this.#hasQueried = true;
@@ -125,16 +125,16 @@ export class PodSurvey {
   }
 
   /** The end of a container's output or, if it keeps restarting, that of its previous run. @throws Failure */
-  async outputOf(pod: PodFacts): Promise<string> {
+  async readPodLog(pod: PodFacts): Promise<string> {
     const readLog = (extraQuery: string): Promise<string> =>
       this.#client.read(logPath(pod, MAX_LOG_LINES, extraQuery));
     if (pod.restartCount === 0 || pod.state !== 'running') return readLog('');
-    const [previousRun, current] = await Promise.all([readLog('&previous=true'), readLog('')]);
-    return `${previousRun}\n${current}`;
+    const [previousRun, currentRun] = await Promise.all([readLog('&previous=true'), readLog('')]);
+    return `${previousRun}\n${currentRun}`;
   }
 
   /** Follows a container's output until it ends or the signal is aborted. @throws Failure */
-  followOutput(
+  followPodLog(
     pod: PodFacts,
     tailLines: number,
     signal: AbortSignal,
@@ -176,11 +176,11 @@ export class PodSurvey {
   /** A selector only says where to begin: a verdict on a part of a topology would be wrong. */
   #syncRoutes(): void {
     if (this.#isDisposed) return;
-    const selected = this.#candidates.filter(({ apiPod }) =>
+    const selectedCandidates = this.#candidates.filter(({ apiPod }) =>
       this.#matchesSelector(apiPod.metadata.labels ?? {}),
     );
     const deploymentKeys = new Set([
-      ...selected.map(({ deploymentKey }) => deploymentKey),
+      ...selectedCandidates.map(({ deploymentKey }) => deploymentKey),
       ...this.#mentionedDeployments,
     ]);
     const wantedCandidates = new Map(
@@ -201,19 +201,19 @@ export class PodSurvey {
     }
   }
 
-  #followMentions(): void {
-    const unselected = this.#candidates.filter(({ name }) => !this.#routes.has(name));
-    if (unselected.length === 0) return;
+  #addMentionedDeployments(): void {
+    const unselectedCandidates = this.#candidates.filter(({ name }) => !this.#routes.has(name));
+    if (unselectedCandidates.length === 0) return;
     const mentions = this.routes.flatMap(peerReportsOfPod);
-    for (const candidate of unselected)
+    for (const candidate of unselectedCandidates)
       if (mentions.some(({ ip, port }) => isCandidateAt(candidate, ip, port)))
         this.#mentionedDeployments.add(candidate.deploymentKey);
     this.#syncRoutes();
   }
 
-  #queryOnce(route: PodRoute): Promise<void> {
+  #queryUnlessPending(route: PodRoute): Promise<void> {
     return getOrCreate(this.#pendingQueries, route, () =>
-      this.#limit(() => route.query()).finally(() => {
+      this.#limitConcurrentQueries(() => route.query()).finally(() => {
         this.#pendingQueries.delete(route);
         this.options.onAnswer();
       }),
@@ -226,17 +226,18 @@ export class PodSurvey {
     const isDue = ({ candidate, answer }: PodRoute): boolean =>
       answer.kind === 'data' &&
       !answer.cluster &&
-      now() - (this.#sentinelListens.get(candidate.name)?.at ?? -Infinity) > REPEAT_INTERVAL_MS.listen;
+      now() - (this.#helloListenByNodeName.get(candidate.name)?.at ?? -Infinity) > REPEAT_INTERVAL_MS.listen;
     if (!this.routes.some(isDue)) return;
-    const listening = this.topologies().map(async ({ nodes }) => {
+    const pendingListens = this.topologies().map(async ({ nodes }) => {
       const routes = nodes.flatMap(({ name }) => this.#routes.get(name) ?? []);
       const dueRoute = routes.find(isDue);
       if (!dueRoute) return;
       const state = {
         at: now(),
-        areSentinelsKnown: this.#sentinelListens.get(dueRoute.candidate.name)?.areSentinelsKnown ?? false,
+        areSentinelsKnown:
+          this.#helloListenByNodeName.get(dueRoute.candidate.name)?.areSentinelsKnown ?? false,
       };
-      for (const { candidate } of routes) this.#sentinelListens.set(candidate.name, state);
+      for (const { candidate } of routes) this.#helloListenByNodeName.set(candidate.name, state);
       const sentinels = routes.some(({ answer }) => answer.kind === 'sentinel')
         ? []
         : await collectSentinelHellos(dueRoute.target).catch(
@@ -246,10 +247,10 @@ export class PodSurvey {
       for (const route of routes) route.sentinelHellos = undefined;
       dueRoute.sentinelHellos = (sentinels || []).map(helloToPeerReport);
     });
-    await Promise.all(listening);
+    await Promise.all(pendingListens);
   }
 
-  readonly #readSecrets: ReadSecrets = async (names) => {
+  readonly #readSecrets: PodSecretsReader = async (names) => {
     const now = this.options.now();
     const secrets = new Map<string, KubernetesSecret['data']>();
     const changedAt = new Map<string, number>();
@@ -276,7 +277,7 @@ const logPath = ({ name, container, waitsFor }: PodFacts, tailLines: number, ext
   `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tailLines}${extraQuery}`;
 
 /** Names topologies after their workloads. A topology keeps its name while its pods come and go. */
-class TopologyNames {
+class TopologyNamer {
   readonly #namesByDeployment = new Map<string, string>();
 
   /** @param groups the members of each topology */
@@ -286,14 +287,15 @@ class TopologyNames {
       const dataNodes = members.filter(({ isSentinel }) => !isSentinel);
       const namingMembers = dataNodes.length > 0 ? dataNodes : members;
       const workloads = namingMembers.map(({ workload }) => workload).sort();
-      const choices = [
+      const candidateNames = [
         ...namingMembers.flatMap(({ deploymentKey }) => this.#namesByDeployment.get(deploymentKey) ?? []),
         commonDashedPrefix(workloads),
         ...workloads,
         ...members.map(({ name }) => name),
       ];
       const name =
-        choices.find((one) => one !== '' && !takenNames.has(one)) ?? `${workloads[0]}-${takenNames.size}`;
+        candidateNames.find((one) => one !== '' && !takenNames.has(one)) ??
+        `${workloads[0]}-${takenNames.size}`;
       takenNames.add(name);
       for (const { deploymentKey } of namingMembers) this.#namesByDeployment.set(deploymentKey, name);
       return name;

@@ -11,7 +11,7 @@ import { timeLimits } from '../../core/time-limits';
 import { kubernetesFailure, RunningKubectl, runKubectl } from './kubectl';
 
 /** How the user's configuration leads to a cluster, as far as `kubectl proxy` and `get --raw` do not follow it themselves. */
-export interface ClusterAccess {
+export interface KubeClusterAccess {
   /** The path of the server's URL, such as `/k8s/clusters/c-1` behind Rancher. The root may be another cluster. */
   readonly path: string;
   /** The options that lead to the root of that server. Some versions of kubectl put its path before a raw one, and others do not. */
@@ -32,7 +32,7 @@ const KUBECONFIG_FIELDS = [
 ];
 
 /** Contacts no cluster. @param context undefined in a pod, where kubectl needs no configuration @throws Failure */
-export async function readClusterAccess(context: string | undefined): Promise<ClusterAccess> {
+export async function readKubeClusterAccess(context: string | undefined): Promise<KubeClusterAccess> {
   const format = `jsonpath=${KUBECONFIG_FIELDS.map((field) => `{.${field}}`).join('{"\\n"}')}`;
   const config =
     context === undefined
@@ -59,7 +59,7 @@ const MAX_TMPDIR_BYTES = 75;
  * `kubectl proxy` on a socket in a folder that only the user can enter. It lets through nothing but lists, logs and port
  * forwards of one namespace, so not even a defect of ours could change the cluster.
  */
-export class ApiProxy {
+export class KubectlProxy {
   private constructor(
     readonly socketPath: string,
     readonly kubectl: RunningKubectl,
@@ -69,8 +69,8 @@ export class ApiProxy {
   static async start(
     options: readonly string[],
     namespace: string,
-    { path, timeoutMs }: ClusterAccess,
-  ): Promise<ApiProxy | undefined> {
+    { path, timeoutMs }: KubeClusterAccess,
+  ): Promise<KubectlProxy | undefined> {
     if (
       process.platform === 'win32' ||
       Buffer.byteLength(tmpdir()) > MAX_TMPDIR_BYTES ||
@@ -99,7 +99,7 @@ export class ApiProxy {
       if (kubectl.errorOutput.match(/listen unix|unknown flag: --append-server-path/)) return undefined;
       throw error;
     }
-    return new ApiProxy(socketPath, kubectl);
+    return new KubectlProxy(socketPath, kubectl);
   }
 
   /** @throws Failure unless the reply is a success; AbortError */

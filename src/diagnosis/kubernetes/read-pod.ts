@@ -1,17 +1,22 @@
 import type { PodFacts } from '../../core/model/observed/pod-facts';
-import type { ApiContainer, ApiContainerStatus, ApiPod, NamespaceListing } from './api-types';
+import type {
+  KubernetesContainer,
+  KubernetesContainerStatus,
+  KubernetesPod,
+  NamespaceListing,
+} from './api-types';
 import { passwordSecretNamesOf } from './secret-sources';
-import { declaredPodPortsOf, POD_NAME_LABEL, selectsPod, servicesOf } from './services';
+import { declaredPodPortsOf, POD_NAME_LABEL, selectsPod, servicesRelatedToPod } from './services';
 
 /**
  * The facts about one of a pod's containers, from the pod's API object.
  * @param serverPods the pods that may run servers
  */
 export function toPodFacts(
-  pod: ApiPod,
-  container: ApiContainer,
+  pod: KubernetesPod,
+  container: KubernetesContainer,
   listing: NamespaceListing,
-  serverPods: readonly ApiPod[],
+  serverPods: readonly KubernetesPod[],
 ): PodFacts {
   const { namespace, kubectl, services } = listing;
   const { metadata, spec, status } = pod;
@@ -77,14 +82,14 @@ export function toPodFacts(
       (readyCondition?.status === 'True' || headlessService?.spec.publishNotReadyAddresses === true),
     ports: declaredPodPortsOf(pod).map(({ containerPort }) => containerPort),
     hasNameLabel: metadata.labels?.[POD_NAME_LABEL] === metadata.name,
-    services: servicesOf(pod, listing),
-    rescueSpec: rescueSpecOf(pod, container, persistentVolumes),
+    services: servicesRelatedToPod(pod, listing),
+    rescueSpec: rescuePodSpecOf(pod, container, persistentVolumes),
   };
 }
 
-function rescueSpecOf(
-  { spec }: ApiPod,
-  container: ApiContainer,
+function rescuePodSpecOf(
+  { spec }: KubernetesPod,
+  container: KubernetesContainer,
   volumes: readonly { readonly name: string }[],
 ): object | undefined {
   const volumeMounts =
@@ -110,8 +115,8 @@ function rescueSpecOf(
 }
 
 function stateOf(
-  { spec, status }: ApiPod,
-  containerStatus: ApiContainerStatus | undefined,
+  { spec, status }: KubernetesPod,
+  containerStatus: KubernetesContainerStatus | undefined,
 ): Pick<PodFacts, 'state' | 'status' | 'waitsFor'> {
   if (containerStatus?.state?.running) return { state: 'running', status: 'Running' };
   if (status?.phase === 'Failed')
@@ -124,10 +129,11 @@ function stateOf(
       state: spec.restartPolicy === 'Never' ? 'exited' : 'restarting',
       status: describeContainerStatus(containerStatus),
     };
-  const unscheduled = status?.conditions?.find(
+  const unscheduledCondition = status?.conditions?.find(
     (one) => one.type === 'PodScheduled' && one.status === 'False',
   );
-  if (unscheduled) return { state: 'waiting', status: withMessage('Pending', unscheduled.message) };
+  if (unscheduledCondition)
+    return { state: 'waiting', status: withMessage('Pending', unscheduledCondition.message) };
   const pendingInit = status?.initContainerStatuses?.find(({ ready }) => !ready);
   // While volumes cannot be mounted, no init container has been tried either.
   return pendingInit && pendingInit.state?.waiting?.reason !== 'PodInitializing'
@@ -135,7 +141,7 @@ function stateOf(
     : { state: 'waiting', status: describeContainerStatus(containerStatus) };
 }
 
-function describeContainerStatus(status: ApiContainerStatus | undefined): string {
+function describeContainerStatus(status: KubernetesContainerStatus | undefined): string {
   const { waiting, running, terminated } = status?.state ?? {};
   if (terminated) return `${terminated.reason ?? 'Terminated'} (exit code ${terminated.exitCode})`;
   if (waiting?.reason === 'CrashLoopBackOff') return waiting.reason;
@@ -162,7 +168,7 @@ const OPERATORS_BY_LABEL: Readonly<Record<string, string>> = {
 
 const BUILT_IN_OWNERS = ['StatefulSet', 'ReplicaSet', 'DaemonSet', 'Job', 'ReplicationController', 'Node'];
 
-function operatorOf({ metadata: { labels = {}, ownerReferences = [] } }: ApiPod): string | undefined {
+function operatorOf({ metadata: { labels = {}, ownerReferences = [] } }: KubernetesPod): string | undefined {
   const manager = labels['app.kubernetes.io/managed-by'] ?? '';
   if (/operator|controller|kubeblocks|kubedb/i.test(manager)) return manager;
   return (

@@ -1,6 +1,6 @@
 // Where a pod keeps what is needed to log in to its server. Only the Secrets that it refers to are considered.
 import { quoteShellArg } from '../../core/model/quoting';
-import type { ApiContainer, ApiPod, ApiSecretItems } from './api-types';
+import type { KubernetesContainer, KubernetesPod, KubernetesSecretItems } from './api-types';
 
 /** The decoded data of Secrets, by their name. */
 export type SecretDataByName = ReadonlyMap<string, Readonly<Record<string, string>>>;
@@ -20,12 +20,12 @@ export interface PodCertificates {
 
 interface SecretMount {
   readonly secret: string;
-  readonly items: ApiSecretItems | undefined;
+  readonly items: KubernetesSecretItems | undefined;
   readonly mountPath: string;
   readonly subPath?: string | undefined;
 }
 
-export const containerCommandOf = ({ command = [], args = [] }: ApiContainer): string =>
+export const containerCommandOf = ({ command = [], args = [] }: KubernetesContainer): string =>
   [...command, ...args].join(' ');
 
 const PASSWORD_NAME_PATTERN = /pass|auth|^default$/i;
@@ -41,7 +41,7 @@ const MAX_PASSWORDS = 4;
 const isPasswordName = (name: string): boolean =>
   PASSWORD_NAME_PATTERN.test(name) && !FOREIGN_SECRET_PATTERN.test(name);
 
-function secretMountsOf({ spec }: ApiPod, { volumeMounts = [] }: ApiContainer): SecretMount[] {
+function secretMountsOf({ spec }: KubernetesPod, { volumeMounts = [] }: KubernetesContainer): SecretMount[] {
   return volumeMounts.flatMap(({ name, ...location }) => {
     const { secret, projected } = spec.volumes?.find((volume) => volume.name === name) ?? {};
     return [
@@ -55,17 +55,17 @@ const isForTls = ({ secret, mountPath }: SecretMount): boolean =>
   TLS_NAME_PATTERN.test(`${secret} ${mountPath}`);
 
 /** An init container may write the server's configuration from a Secret that the server's container does not have. */
-const withInitContainers = (pod: ApiPod, serverContainer: ApiContainer): ApiContainer[] => [
-  serverContainer,
-  ...(pod.spec.initContainers ?? []),
-];
+const withInitContainers = (
+  pod: KubernetesPod,
+  serverContainer: KubernetesContainer,
+): KubernetesContainer[] => [serverContainer, ...(pod.spec.initContainers ?? [])];
 
-export const tlsSecretNamesOf = (pod: ApiPod, serverContainer: ApiContainer): string[] =>
+export const tlsSecretNamesOf = (pod: KubernetesPod, serverContainer: KubernetesContainer): string[] =>
   secretMountsOf(pod, serverContainer)
     .filter(isForTls)
     .map(({ secret }) => secret);
 
-export const passwordSecretNamesOf = (pod: ApiPod, serverContainer: ApiContainer): string[] => [
+export const passwordSecretNamesOf = (pod: KubernetesPod, serverContainer: KubernetesContainer): string[] => [
   ...new Set(
     withInitContainers(pod, serverContainer).flatMap((container) => [
       ...(container.env ?? []).flatMap(({ name, valueFrom }) =>
@@ -96,7 +96,7 @@ function filesIn(
 }
 
 function variablesOf(
-  { env = [], envFrom = [] }: ApiContainer,
+  { env = [], envFrom = [] }: KubernetesContainer,
   secrets: SecretDataByName,
 ): [string, string][] {
   return [
@@ -115,7 +115,11 @@ function variablesOf(
 
 const REQUIREPASS_PATTERN = /(?:^|--)requirepass\s+(["']?)([^\s"'$]+)\1(?:\s|$)/m;
 
-function passwordsOf(pod: ApiPod, container: ApiContainer, secrets: SecretDataByName): PodPassword[] {
+function passwordsOf(
+  pod: KubernetesPod,
+  container: KubernetesContainer,
+  secrets: SecretDataByName,
+): PodPassword[] {
   const isPasswordVariable = ([name, value]: readonly [string, string]): boolean =>
     /^[A-Za-z_]\w*$/.test(name) &&
     isPasswordName(name) &&
@@ -143,8 +147,8 @@ function passwordsOf(pod: ApiPod, container: ApiContainer, secrets: SecretDataBy
 
 /** The passwords to try, the likeliest first. */
 export function findPodPasswords(
-  pod: ApiPod,
-  serverContainer: ApiContainer,
+  pod: KubernetesPod,
+  serverContainer: KubernetesContainer,
   secrets: SecretDataByName,
 ): PodPassword[] {
   return withInitContainers(pod, serverContainer)
@@ -164,8 +168,8 @@ export function findPodPasswords(
 }
 
 export function findPodCertificates(
-  pod: ApiPod,
-  serverContainer: ApiContainer,
+  pod: KubernetesPod,
+  serverContainer: KubernetesContainer,
   secrets: SecretDataByName,
 ): PodCertificates | undefined {
   const files = secretMountsOf(pod, serverContainer).flatMap((mount) =>

@@ -1,20 +1,20 @@
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 
-export type LabelSelector = (labels: Readonly<Record<string, string>>) => boolean;
+export type LabelMatcher = (labels: Readonly<Record<string, string>>) => boolean;
 
 /**
  * Reads a label selector as `kubectl` takes it. We apply it ourselves, because only the whole list of pods shows that
  * an address belongs to none of them.
  * @throws Failure
  */
-export function parseLabelSelector(selector = ''): LabelSelector {
+export function parseLabelSelector(selector = ''): LabelMatcher {
   const tests =
     selector.trim() === '' ? [] : selector.split(/,(?![^(]*\))/).map((part) => parseRequirement(part.trim()));
   return (labels) => tests.every((test) => test(labels));
 }
 
-function parseRequirement(requirement: string): LabelSelector {
+function parseRequirement(requirement: string): LabelMatcher {
   const [, negation, key, equalityOperator, value = '', setOperator, list = ''] =
     /^(!)?\s*([\w./-]+)(?:\s*(==?|!=)\s*([\w.-]*)|\s+(in|notin)\s*\(([\w.,\s-]*)\))?$/.exec(requirement) ??
     [];

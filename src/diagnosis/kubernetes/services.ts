@@ -1,6 +1,6 @@
 // No field says what a Service is for. Charts and operators show it in the selector, the labels or the name.
 import type { PodService } from '../../core/model/observed/pod-facts';
-import type { ApiContainer, ApiPod, ApiService, NamespaceListing } from './api-types';
+import type { KubernetesContainer, KubernetesPod, KubernetesService, NamespaceListing } from './api-types';
 
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 
@@ -16,7 +16,7 @@ const RELEASE_LABEL_PATTERN = /^(app|release|name|cluster|chart)$|\/(name|instan
 function purposeOf({
   metadata: { name, labels = {} },
   spec: { selector = {} },
-}: ApiService): PodService['purpose'] {
+}: KubernetesService): PodService['purpose'] {
   const labelEntries = [...Object.entries(selector), ...Object.entries(labels)];
   if (labelEntries.some(isMasterLabel)) return 'writes';
   if (READ_SERVICE_PATTERN.test(name) || labelEntries.some(([, value]) => READ_SERVICE_PATTERN.test(value)))
@@ -24,10 +24,13 @@ function purposeOf({
   return /-(master|primary|rw|writer?)$/.test(name) ? 'named' : 'unknown';
 }
 
-export const declaredPodPortsOf = ({ spec }: ApiPod): NonNullable<ApiContainer['ports']> =>
+export const declaredPodPortsOf = ({ spec }: KubernetesPod): NonNullable<KubernetesContainer['ports']> =>
   [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
 
-export function selectsPod({ spec: { selector = {} } }: ApiService, { metadata }: ApiPod): boolean {
+export function selectsPod(
+  { spec: { selector = {} } }: KubernetesService,
+  { metadata }: KubernetesPod,
+): boolean {
   const selectorEntries = Object.entries(selector);
   return (
     selectorEntries.length > 0 && selectorEntries.every(([key, value]) => metadata.labels?.[key] === value)
@@ -35,18 +38,18 @@ export function selectsPod({ spec: { selector = {} } }: ApiService, { metadata }
 }
 
 /** The Services that select any pod, and those that would select this one but for a label that names no other release. */
-export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): PodService[] {
+export function servicesRelatedToPod(pod: KubernetesPod, { services, pods }: NamespaceListing): PodService[] {
   const { labels = {} } = pod.metadata;
   const ports = declaredPodPortsOf(pod);
   return services.flatMap((service): PodService[] => {
     const { selector = {}, clusterIP } = service.spec;
     const selectorEntries = Object.entries(selector);
     const differingKeys = selectorEntries.filter(([key, value]) => labels[key] !== value).map(([key]) => key);
-    const isEmpty = !pods.some((one) => selectsPod(service, one));
+    const selectsNoPod = !pods.some((one) => selectsPod(service, one));
     const hasMatchingLabel = selectorEntries.length > differingKeys.length;
     const isNearMatch =
       differingKeys.length === 1 && hasMatchingLabel && !RELEASE_LABEL_PATTERN.test(differingKeys[0] ?? '');
-    if (selectorEntries.length === 0 || (differingKeys.length > 0 && isEmpty && !isNearMatch)) return [];
+    if (selectorEntries.length === 0 || (differingKeys.length > 0 && selectsNoPod && !isNearMatch)) return [];
     const targets = (service.spec.ports ?? []).map(({ port, targetPort = port }) =>
       typeof targetPort === 'number'
         ? targetPort
@@ -59,7 +62,7 @@ export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): P
         selector,
         differing: Object.fromEntries(differingKeys.map((key) => [key, labels[key]])),
         roleLabel: selectorEntries.find(isMasterLabel)?.[0],
-        isEmpty,
+        isEmpty: selectsNoPod,
         isHeadless: clusterIP === 'None',
         targets,
       },

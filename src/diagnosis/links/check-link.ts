@@ -1,4 +1,4 @@
-import { joinFirstNames } from '../../core/model/node-names';
+import { joinFirstThreeNames } from '../../core/model/node-names';
 import type { Repair, RepairOrAdvice } from '../../core/model/rules/remedy';
 import type { EvidenceLine, RuleMatch } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -6,57 +6,57 @@ import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { recentRefusalLines } from '../server-records';
 import {
-  loginMismatch,
-  modeMismatch,
-  protectionMismatch,
-  purposeMismatch,
-  recordedLoginFailure,
-  tlsMismatch,
-  trustMismatch,
+  findCertificatePurposeMismatch,
+  findCertificateTrustMismatch,
+  findClusterModeMismatch,
+  findLoginFailureInAclLog,
+  findLoginMismatch,
+  findProtectedModeMismatch,
+  findTlsMismatch,
 } from './handshake';
 import type { LinkMismatch, NodeLink } from './link-ends';
 import {
-  announcementMismatch,
-  bindMismatch,
-  foreignAnnouncementMismatch,
-  namesMismatch,
-  networkMismatch,
-  portMismatch,
-  publicationMismatch,
-  sourceMismatch,
+  findAnnouncementMismatch,
+  findBindMismatch,
+  findHostnameResolutionMismatch,
+  findNetworkMismatch,
+  findPortMismatch,
+  findPublishedPortMismatch,
+  findSourceAddressMismatch,
+  findUnknownAnnouncedHostMismatch,
 } from './route';
 
 type LinkCheck = (link: NodeLink, snapshot: TopologySnapshot) => LinkMismatch | undefined;
 
 /** After adding a check, run `npm run search -- --faults`. */
 const CONCLUSIVE_CHECKS: readonly LinkCheck[] = [
-  networkMismatch,
-  modeMismatch,
-  sourceMismatch,
-  namesMismatch,
-  announcementMismatch,
+  findNetworkMismatch,
+  findClusterModeMismatch,
+  findSourceAddressMismatch,
+  findHostnameResolutionMismatch,
+  findAnnouncementMismatch,
   // Before the port, which for the cluster bus depends on whether it uses TLS.
-  tlsMismatch,
-  portMismatch,
-  publicationMismatch,
-  bindMismatch,
-  purposeMismatch,
-  protectionMismatch,
-  loginMismatch,
-  trustMismatch,
+  findTlsMismatch,
+  findPortMismatch,
+  findPublishedPortMismatch,
+  findBindMismatch,
+  findCertificatePurposeMismatch,
+  findProtectedModeMismatch,
+  findLoginMismatch,
+  findCertificateTrustMismatch,
 ];
 
 const ALL_CHECKS: readonly LinkCheck[] = [
   ...CONCLUSIVE_CHECKS,
-  recordedLoginFailure,
-  foreignAnnouncementMismatch,
+  findLoginFailureInAclLog,
+  findUnknownAnnouncedHostMismatch,
 ];
 
 /**
  * Why a link is down: compares what its target announces and how it listens with what the other end dials and logs in
  * with. It goes by settings, which stay the same between attempts to connect. Undefined if they agree or are unknown.
  */
-export function checkLink(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
+export function findLinkMismatch(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
   for (const check of ALL_CHECKS) {
     const mismatch = check(link, snapshot);
     if (mismatch) return mismatch;
@@ -65,10 +65,10 @@ export function checkLink(link: NodeLink, snapshot: TopologySnapshot): LinkMisma
 }
 
 /** Whether the settings of its two ends keep a link down, so that waiting for it is of no use. */
-export const cannotComeUp = ({ kind, from, to }: NodeLink, snapshot: TopologySnapshot): boolean =>
+export const isLinkBlockedBySettings = ({ kind, from, to }: NodeLink, snapshot: TopologySnapshot): boolean =>
   CONCLUSIVE_CHECKS.some((check) => check({ kind, from, to }, snapshot));
 
-export interface DownLink extends NodeLink {
+export interface DownNodeLink extends NodeLink {
   /** How `from` lists its target. */
   readonly line: EvidenceLine;
 }
@@ -76,7 +76,7 @@ export interface DownLink extends NodeLink {
 /** The links to one node that are down. If the settings show why, only those that are down for that reason. */
 export interface UnreachedNode {
   readonly to: NodeSnapshot;
-  readonly links: readonly [DownLink, ...DownLink[]];
+  readonly links: readonly [DownNodeLink, ...DownNodeLink[]];
   readonly mismatch: LinkMismatch | undefined;
 }
 
@@ -84,7 +84,7 @@ export interface UnreachedNode {
  * Whether a node's server is up. A setting that blocks our connection, such as TLS, may also be what blocks the other
  * nodes.
  */
-export const isServerUp = ({ answer, evidence }: NodeSnapshot): boolean =>
+export const isServerProcessUp = ({ answer, evidence }: NodeSnapshot): boolean =>
   'server' in answer ||
   (answer.kind === 'unreachable' &&
     answer.reason !== 'cutOff' &&
@@ -92,34 +92,49 @@ export const isServerUp = ({ answer, evidence }: NodeSnapshot): boolean =>
     evidence.fatalLine === undefined);
 
 /** Groups links by their target. Targets with a known cause come first, ordered by how many nodes miss them. */
-export function unreachedNodes(downLinks: readonly DownLink[], snapshot: TopologySnapshot): UnreachedNode[] {
+export function groupDownLinksByTarget(
+  downLinks: readonly DownNodeLink[],
+  snapshot: TopologySnapshot,
+): UnreachedNode[] {
   const weight = ({ links, mismatch }: UnreachedNode): number => (mismatch ? links.length : 0);
   return groupBy(downLinks, ({ to }) => to)
     .flatMap((targetLinks): UnreachedNode[] => {
       const [{ to }] = targetLinks;
-      const mismatches = targetLinks.map((link) => checkLink(link, snapshot));
+      const mismatches = targetLinks.map((link) => findLinkMismatch(link, snapshot));
       const mismatch = mismatches.find(Boolean);
       const [first = targetLinks[0], ...otherLinks] = targetLinks.filter(
         (_, i) => mismatches[i]?.aspect === mismatch?.aspect,
       );
       const links = [first, ...otherLinks] as const;
       return mismatch || 'server' in to.answer
-        ? [{ to, links, mismatch: mismatch && { ...mismatch, remedy: sharedRemedy(mismatch, mismatches) } }]
+        ? [
+            {
+              to,
+              links,
+              mismatch: mismatch && {
+                ...mismatch,
+                remedy: remedyForAllSimilarMismatches(mismatch, mismatches),
+              },
+            },
+          ]
         : [];
     })
     .sort((a, b) => weight(b) - weight(a));
 }
 
 /** The ids of the nodes that are unreached for the same kind of reason, or for no known one. */
-export const idsUnreachedAlike = ({ aspect }: LinkMismatch, unreached: readonly UnreachedNode[]): string[] =>
-  unreached.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
+export const idsUnreachedForSameReason = (
+  { aspect }: LinkMismatch,
+  allUnreached: readonly UnreachedNode[],
+): string[] =>
+  allUnreached.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
 
-export function describeUnreached({
+export function describeUnreachedNode({
   to,
   links,
   mismatch,
 }: UnreachedNode): Pick<RuleMatch, 'about' | 'what' | 'nodes' | 'evidence'> {
-  const names = joinFirstNames(links.map(({ from }) => from));
+  const names = joinFirstThreeNames(links.map(({ from }) => from));
   const isUntried = !mismatch && links.every(({ dialed }) => dialed === undefined);
   const what = isUntried
     ? text('{1} is not known to {0}', names, to.name)
@@ -136,7 +151,7 @@ export function describeUnreached({
 }
 
 /** The remedy of a mismatch, for all the nodes that need the same repair. */
-export function sharedRemedy(
+export function remedyForAllSimilarMismatches(
   { remedy }: LinkMismatch,
   mismatches: readonly (LinkMismatch | undefined)[],
 ): RepairOrAdvice {

@@ -2,7 +2,7 @@
 
 import { hasDownFlag } from '../../core/model/answers/peer-reports';
 import { mountBlockingRewrite } from '../../core/model/config/data-files';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import {
   describeAuthRules,
@@ -10,63 +10,66 @@ import {
   type MaskedLogin,
   type ServerAuthRules,
 } from '../../core/model/observed/evidence/auth-rules';
-import { observationLine } from '../../core/model/rules/rule';
+import { inferredEvidenceLine } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { sentinelViewsOf } from '../../core/model/topology';
-import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/server-config/cluster-bus';
-import { latestEntries } from '../logs/log-causes';
-import { adviseRestart } from '../restart-advice';
+import { DISABLE_BUS_PROTECTION_LINE, hasBusProtectedMode } from '../../topologies/server-config/cluster-bus';
+import { latestLogEntries } from '../logs/log-causes';
+import { withRestartAdvice } from '../restart-advice';
 import { aclRefusalLine, recentAclRefusals } from '../server-records';
 import {
   haveSeparateLoopbacks,
-  isOwnHost,
+  isHostOfNode,
   type LinkMismatch,
-  listenersOf,
+  linkTargetListenersOf,
   type NodeLink,
-  settingLine,
+  settingEvidenceLine,
   settingValueOf,
   tlsDirectiveOf,
   usesTlsForLink,
 } from './link-ends';
 
-export function modeMismatch({ kind, to }: NodeLink): LinkMismatch | undefined {
+export function findClusterModeMismatch({ kind, to }: NodeLink): LinkMismatch | undefined {
   if (kind !== 'bus' || settingValueOf(to, 'cluster-enabled') !== 'no') return undefined;
   const serverVersion = 'server' in to.answer ? serverVersionOf(to.answer.server) : undefined;
   const isBusProtected =
-    serverVersion && protectsBus(serverVersion) && settingValueOf(to, 'tls-cluster') !== 'yes';
+    serverVersion && hasBusProtectedMode(serverVersion) && settingValueOf(to, 'tls-cluster') !== 'yes';
   return {
     aspect: 'mode',
     cause: text('the target node is not in cluster mode (cluster-enabled no)'),
-    evidence: [settingLine(to, 'cluster-enabled')],
-    remedy: adviseRestart(
+    evidence: [settingEvidenceLine(to, 'cluster-enabled')],
+    remedy: withRestartAdvice(
       isBusProtected
-        ? text('Set “{0}” and “{1}” on {2}.', 'cluster-enabled yes', ALLOW_PLAIN_BUS, to.name)
+        ? text('Set “{0}” and “{1}” on {2}.', 'cluster-enabled yes', DISABLE_BUS_PROTECTION_LINE, to.name)
         : text('Set “{0}” on {1}.', 'cluster-enabled yes', to.name),
       [to],
     ),
   };
 }
 
-export function tlsMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findTlsMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to, dialed } = link;
   const isTls = usesTlsForLink(from, link);
-  const listeners = listenersOf(link);
+  const listeners = linkTargetListenersOf(link);
   const listener =
     listeners.find(({ port }) => port === dialed?.port) ??
     listeners.find((one) => one.isTls === isTls) ??
     listeners[0];
   if (isTls === undefined || !listener) return undefined;
-  if (listener.isTls === isTls) return isTls ? protocolMismatch(link) : undefined;
+  if (listener.isTls === isTls) return isTls ? findTlsProtocolMismatch(link) : undefined;
   const directive = tlsDirectiveOf(link);
-  const evidence = [settingLine(from, directive), settingLine(to, kind === 'bus' ? directive : 'tls-port')];
+  const evidence = [
+    settingEvidenceLine(from, directive),
+    settingEvidenceLine(to, kind === 'bus' ? directive : 'tls-port'),
+  ];
   if (kind === 'bus' || !isTls) {
     const [plainNode, tlsNode] = isTls ? [to, from] : [from, to];
     return {
       aspect: 'tls',
       cause: text('{0} uses TLS, but {1} lacks “{2} yes”', tlsNode.name, plainNode.name, directive),
       evidence,
-      remedy: adviseRestart(text('Set “{0}” on {1}.', `${directive} yes`, plainNode.name), [plainNode]),
+      remedy: withRestartAdvice(text('Set “{0}” on {1}.', `${directive} yes`, plainNode.name), [plainNode]),
     };
   }
   return {
@@ -79,7 +82,7 @@ export function tlsMismatch(link: NodeLink): LinkMismatch | undefined {
     remedy:
       listeners.length > 1
         ? text('Use the tls-port of {0}, or set “tls-replication no”.', to.name)
-        : adviseRestart(
+        : withRestartAdvice(
             text('Give {0} a TLS port: set “tls-port {1}” and “port 0”.', to.name, listener.port),
             [to],
           ),
@@ -89,20 +92,20 @@ export function tlsMismatch(link: NodeLink): LinkMismatch | undefined {
 /** The servers' default. OpenSSL 3 refuses older versions, even if both ends allow them. */
 const TLS_PROTOCOLS = ['tlsv1.2', 'tlsv1.3'];
 
-function protocolMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
+function findTlsProtocolMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
   const allows = (node: NodeSnapshot, protocol: string): boolean =>
     settingValueOf(node, 'tls-protocols')?.toLowerCase().includes(protocol) ?? true;
   if (TLS_PROTOCOLS.some((protocol) => allows(from, protocol) && allows(to, protocol))) return undefined;
   return {
     aspect: 'tls',
     cause: text('the nodes have no supported TLS version in common (tls-protocols)'),
-    evidence: [from, to].map((node) => settingLine(node, 'tls-protocols')),
+    evidence: [from, to].map((node) => settingEvidenceLine(node, 'tls-protocols')),
     remedy: text('Remove tls-protocols, or allow TLSv1.2 and TLSv1.3 on every node.'),
   };
 }
 
 /** A node that connects to another presents its server certificate, unless it has a second one for that. */
-export function purposeMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findCertificatePurposeMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to } = link;
   if (kind === 'redirection' || !usesTlsForLink(from, link) || !from.evidence?.isCertificateForServersOnly)
     return undefined;
@@ -121,9 +124,9 @@ export function purposeMismatch(link: NodeLink): LinkMismatch | undefined {
       from.name,
     ),
     evidence: [
-      observationLine(from, 'the extendedKeyUsage of its tls-cert-file lacks clientAuth'),
-      settingLine(from, 'tls-client-cert-file'),
-      ...(kind === 'bus' ? [] : [settingLine(to, 'tls-auth-clients')]),
+      inferredEvidenceLine(from, 'the extendedKeyUsage of its tls-cert-file lacks clientAuth'),
+      settingEvidenceLine(from, 'tls-client-cert-file'),
+      ...(kind === 'bus' ? [] : [settingEvidenceLine(to, 'tls-auth-clients')]),
     ],
     remedy: text(
       'On every node, use a certificate for both serverAuth and clientAuth, or set tls-client-cert-file and tls-client-key-file to one for clients.',
@@ -136,17 +139,17 @@ const CERTIFICATE_ERROR_PATTERN =
 
 const showsCertificateError = ({ answer, evidence }: NodeSnapshot): boolean =>
   (answer.kind === 'unreachable' && answer.reason === 'trust') ||
-  latestEntries(evidence?.log ?? [], 5000).some(({ message }) => CERTIFICATE_ERROR_PATTERN.test(message));
+  latestLogEntries(evidence?.log ?? [], 5000).some(({ message }) => CERTIFICATE_ERROR_PATTERN.test(message));
 
 /** Equal paths may hold different certificates, so only a failed handshake shows this. */
-export function trustMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findCertificateTrustMismatch(link: NodeLink): LinkMismatch | undefined {
   const ends = [link.from, link.to];
   if (!usesTlsForLink(link.from, link) || !ends.some(showsCertificateError)) return undefined;
   return {
     aspect: 'tls',
     cause: text('a certificate is rejected in the TLS handshake'),
     evidence: (['tls-ca-cert-file', 'tls-cert-file'] as const).flatMap((name) =>
-      ends.map((node) => settingLine(node, name)),
+      ends.map((node) => settingEvidenceLine(node, name)),
     ),
     remedy: text(
       'Check that each node’s certificate is valid, also for clients (clientAuth), and is signed by a CA in the other node’s tls-ca-cert-file.',
@@ -155,7 +158,7 @@ export function trustMismatch(link: NodeLink): LinkMismatch | undefined {
 }
 
 /** A server that does not let us in cannot list its users, but its file may show that `default` is off. */
-const accessOf = (node: NodeSnapshot): ServerAuthRules | undefined =>
+const authRulesOf = (node: NodeSnapshot): ServerAuthRules | undefined =>
   node.evidence?.config?.access ??
   node.evidence?.access ??
   (settingValueOf(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
@@ -165,18 +168,18 @@ export function isInProtectedMode(node: NodeSnapshot): boolean {
   if (
     !('server' in answer) ||
     settingValueOf(node, 'protected-mode') !== 'yes' ||
-    accessOf(node)?.unnamed !== 'open'
+    authRulesOf(node)?.unnamed !== 'open'
   )
     return false;
-  return supports(answer.server, 'protectedModeDespiteBind') || !settingValueOf(node, 'bind');
+  return serverSupports(answer.server, 'protectedModeDespiteBind') || !settingValueOf(node, 'bind');
 }
 
-export function protectionMismatch({ kind, from, to }: NodeLink): LinkMismatch | undefined {
+export function findProtectedModeMismatch({ kind, from, to }: NodeLink): LinkMismatch | undefined {
   if (kind === 'bus' || !isInProtectedMode(to) || !haveSeparateLoopbacks(from, to)) return undefined;
   return {
     aspect: 'protectedMode',
     cause: text('the target node has “protected-mode yes” and no password'),
-    evidence: [settingLine(to, 'protected-mode')],
+    evidence: [settingEvidenceLine(to, 'protected-mode')],
     remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
   };
 }
@@ -214,10 +217,10 @@ export const SAME_PASSWORD_ADVICE = text(
 );
 
 /** Needs no attempt, so it also judges the links that a failover would create. */
-export function loginMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findLoginMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to } = link;
   const credentials = credentialsOf(link);
-  const access = credentials && accessOf(to);
+  const access = credentials && authRulesOf(to);
   if (!credentials || !access) return undefined;
   const { login, user, password } = credentials;
   const isOpen = access.unnamed === 'open';
@@ -238,7 +241,10 @@ export function loginMismatch(link: NodeLink): LinkMismatch | undefined {
   const faultDescription = unnamedUser
     ? `${password} is the password of ${unnamedUser}, but ${user} is not set`
     : description;
-  const evidence = [observationLine(from, faultDescription), observationLine(to, describeAuthRules(access))];
+  const evidence = [
+    inferredEvidenceLine(from, faultDescription),
+    inferredEvidenceLine(to, describeAuthRules(access)),
+  ];
   const cause =
     aspect === 'unwantedPassword'
       ? text('the replica sends a password, but the master has none')
@@ -257,8 +263,8 @@ export function loginMismatch(link: NodeLink): LinkMismatch | undefined {
 /** Whether the target is known to let the other end in. Passwords that could not be compared prove nothing. */
 export function isLoginAccepted(link: NodeLink): boolean {
   const credentials = credentialsOf(link);
-  const access = accessOf(link.to);
-  if (!credentials || !access || loginMismatch(link)) return false;
+  const access = authRulesOf(link.to);
+  if (!credentials || !access || findLoginMismatch(link)) return false;
   const { login } = credentials;
   if (access.unnamed === 'open' && (!login || link.kind !== 'replication')) return true;
   return (access.passwords ?? []).some(
@@ -270,18 +276,21 @@ export function isLoginAccepted(link: NodeLink): boolean {
  * Finds a failed login that the target of the link has recorded, for credentials that cannot be read, as when servers
  * are watched by address.
  */
-export function recordedLoginFailure(link: NodeLink, { nodes }: TopologySnapshot): LinkMismatch | undefined {
+export function findLoginFailureInAclLog(
+  link: NodeLink,
+  { nodes }: TopologySnapshot,
+): LinkMismatch | undefined {
   const { kind, from, to, dialed } = link;
   if (!dialed || kind === 'bus' || kind === 'redirection' || credentialsOf(link)) return undefined;
   // A sentinel ignores a rejected login if the server lets everyone in.
-  if (kind !== 'replication' && accessOf(to)?.unnamed === 'open') return undefined;
+  if (kind !== 'replication' && authRulesOf(to)?.unnamed === 'open') return undefined;
   // Failed logins with the same user name share an entry, which has the address of the latest.
   const suspects = kind === 'replication' ? [from] : nodes.filter(({ intended }) => intended === 'sentinel');
   const entry = recentAclRefusals(to).find(
     // A replica tries again every second.
     ({ reason, host, ageSeconds }) =>
       reason === 'auth' &&
-      suspects.some((node) => isOwnHost(node, host)) &&
+      suspects.some((node) => isHostOfNode(node, host)) &&
       (kind !== 'replication' || ageSeconds < 2),
   );
   if (!entry) return undefined;

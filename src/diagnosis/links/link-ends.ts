@@ -7,17 +7,17 @@ import { isPodHost } from '../../core/model/observed/pod-facts';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
 import {
   type EvidenceLine,
-  evidenceLine,
-  observationLine,
+  inferredEvidenceLine,
+  quotedEvidenceLine,
   type RuleInput,
 } from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { hostOf, isNodeAt, observedRole } from '../../core/model/topology';
+import { hostOf, isNodeAtAddress, observedRole } from '../../core/model/topology';
 import { networksOf } from '../networks';
 
 /** The inputs that a rule reads by checking a link. */
-export const LINK_INPUTS: readonly RuleInput[] = ['container', 'config', 'acl', 'file', 'log'];
+export const LINK_CHECK_INPUTS: readonly RuleInput[] = ['container', 'config', 'acl', 'file', 'log'];
 
 /** A connection that one node should have to another. */
 export interface NodeLink {
@@ -64,18 +64,20 @@ export function settingValueOf({ evidence }: NodeSnapshot, name: SettingName): s
   return value === '' || value === '0' ? undefined : value;
 }
 
-export function settingLine(node: NodeSnapshot, name: SettingName): EvidenceLine {
+export function settingEvidenceLine(node: NodeSnapshot, name: SettingName): EvidenceLine {
   const value = node.evidence?.settings?.[name];
-  return value ? evidenceLine(node, `${name} ${value}`) : observationLine(node, `${name} is not set`);
+  return value
+    ? quotedEvidenceLine(node, `${name} ${value}`)
+    : inferredEvidenceLine(node, `${name} is not set`);
 }
 
 export const isNodeHostname = (node: NodeSnapshot, name: string): boolean =>
-  isNodeAt(node, name, node.port) ||
+  isNodeAtAddress(node, name, node.port) ||
   (node.pod !== undefined && isPodHost(node.pod, name)) ||
   node.evidence?.container?.names?.includes(name) === true;
 
 /** Whether a host is the node's by its container, whatever the nodes say about each other. */
-export function isOwnHost(node: NodeSnapshot, host: string): boolean {
+export function isHostOfNode(node: NodeSnapshot, host: string): boolean {
   const { networks = [], names = [] } = node.evidence?.container ?? {};
   const addresses = networks.flatMap(({ address, ipv6 }) => [address, ipv6 ?? address]);
   return (
@@ -89,14 +91,14 @@ export function isOwnHost(node: NodeSnapshot, host: string): boolean {
  * Whether a loopback address leads a node to itself. Servers on one machine may have the same port on different ones, as
  * do the containers of the built-in engine.
  */
-export function isOwnLoopback(node: NodeSnapshot, host: string): boolean {
+export function loopbackLeadsToNodeItself(node: NodeSnapshot, host: string): boolean {
   if (!isLocalhost(host)) return false;
   const address = host === 'localhost' ? '127.0.0.1' : host;
-  const ownHost = hostOf(node) ?? '';
+  const nodeHost = hostOf(node) ?? '';
   if (node.container && node.container.networkName !== 'host')
-    return !isLoopback(ownHost) || [ownHost, '127.0.0.1', '::1'].includes(address);
+    return !isLoopback(nodeHost) || [nodeHost, '127.0.0.1', '::1'].includes(address);
   const bindAddresses = boundAddresses(node);
-  if (bindAddresses.length === 0) return !isLoopback(ownHost) || ownHost === address;
+  if (bindAddresses.length === 0) return !isLoopback(nodeHost) || nodeHost === address;
   return bindAddresses.includes(address) || bindAddresses.includes(address.includes(':') ? '::' : '0.0.0.0');
 }
 
@@ -119,7 +121,7 @@ export interface LinkListener {
 }
 
 /** Where the target of a link accepts connections of that kind; empty if that is unknown. */
-export function listenersOf(link: NodeLink): LinkListener[] {
+export function linkTargetListenersOf(link: NodeLink): LinkListener[] {
   const { kind, to } = link;
   const settings = to.evidence?.settings;
   if (!settings) return [];
@@ -147,39 +149,48 @@ export interface AnnouncedSetting {
 }
 
 /** The host and port that the target of a link tells the other end to use instead of its own. */
-export function announcementOf(link: NodeLink): {
+export function linkAnnouncementOf(link: NodeLink): {
   host?: AnnouncedSetting | undefined;
   port?: AnnouncedSetting | undefined;
 } {
   const { kind, from, to } = link;
-  const firstSet = (...directives: SettingName[]): AnnouncedSetting | undefined =>
+  const firstSetDirective = (...directives: SettingName[]): AnnouncedSetting | undefined =>
     directives
       .map((directive) => ({ directive, value: settingValueOf(to, directive) ?? '' }))
       .find((a) => a.value);
   const clientPort = (): AnnouncedSetting | undefined =>
-    (usesTlsForLink(to, link) ? firstSet('cluster-announce-tls-port') : undefined) ??
-    firstSet('cluster-announce-port');
+    (usesTlsForLink(to, link) ? firstSetDirective('cluster-announce-tls-port') : undefined) ??
+    firstSetDirective('cluster-announce-port');
   switch (kind) {
     case 'replication':
       return settingValueOf(to, 'cluster-enabled') === 'yes'
-        ? { host: firstSet('cluster-announce-ip'), port: clientPort() }
+        ? { host: firstSetDirective('cluster-announce-ip'), port: clientPort() }
         : {};
     case 'monitoring':
       return observedRole(to) === 'master'
         ? {}
-        : { host: firstSet('replica-announce-ip'), port: firstSet('replica-announce-port') };
+        : {
+            host: firstSetDirective('replica-announce-ip'),
+            port: firstSetDirective('replica-announce-port'),
+          };
     case 'voting':
-      return { host: firstSet('sentinel announce-ip'), port: firstSet('sentinel announce-port') };
+      return {
+        host: firstSetDirective('sentinel announce-ip'),
+        port: firstSetDirective('sentinel announce-port'),
+      };
     case 'bus':
-      return { host: firstSet('cluster-announce-ip'), port: firstSet('cluster-announce-bus-port') };
+      return {
+        host: firstSetDirective('cluster-announce-ip'),
+        port: firstSetDirective('cluster-announce-bus-port'),
+      };
     case 'redirection':
       return {
         host:
           settingValueOf(from, 'cluster-preferred-endpoint-type') === 'hostname'
-            ? firstSet('cluster-announce-hostname')
-            : firstSet('cluster-announce-client-ipv4', 'cluster-announce-ip'),
+            ? firstSetDirective('cluster-announce-hostname')
+            : firstSetDirective('cluster-announce-client-ipv4', 'cluster-announce-ip'),
         port:
-          firstSet(`cluster-announce-client-${usesTlsForLink(to, link) ? 'tls-port' : 'port'}`) ??
+          firstSetDirective(`cluster-announce-client-${usesTlsForLink(to, link) ? 'tls-port' : 'port'}`) ??
           clientPort(),
       };
   }

@@ -1,25 +1,31 @@
 // Checks of whether a connection arrives at its target.
 
 import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { classifyAddress } from '../../core/model/rules/address-kind';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
-import { idsOf, observationLine } from '../../core/model/rules/rule';
+import { inferredEvidenceLine, nodeIdsOf } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, observedRole } from '../../core/model/topology';
-import { describeNetworks, HOST_NETWORK, mostCommonNetwork, networksOf, shareNoNetwork } from '../networks';
-import { adviseRestart, withRecreationWarning } from '../restart-advice';
+import {
+  describeNetworks,
+  HOST_NETWORK,
+  mostCommonNetwork,
+  networksOf,
+  nodesShareNoNetwork,
+} from '../networks';
+import { withRecreationWarning, withRestartAdvice } from '../restart-advice';
 import {
   type AnnouncedSetting,
-  announcementOf,
   boundAddresses,
   haveSeparateLoopbacks,
-  isOwnHost,
+  isHostOfNode,
   type LinkMismatch,
-  listenersOf,
+  linkAnnouncementOf,
+  linkTargetListenersOf,
   type NodeLink,
-  settingLine,
+  settingEvidenceLine,
   settingValueOf,
 } from './link-ends';
 
@@ -31,33 +37,40 @@ export const CONNECT_NETWORKS_ADVICE = text(
 );
 
 /** @param network undefined if no suitable network is known */
-export const joinRemedy = (nodes: readonly NodeSnapshot[], network: string | undefined): RepairOrAdvice =>
-  network === undefined ? CONNECT_NETWORKS_ADVICE : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
+export const joinNetworkRemedyFor = (
+  nodes: readonly NodeSnapshot[],
+  network: string | undefined,
+): RepairOrAdvice =>
+  network === undefined ? CONNECT_NETWORKS_ADVICE : { kind: 'joinNetwork', nodes: nodeIdsOf(nodes), network };
 
-export function networkMismatch(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
+export function findNetworkMismatch(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
   const { from, to } = link;
   const { nodes } = snapshot;
-  const { host } = announcementOf(link);
+  const { host } = linkAnnouncementOf(link);
   // Through a published port, they need no common network.
-  if (!shareNoNetwork(from, to) || (host && !isOwnHost(to, host.value)) || goesThroughHost(link, snapshot))
+  if (
+    !nodesShareNoNetwork(from, to) ||
+    (host && !isHostOfNode(to, host.value)) ||
+    goesThroughHost(link, snapshot)
+  )
     return undefined;
   const network = mostCommonNetwork([to, ...nodes.filter((node) => node !== to)]);
   const nodesOutsideNetwork = [from, to].filter((node) => !networksOf(node)?.includes(network ?? ''));
   return {
     aspect: 'network',
     cause: text('they share no network'),
-    evidence: [from, to].map((node) => observationLine(node, describeNetworks(node))),
-    remedy: joinRemedy(nodesOutsideNetwork, network),
+    evidence: [from, to].map((node) => inferredEvidenceLine(node, describeNetworks(node))),
+    remedy: joinNetworkRemedyFor(nodesOutsideNetwork, network),
   };
 }
 
 /** Replicas and cluster nodes fall back to any source address. Sentinels do not. */
-export function sourceMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
+export function findSourceAddressMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
   // Before 7.0, which added bind-source-addr, connections come from the first address of the bind line.
-  const usesBind = 'server' in from.answer && lacks(from.answer.server, 'bindSourceAddr');
+  const usesBind = 'server' in from.answer && serverLacks(from.answer.server, 'bindSourceAddr');
   const source = usesBind ? boundAddresses(from)[0] : settingValueOf(from, 'bind-source-addr');
   if (from.intended !== 'sentinel' || !source || !haveSeparateLoopbacks(from, to)) return undefined;
-  if (source === '0.0.0.0' || source.includes(':') || isOwnHost(from, source)) return undefined;
+  if (source === '0.0.0.0' || source.includes(':') || isHostOfNode(from, source)) return undefined;
   if (usesBind)
     return {
       aspect: 'source',
@@ -65,8 +78,8 @@ export function sourceMismatch({ from, to }: NodeLink): LinkMismatch | undefined
         'before Redis 7, sentinels use the first address in their “bind” line for outgoing connections, and that address is {0}',
         source,
       ),
-      evidence: [settingLine(from, 'bind'), observationLine(from, `address ${hostOf(from)}`)],
-      remedy: adviseRestart(text('Put each sentinel’s own address first in its “bind” line.'), [from]),
+      evidence: [settingEvidenceLine(from, 'bind'), inferredEvidenceLine(from, `address ${hostOf(from)}`)],
+      remedy: withRestartAdvice(text('Put each sentinel’s own address first in its “bind” line.'), [from]),
     };
   return {
     aspect: 'source',
@@ -74,24 +87,30 @@ export function sourceMismatch({ from, to }: NodeLink): LinkMismatch | undefined
       'bind-source-addr on {0} is set to an address that this sentinel does not have on the shared network',
       from.name,
     ),
-    evidence: [settingLine(from, 'bind-source-addr'), observationLine(from, `address ${hostOf(from)}`)],
-    remedy: adviseRestart(
+    evidence: [
+      settingEvidenceLine(from, 'bind-source-addr'),
+      inferredEvidenceLine(from, `address ${hostOf(from)}`),
+    ],
+    remedy: withRestartAdvice(
       text('Remove “{0}” from the configuration of {1}.', 'bind-source-addr', from.name),
       [from],
     ),
   };
 }
 
-export function namesMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findHostnameResolutionMismatch(link: NodeLink): LinkMismatch | undefined {
   const { from, to } = link;
-  const { host } = announcementOf(link);
+  const { host } = linkAnnouncementOf(link);
   if (from.intended !== 'sentinel' || !from.evidence?.settings || !host || isIpAddress(host.value))
     return undefined;
   if (settingValueOf(from, 'sentinel resolve-hostnames') === 'yes') return undefined;
   return {
     aspect: 'names',
     cause: text('sentinels do not resolve host names by default'),
-    evidence: [settingLine(to, host.directive), settingLine(from, 'sentinel resolve-hostnames')],
+    evidence: [
+      settingEvidenceLine(to, host.directive),
+      settingEvidenceLine(from, 'sentinel resolve-hostnames'),
+    ],
     remedy: text(
       'Add “sentinel resolve-hostnames yes” to the configuration file (Redis 6.2 or later), or use an IP address.',
     ),
@@ -99,21 +118,24 @@ export function namesMismatch(link: NodeLink): LinkMismatch | undefined {
 }
 
 /** An announced address that cannot lead to the node, whatever ports are mapped. */
-export function announcementMismatch(link: NodeLink, { nodes }: TopologySnapshot): LinkMismatch | undefined {
+export function findAnnouncementMismatch(
+  link: NodeLink,
+  { nodes }: TopologySnapshot,
+): LinkMismatch | undefined {
   const { kind, from, to } = link;
   if (!to.container) return undefined;
-  const { host, port } = announcementOf(link);
+  const { host, port } = linkAnnouncementOf(link);
   // Clients may well be on the engine's host, and have their own idea of a name.
   const mayBeMapped =
     kind === 'redirection' && (to.container.publishedPort !== undefined || !isIpAddress(host?.value ?? '0'));
   if (mayBeMapped) return undefined;
-  if (host && !isOwnHost(to, host.value)) {
+  if (host && !isHostOfNode(to, host.value)) {
     const leadsElsewhere = isLocalhost(host.value)
       ? haveSeparateLoopbacks(from, to)
-      : nodes.some((node) => node.container && isOwnHost(node, host.value));
+      : nodes.some((node) => node.container && isHostOfNode(node, host.value));
     return leadsElsewhere ? wrongAnnouncementMismatch(link, [host], true) : undefined;
   }
-  const isListenedOn = listenersOf(link).some((listener) => String(listener.port) === port?.value);
+  const isListenedOn = linkTargetListenersOf(link).some((listener) => String(listener.port) === port?.value);
   return port && !isListenedOn ? wrongAnnouncementMismatch(link, [port], true) : undefined;
 }
 
@@ -125,12 +147,15 @@ const ANNOUNCE_PORT_DIRECTIVES: Partial<Record<NodeLink['kind'], string>> = {
 };
 
 /** An address of the machine leads to a container only by a port that is published there. */
-export function publicationMismatch(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
+export function findPublishedPortMismatch(
+  link: NodeLink,
+  snapshot: TopologySnapshot,
+): LinkMismatch | undefined {
   const { kind, to, dialed } = link;
   const { ports, networkOwner } = to.evidence?.container ?? {};
-  const listeners = listenersOf(link);
-  const hasOwnPorts = networkOwner === undefined && networksOf(to)?.includes(HOST_NETWORK) === false;
-  if (!dialed || !ports || !listeners[0] || !hasOwnPorts || !goesThroughHost(link, snapshot))
+  const listeners = linkTargetListenersOf(link);
+  const publishesItsPorts = networkOwner === undefined && networksOf(to)?.includes(HOST_NETWORK) === false;
+  if (!dialed || !ports || !listeners[0] || !publishesItsPorts || !goesThroughHost(link, snapshot))
     return undefined;
   const publishedPorts = ports.filter(({ inside }) => listeners.some(({ port }) => port === inside));
   const dialedMappings = publishedPorts.filter(({ outside }) => outside === dialed.port);
@@ -156,10 +181,10 @@ export function publicationMismatch(link: NodeLink, snapshot: TopologySnapshot):
             address,
             hostPort,
           ),
-    evidence: [observationLine(to, `port ${containerPort} is published as ${publishedAs || 'none'}`)],
+    evidence: [inferredEvidenceLine(to, `port ${containerPort} is published as ${publishedAs || 'none'}`)],
     remedy:
       hostPort !== undefined && directive
-        ? adviseRestart(text('Set “{0}” on {1}.', `${directive} ${hostPort}`, to.name), [to])
+        ? withRestartAdvice(text('Set “{0}” on {1}.', `${directive} ${hostPort}`, to.name), [to])
         : withRecreationWarning(
             text('Publish the port of {0} with “{1}”.', to.name, `-p ${dialed.port}:${containerPort}`),
             [to],
@@ -168,9 +193,9 @@ export function publicationMismatch(link: NodeLink, snapshot: TopologySnapshot):
 }
 
 /** An announced host that we know nothing about. It may be a router's, so it is blamed only if nothing else is. */
-export function foreignAnnouncementMismatch(link: NodeLink): LinkMismatch | undefined {
-  const { host, port } = announcementOf(link);
-  if (!host || isOwnHost(link.to, host.value)) return undefined;
+export function findUnknownAnnouncedHostMismatch(link: NodeLink): LinkMismatch | undefined {
+  const { host, port } = linkAnnouncementOf(link);
+  if (!host || isHostOfNode(link.to, host.value)) return undefined;
   // A sentinel does not list a node whose name it cannot resolve.
   const isTried =
     link.dialed !== undefined || (link.from.intended === 'sentinel' && !isIpAddress(host.value));
@@ -183,9 +208,9 @@ function wrongAnnouncementMismatch(
   isCertain: boolean,
 ): LinkMismatch {
   const { from, to } = link;
-  const { host, port } = announcementOf(link);
-  const ownHost = hostOf(to) ?? '127.0.0.1';
-  const ownPort = listenersOf(link)[0]?.port ?? to.port;
+  const { host, port } = linkAnnouncementOf(link);
+  const actualHost = hostOf(to) ?? '127.0.0.1';
+  const actualPort = linkTargetListenersOf(link)[0]?.port ?? to.port;
   const directives = wrongSettings.map(({ directive }) => directive).join(', ');
   const resetEntries = wrongSettings.map(({ directive }) => [
     directive,
@@ -195,12 +220,12 @@ function wrongAnnouncementMismatch(
     aspect: 'announcement',
     cause: text(
       'it announces the address {0} ({1})',
-      `${host?.value ?? ownHost}:${port?.value ?? ownPort}`,
+      `${host?.value ?? actualHost}:${port?.value ?? actualPort}`,
       directives,
     ),
     evidence: [
-      ...wrongSettings.map(({ directive }) => settingLine(to, directive)),
-      observationLine(to, `listens at ${ownHost}:${ownPort}`),
+      ...wrongSettings.map(({ directive }) => settingEvidenceLine(to, directive)),
+      inferredEvidenceLine(to, `listens at ${actualHost}:${actualPort}`),
     ],
     // Cluster nodes pass a change on at once. Sentinels would keep the old address.
     remedy:
@@ -214,16 +239,16 @@ function wrongAnnouncementMismatch(
   };
 }
 
-export function portMismatch(link: NodeLink): LinkMismatch | undefined {
+export function findPortMismatch(link: NodeLink): LinkMismatch | undefined {
   const { to, dialed } = link;
-  const listeners = listenersOf(link);
-  if (!dialed?.port || !to.container || !isOwnHost(to, dialed.host)) return undefined;
+  const listeners = linkTargetListenersOf(link);
+  if (!dialed?.port || !to.container || !isHostOfNode(to, dialed.host)) return undefined;
   if (listeners.length === 0 || listeners.some(({ port }) => port === dialed.port)) return undefined;
   const ports = listeners.map(({ directive, port }) => `${directive} ${port}`).join(', ');
   return {
     aspect: 'port',
     cause: text('it is expected to listen on port {0}, but is configured with {1}', dialed.port, ports),
-    evidence: listeners.map(({ directive }) => settingLine(to, directive)),
+    evidence: listeners.map(({ directive }) => settingEvidenceLine(to, directive)),
     remedy: text(
       'Set {0} back to the expected port, or reconfigure the other nodes to use its new port.',
       to.name,
@@ -231,7 +256,7 @@ export function portMismatch(link: NodeLink): LinkMismatch | undefined {
   };
 }
 
-export function bindMismatch({ from, to, dialed }: NodeLink): LinkMismatch | undefined {
+export function findBindMismatch({ from, to, dialed }: NodeLink): LinkMismatch | undefined {
   const bindAddresses = boundAddresses(to);
   // Docker's names stand for IPv4 addresses unless a network has opted in to IPv6.
   const host = dialed && isIpAddress(dialed.host) ? dialed.host : hostOf(to);
@@ -258,8 +283,8 @@ export function bindMismatch({ from, to, dialed }: NodeLink): LinkMismatch | und
       sameFamilyAddresses.length === 0
         ? text('{0} does not listen on {1} (bind {2})', to.name, isV6 ? 'IPv6' : 'IPv4', bindValue)
         : text('{0} does not listen on the shared network (bind {1})', to.name, bindValue),
-    evidence: [settingLine(to, 'bind')],
-    remedy: adviseRestart(
+    evidence: [settingEvidenceLine(to, 'bind')],
+    remedy: withRestartAdvice(
       text('Add {0} to the bind line of {1}.', (!isV6 && sharedNetworks[0]?.address) || host, to.name),
       [to],
     ),

@@ -2,7 +2,7 @@ import type { SettingName } from '../../core/model/observed/evidence/settings';
 import { type Text, text } from '../../core/model/text';
 
 /** What a log message means. Valkey says "primary" where Redis says "master". */
-export interface KnownMessage {
+export interface LogMessageExplanation {
   readonly pattern: RegExp;
   /** Follows a colon after the name of the node. */
   readonly cause: Text;
@@ -12,7 +12,7 @@ export interface KnownMessage {
 }
 
 /** Why a server cannot write a file. */
-export const DISK_MESSAGES: readonly KnownMessage[] = [
+export const DISK_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
   {
     pattern: /No space left on device|Disk quota exceeded|File too large/i,
     cause: text('its disk is full'),
@@ -45,7 +45,7 @@ export const DISK_MESSAGES: readonly KnownMessage[] = [
 ];
 
 /** Why a server cannot load a snapshot, whether from its disk or from its master. */
-const SNAPSHOT_MESSAGES: readonly KnownMessage[] = [
+const SNAPSHOT_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
   {
     pattern: /Can't handle RDB format version|Unknown RDB encoding type|Unknown object type/i,
     cause: text('it cannot read the RDB format of a newer or different server'),
@@ -75,7 +75,7 @@ const SNAPSHOT_MESSAGES: readonly KnownMessage[] = [
   },
 ];
 
-export const UNRESOLVED_NAME_MESSAGE: KnownMessage = {
+export const UNRESOLVED_NAME_EXPLANATION: LogMessageExplanation = {
   pattern:
     /Can't resolve .*hostname|(Failed to|cannot|could not) resolve|Name or service not known|Name does not resolve|failure in name resolution|no such host/i,
   cause: text('it cannot resolve a host name'),
@@ -84,7 +84,7 @@ export const UNRESOLVED_NAME_MESSAGE: KnownMessage = {
   ),
 };
 
-export const CRASH_MESSAGE: KnownMessage = {
+export const CRASH_EXPLANATION: LogMessageExplanation = {
   pattern: /crashed by signal|Guru Meditation|==> .* is not true|BUG REPORT END|Segmentation fault/i,
   cause: text('it crashed'),
   advice: text(
@@ -92,7 +92,7 @@ export const CRASH_MESSAGE: KnownMessage = {
   ),
 };
 
-export const DAMAGED_AOF_MESSAGE: KnownMessage = {
+export const DAMAGED_AOF_EXPLANATION: LogMessageExplanation = {
   pattern: /(Bad file format|Unexpected end of file) reading the append only file|AOF MANIFEST FILE ERROR/i,
   cause: text('its append-only file is damaged'),
   advice: text(
@@ -101,7 +101,7 @@ export const DAMAGED_AOF_MESSAGE: KnownMessage = {
 };
 
 /** Why a container exits, the most specific first. Add a sample of each new message to `test/unit/diagnosis/findings/logs.test.ts`. */
-export const FATAL_MESSAGES: readonly KnownMessage[] = [
+export const FATAL_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
   {
     pattern: /cluster-bus-port-protected-mode is enabled/,
     cause: text(
@@ -117,8 +117,8 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     cause: text('it does not recognize a setting in its configuration'),
     advice: text('Check the spelling of the quoted line, and whether it needs another version or a module.'),
   },
-  UNRESOLVED_NAME_MESSAGE,
-  ...SNAPSHOT_MESSAGES,
+  UNRESOLVED_NAME_EXPLANATION,
+  ...SNAPSHOT_ERROR_EXPLANATIONS,
   {
     pattern: /Sentinel (config file .* is not writable|needs config file|started without a config file)/i,
     cause: text('a sentinel needs a configuration file that it can write to'),
@@ -183,7 +183,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
       'A container does not have its host’s addresses. Use “bind 0.0.0.0”, and set port or tls-port.',
     ),
   },
-  DAMAGED_AOF_MESSAGE,
+  DAMAGED_AOF_EXPLANATION,
   {
     pattern: /Unable to obtain the AOF file .* No such file|append log file .* doesn't exist/i,
     cause: text('a part of its append-only file is missing'),
@@ -264,7 +264,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     cause: text('its limit on open files is too low'),
     advice: text('Raise the container’s nofile limit (ulimits).'),
   },
-  ...DISK_MESSAGES,
+  ...DISK_ERROR_EXPLANATIONS,
   {
     pattern: /Is a directory|not a directory/i,
     cause: text('a file was mounted as a folder, or a folder as a file'),
@@ -284,12 +284,12 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
       'Correct the quoted line in the node’s configuration file or command. Check that this version supports the setting, and that no variable in the line is empty or unexpanded.',
     ),
   },
-  CRASH_MESSAGE,
+  CRASH_EXPLANATION,
 ];
 
 /** Why a replica that reaches its master cannot synchronize, apart from passwords. The most specific first. */
-export const SYNC_MESSAGES: readonly KnownMessage[] = [
-  ...SNAPSHOT_MESSAGES,
+export const SYNC_ERROR_EXPLANATIONS: readonly LogMessageExplanation[] = [
+  ...SNAPSHOT_ERROR_EXPLANATIONS,
   {
     pattern: /NOPERM/,
     cause: text('its user lacks a permission on the master'),
@@ -317,10 +317,10 @@ export const SYNC_MESSAGES: readonly KnownMessage[] = [
     cause: text('the master does not send its snapshot in time'),
     advice: text('Raise repl-timeout on both nodes.'),
   },
-  ...DISK_MESSAGES,
+  ...DISK_ERROR_EXPLANATIONS,
 ];
 
-export const findKnownMessage = (
+export const findLogMessageExplanation = (
   message: string | undefined,
-  knownMessages: readonly KnownMessage[],
-): KnownMessage | undefined => knownMessages.find(({ pattern }) => pattern.test(message ?? ''));
+  explanations: readonly LogMessageExplanation[],
+): LogMessageExplanation | undefined => explanations.find(({ pattern }) => pattern.test(message ?? ''));

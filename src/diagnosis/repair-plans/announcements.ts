@@ -3,10 +3,10 @@ import { peersById } from '../../core/model/cluster-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { usesTls } from '../../core/model/topology';
-import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
+import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, findWrongAnnouncement, sortedClusterMembersIn } from './cluster';
-import { contestedKeys, meetStep } from './meet';
+import { clusterMeetStep, overwritesOfContestedSlots } from './meet';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import { type CommandStep, NO_CONFIG_FILE_ERRORS } from './repair-step';
 import { type StepCondition, waitAfterLastStep } from './step-condition';
@@ -22,18 +22,20 @@ export function planCorrectAnnouncement(
   repair: RepairOf<'correctAnnouncement'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
-  const misannounced = sortedClusterMembersIn(snapshot).filter(
+  const wronglyAnnouncedMembers = sortedClusterMembersIn(snapshot).filter(
     (member) => repair.nodes.includes(member.node.id) && findWrongAnnouncement(member, snapshot),
   );
-  if (misannounced.length === 0)
+  if (wronglyAnnouncedMembers.length === 0)
     return refuseRepair(text('These nodes already announce addresses at which they can be reached.'));
-  const changes = misannounced.map((member) => correctionStep(member, usesTls(snapshot)));
+  const changes = wronglyAnnouncedMembers.map((member) => correctionStep(member, usesTls(snapshot)));
   // Two nodes that each have a wrong address for the other exchange no pings, so neither would hear of the change.
-  const meetings = misannounced.flatMap((member, i) => {
-    const laterPeers = misannounced.slice(i + 1).filter(({ self }) => peersById(member.view).has(self.id));
-    return laterPeers.length > 0 ? meetStep(member, laterPeers) : [];
+  const meetSteps = wronglyAnnouncedMembers.flatMap((member, i) => {
+    const laterPeers = wronglyAnnouncedMembers
+      .slice(i + 1)
+      .filter(({ self }) => peersById(member.view).has(self.id));
+    return laterPeers.length > 0 ? clusterMeetStep(member, laterPeers) : [];
   });
-  const publishedNames = misannounced.filter(announcesPublishedPort).map(({ node }) => node.name);
+  const publishedNames = wronglyAnnouncedMembers.filter(announcesPublishedPort).map(({ node }) => node.name);
   const remark = text(
     'Clients outside the container network are now redirected to the container addresses of {0}. If they need the published ports, set cluster-announce-ip to the present address of the host in your files.',
     publishedNames.join(', '),
@@ -42,13 +44,13 @@ export function planCorrectAnnouncement(
   return {
     ...createRepairPlan(
       repair,
-      waitAfterLastStep([...changes, ...meetings], oldAddressesGoneCondition(misannounced)),
+      waitAfterLastStep([...changes, ...meetSteps], oldAddressesGoneCondition(wronglyAnnouncedMembers)),
       remarks,
     ),
     remarks,
     // They could not connect before either.
     routineCosts: remarks,
-    overwrites: contestedKeys(misannounced),
+    overwrites: overwritesOfContestedSlots(wronglyAnnouncedMembers),
   };
 }
 
@@ -71,20 +73,22 @@ const correctionStep = (member: AddressedClusterMember, tls: boolean): CommandSt
     ...(announcesPublishedPort(member) &&
     (member.self.port !== member.node.port || member.node.container?.service)
       ? []
-      : [REWRITE_COMMAND]),
+      : [CONFIG_REWRITE_COMMAND]),
   ],
   forgives: NO_CONFIG_FILE_ERRORS,
 });
 
-const oldAddressesGoneCondition = (misannounced: readonly AddressedClusterMember[]): StepCondition => ({
+const oldAddressesGoneCondition = (
+  wronglyAnnouncedMembers: readonly AddressedClusterMember[],
+): StepCondition => ({
   what: text(
     'All nodes know the correct address of {0}',
-    misannounced.map(({ node }) => node.name).join(', '),
+    wronglyAnnouncedMembers.map(({ node }) => node.name).join(', '),
   ),
   withinMs: ANNOUNCE_TIMEOUT_MS,
   describeUnmet: (snapshot) => {
     for (const { node, view } of sortedClusterMembersIn(snapshot))
-      for (const { id, ip, port } of misannounced.map(({ self }) => self)) {
+      for (const { id, ip, port } of wronglyAnnouncedMembers.map(({ self }) => self)) {
         const entry = peersById(view).get(id);
         if (entry?.ip === ip && entry.port === port) return `${node.name} still lists ${ip}:${port}`;
       }
@@ -111,16 +115,16 @@ function correctAnnouncementSettings(
     ]);
   }
   // A port that is the node's own does no harm, and clients need it again once the address is corrected.
-  const ownPorts: Readonly<Record<string, string>> = {
+  const listeningPorts: Readonly<Record<string, string>> = {
     [tls ? 'cluster-announce-tls-port' : 'cluster-announce-port']: String(node.port),
     'cluster-announce-bus-port':
       settingValueOf(node, 'cluster-port') ?? String(node.port + CLUSTER_BUS_PORT_OFFSET),
   };
-  const announced: Readonly<Record<string, string | undefined>> = {
+  const announcedSettings: Readonly<Record<string, string | undefined>> = {
     'cluster-announce-bus-port': settingValueOf(node, 'cluster-announce-bus-port'),
     ...node.evidence?.config?.announced,
   };
   return [...new Set([...names, ...busSettings])]
-    .filter((name) => ownPorts[name] === undefined || ownPorts[name] !== announced[name])
+    .filter((name) => listeningPorts[name] === undefined || listeningPorts[name] !== announcedSettings[name])
     .map((name) => [name, name.endsWith('port') ? '0' : '']);
 }

@@ -1,7 +1,7 @@
 const PASSWORD_SOURCES = ['file', 'container', 'other'] as const;
 
 /** A password that occurs in a topology that was created elsewhere. */
-export interface KnownPassword {
+export interface DiscoveredPassword {
   readonly password: string;
   /** SHA-256, as ACL LIST shows it. */
   readonly hash: string;
@@ -12,24 +12,24 @@ export interface KnownPassword {
   readonly source: (typeof PASSWORD_SOURCES)[number];
 }
 
-export interface LoginChoice {
+export interface LinkLoginChoice {
   readonly user: string;
-  readonly secret: KnownPassword;
+  readonly secret: DiscoveredPassword;
   /** False for an administrator that is used for lack of another user. Only a sentinel ever saves such a login. */
   readonly isMeantForLinks: boolean;
 }
 
 /** A user of the master who may run the commands of the link. */
-export interface EligibleUser {
+export interface EligibleLinkUser {
   readonly name: string;
   readonly hashes: readonly string[];
   /** Whether it may write keys, which no link needs. */
   readonly canWrite: boolean;
 }
 
-export interface LoginFacts {
-  readonly users: readonly EligibleUser[];
-  readonly passwords: readonly KnownPassword[];
+export interface LinkLoginFacts {
+  readonly users: readonly EligibleLinkUser[];
+  readonly passwords: readonly DiscoveredPassword[];
   /** How the node logs in now. */
   readonly current: { readonly user?: string | undefined; readonly password?: string | undefined };
   /** The users with which other nodes of its kind log in. */
@@ -41,21 +41,28 @@ export interface LoginFacts {
  * does as its peers do. An administrator is never put in place of a user that was made for the link.
  * @returns undefined if the password of the right user is unknown
  */
-export function chooseLogin({ users, passwords, current, peerUsers }: LoginFacts): LoginChoice | undefined {
+export function chooseLinkLogin({
+  users,
+  passwords,
+  current,
+  peerUsers,
+}: LinkLoginFacts): LinkLoginChoice | undefined {
   const currentPasswords = passwords.filter(({ password }) => password === current.password);
-  const acceptsCurrentPassword = ({ hashes }: EligibleUser): boolean =>
+  const acceptsCurrentPassword = ({ hashes }: EligibleLinkUser): boolean =>
     currentPasswords.some(({ hash }) => hashes.includes(hash));
-  const preferences: readonly ((user: EligibleUser) => boolean)[] = [
+  const preferences: readonly ((user: EligibleLinkUser) => boolean)[] = [
     ({ name }) => name === current.user,
     (user) => user.name === 'default' && acceptsCurrentPassword(user),
     acceptsCurrentPassword,
     ({ name }) => peerUsers.includes(name),
     ({ name, canWrite }) => name === 'default' || !canWrite,
   ];
-  const preferredUsers = preferences.map((fits) => users.filter(fits)).find((some) => some.length > 0);
-  const rank = (knownPassword: KnownPassword): number =>
-    (currentPasswords.includes(knownPassword) ? 0 : PASSWORD_SOURCES.length) +
-    PASSWORD_SOURCES.indexOf(knownPassword.source);
+  const preferredUsers = preferences
+    .map((fits) => users.filter(fits))
+    .find((matchingUsers) => matchingUsers.length > 0);
+  const rank = (candidate: DiscoveredPassword): number =>
+    (currentPasswords.includes(candidate) ? 0 : PASSWORD_SOURCES.length) +
+    PASSWORD_SOURCES.indexOf(candidate.source);
   const rankedPasswords = [...passwords].sort((a, b) => rank(a) - rank(b));
   for (const { name, hashes } of (preferredUsers ?? users).toSorted(
     (a, b) => Number(a.canWrite) - Number(b.canWrite),
@@ -67,22 +74,22 @@ export function chooseLogin({ users, passwords, current, peerUsers }: LoginFacts
 }
 
 /** Whether a login may be written to a node's file without saying so: it is meant for links, and part of the setup. */
-export const isPartOfSetup = ({ isMeantForLinks, secret }: LoginChoice): boolean =>
+export const isLoginPartOfSetup = ({ isMeantForLinks, secret }: LinkLoginChoice): boolean =>
   isMeantForLinks && secret.source !== 'other';
 
 /**
  * A sentinel stores the login that it is given, so it gets a password from outside the setup only if no other will do.
  * @returns undefined if the password of the right user is unknown
  */
-export function chooseSentinelLogin(facts: LoginFacts): LoginChoice | undefined {
+export function chooseSentinelLogin(facts: LinkLoginFacts): LinkLoginChoice | undefined {
   const { users, passwords, current, peerUsers } = facts;
-  const choice = chooseLogin(facts);
-  if (!choice || isPartOfSetup(choice) || choice.secret.password === current.password) return choice;
+  const choice = chooseLinkLogin(facts);
+  if (!choice || isLoginPartOfSetup(choice) || choice.secret.password === current.password) return choice;
   const user = users.find(({ name }) => name === choice.user);
   if (!user?.canWrite || [current.user, ...peerUsers].includes(user.name)) return choice;
   const setupPasswords = passwords.filter(({ source }) => source !== 'other');
   const usableUsers = users.filter(({ hashes }) => setupPasswords.some(({ hash }) => hashes.includes(hash)));
-  const alternative = chooseLogin({ ...facts, users: usableUsers, passwords: setupPasswords });
+  const alternative = chooseLinkLogin({ ...facts, users: usableUsers, passwords: setupPasswords });
   // A user who cannot write was made for such links, and only its password is missing.
   return alternative ?? (users.some(({ canWrite }) => !canWrite) ? undefined : choice);
 }

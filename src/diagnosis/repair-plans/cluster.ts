@@ -17,13 +17,13 @@ import {
   replicationOf,
   topologyStructure,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import { nodeRef } from '../../topologies/failover/failover-plan';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { type ClusterMember, respondingClusterNodesIn } from '../cluster-views';
-import { sendStep, startOrUnpauseSteps } from './manual-steps';
+import { manualCommandStep, manualStartOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   distinctByTextKey,
@@ -50,18 +50,18 @@ export function sortedClusterMembersIn(snapshot: TopologySnapshot): AddressedClu
 }
 
 /** The responding cluster masters, sorted by name. */
-export const clusterMasters = (snapshot: TopologySnapshot): AddressedClusterMember[] =>
+export const respondingClusterMasters = (snapshot: TopologySnapshot): AddressedClusterMember[] =>
   sortedClusterMembersIn(snapshot).filter(({ node }) => observedRole(node) === 'master');
 
 /** The `lacks` of a condition that every responding cluster node has to meet. */
-export const onEveryNode =
+export const requireOfEveryMember =
   (findUnmet: (member: AddressedClusterMember) => string | undefined): StepCondition['describeUnmet'] =>
   (snapshot) =>
     sortedClusterMembersIn(snapshot).values().map(findUnmet).find(Boolean);
 
 /** Prefers the container's address and falls back to the one the node announces. */
 function clusterNodeRef(node: NodeSnapshot, self: ClusterPeer): NodeRef {
-  const ref = nodeRef(node);
+  const ref = toNodeRef(node);
   return {
     ...ref,
     ip: ref.ip || (node.container && self.ip) || (node.container?.networkName === 'host' ? '127.0.0.1' : ''),
@@ -90,7 +90,7 @@ export function planForgetNodes(
     return refuseRepair(
       text('{0} is still a replica of a missing node', orphanedReplica.node.name),
       text('Let {0} take over first.', orphanedReplica.node.name),
-      [sendStep(orphanedReplica.node, 'CLUSTER', 'FAILOVER', 'TAKEOVER')],
+      [manualCommandStep(orphanedReplica.node, 'CLUSTER', 'FAILOVER', 'TAKEOVER')],
     );
   const listingMembers = nodes.flatMap((member) => {
     const gonePeers = member.view.peers.filter((p) => goneIds.has(p.id));
@@ -111,7 +111,7 @@ export function planForgetNodes(
   const forgottenCondition: StepCondition = {
     what: text('No node lists the missing nodes any longer'),
     withinMs: FORGET_TIMEOUT_MS,
-    describeUnmet: onEveryNode(({ node, view }) =>
+    describeUnmet: requireOfEveryMember(({ node, view }) =>
       view.peers.some((p) => goneIds.has(p.id)) ? `${node.name} still lists one` : undefined,
     ),
   };
@@ -135,7 +135,7 @@ const NEW_ID_TIMEOUT_MS = 20_000;
  * Of several nodes with the same cluster id, one keeps it. Each of the others forgets the cluster along with its own
  * data and rejoins as a replica, so only replicas and nodes without keys may give up the id.
  */
-export function planSeparateTwins(
+export function planSeparateDuplicateNodeIds(
   repair: RepairOf<'separateTwins'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
@@ -147,22 +147,25 @@ export function planSeparateTwins(
   const folders = duplicates.flatMap(({ node }) => dataFolderOf(node) ?? []);
   if (new Set(folders).size < folders.length) return refuseRepair(text('Give each node its own volume.'));
   const { id } = first.self;
-  const [keeper = first, secondWithKeys] = duplicates.filter(
+  const [nodeKeepingId = first, secondWithKeys] = duplicates.filter(
     ({ node }) => observedRole(node) === 'master' && keyCountOf(node) > 0,
   );
   if (secondWithKeys)
     return refuseRepair(
-      text('{0} and {1} both have keys', keeper.node.name, secondWithKeys.node.name),
+      text('{0} and {1} both have keys', nodeKeepingId.node.name, secondWithKeys.node.name),
       text(
         'Decide which node keeps the node id. To let {0} keep it, delete all keys on {1}, then use {2} again.',
-        keeper.node.name,
+        nodeKeepingId.node.name,
         secondWithKeys.node.name,
-        userAction('repair'),
+        userActionTitle('repair'),
       ),
-      [{ kind: 'saveCopy', node: secondWithKeys.node.id }, sendStep(secondWithKeys.node, 'FLUSHALL')],
+      [
+        { kind: 'saveCopy', node: secondWithKeys.node.id },
+        manualCommandStep(secondWithKeys.node, 'FLUSHALL'),
+      ],
     );
-  const resetNodes = duplicates.filter((n) => n !== keeper);
-  const master = masterOf(keeper.node, snapshot) ?? keeper.node;
+  const resetNodes = duplicates.filter((n) => n !== nodeKeepingId);
+  const master = masterOf(nodeKeepingId.node, snapshot) ?? nodeKeepingId.node;
   const overwrites = resetNodes
     .filter(({ node }) => !hasAllKeysOf(master, node))
     .map(({ node }) => ({ node: node.id, by: master.id, needsConsent: false }));
@@ -170,7 +173,7 @@ export function planSeparateTwins(
     'All data of {0} is replaced by that of its new master',
     joinNames(resetNodes.map((c) => c.node)),
   );
-  const steps = resetNodes.flatMap((copy) => rejoinSteps(copy, keeper, id));
+  const steps = resetNodes.flatMap((duplicate) => rejoinSteps(duplicate, nodeKeepingId, id));
   return { ...createRepairPlan(repair, steps, [loss]), overwrites };
 }
 
@@ -183,7 +186,7 @@ function dataFolderOf({ evidence }: NodeSnapshot): string | undefined {
 
 function rejoinSteps(
   duplicate: AddressedClusterMember,
-  keeper: AddressedClusterMember,
+  nodeKeepingId: AddressedClusterMember,
   id: string,
 ): RepairStep[] {
   const { name } = duplicate.node;
@@ -204,11 +207,11 @@ function rejoinSteps(
     },
     {
       kind: 'command',
-      what: text('{0} meets {1}', keeper.node.name, name),
-      node: keeper.ref,
+      what: text('{0} meets {1}', nodeKeepingId.node.name, name),
+      node: nodeKeepingId.ref,
       commands: [['CLUSTER', 'MEET', duplicate.ref.ip, String(duplicate.ref.port)]],
       until: {
-        what: text('{0} knows {1}', name, keeper.node.name),
+        what: text('{0} knows {1}', name, nodeKeepingId.node.name),
         withinMs: MEET_TIMEOUT_MS,
         describeUnmet: (snapshot) =>
           currentStateOf(snapshot)?.view.peers.some((p) => p.id === id && p.linkConnected)
@@ -218,11 +221,11 @@ function rejoinSteps(
     },
     {
       kind: 'command',
-      what: text('{0} becomes a replica of {1}', name, keeper.node.name),
+      what: text('{0} becomes a replica of {1}', name, nodeKeepingId.node.name),
       node: duplicate.ref,
-      commands: [['CLUSTER', 'REPLICATE', keeper.self.masterId ?? id]],
+      commands: [['CLUSTER', 'REPLICATE', nodeKeepingId.self.masterId ?? id]],
       until: {
-        what: text('{0} has caught up with {1}', name, keeper.node.name),
+        what: text('{0} has caught up with {1}', name, nodeKeepingId.node.name),
         withinMs: FULL_SYNC_TIMEOUT_MS,
         describeUnmet: (snapshot) => {
           const member = currentStateOf(snapshot);
@@ -263,14 +266,14 @@ export function planTakeOver(repair: RepairOf<'takeOver'>, snapshot: TopologySna
     const isRequested = shard.replicas.some((r) => repair.replicas.includes(r.id));
     const hasMaster =
       shard.master || shard.replicas.some((r) => isMasterReportedByPeer(masterOf(r, snapshot), snapshot));
-    const [best] = isRequested && !hasMaster ? planPromotions(snapshot, shard, undefined) : [];
-    return best ? [best] : [];
+    const [bestPromotion] = isRequested && !hasMaster ? planPromotions(snapshot, shard, undefined) : [];
+    return bestPromotion ? [bestPromotion] : [];
   });
   if (chosenPromotions.length === 0)
     return refuseRepair(
       text('None of the unavailable masters has a replica that is responding and has the master’s data'),
       text('Start the nodes if they are stopped.'),
-      startOrUnpauseSteps(snapshot.nodes),
+      manualStartOrUnpauseSteps(snapshot.nodes),
     );
   const servingMaster = chosenPromotions
     .map(({ to }) => servingMasterOf(to, snapshot))
@@ -286,7 +289,7 @@ export function planTakeOver(repair: RepairOf<'takeOver'>, snapshot: TopologySna
     chosenPromotions.map((promotion) => promoteStep('takeOver', promotion)),
     distinctByTextKey(chosenPromotions.flatMap(({ losses }) => losses)),
   );
-  const masterToKill = chosenPromotions.find(({ fenced }) => fenced)?.fenced?.name;
+  const masterToKill = chosenPromotions.find(({ masterToKill }) => masterToKill)?.masterToKill?.name;
   if (masterToKill === undefined) return takeOverPlan;
   return {
     kind: 'choose',

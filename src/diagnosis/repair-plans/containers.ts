@@ -1,5 +1,5 @@
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
-import { clusterViewOf, selfPeer } from '../../core/model/cluster-facts';
+import { clusterViewOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { joinNames } from '../../core/model/node-names';
 import { isPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -11,18 +11,18 @@ import {
   requireContainer,
   rootMaster,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { nodeRef } from '../../topologies/failover/failover-plan';
+import { userActionTitle } from '../../core/model/user-actions';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
-import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../../topologies/nodes/master-data';
-import { pauseCommands } from '../../topologies/nodes/pause-commands';
+import { STOP_WRITE_PAUSE_DURATION_MS, writePauseMethodForStop } from '../../topologies/nodes/master-data';
+import { writePauseCommands } from '../../topologies/nodes/pause-commands';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../topologies/server-config/tls';
-import { hasFixedAddress, networksOf } from '../networks';
+import { hasFixedIpAddress, networksOf } from '../networks';
 import { withRecreationWarning } from '../restart-advice';
-import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
-import { refuseUnlessAllRespond, startOrUnpauseSteps } from './manual-steps';
-import { planMeetAgain } from './meet';
+import { type AddressedClusterMember, requireOfEveryMember, sortedClusterMembersIn } from './cluster';
+import { manualStartOrUnpauseSteps, refuseUnlessAllRespond } from './manual-steps';
+import { planReintroduceNodes } from './meet';
 import {
   createRepairPlan,
   type RepairOf,
@@ -36,13 +36,13 @@ import {
   type RenewCertificatesStep,
   type RepairStep,
 } from './repair-step';
-import { nodeResponds, type StepCondition, waitAfterLastStep } from './step-condition';
+import { nodeRespondsCondition, type StepCondition, waitAfterLastStep } from './step-condition';
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
 function commandsBeforeStop(node: NodeSnapshot): RedisCommand[] {
   if (node.answer.kind !== 'data') return [];
-  const pauseMode = pauseMethodForStop(node);
-  return [...(pauseMode ? pauseCommands(pauseMode, STOP_PAUSE_DURATION_MS) : []), ['SAVE']];
+  const pauseMode = writePauseMethodForStop(node);
+  return [...(pauseMode ? writePauseCommands(pauseMode, STOP_WRITE_PAUSE_DURATION_MS) : []), ['SAVE']];
 }
 
 /**
@@ -57,17 +57,17 @@ export function planFixAddress(
   unfixableNetworks: readonly string[],
 ): RepairPlanResult {
   const targetNodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const withDynamicAddress = targetNodes.filter((n) => !hasFixedAddress(n));
+  const nodesWithDynamicAddress = targetNodes.filter((n) => !hasFixedIpAddress(n));
   const obstacle = recreationObstacle(targetNodes, snapshot);
   if (obstacle) return obstacle;
-  const meetPlan = planMeetAgain({ kind: 'reintroduceNodes', nodes: repair.nodes }, snapshot);
-  if (withDynamicAddress.length === 0)
+  const meetPlan = planReintroduceNodes({ kind: 'reintroduceNodes', nodes: repair.nodes }, snapshot);
+  if (nodesWithDynamicAddress.length === 0)
     return meetPlan.kind === 'repair' ? meetPlan : refuseRepair(text('Their addresses are already fixed.'));
-  const network = withDynamicAddress
+  const network = nodesWithDynamicAddress
     .flatMap((n) => networksOf(n) ?? [])
     .find((name) => unfixableNetworks.includes(name));
   const refusal =
-    lossByRecreation(withDynamicAddress, snapshot) ??
+    refuseIfRecreationLosesData(nodesWithDynamicAddress, snapshot) ??
     (network === undefined
       ? undefined
       : refuseRepair(
@@ -80,12 +80,12 @@ export function planFixAddress(
     const notice = text('The addresses cannot be fixed: {0}', refusal.why);
     return meetPlan.kind === 'repair' ? { ...meetPlan, costs: [notice], routineCosts: [notice] } : refusal;
   }
-  const recreateSteps = withDynamicAddress.map((n) => recreateStep(n, { kind: 'fixedAddress' }));
+  const recreateSteps = nodesWithDynamicAddress.map((n) => recreateStep(n, { kind: 'fixedAddress' }));
   const meetSteps = meetPlan.kind === 'repair' ? meetPlan.steps : [];
   const permanentPlan = createRepairPlan(
     repair,
     [...recreateSteps, ...meetSteps],
-    recreationCosts(withDynamicAddress),
+    recreationCosts(nodesWithDynamicAddress),
   );
   if (meetPlan.kind !== 'repair') return permanentPlan;
   return {
@@ -120,9 +120,9 @@ export function planJoinNetwork(
 ): RepairPlanResult {
   const { nodes, network } = repair;
   const targetNodes = snapshot.nodes.filter((n) => nodes.includes(n.id));
-  const withoutContainer = targetNodes.find((n) => !n.container);
-  if (withoutContainer)
-    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
+  const nodeWithoutContainer = targetNodes.find((n) => !n.container);
+  if (nodeWithoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', nodeWithoutContainer.name));
   const nodesOutsideNetwork = targetNodes.filter((n) => !networksOf(n)?.includes(network));
   if (nodesOutsideNetwork.length === 0)
     return refuseRepair(text('They are already connected to network {0}.', network));
@@ -130,7 +130,7 @@ export function planJoinNetwork(
     (node): RepairStep => ({
       kind: 'join',
       what: text('{0} joins network {1}', node.name, network),
-      node: nodeRef(node),
+      node: toNodeRef(node),
       network,
       address: listedAddress(node, snapshot),
     }),
@@ -143,7 +143,7 @@ export function planJoinNetwork(
       describeUnmet: (currentSnapshot) =>
         nodesOutsideNetwork
           .map(({ id }) => describeMissingLink(currentSnapshot, id))
-          .find((lacking) => lacking !== undefined),
+          .find((unmetReason) => unmetReason !== undefined),
     }),
   );
 }
@@ -157,7 +157,7 @@ function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string |
           .filter((c) => c.node.id !== node.id)
           .flatMap((c) => c.view.peers.find((p) => p.id === myId)?.ip || [])
       : snapshot.nodes
-          .flatMap((one) => [selfPeer(one) ?? [], peerAddressesOf(one)].flat())
+          .flatMap((one) => [myselfEntryOf(one) ?? [], peerAddressesOf(one)].flat())
           .flatMap(({ ip, port }) => (findNodeAt(snapshot, ip, port) === node ? ip : []));
   return listedAddresses.find(
     (ip) =>
@@ -197,8 +197,9 @@ export function planPublishPort(
   const targetNodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
   const members = sortedClusterMembersIn(snapshot);
   const affectedNodes = snapshot.shape === 'cluster' ? snapshot.nodes : targetNodes;
-  const unpublished = targetNodes.filter((n) => n.container?.publishedPort === undefined);
-  const obstacle = recreationObstacle(targetNodes, snapshot) ?? lossByRecreation(unpublished, snapshot);
+  const unpublishedNodes = targetNodes.filter((n) => n.container?.publishedPort === undefined);
+  const obstacle =
+    recreationObstacle(targetNodes, snapshot) ?? refuseIfRecreationLosesData(unpublishedNodes, snapshot);
   if (obstacle) return obstacle;
   const remappedNode = affectedNodes.find(
     (n) => n.container?.publishedPort !== undefined && n.container?.publishedPort !== n.port,
@@ -215,7 +216,7 @@ export function planPublishPort(
         [remappedNode],
       ),
     );
-  const nodeWithSharedPort = unpublished.find((n) =>
+  const nodeWithSharedPort = unpublishedNodes.find((n) =>
     affectedNodes.some((o) => o.id !== n.id && o.port === n.port),
   );
   if (nodeWithSharedPort)
@@ -229,11 +230,11 @@ export function planPublishPort(
   const refusal = snapshot.shape === 'cluster' && refuseUnlessAllRespond(affectedNodes);
   if (refusal) return refusal;
   const steps = [
-    ...unpublished.map((n) => recreateStep(n, { kind: 'publish' })),
-    ...waitAfterLastStep(members.map(announceHostnameStep), ALL_ANNOUNCE_HOSTNAME),
+    ...unpublishedNodes.map((n) => recreateStep(n, { kind: 'publish' })),
+    ...waitAfterLastStep(members.map(announceHostnameStep), ALL_ANNOUNCE_HOSTNAME_CONDITION),
   ];
   if (steps.length === 0) return refuseRepair(text('Their ports are already published.'));
-  const costs = unpublished.length > 0 ? recreationCosts(unpublished) : [];
+  const costs = unpublishedNodes.length > 0 ? recreationCosts(unpublishedNodes) : [];
   if (members.length > 0)
     costs.push(
       text('Clients in containers will also be redirected to 127.0.0.1, where they cannot reach the nodes.'),
@@ -248,10 +249,10 @@ const announceHostnameStep = ({ ref }: AddressedClusterMember): RepairStep =>
     'cluster-preferred-endpoint-type': 'hostname',
   });
 
-const ALL_ANNOUNCE_HOSTNAME: StepCondition = {
+const ALL_ANNOUNCE_HOSTNAME_CONDITION: StepCondition = {
   what: text('Every node announces the others correctly'),
   withinMs: HOSTNAME_GOSSIP_TIMEOUT_MS,
-  describeUnmet: onEveryNode(({ node, view }) => {
+  describeUnmet: requireOfEveryMember(({ node, view }) => {
     const peer = view.peers.find((p) => p.hostname !== ANNOUNCED_LOOPBACK);
     return peer && `${node.name}: ${peer.ip}:${peer.port} is ${peer.hostname ?? '-'}`;
   }),
@@ -266,7 +267,10 @@ const RECREATE_TIMEOUT_MS = 60_000;
  * Re-creates containers with the same data, one after another, to change what cannot be changed in an existing one. The
  * old container is kept, stopped and renamed, until the new one responds.
  */
-export function planRecreate(repair: RecreationRepair, snapshot: TopologySnapshot): RepairPlanResult {
+export function planRecreateContainers(
+  repair: RecreationRepair,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
   const ids = repair.kind === 'moveSentinelFile' ? repair.sentinels : repair.nodes;
   const targetNodes = snapshot.nodes.filter((n) => ids.includes(n.id));
   const changes = targetNodes.flatMap((node) => {
@@ -274,7 +278,7 @@ export function planRecreate(repair: RecreationRepair, snapshot: TopologySnapsho
     return change ? { node, change } : [];
   });
   const nodes = changes.map(({ node }) => node);
-  const obstacle = recreationObstacle(targetNodes, snapshot) ?? lossByRecreation(nodes, snapshot);
+  const obstacle = recreationObstacle(targetNodes, snapshot) ?? refuseIfRecreationLosesData(nodes, snapshot);
   if (obstacle) return obstacle;
   if (nodes.length === 0)
     return refuseRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
@@ -295,9 +299,9 @@ function recreationObstacle(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
 ): RepairRefusal | undefined {
-  const withoutContainer = nodes.find((n) => !n.container);
-  if (withoutContainer)
-    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
+  const nodeWithoutContainer = nodes.find((n) => !n.container);
+  if (nodeWithoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', nodeWithoutContainer.name));
   const failingOverName = findFailingOverSentinel(snapshot);
   if (failingOverName !== undefined)
     return refuseRepair(text('{0} is failing over: wait until the failover has finished', failingOverName));
@@ -305,7 +309,7 @@ function recreationObstacle(
 }
 
 /** Why these nodes' containers must not be re-created: data would be deleted. Undefined if none would. */
-function lossByRecreation(
+function refuseIfRecreationLosesData(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
 ): RepairRefusal | undefined {
@@ -314,7 +318,7 @@ function lossByRecreation(
     const masterAtStart = evidence?.followsAtStart;
     if (
       masterAtStart &&
-      maySendOtherData(findNodeAt(snapshot, masterAtStart.ip, masterAtStart.port), node, snapshot)
+      mayUpstreamReplaceData(findNodeAt(snapshot, masterAtStart.ip, masterAtStart.port), node, snapshot)
     )
       return refuseRepair(
         text(
@@ -343,7 +347,7 @@ function lossByRecreation(
 }
 
 /** A replica of the restarted master has lost its link, and so refuses to be replicated. An unknown server may not. */
-function maySendOtherData(
+function mayUpstreamReplaceData(
   upstream: NodeSnapshot | undefined,
   master: NodeSnapshot,
   snapshot: TopologySnapshot,
@@ -360,19 +364,19 @@ function recreateStep(node: NodeSnapshot, change: ContainerChange): RepairStep {
     change,
     before: commandsBeforeStop(node),
     what: text('The container of {0} is recreated with its data', node.name),
-    node: nodeRef(node),
+    node: toNodeRef(node),
     until: {
       what: text('{0} responds from its new container', node.name),
       withinMs: RECREATE_TIMEOUT_MS,
       describeUnmet: (currentSnapshot) => {
-        const current = currentSnapshot.nodes.find((o) => o.name === node.name);
+        const currentNode = currentSnapshot.nodes.find((o) => o.name === node.name);
         if (
-          current &&
-          observedRole(current) !== undefined &&
-          current.container?.id !== requireContainer(node).id
+          currentNode &&
+          observedRole(currentNode) !== undefined &&
+          currentNode.container?.id !== requireContainer(node).id
         )
           return undefined;
-        return `${node.name}: ${current?.container?.status ?? 'gone'}${isSentinel ? '' : ', loading'}`;
+        return `${node.name}: ${currentNode?.container?.status ?? 'gone'}${isSentinel ? '' : ', loading'}`;
       },
     },
   };
@@ -395,12 +399,16 @@ export function planRenewCertificates(
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const withoutContainer = nodes.find((n) => !n.container);
-  if (withoutContainer)
-    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
-  const paused = nodes.filter(isPaused);
-  if (paused[0])
-    return refuseRepair(text('{0} is paused', paused[0].name), undefined, startOrUnpauseSteps(paused));
+  const nodeWithoutContainer = nodes.find((n) => !n.container);
+  if (nodeWithoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', nodeWithoutContainer.name));
+  const pausedNodes = nodes.filter(isPaused);
+  if (pausedNodes[0])
+    return refuseRepair(
+      text('{0} is paused', pausedNodes[0].name),
+      undefined,
+      manualStartOrUnpauseSteps(pausedNodes),
+    );
   if (nodes.length === 0) return refuseRepair(text('None of these nodes exists any longer.'));
   return createRepairPlan(repair, nodes.map(renewCertificateStep), renewalCosts(nodes));
 }
@@ -415,18 +423,18 @@ function reloadMethodOf({ answer, container }: NodeSnapshot): RenewCertificatesS
 }
 
 function renewCertificateStep(node: NodeSnapshot): RenewCertificatesStep {
-  const how = reloadMethodOf(node);
+  const reloadMethod = reloadMethodOf(node);
   return {
     kind: 'renewCertificates',
-    how,
+    how: reloadMethod,
     what: text('{0} gets a new certificate', node.name),
-    node: nodeRef(node),
-    ...(how === 'atNextStart' ? {} : { until: nodeResponds(node) }),
+    node: toNodeRef(node),
+    ...(reloadMethod === 'atNextStart' ? {} : { until: nodeRespondsCondition(node) }),
   };
 }
 
 function renewalCosts(nodes: readonly NodeSnapshot[]): Text[] {
-  const restarted = nodes.filter((n) => reloadMethodOf(n) === 'restart');
+  const nodesToRestart = nodes.filter((n) => reloadMethodOf(n) === 'restart');
   const authorityExpiries = nodes.flatMap(({ evidence }) =>
     evidence?.certificate &&
     evidence.certificate.authorityUntil - evidence.at < CERTIFICATE_EXPIRY_THRESHOLD_MS
@@ -434,14 +442,14 @@ function renewalCosts(nodes: readonly NodeSnapshot[]): Text[] {
       : [],
   );
   const costs = [text('Existing connections stay open; new ones use the new certificates.')];
-  if (restarted.length > 0)
-    costs.push(text('These are restarted, one after another: {0}', joinNames(restarted)));
+  if (nodesToRestart.length > 0)
+    costs.push(text('These are restarted, one after another: {0}', joinNames(nodesToRestart)));
   if (authorityExpiries.length > 0)
     costs.push(
       text(
         'The certificate authority (CA) is renewed too. Starting on {0}, clients that trust the old CA certificate need the new one. To get it, use {1}.',
         new Date(Math.min(...authorityExpiries)).toISOString().slice(0, 10),
-        userAction('getCaCertificate'),
+        userActionTitle('getCaCertificate'),
       ),
     );
   return costs;

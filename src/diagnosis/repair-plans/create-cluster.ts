@@ -11,13 +11,13 @@ import {
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { keyCountOf, runIdOf } from '../../core/model/topology';
-import { nodeByRef } from '../../topologies/failover/failover-plan';
-import { allotSlots } from '../../topologies/server-config/cluster-config';
+import { findNodeByRef } from '../../topologies/failover/failover-plan';
+import { splitSlotsEvenly } from '../../topologies/server-config/cluster-config';
 import { CONNECT_NETWORKS_ADVICE } from '../links/route';
-import { mostCommonNetwork, networksOf, shareNoNetwork } from '../networks';
-import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
+import { mostCommonNetwork, networksOf, nodesShareNoNetwork } from '../networks';
+import { type AddressedClusterMember, requireOfEveryMember, sortedClusterMembersIn } from './cluster';
 import { refuseUnlessAllRespond } from './manual-steps';
-import { claimSameSlot, meetSteps } from './meet';
+import { claimSameSlot, clusterMeetSteps } from './meet';
 import {
   createRepairPlan,
   type ManualStep,
@@ -29,7 +29,7 @@ import {
 import type { RepairStep } from './repair-step';
 import { clusterReplicateStep, masterPasswordSteps } from './replication';
 import { addSlotsCommands } from './settle-slots';
-import { distributeSlots } from './slots';
+import { distributeUnownedSlots } from './slots';
 import type { StepCondition } from './step-condition';
 
 /** With fewer masters, no majority is left to replace one that fails. */
@@ -39,7 +39,7 @@ const MIN_MASTERS = 3;
  * Whether cluster nodes form no cluster yet: none has a slot, or a creation gave them their slots and failed before they
  * met, or each has started without its nodes.conf and claimed the slots of its keys.
  */
-export function isNeverCreated(nodes: readonly AddressedClusterMember[]): boolean {
+export function isClusterUnformed(nodes: readonly AddressedClusterMember[]): boolean {
   if (nodes.length === 0 || nodes.some(({ self }) => self.masterId)) return false;
   const isAlone = ({ view, self }: AddressedClusterMember) =>
     view.slotsAssigned < SLOT_COUNT && view.peers.every((p) => p === self || p.flags.includes('handshake'));
@@ -55,21 +55,21 @@ export function isNeverCreated(nodes: readonly AddressedClusterMember[]): boolea
  * Whether a command creates a cluster of so many nodes without replicas, which is also the default of `--cluster create`.
  * False if it may do something else.
  */
-export function createsOnlyMasters(command: string, nodeCount: number): boolean {
-  const creation = /--cluster\s+create\s([^;&|]*)/.exec(command)?.[1];
-  if (creation === undefined || command.includes('add-node')) return false;
-  const replicasOption = /--cluster-replicas\s+(\S+)/.exec(creation)?.[1];
-  const addressCount = creation.split(/\s+/).filter((word) => /:\d+["']?$/.test(word)).length;
+export function commandCreatesOnlyMasters(command: string, nodeCount: number): boolean {
+  const createArgs = /--cluster\s+create\s([^;&|]*)/.exec(command)?.[1];
+  if (createArgs === undefined || command.includes('add-node')) return false;
+  const replicasOption = /--cluster-replicas\s+(\S+)/.exec(createArgs)?.[1];
+  const addressCount = createArgs.split(/\s+/).filter((word) => /:\d+["']?$/.test(word)).length;
   // A variable or a loop may stand for any number of addresses, and for the option too.
-  const isExpanded = /[$`{]/.test(creation);
-  if (replicasOption === undefined) return !isExpanded && addressCount === nodeCount;
-  return /^["']?0["']?$/.test(replicasOption) && (isExpanded || addressCount === nodeCount);
+  const hasShellExpansion = /[$`{]/.test(createArgs);
+  if (replicasOption === undefined) return !hasShellExpansion && addressCount === nodeCount;
+  return /^["']?0["']?$/.test(replicasOption) && (hasShellExpansion || addressCount === nodeCount);
 }
 
 /** Does what `redis-cli --cluster create` would. The nodes meet first, so none gets slots unless they reach each other. */
 export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
   const nodes = sortedClusterMembersIn(snapshot);
-  const refusal = refusalOf(nodes, snapshot);
+  const refusal = findCreationRefusal(nodes, snapshot);
   if (refusal) return refusal;
   if (nodes.some(hasKeys)) return planCreationKeepingKeys(repair, nodes);
   const planWithMasters = (masters: readonly AddressedClusterMember[]) =>
@@ -132,23 +132,23 @@ const flushCopyStep = ([copy, original]: readonly [
     ['CLUSTER', 'FLUSHSLOTS'],
   ],
   unless: (snapshot) => {
-    const currentOriginal = nodeByRef(snapshot, original.ref);
+    const currentOriginal = findNodeByRef(snapshot, original.ref);
     return currentOriginal && runIdOf(currentOriginal) === runIdOf(original.node)
       ? undefined
       : text('{0} has stopped or restarted after its data was compared', original.node.name);
   },
 });
 
-function refusalOf(
+function findCreationRefusal(
   nodes: readonly AddressedClusterMember[],
   snapshot: TopologySnapshot,
 ): RepairRefusal | undefined {
   const refusal = refuseUnlessAllRespond(snapshot.nodes);
   if (refusal) return refusal;
-  if (!isNeverCreated(nodes)) return refuseRepair(text('Some of these nodes already have keys or slots.'));
+  if (!isClusterUnformed(nodes)) return refuseRepair(text('Some of these nodes already have keys or slots.'));
   for (const { node, ref } of nodes) {
     if (ref.ip === '') return refuseForUnknownAddress(node.name);
-    const isolatedNode = nodes.find((other) => shareNoNetwork(node, other.node));
+    const isolatedNode = nodes.find((other) => nodesShareNoNetwork(node, other.node));
     if (isolatedNode)
       return refuseRepair(
         text('{0} shares no network with {1}', node.name, isolatedNode.node.name),
@@ -183,11 +183,11 @@ function chooseMasters(nodes: readonly AddressedClusterMember[]): readonly Addre
 
 /** The slots that each master gets in addition to its own. */
 function additionalSlotsOf(masters: readonly AddressedClusterMember[]): SlotRange[][] {
-  if (!masters.some(hasSlots)) return allotSlots(masters.length).map((range) => [range]);
+  if (!masters.some(hasSlots)) return splitSlotsEvenly(masters.length).map((range) => [range]);
   const takenSlots = new Set(eachSlot(masters.flatMap(({ self }) => self.slots)));
   const freeSlots = [...eachSlot([[0, SLOT_COUNT - 1]])].filter((slot) => !takenSlots.has(slot));
   const byFirstSlot = masters.toSorted((a, b) => (a.self.slots[0]?.[0] ?? 0) - (b.self.slots[0]?.[0] ?? 0));
-  const owners = distributeSlots(
+  const owners = distributeUnownedSlots(
     freeSlots,
     byFirstSlot.map(({ self }) => ({ id: self.id, slotCount: countSlots(self.slots) })),
   );
@@ -205,13 +205,13 @@ function creationSteps(
   const pairs = new Map(masterByReplica);
   const replicaCountOf = (master: AddressedClusterMember): number =>
     [...pairs.values()].filter((one) => one === master).length;
-  const leastLoaded = () =>
+  const masterWithFewestReplicas = () =>
     masters.reduce((least, one) => (replicaCountOf(one) < replicaCountOf(least) ? one : least));
   for (const replica of replicas.filter((one) => !masterByReplica.has(one)))
-    pairs.set(replica, leastLoaded());
+    pairs.set(replica, masterWithFewestReplicas());
   return [
     ...(replicas.length > 0 ? nodes.flatMap(({ node }) => masterPasswordSteps(node, node)) : []),
-    ...meetSteps(nodes, []),
+    ...clusterMeetSteps(nodes, []),
     ...masters.flatMap((master, i): RepairStep | [] => {
       const slots = ranges[i] ?? [];
       if (slots.length === 0) return [];
@@ -220,7 +220,9 @@ function creationSteps(
         what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
         node: master.ref,
         commands: addSlotsCommands(master, slots),
-        ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
+        ...(i === ranges.findLastIndex((masterSlots) => masterSlots.length > 0) && {
+          until: CLUSTER_IS_UP_CONDITION,
+        }),
       };
     }),
     ...masters.flatMap((master) =>
@@ -231,10 +233,10 @@ function creationSteps(
   ];
 }
 
-const CLUSTER_IS_UP: StepCondition = {
+const CLUSTER_IS_UP_CONDITION: StepCondition = {
   what: text('All nodes report that the cluster is up'),
   withinMs: 30_000,
-  describeUnmet: onEveryNode(({ node, view }) =>
+  describeUnmet: requireOfEveryMember(({ node, view }) =>
     view.state !== 'ok' || view.slotsAssigned < SLOT_COUNT
       ? `${node.name}: cluster_state:${view.state}, cluster_slots_assigned:${view.slotsAssigned}`
       : undefined,

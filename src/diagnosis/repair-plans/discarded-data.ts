@@ -1,7 +1,7 @@
 import {
-  backupNotice,
   hasAllKeysOf,
   hasAllWritesOf,
+  overwriteBackupRemarks,
   shareReplicationHistory,
 } from '../../core/model/copies/compare-replies';
 import { hasLostMostKeys } from '../../core/model/copies/proofs';
@@ -17,8 +17,13 @@ import {
   observedRole,
   rootMaster,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { type ManualAdvice, promotionSteps, startOrUnpauseSteps, toManualSteps } from './manual-steps';
+import { userActionTitle } from '../../core/model/user-actions';
+import {
+  type ManualAdvice,
+  manualPromotionSteps,
+  manualStartOrUnpauseSteps,
+  toManualSteps,
+} from './manual-steps';
 import {
   type ManualStep,
   type RepairPlan,
@@ -41,26 +46,32 @@ interface ReplicaMasterPair {
  *   replica would be left with nothing. Otherwise the plan, which checks this again before each step, and names the
  *   nodes that will lose keys
  */
-export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): RepairPlan | RepairRefusal {
+export function guardPlanAgainstDataLoss(
+  plan: RepairPlan,
+  snapshot: TopologySnapshot,
+): RepairPlan | RepairRefusal {
   const linksAtRisk = (steps: readonly RepairStep[], currentSnapshot: TopologySnapshot) =>
-    linksMadeBy(plan.repair, steps, currentSnapshot).filter(mayHaveOwnKeys);
+    linksMadeBy(plan.repair, steps, currentSnapshot).filter(mayHaveKeysMasterLacks);
   const links = linksAtRisk(plan.steps, snapshot);
-  const isDeposed = (link: ReplicaMasterPair, currentSnapshot: TopologySnapshot): boolean =>
-    plan.repair.kind === 'repoint' && isDeposedMaster(link, currentSnapshot);
-  const deposedLinks = links.filter((link) => isDeposed(link, snapshot));
-  const refusal = refusalOf(links.filter((link) => !deposedLinks.includes(link)));
+  const isReplacedMaster = (link: ReplicaMasterPair, currentSnapshot: TopologySnapshot): boolean =>
+    plan.repair.kind === 'repoint' && isMasterReplacedBySentinels(link, currentSnapshot);
+  const replacedMasterLinks = links.filter((link) => isReplacedMaster(link, snapshot));
+  const refusal = refuseIfLinksLoseData(links.filter((link) => !replacedMasterLinks.includes(link)));
   if (refusal && isReadOnly(snapshot)) {
     const keepDataAdvice = adviseKeepingData(links, snapshot);
     if (keepDataAdvice) return { ...refusal, ...keepDataAdvice };
   }
-  if (refusal) return { ...refusal, manualSteps: refusal.manualSteps ?? discardingSteps(plan, links) };
+  if (refusal) return { ...refusal, manualSteps: refusal.manualSteps ?? manualStepsWithBackups(plan, links) };
   const unforeseenRisks = (step: RepairStep, currentSnapshot: TopologySnapshot): ReplicaMasterPair[] =>
     linksAtRisk([step], currentSnapshot).filter(
       (link) =>
-        !(deposedLinks.some(({ node }) => node.id === link.node.id) && isDeposed(link, currentSnapshot)),
+        !(
+          replacedMasterLinks.some(({ node }) => node.id === link.node.id) &&
+          isReplacedMaster(link, currentSnapshot)
+        ),
     );
   const linksLosingKeys = links.filter(({ node, master }) => keyCountOf(node) > keyCountOf(master));
-  const losses = deposedLinks.map(({ node, master }) =>
+  const losses = replacedMasterLinks.map(({ node, master }) =>
     text(
       '{0} is still a master, although the sentinels have chosen {1}. Any writes that only {0} has are discarded.',
       node.name,
@@ -72,7 +83,7 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
     ...[...links, ...linksMadeBy(plan.repair, plan.steps, snapshot).filter(needsComparison)].map((link) => ({
       node: link.node.id,
       by: link.master.id,
-      needsConsent: deposedLinks.includes(link),
+      needsConsent: replacedMasterLinks.includes(link),
     })),
   ];
   const names = snapshot.nodes
@@ -84,10 +95,10 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
     steps: plan.steps.map((step) => ({
       ...step,
       unless: (currentSnapshot) =>
-        step.unless?.(currentSnapshot) ?? refusalOf(unforeseenRisks(step, currentSnapshot))?.why,
+        step.unless?.(currentSnapshot) ?? refuseIfLinksLoseData(unforeseenRisks(step, currentSnapshot))?.why,
     })),
-    costs: [...plan.costs, ...losses, ...linksLosingKeys.map(describeLoss), ...backupNotice(names)],
-    replicasLosingKeys: [...new Set([...linksLosingKeys, ...deposedLinks])].map(({ node }) => node.id),
+    costs: [...plan.costs, ...losses, ...linksLosingKeys.map(describeLoss), ...overwriteBackupRemarks(names)],
+    replicasLosingKeys: [...new Set([...linksLosingKeys, ...replacedMasterLinks])].map(({ node }) => node.id),
     ...(losses.length > 0 && { losses }),
   };
 }
@@ -96,7 +107,10 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
  * A master that the sentinels would make a replica themselves, if they could find it. On a read-only source, nobody could compare
  * and back up its data first.
  */
-const isDeposedMaster = ({ node, master }: ReplicaMasterPair, snapshot: TopologySnapshot): boolean =>
+const isMasterReplacedBySentinels = (
+  { node, master }: ReplicaMasterPair,
+  snapshot: TopologySnapshot,
+): boolean =>
   !isReadOnly(snapshot) &&
   observedRole(node) === 'master' &&
   keyCountOf(master) > 0 &&
@@ -131,11 +145,11 @@ function adviseKeepingData(
   // Sentinels would undo a change of roles that goes behind their backs.
   if (snapshot.shape !== 'replication' || snapshot.maybeSentinels || newMasterRef.ip === '') return { next };
   const otherNodes = respondingNodes.filter((node) => node !== newMaster);
-  return { next, manualSteps: promotionSteps(newMasterRef, otherNodes) };
+  return { next, manualSteps: manualPromotionSteps(newMasterRef, otherNodes) };
 }
 
 /** The plan's own commands, after a copy of all that they discard. */
-function discardingSteps(
+function manualStepsWithBackups(
   { steps }: RepairPlan,
   links: readonly ReplicaMasterPair[],
 ): ManualStep[] | undefined {
@@ -157,7 +171,7 @@ export function whyFollowingLosesData(
 ): Text | undefined {
   const [node, master] = [nodeId, masterId].map((id) => nodes.find((n) => n.id === id));
   if (!node || !master) return text('Node {0} no longer exists.', node ? masterId : nodeId);
-  return refusalOf([{ node, master }].filter(mayHaveOwnKeys))?.why;
+  return refuseIfLinksLoseData([{ node, master }].filter(mayHaveKeysMasterLacks))?.why;
 }
 
 const describeLoss = ({ node, master }: ReplicaMasterPair): Text =>
@@ -169,14 +183,14 @@ const describeLoss = ({ node, master }: ReplicaMasterPair): Text =>
     formatCount(keyCountOf(master)),
   );
 
-function refusalOf(links: readonly ReplicaMasterPair[]): RepairRefusal | undefined {
+function refuseIfLinksLoseData(links: readonly ReplicaMasterPair[]): RepairRefusal | undefined {
   for (const { node, master } of links) {
     const silentNode = [node, master].find(({ answer }) => answer.kind !== 'data');
     if (silentNode)
       return refuseRepair(
         text('{0} is not responding', silentNode.name),
         undefined,
-        startOrUnpauseSteps([silentNode]),
+        manualStartOrUnpauseSteps([silentNode]),
       );
     if (observedRole(node) === 'master')
       return refuseRepair(
@@ -194,7 +208,7 @@ function refusalOf(links: readonly ReplicaMasterPair[]): RepairRefusal | undefin
           'To keep the data, stop {1} and use {2} to promote {0}. To discard the data, reconnect the two nodes.',
           node.name,
           master.name,
-          userAction('failover'),
+          userActionTitle('failover'),
         ),
       );
   }
@@ -233,7 +247,7 @@ function linksMadeBy(
   }
 }
 
-const mayHaveOwnKeys = ({ node, master }: ReplicaMasterPair): boolean => !hasAllKeysOf(master, node);
+const mayHaveKeysMasterLacks = ({ node, master }: ReplicaMasterPair): boolean => !hasAllKeysOf(master, node);
 
 /** Whether the data of a node that should lose no key still has to be compared. */
 function needsComparison({ node, master }: ReplicaMasterPair): boolean {

@@ -1,7 +1,7 @@
 import type { Repair } from '../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
+import { type AddressedClusterMember, respondingClusterMasters, sortedClusterMembersIn } from './cluster';
 import { claimSameSlot } from './meet';
 import { createRepairPlan, type RepairPlanResult, refuseRepair } from './repair-plan';
 import type { RepairStep } from './repair-step';
@@ -15,10 +15,10 @@ const EPOCH_GOSSIP_TIMEOUT_MS = 20_000;
  * (cluster_legacy.c, clusterUpdateSlotsConfigWith).
  */
 export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
-  const masters = clusterMasters(snapshot);
+  const masters = respondingClusterMasters(snapshot);
   if (mastersWithDuplicateEpoch(masters).length === 0)
     return refuseRepair(text('Every master already has a unique epoch.'));
-  const rivalNames = findRivalNames(masters);
+  const rivalNames = findMastersClaimingSameSlot(masters);
   if (rivalNames)
     return refuseRepair(
       text(
@@ -27,7 +27,7 @@ export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): 
       ),
       text('First resolve who owns these slots.'),
     );
-  const steps = epochSteps(snapshot);
+  const steps = distinctEpochSteps(snapshot);
   return steps
     ? createRepairPlan(repair, steps)
     : refuseRepair(
@@ -41,17 +41,17 @@ export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): 
  * The steps that give each master a distinct epoch; empty if that is already the case, undefined if all share the
  * highest one. Only safe while no slot has two claimants.
  */
-export function epochSteps(snapshot: TopologySnapshot): RepairStep[] | undefined {
-  const masters = clusterMasters(snapshot);
+export function distinctEpochSteps(snapshot: TopologySnapshot): RepairStep[] | undefined {
+  const masters = respondingClusterMasters(snapshot);
   const duplicates = mastersWithDuplicateEpoch(masters);
   const [first] = duplicates;
   if (!first) return [];
-  const highest = Math.max(
+  const highestEpoch = Math.max(
     ...masters.map((master) => Math.max(master.view.currentEpoch, master.self.configEpoch)),
   );
-  if (first.self.configEpoch !== highest || highest === 0) return duplicates.map(bumpEpochStep);
+  if (first.self.configEpoch !== highestEpoch || highestEpoch === 0) return duplicates.map(bumpEpochStep);
   // A node that already has the highest epoch does not get a new one (cluster_legacy.c, CLUSTER BUMPEPOCH: STILL).
-  const lowerEpochMaster = masters.find((master) => master.self.configEpoch !== highest);
+  const lowerEpochMaster = masters.find((master) => master.self.configEpoch !== highestEpoch);
   return lowerEpochMaster && [lowerEpochMaster, ...duplicates].map(bumpEpochStep);
 }
 
@@ -62,7 +62,9 @@ const mastersWithDuplicateEpoch = (masters: readonly AddressedClusterMember[]) =
   );
 
 /** The names of two masters that claim the same slot. */
-function findRivalNames(masters: readonly AddressedClusterMember[]): [string, string] | undefined {
+function findMastersClaimingSameSlot(
+  masters: readonly AddressedClusterMember[],
+): [string, string] | undefined {
   for (const [i, master] of masters.entries())
     for (const laterMaster of masters.slice(i + 1))
       if (claimSameSlot(master, laterMaster)) return [master.node.name, laterMaster.node.name];
@@ -75,7 +77,7 @@ function bumpEpochStep(master: AddressedClusterMember): RepairStep {
     what: text('{0} gets a new epoch', master.node.name),
     node: master.ref,
     commands: [['CLUSTER', 'BUMPEPOCH']],
-    until: epochKnownCondition(master),
+    until: epochPropagatedCondition(master),
   };
 }
 
@@ -83,7 +85,7 @@ function bumpEpochStep(master: AddressedClusterMember): RepairStep {
  * The next master must know the new epoch, or it would choose the same one. Masters in contact also resolve equal
  * epochs by themselves; if they have done so meanwhile, the condition is met.
  */
-function epochKnownCondition(master: AddressedClusterMember): StepCondition {
+function epochPropagatedCondition(master: AddressedClusterMember): StepCondition {
   return {
     what: text('All masters know the new epoch of {0}', master.node.name),
     withinMs: EPOCH_GOSSIP_TIMEOUT_MS,
@@ -91,10 +93,10 @@ function epochKnownCondition(master: AddressedClusterMember): StepCondition {
       const newEpoch =
         sortedClusterMembersIn(snapshot).find((n) => n.self.id === master.self.id)?.self.configEpoch ?? 0;
       if (newEpoch <= master.self.configEpoch)
-        return mastersWithDuplicateEpoch(clusterMasters(snapshot)).length === 0
+        return mastersWithDuplicateEpoch(respondingClusterMasters(snapshot)).length === 0
           ? undefined
           : `${master.node.name}: still epoch ${newEpoch}`;
-      const outdatedMaster = clusterMasters(snapshot).find((n) => n.view.currentEpoch < newEpoch);
+      const outdatedMaster = respondingClusterMasters(snapshot).find((n) => n.view.currentEpoch < newEpoch);
       return (
         outdatedMaster &&
         `${outdatedMaster.node.name} knows epoch ${outdatedMaster.view.currentEpoch}, not ${newEpoch}`

@@ -1,12 +1,12 @@
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
-import type { GroupingDoubt, TopologySnapshot } from '../../core/model/snapshot';
-import { sourceCan } from '../../core/model/sources';
+import type { GroupingUncertainty, TopologySnapshot } from '../../core/model/snapshot';
+import { sourceHasAbility } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { type RepairRefusal, refuseRepair } from './repair-plan';
 
 /** The repairs that would give a fragment slots, a quorum or a master that conflicts with those of the rest. */
-const UNSAFE_REPAIRS_BY_DOUBT: Readonly<Record<GroupingDoubt['about'], readonly RepairKind[]>> = {
+const UNSAFE_REPAIRS_BY_DOUBT: Readonly<Record<GroupingUncertainty['about'], readonly RepairKind[]>> = {
   cluster: ['coverSlots', 'agreeOnSlots', 'createCluster', 'takeOver'],
   master: ['takeOver', 'setQuorum'],
   sentinels: ['setQuorum', 'takeOver'],
@@ -14,7 +14,10 @@ const UNSAFE_REPAIRS_BY_DOUBT: Readonly<Record<GroupingDoubt['about'], readonly 
 };
 
 /** Refuses a repair that is right only if no server of the topology is missing from the snapshot. */
-export function fragmentRefusal({ kind }: Repair, snapshot: TopologySnapshot): RepairRefusal | undefined {
+export function refuseIfTopologyMayBeIncomplete(
+  { kind }: Repair,
+  snapshot: TopologySnapshot,
+): RepairRefusal | undefined {
   const { doubt, name } = snapshot;
   if (!doubt || !UNSAFE_REPAIRS_BY_DOUBT[doubt.about].includes(kind)) return undefined;
   return refuseRepair(
@@ -24,19 +27,19 @@ export function fragmentRefusal({ kind }: Repair, snapshot: TopologySnapshot): R
 }
 
 /** Advice on how the user can state which servers belong to a topology. */
-export function adviseOnMembership(snapshot: TopologySnapshot, { containers }: GroupingDoubt): Text {
+export function adviseOnMembership(snapshot: TopologySnapshot, { containers }: GroupingUncertainty): Text {
   const { nodes } = snapshot;
-  if (!sourceCan(snapshot, 'members'))
+  if (!sourceHasAbility(snapshot, 'members'))
     return text('Specify the addresses of the other nodes too: {0}', 'redis://HOST:PORT,HOST:PORT');
   const standsAloneAdvice = text(
     'If the topology has no other nodes, confirm that with {0}.',
-    userAction('standsAlone'),
+    userActionTitle('standsAlone'),
   );
   if (containers.length === 0) return text('Start the other nodes. {0}', standsAloneAdvice);
   const names = [...new Set([...nodes.flatMap(({ container }) => container?.name ?? []), ...containers])];
   return text(
     'If these containers belong to one topology, use {0} ({1}). {2}',
-    userAction('belongsTo'),
+    userActionTitle('belongsTo'),
     names.join(','),
     standsAloneAdvice,
   );

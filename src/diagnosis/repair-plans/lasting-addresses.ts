@@ -4,13 +4,13 @@
 
 import { isIpAddress } from '../../core/model/addresses/addresses';
 import { lastEighthOfSubnet } from '../../core/model/addresses/subnets';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import type { NetworkEvidence } from '../../core/model/observed/evidence/container';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeAt } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { networksOf } from '../networks';
 
 /** The engines' default networks, which resolve no names and allow no fixed addresses. */
@@ -19,7 +19,7 @@ const DEFAULT_NETWORKS = ['bridge', 'podman'];
 /** The longest label that DNS allows. */
 const MAX_NAME_LENGTH = 63;
 
-export interface NodeEdit {
+export interface NodeConfigEdit {
   readonly node: NodeSnapshot;
   readonly edit: Text;
   /** The setting that the edit is about, and whether the repair itself changes that setting. */
@@ -53,15 +53,15 @@ export interface ServerReference {
   readonly savesAddresses: boolean;
 }
 
-export interface NetworkContext {
+export interface StableAddressContext {
   /** By network. */
   readonly subnets: ReadonlyMap<string, { readonly subnet: string; readonly gateway: string }>;
   readonly serviceOf: (node: NodeSnapshot) => string | undefined;
-  readonly networksAfter: (node: NodeSnapshot) => readonly string[];
+  readonly networksAfterRepair: (node: NodeSnapshot) => readonly string[];
 }
 
 /** Prefers names. If one link cannot use a name, all nodes get fixed addresses, or else one could take another's. */
-export class LastingAddresses {
+export class StableAddressPlanner {
   readonly #mustLeaveDefaultNetwork: boolean;
   readonly #needsFixedAddresses: boolean;
 
@@ -69,7 +69,7 @@ export class LastingAddresses {
   constructor(
     private readonly snapshot: TopologySnapshot,
     links: readonly ServerReference[],
-    private readonly networkContext: NetworkContext,
+    private readonly networkContext: StableAddressContext,
     keepsAllAddresses: boolean,
   ) {
     const transientLinks = links.flatMap((link) => this.#findTransientTarget(link) ?? []);
@@ -83,15 +83,15 @@ export class LastingAddresses {
   }
 
   hostFor(link: ServerReference): string {
-    const transient = this.#findTransientTarget(link);
-    if (!transient) return link.host;
+    const transientTarget = this.#findTransientTarget(link);
+    if (!transientTarget) return link.host;
     return this.#needsFixedAddresses
-      ? this.#fixedAddress(transient.to, transient.network)
-      : this.#nameOf(transient.to);
+      ? this.#fixedAddress(transientTarget.to, transientTarget.network)
+      : this.#nameOf(transientTarget.to);
   }
 
   /** The edits that the containers need, so that the hosts of {@link hostFor} lead to them. */
-  edits(): NodeEdit[] {
+  requiredEdits(): NodeConfigEdit[] {
     const { nodes, shape } = this.snapshot;
     const nodesToMove = this.#mustLeaveDefaultNetwork ? nodes.filter(isOnDefaultNetwork) : [];
     const dynamicAddresses = nodes.flatMap((node) =>
@@ -103,7 +103,7 @@ export class LastingAddresses {
     );
     const relearnEdit = text(
       'after their next start, use {0} once, so that they learn their new addresses',
-      userAction('repair'),
+      userActionTitle('repair'),
     );
     return [
       ...nodesToMove.map((node) => ({ node, edit: this.#createNetworkEdit() })),
@@ -143,12 +143,12 @@ export class LastingAddresses {
   ): boolean {
     const version = from.answer.kind === 'sentinel' ? serverVersionOf(from.answer.server) : undefined;
     const isResolvable =
-      this.networkContext.networksAfter(from).includes(name) || networksOf(from)?.length === 0;
+      this.networkContext.networksAfterRepair(from).includes(name) || networksOf(from)?.length === 0;
     return (
       isResolvable &&
       !savesAddresses &&
       !from.evidence?.lookup?.blocks &&
-      !lacks(version, 'sentinelHostnames') &&
+      !serverLacks(version, 'sentinelHostnames') &&
       this.#nameOf(to).length <= MAX_NAME_LENGTH
     );
   }
@@ -157,40 +157,42 @@ export class LastingAddresses {
   #nameOf(node: NodeSnapshot): string {
     const { serviceOf } = this.networkContext;
     const service = serviceOf(node);
-    const isShared = this.snapshot.nodes.some(
+    const isServiceScaled = this.snapshot.nodes.some(
       (other) => other.container?.id !== node.container?.id && serviceOf(other) === service,
     );
-    return service && !isShared && !isOnDefaultNetwork(node) ? service : (node.container?.name ?? node.name);
+    return service && !isServiceScaled && !isOnDefaultNetwork(node)
+      ? service
+      : (node.container?.name ?? node.name);
   }
 
   #fixedAddress(node: NodeSnapshot, { name, address }: NetworkEvidence): string {
     return DEFAULT_NETWORKS.includes(name) ? this.#newAddress(node) : address;
   }
 
-  get #newNetwork(): string {
+  get #newNetworkName(): string {
     return `${this.snapshot.name.replace(/[^\w.-]+/g, '-')}-net`;
   }
 
   /** Outside the usual pools of Docker, Podman and Kubernetes, and different for most topologies. */
-  get #newPrefix(): string {
-    return `10.200.${[...this.#newNetwork].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 256, 0)}`;
+  get #newSubnetPrefix(): string {
+    return `10.200.${[...this.#newNetworkName].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 256, 0)}`;
   }
 
   /** The engine assigns addresses to other containers from the bottom of the subnet. */
   #newAddress(node: NodeSnapshot): string {
     const index = this.snapshot.nodes.findIndex(({ container }) => container?.id === node.container?.id);
-    return `${this.#newPrefix}.${100 + index}`;
+    return `${this.#newSubnetPrefix}.${100 + index}`;
   }
 
   #createNetworkEdit(): Text {
     return text(
       'on the default network, addresses change and names are not resolved, so create another one for them and their clients: “{0}”',
-      `docker network create ${this.#needsFixedAddresses ? `--subnet ${this.#newPrefix}.0/24 ` : ''}${this.#newNetwork}`,
+      `docker network create ${this.#needsFixedAddresses ? `--subnet ${this.#newSubnetPrefix}.0/24 ` : ''}${this.#newNetworkName}`,
     );
   }
 
   #moveEdit(node: NodeSnapshot): Text {
-    const network = this.#newNetwork;
+    const network = this.#newNetworkName;
     const address = this.#needsFixedAddresses ? this.#newAddress(node) : undefined;
     return this.networkContext.serviceOf(node)
       ? text(
@@ -200,7 +202,7 @@ export class LastingAddresses {
       : text('start its container with “{0}”', `--network ${network}${address ? ` --ip ${address}` : ''}`);
   }
 
-  #subnetEdits(node: NodeSnapshot, { name }: NetworkEvidence): NodeEdit[] {
+  #subnetEdits(node: NodeSnapshot, { name }: NetworkEvidence): NodeConfigEdit[] {
     const currentSubnet = this.networkContext.subnets.get(name);
     if (!currentSubnet) return [];
     const { subnet, gateway } = currentSubnet;

@@ -1,43 +1,47 @@
 import { isIpAddress } from '../../core/model/addresses/addresses';
 import { moduleCleanupEntryPoint } from '../../core/model/config/bundled-modules';
-import { describeCopyInVolume, findMountOf, isAnonymousVolume } from '../../core/model/config/data-files';
+import {
+  describeConfigCopyInVolume,
+  findMountOf,
+  isAnonymousVolume,
+} from '../../core/model/config/data-files';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import type { ContainerMount } from '../../core/model/observed/evidence/container';
 import { quoteShellArg, splitConfigLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import { masterOf, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/collections';
-import type { ConfigSource } from '../../core/startup/container';
-import { imageNamed } from '../../core/startup/images';
+import type { ServerConfigSource } from '../../core/startup/container';
+import { findKnownImageByName } from '../../core/startup/images';
 import { settingValueOf as settingOf } from '../links/link-ends';
 import { networksOf } from '../networks';
 import {
-  LastingAddresses,
-  type NetworkContext,
-  type NodeEdit,
+  type NodeConfigEdit,
   type ServerReference,
+  type StableAddressContext,
+  StableAddressPlanner,
 } from './lasting-addresses';
 import { type PlannedSetting, settingsOfStep } from './planned-settings';
 import type { RepairPlan } from './repair-plan';
 import { type ContainerChange, type RepairStep, recreatedVolumeName, writesConfigFile } from './repair-step';
 
-type ConfigSourcesByNode = ReadonlyMap<string, ConfigSource>;
+type ConfigSourcesByNode = ReadonlyMap<string, ServerConfigSource>;
 
 /** A configuration line: the words that identify it, and its values. Without values, the line is to be removed. */
 type ConfigLine = Pick<PlannedSetting, 'name'> & Partial<Pick<PlannedSetting, 'values' | 'isPassword'>>;
 
-export interface LastingEdit {
+export interface PermanentConfigEdit {
   readonly what: Text;
   readonly nodeIds: readonly string[];
-  readonly line?: NodeEdit['line'];
+  readonly line?: NodeConfigEdit['line'];
 }
 
 /** A setting for a node. `step` is undefined if the repair leaves it as it is. */
 interface WantedSetting {
   readonly node: NodeSnapshot;
-  readonly source: ConfigSource;
+  readonly source: ServerConfigSource;
   readonly setting: ConfigLine;
   readonly step?: RepairStep;
 }
@@ -48,17 +52,17 @@ interface WantedSetting {
  * @param sources by node id
  * @param subnets by network
  */
-export function lastingEdits(
+export function planPermanentEdits(
   { repair, steps }: RepairPlan,
   snapshot: TopologySnapshot,
   sources: ConfigSourcesByNode,
-  subnets: NetworkContext['subnets'] = new Map(),
-): LastingEdit[] {
+  subnets: StableAddressContext['subnets'] = new Map(),
+): PermanentConfigEdit[] {
   const nodesWithSource = snapshot.nodes.flatMap((node) => {
     const source = sources.get(node.id);
     return source ? { node, source } : [];
   });
-  const withId = (id: string) => nodesWithSource.filter(({ node }) => node.id === id);
+  const nodesWithId = (id: string) => nodesWithSource.filter(({ node }) => node.id === id);
   const plannedSettings = steps.flatMap((step) =>
     nodesWithSource.flatMap((nodeWithSource) =>
       settingsOf(nodeWithSource.node, nodeWithSource.source, step, snapshot).map(
@@ -95,14 +99,14 @@ export function lastingEdits(
     repair.kind === 'reintroduceNodes' ||
     repair.kind === 'fixAddress' ||
     (savesAddresses &&
-      nodesWithSource.some(({ node }) => isKnownByOwnAddress(node, plannedSettings, isCluster)));
-  const addresses = new LastingAddresses(
+      nodesWithSource.some(({ node }) => isReachedAtContainerAddress(node, plannedSettings, isCluster)));
+  const addresses = new StableAddressPlanner(
     snapshot,
     wantedSettings.flatMap((one) => linkOf(one) ?? []),
     {
       subnets,
       serviceOf: ({ id }) => sources.get(id)?.service,
-      networksAfter: (node) => [
+      networksAfterRepair: (node) => [
         ...(networksOf(node) ?? []),
         ...joinSteps.filter((step) => step.node.id === node.id).map(({ network }) => network),
       ],
@@ -111,20 +115,20 @@ export function lastingEdits(
   );
   const lineEdits = wantedSettings.flatMap((one) => editsFor(one, addresses));
   // A master that was promoted would otherwise start as the replica of its own replica.
-  const promoted = repair.kind === 'repoint' && lineEdits.length > 0 ? withId(repair.master) : [];
-  const networkEdits = addresses.edits();
+  const promotedNodes = repair.kind === 'repoint' && lineEdits.length > 0 ? nodesWithId(repair.master) : [];
+  const networkEdits = addresses.requiredEdits();
   const nodesWithoutVolume =
     isNewCluster || (isCluster && keepsAllAddresses && networkEdits.length > 0)
       ? nodesWithSource.filter(({ node }) => !survivesRecreation(dataFolderOf(node), node))
       : [];
-  const allEdits: NodeEdit[] = [
+  const allEdits: NodeConfigEdit[] = [
     ...networkEdits,
     ...nodesWithoutVolume.map(({ node }) => ({ node, edit: volumeEdit(node) })),
     ...nodesWithoutVolume.map(({ node }) => ({ node, edit: reformClusterEdit() })),
     ...lineEdits,
-    ...promoted.flatMap((one) => editsFor({ ...one, setting: { name: 'replicaof' } }, addresses)),
+    ...promotedNodes.flatMap((one) => editsFor({ ...one, setting: { name: 'replicaof' } }, addresses)),
     ...steps.flatMap((step) =>
-      withId(step.node.id).flatMap(({ node, source }) =>
+      nodesWithId(step.node.id).flatMap(({ node, source }) =>
         containerEdits(step, node, source).map((edit) => ({ node, edit })),
       ),
     ),
@@ -140,21 +144,21 @@ export function lastingEdits(
 }
 
 /** Whether others reach a data node at its container's address after the repair, and not at one that it announces. */
-function isKnownByOwnAddress(
+function isReachedAtContainerAddress(
   node: NodeSnapshot,
-  planned: readonly WantedSetting[],
+  plannedSettings: readonly WantedSetting[],
   isCluster: boolean,
 ): boolean {
   const name = isCluster ? 'cluster-announce-ip' : 'replica-announce-ip';
-  const change = planned.find((one) => one.node === node && one.setting.name === name);
+  const change = plannedSettings.find((one) => one.node === node && one.setting.name === name);
   const currentIp = isCluster ? node.evidence?.config?.announceIp : settingOf(node, name);
-  const announced = change ? change.setting.values?.[0] : currentIp;
-  return node.intended !== 'sentinel' && (!announced || announced === node.container?.ip);
+  const announcedIp = change ? change.setting.values?.[0] : currentIp;
+  return node.intended !== 'sentinel' && (!announcedIp || announcedIp === node.container?.ip);
 }
 
 function settingsOf(
   node: NodeSnapshot,
-  source: ConfigSource,
+  source: ServerConfigSource,
   step: RepairStep,
   snapshot: TopologySnapshot,
 ): ConfigLine[] {
@@ -167,7 +171,7 @@ function settingsOf(
 /** Stopped nodes have to follow the successor too. The old master would otherwise come back as a second one. */
 function settingsAfterTakeOver(
   node: NodeSnapshot,
-  { options, file }: ConfigSource,
+  { options, file }: ServerConfigSource,
   { id, ip, port }: RepairStep['node'],
   snapshot: TopologySnapshot,
 ): ConfigLine[] {
@@ -186,7 +190,7 @@ function settingsAfterTakeOver(
 }
 
 /** In a file, the quorum is the last word of the monitor line. */
-function toFileLine(setting: ConfigLine, { options, file }: ConfigSource): ConfigLine {
+function toFileLine(setting: ConfigLine, { options, file }: ServerConfigSource): ConfigLine {
   if (!setting.name.startsWith('sentinel quorum ')) return setting;
   const name = setting.name.replace('quorum', 'monitor');
   const line = findLine(options, name) ?? findLine(file?.content ?? '', name);
@@ -194,7 +198,7 @@ function toFileLine(setting: ConfigLine, { options, file }: ConfigSource): Confi
 }
 
 /** The masters that a source names. A sentinel that resolves names may have saved an address in place of one. */
-function configuredMasterLines({ options, file }: ConfigSource): ConfigLine[] {
+function configuredMasterLines({ options, file }: ServerConfigSource): ConfigLine[] {
   const content = `${file?.content ?? ''}\n${options}`;
   const hidesNames = findLine(content, RESOLVE_HOSTNAMES_LINE.name)?.values[0] === 'yes';
   const monitors = hidesNames ? [] : (content.match(/^sentinel monitor \S+/gm) ?? []);
@@ -228,17 +232,17 @@ const isSavedByServer = ({ node, source, step }: WantedSetting): boolean =>
 
 const RESOLVE_HOSTNAMES_LINE: ConfigLine = { name: 'sentinel resolve-hostnames', values: ['yes'] };
 
-function editsFor(wanted: WantedSetting, addresses: LastingAddresses): NodeEdit[] {
-  const { node, source, setting, step } = wanted;
-  const link = linkOf(wanted);
+function editsFor(wantedSetting: WantedSetting, addresses: StableAddressPlanner): NodeConfigEdit[] {
+  const { node, source, setting, step } = wantedSetting;
+  const link = linkOf(wantedSetting);
   const host = link && addresses.hostFor(link);
-  const isSaved = isSavedByServer(wanted);
+  const isSaved = isSavedByServer(wantedSetting);
   if (host === link?.host && (isSaved || (link && !step))) return [];
-  const lastingSetting = host ? { ...setting, values: setting.values?.with(0, host) } : setting;
+  const permanentSetting = host ? { ...setting, values: setting.values?.with(0, host) } : setting;
   const needsLookup = host && setting.name !== 'replicaof' && !isIpAddress(host);
   const edits = [
     needsLookup ? lineEdit(RESOLVE_HOSTNAMES_LINE, node, source) : undefined,
-    lineEdit(lastingSetting, node, isSaved ? sourceAfterSaving(setting, source) : source),
+    lineEdit(permanentSetting, node, isSaved ? sourceAfterSaving(setting, source) : source),
   ].filter((edit) => edit !== undefined);
   const isInFile = edits.length > 0 && !findLine(source.options, setting.name);
   const line = { name: setting.name, isRepaired: step !== undefined };
@@ -253,7 +257,7 @@ function editsFor(wanted: WantedSetting, addresses: LastingAddresses): NodeEdit[
  * Combines the edits of several repairs. An edit that only gives a link a lasting host is dropped if another repair
  * changes that link.
  */
-export const withoutOverruledEdits = (edits: readonly LastingEdit[]): LastingEdit[] =>
+export const withoutOverruledEdits = (edits: readonly PermanentConfigEdit[]): PermanentConfigEdit[] =>
   edits.filter(({ line, nodeIds }) => {
     const isRepairedOn = (id: string): boolean =>
       edits.some((one) => one.line?.isRepaired && one.line.name === line?.name && one.nodeIds.includes(id));
@@ -261,7 +265,10 @@ export const withoutOverruledEdits = (edits: readonly LastingEdit[]): LastingEdi
   });
 
 /** The source once the server has written a setting into its file. */
-function sourceAfterSaving({ name, values = [] }: ConfigLine, source: ConfigSource): ConfigSource {
+function sourceAfterSaving(
+  { name, values = [] }: ConfigLine,
+  source: ServerConfigSource,
+): ServerConfigSource {
   if (!source.file) return source;
   const { path, content } = source.file;
   const lines = content.trimEnd().split('\n');
@@ -273,19 +280,19 @@ function sourceAfterSaving({ name, values = [] }: ConfigLine, source: ConfigSour
 }
 
 /** The further steps that make an edit reach the next container, if its file is not mounted from the host. */
-function followUpsOfFileEdit(node: NodeSnapshot, { file, service }: ConfigSource): Text[] {
+function followUpsOfFileEdit(node: NodeSnapshot, { file, service }: ServerConfigSource): Text[] {
   const mount = file && mountOf(file.path, node);
   const image = node.evidence?.container?.image;
   if (!file || mount?.type === 'bind') return [];
   const buildCommand = service ? 'docker compose up -d --build' : `docker build -t ${image} .`;
   // Only Compose hands an anonymous volume on to the next container.
-  const isHandedOn =
+  const isVolumeReused =
     mount?.type === 'volume' && (service !== undefined || survivesRecreation(file.path, node));
   return [
-    ...(image && !imageNamed(image)
+    ...(image && !findKnownImageByName(image)
       ? [text('if that file is part of the image {0}, build the image again with “{1}”', image, buildCommand)]
       : []),
-    ...(isHandedOn ? [describeCopyInVolume(file.path, mount)] : []),
+    ...(isVolumeReused ? [describeConfigCopyInVolume(file.path, mount)] : []),
   ];
 }
 
@@ -293,7 +300,7 @@ function followUpsOfFileEdit(node: NodeSnapshot, { file, service }: ConfigSource
 function lineEdit(
   { name, values, isPassword }: ConfigLine,
   node: NodeSnapshot,
-  source: ConfigSource,
+  source: ServerConfigSource,
 ): Text | undefined {
   const { options, file } = source;
   // Options override the file.
@@ -351,7 +358,7 @@ const volumeEdit = (node: NodeSnapshot): Text => text('mount a volume at {0}', d
 const reformClusterEdit = (): Text =>
   text(
     'a new volume is empty, so back up their keys first, and after their next start, use {0} once to form the cluster again',
-    userAction('repair'),
+    userActionTitle('repair'),
   );
 
 /** Undefined unless the file is mounted from the host. */
@@ -367,7 +374,7 @@ function describeFileLocation(path: string, line: number | undefined, node: Node
   return text('{0}', line === undefined ? file : `${file}:${line}`);
 }
 
-function containerEdits(step: RepairStep, node: NodeSnapshot, source: ConfigSource): Text[] {
+function containerEdits(step: RepairStep, node: NodeSnapshot, source: ServerConfigSource): Text[] {
   if (step.kind === 'join') return [text('add {0} to its networks', step.network)];
   return step.kind === 'recreate' ? [recreationEdit(step.change, node, source) ?? []].flat() : [];
 }
@@ -375,7 +382,11 @@ function containerEdits(step: RepairStep, node: NodeSnapshot, source: ConfigSour
 /** The file's present folder may be one such as /etc, which a mount must not hide. */
 const SENTINEL_FOLDER = '/sentinel';
 
-function recreationEdit(change: ContainerChange, node: NodeSnapshot, source: ConfigSource): Text | undefined {
+function recreationEdit(
+  change: ContainerChange,
+  node: NodeSnapshot,
+  source: ServerConfigSource,
+): Text | undefined {
   switch (change.kind) {
     case 'sentinelFile': {
       const file = hostPathOf(change.path, node) ?? change.path;

@@ -5,19 +5,19 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { keyCountOf, observedRole } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { nodeRef } from '../../topologies/failover/failover-plan';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
 import { isHoldInEffect } from '../../topologies/nodes/succession';
-import { mayHoldLastCopy } from '../../topologies/scaling/plan-removal';
+import { mayHaveLastDataCopy } from '../../topologies/scaling/plan-removal';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import { formatRepairCommand, type RepairStep } from './repair-step';
-import { nodeResponds } from './step-condition';
+import { nodeRespondsCondition } from './step-condition';
 
 /** Whether a node's previous container can take the place of its new one without a loss. */
 export const canRestoreOldContainer = (node: NodeSnapshot): boolean =>
   observedRole(node) === 'master' && keyCountOf(node) === 0;
 
 /** Leaves each node whose recreation was interrupted with one container: the one that has its data. */
-export function planSettleContainers(
+export function planResolveInterruptedRecreation(
   repair: RepairOf<'settleContainers'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
@@ -25,7 +25,7 @@ export function planSettleContainers(
   for (const node of snapshot.nodes.filter(({ id }) => repair.nodes.includes(id))) {
     const leftover = node.evidence?.left;
     if (!leftover) continue;
-    const step = { kind: 'settle', node: nodeRef(node) } as const;
+    const step = { kind: 'settle', node: toNodeRef(node) } as const;
     if (leftover.kind === 'replaced' && !leftover.hasOwnData) {
       const what = text('Removing {0}', leftover.name);
       steps.push({ ...step, what, keep: 'new', shown: [`docker rm ${leftover.name}`] });
@@ -40,7 +40,7 @@ export function planSettleContainers(
       what: text('The container {0}, which has the data, takes its place again', leftover.name),
       keep: 'old',
       shown: ['docker rm …', `docker rename ${leftover.name} …`, 'docker start …'],
-      until: nodeResponds(node),
+      until: nodeRespondsCondition(node),
     });
   }
   return steps.length > 0
@@ -49,7 +49,7 @@ export function planSettleContainers(
 }
 
 /** The nodes on which we hold off a failover. */
-export const heldNodes = ({ nodes }: TopologySnapshot) =>
+export const nodesWithFailoverHold = ({ nodes }: TopologySnapshot) =>
   nodes.flatMap((node) => {
     const hold = node.evidence?.hold;
     return hold && isHoldInEffect(hold, node) ? [{ node, hold }] : [];
@@ -60,7 +60,7 @@ export function planReleaseHolds(
   repair: RepairOf<'releaseHolds'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
-  const holds = heldNodes(snapshot);
+  const holds = nodesWithFailoverHold(snapshot);
   const [first] = holds;
   if (!first) return refuseRepair(text('This problem no longer exists.'));
   const previewLines = holds.map(
@@ -70,7 +70,7 @@ export function planReleaseHolds(
     {
       kind: 'release',
       what: text('Allowing failovers again'),
-      node: nodeRef(first.node),
+      node: toNodeRef(first.node),
       shown: previewLines,
     },
   ]);
@@ -84,7 +84,7 @@ export function planFinishCreation(
   const [first] = nodes;
   if (state !== 'incomplete' || !first) return refuseRepair(text('This problem no longer exists.'));
   return createRepairPlan(repair, [
-    { kind: 'finishCreation', what: text('Finishing {0}', name), node: nodeRef(first), shown: [] },
+    { kind: 'finishCreation', what: text('Finishing {0}', name), node: toNodeRef(first), shown: [] },
   ]);
 }
 
@@ -97,13 +97,13 @@ export function planFinishChange(
   const previewLines = [`apply ${JSON.stringify(repair.request.fields)}`];
   return createRepairPlan(
     repair,
-    [{ kind: 'finishChange', what: text('Changing {0}', name), node: nodeRef(first), shown: previewLines }],
+    [{ kind: 'finishChange', what: text('Changing {0}', name), node: toNodeRef(first), shown: previewLines }],
     [text('Nodes may be restarted, added or removed, as the change requires.')],
   );
 }
 
 /** By default, an interrupted addition is undone, like one that fails, unless a new node may have the only copy of some data. */
-export function planSettleAddition(
+export function planResolveInterruptedAddition(
   repair: RepairOf<'settleAddition'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
@@ -113,7 +113,7 @@ export function planSettleAddition(
   if (!first) return refuseRepair(text('This problem no longer exists.'));
   const names = joinNames(nodes);
   const containers = nodes.map(({ container }) => container.name).join(' ');
-  const node = nodeRef({ ...first, answer: { kind: 'pending' } });
+  const node = toNodeRef({ ...first, answer: { kind: 'pending' } });
   const step = { kind: 'endAddition', addition, node } as const;
   const previewLines = [`docker rm -f ${containers}`, 'docker volume rm …'];
   const undoPlan = createRepairPlan(
@@ -126,7 +126,7 @@ export function planSettleAddition(
     { ...step, how: 'finish', what: text('Adding {0}', names), shown: [`docker start ${containers}`] },
   ]);
   const mayHoldOnlyCopy = nodes.some(
-    ({ intended, port }) => intended !== 'sentinel' && mayHoldLastCopy(snapshot, port),
+    ({ intended, port }) => intended !== 'sentinel' && mayHaveLastDataCopy(snapshot, port),
   );
   return {
     kind: 'choose',

@@ -1,18 +1,18 @@
 /** The steps that the user can run in place of a repair that we refuse, and how they are written for a POSIX shell. */
 
 import type { NodeRef } from '../../core/model/node-ref';
-import type { ClientEvidence } from '../../core/model/observed/evidence/server';
+import type { CliAccessEvidence } from '../../core/model/observed/evidence/server';
 import { quoteShellArg, shellCommandLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
 import { replicaOfCommand } from '../../topologies/failover/failover-plan';
-import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
+import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import {
-  fetchPasswordLine,
   kubectlExecLine,
   kubectlScaleLine,
-  podClientLine,
+  passwordFromPodLine,
+  redisCliInPodLine,
 } from '../kubernetes/kubectl-lines';
 import { type ManualStep, type RepairRefusal, refuseRepair } from './repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
@@ -20,20 +20,23 @@ import { PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
 export type ManualAdvice = Pick<RepairRefusal, 'next' | 'manualSteps'>;
 
 /** Makes a node master, and the others its replicas. */
-export const promotionSteps = (newMaster: NodeRef, others: readonly NodeSnapshot[]): ManualStep[] => [
-  sendStep(newMaster, 'REPLICAOF', 'NO', 'ONE'),
-  ...others.map((node) => sendStep(node, ...replicaOfCommand(newMaster))),
+export const manualPromotionSteps = (
+  newMaster: NodeRef,
+  otherNodes: readonly NodeSnapshot[],
+): ManualStep[] => [
+  manualCommandStep(newMaster, 'REPLICAOF', 'NO', 'ONE'),
+  ...otherNodes.map((node) => manualCommandStep(node, ...replicaOfCommand(newMaster))),
 ];
 
 /** Starts or unpauses those of the nodes that need it. Not with `docker start`, which would let an empty master wipe its replicas. */
-export function startOrUnpauseSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
+export function manualStartOrUnpauseSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
   return (['start', 'unpause'] as const).flatMap((command): ManualStep[] => {
     const state = command === 'start' ? 'exited' : 'paused';
-    const haltedNodes = nodes.filter(
+    const nodesInState = nodes.filter(
       ({ container }) => container?.state === state && !container.machineIsAway,
     );
-    return haltedNodes.length > 0
-      ? [{ kind: 'lab', command, args: haltedNodes.map(({ name }) => name) }]
+    return nodesInState.length > 0
+      ? [{ kind: 'lab', command, args: nodesInState.map(({ name }) => name) }]
       : [];
   });
 }
@@ -44,7 +47,7 @@ export const refuseAsNotResponding = (
   ids: readonly string[],
   { nodes }: TopologySnapshot,
 ): RepairRefusal =>
-  refuseRepair(why, undefined, startOrUnpauseSteps(nodes.filter(({ id }) => ids.includes(id))));
+  refuseRepair(why, undefined, manualStartOrUnpauseSteps(nodes.filter(({ id }) => ids.includes(id))));
 
 /** Refuses a repair that has to reconfigure every one of these nodes, unless all respond. */
 export function refuseUnlessAllRespond(nodes: readonly NodeSnapshot[]): RepairRefusal | undefined {
@@ -54,7 +57,7 @@ export function refuseUnlessAllRespond(nodes: readonly NodeSnapshot[]): RepairRe
     '{0} is not responding, but this operation has to reconfigure every node',
     silentNode.name,
   );
-  return refuseRepair(why, undefined, startOrUnpauseSteps(nodes));
+  return refuseRepair(why, undefined, manualStartOrUnpauseSteps(nodes));
 }
 
 /**
@@ -77,7 +80,7 @@ export function toManualSteps(steps: readonly RepairStep[], master: NodeSnapshot
       { kind: 'send', node, command },
     ]);
   });
-  return converted.every((some) => some !== undefined) ? converted.flat() : undefined;
+  return converted.every((stepList) => stepList !== undefined) ? converted.flat() : undefined;
 }
 
 /**
@@ -98,10 +101,14 @@ const LINK_PASSWORD_VARIABLE = 'LINK_PASSWORD';
  * The steps of a refusal as one shell command, which stops at the first error: data is never replaced after its copy
  * has failed. Empty if there are none, or if one cannot be written, because half of a repair can do harm.
  */
-export function manualCommandsOf({ manualSteps = [] }: ManualAdvice, topology: TopologySnapshot): string[] {
+export function manualShellCommandsOf(
+  { manualSteps = [] }: ManualAdvice,
+  topology: TopologySnapshot,
+): string[] {
   // CONFIG REWRITE would make every temporary setting of the user's permanent.
   const steps = manualSteps.filter(
-    (step) => topology.origin === 'created' || step.kind !== 'send' || step.command !== REWRITE_COMMAND,
+    (step) =>
+      topology.origin === 'created' || step.kind !== 'send' || step.command !== CONFIG_REWRITE_COMMAND,
   );
   const linesPerStep = steps.map((step) => shellLinesOf(step, topology));
   if (steps.length === 0 || !linesPerStep.every((lines) => lines !== undefined)) return [];
@@ -113,7 +120,7 @@ export function manualCommandsOf({ manualSteps = [] }: ManualAdvice, topology: T
   );
   const [user] = steps.flatMap((step) => (step.kind === 'send' ? (step.passwordUser ?? []) : []));
   const prompts = [
-    ...(needsLogin ? [fetchPasswordLine(LOGIN_VARIABLE, mastersOf(topology)) ?? LOGIN_PROMPT_LINE] : []),
+    ...(needsLogin ? [passwordFromPodLine(LOGIN_VARIABLE, mastersOf(topology)) ?? LOGIN_PROMPT_LINE] : []),
     ...(user === undefined
       ? []
       : [passwordPromptLine(LINK_PASSWORD_VARIABLE, `Password of the user ${user}`)]),
@@ -122,7 +129,7 @@ export function manualCommandsOf({ manualSteps = [] }: ManualAdvice, topology: T
 }
 
 /** The advice for a refusal, which ends by introducing its commands if it has any. */
-export function manualAdviceOf(
+export function manualStepsAdviceOf(
   { next, manualSteps = [] }: ManualAdvice,
   commands: readonly string[],
 ): Text | undefined {
@@ -144,11 +151,11 @@ const nodeOf = (step: { readonly node: string }, { nodes }: TopologySnapshot): N
   nodes.find(({ id }) => id === step.node);
 
 /** How the user reaches the engine of a topology from a shell. */
-export const shellAccessOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =>
+export const shellAccessOf = ({ nodes }: TopologySnapshot): Partial<CliAccessEvidence> =>
   nodes.find(({ evidence }) => evidence?.client)?.evidence?.client ?? {};
 
 /** A call of our command line for a topology. */
-export const labCommandLine = (
+export const topologyLabCommandLine = (
   topology: TopologySnapshot,
   command: string,
   ...args: readonly string[]
@@ -162,7 +169,7 @@ export const labCommandLine = (
   );
 
 function shellLinesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
-  if (step.kind === 'lab') return [labCommandLine(topology, step.command, ...step.args)];
+  if (step.kind === 'lab') return [topologyLabCommandLine(topology, step.command, ...step.args)];
   const node = nodeOf(step, topology);
   const client = node?.evidence?.client;
   if (!node || !client) return undefined;
@@ -191,23 +198,23 @@ function shellLinesOf(step: ManualStep, topology: TopologySnapshot): string[] | 
 }
 
 /** The client that comes with a node's image. */
-export const cliProgramOf = ({ answer }: NodeSnapshot): string =>
+export const redisCliNameOf = ({ answer }: NodeSnapshot): string =>
   'server' in answer && answer.server?.product === 'valkey' ? 'valkey-cli' : 'redis-cli';
 
 /** With `-e`, the client fails if the server replies with an error. */
 function clientLine(
   node: NodeSnapshot,
-  { docker, options, needsPassword }: ClientEvidence,
+  { docker, options, needsPassword }: CliAccessEvidence,
   readsInput = false,
 ): string {
   const { container, pod } = node;
-  if (pod) return podClientLine(pod, node, [cliProgramOf(node), '-e'], readsInput);
+  if (pod) return redisCliInPodLine(pod, node, [redisCliNameOf(node), '-e'], readsInput);
   if (!docker || !container) return shellCommandLine('redis-cli', '-e', ...options);
   const exec = ['exec', ...(readsInput ? ['-i'] : []), ...(needsPassword ? ['-e', LOGIN_VARIABLE] : [])];
-  return shellCommandLine(...docker, ...exec, container.name, cliProgramOf(node), '-e', ...options);
+  return shellCommandLine(...docker, ...exec, container.name, redisCliNameOf(node), '-e', ...options);
 }
 
-function saveCopyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undefined {
+function saveCopyLines(node: NodeSnapshot, client: CliAccessEvidence): string[] | undefined {
   // With the time in its name, a second run does not overwrite the copy with the new data.
   const file = `./${node.name.replace(/[^\w.-]/g, '-')}-"$(date +%s)".rdb`;
   const { dir, dbfilename } = node.evidence?.settings ?? {};
@@ -224,7 +231,7 @@ function saveCopyLines(node: NodeSnapshot, client: ClientEvidence): string[] | u
   return [save, `${shellCommandLine(...client.docker, 'cp', `${container.name}:${path}`)} ${file}`];
 }
 
-export const sendStep = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({
+export const manualCommandStep = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({
   kind: 'send',
   node: id,
   command,

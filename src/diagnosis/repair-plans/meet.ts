@@ -8,7 +8,7 @@ import { keyCountOf } from '../../core/model/topology';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/link-ends';
 import { type AddressedClusterMember, sortedClusterMembersIn } from './cluster';
-import { startOrUnpauseSteps } from './manual-steps';
+import { manualStartOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   type RepairOf,
@@ -20,32 +20,39 @@ import type { CommandStep } from './repair-step';
 import { type StepCondition, waitAfterLastStep } from './step-condition';
 
 /** Tells cluster nodes each other's current addresses. */
-export function planMeetAgain(
+export function planReintroduceNodes(
   repair: RepairOf<'reintroduceNodes'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
   const nodes = sortedClusterMembersIn(snapshot);
-  const withoutAddress = nodes.find((n) => n.ref.ip === '');
+  const memberWithoutAddress = nodes.find((n) => n.ref.ip === '');
   const [member] = nodes.filter(({ ref, view }) => ref.ip !== '' && view.peers.length > 1);
   // Behind a port forward, a new node has no known address, but it can go to the others.
   const isNew = ({ node, view, self }: AddressedClusterMember): boolean =>
     view.peers.length === 1 && keyCountOf(node) === 0 && self.slots.length === 0;
-  if (withoutAddress && member && isNew(withoutAddress))
-    return createRepairPlan(repair, waitAfterLastStep([meetStep(withoutAddress, [member])], ALL_LINKED));
-  if (withoutAddress) return refuseForUnknownAddress(withoutAddress.node.name);
+  if (memberWithoutAddress && member && isNew(memberWithoutAddress))
+    return createRepairPlan(
+      repair,
+      waitAfterLastStep([clusterMeetStep(memberWithoutAddress, [member])], ALL_LINKED_CONDITION),
+    );
+  if (memberWithoutAddress) return refuseForUnknownAddress(memberWithoutAddress.node.name);
   if (nodes.length === 0)
     return refuseRepair(
       text('No cluster node is responding'),
       undefined,
-      startOrUnpauseSteps(snapshot.nodes),
+      manualStartOrUnpauseSteps(snapshot.nodes),
     );
   const meetings = isReadOnly(snapshot)
     ? meetMastersFirstSteps(nodes, repair.nodes)
-    : meetSteps(nodes, repair.nodes);
-  const steps = [...meetings, ...findStaleLinks(nodes).map(reconnectStep)];
+    : clusterMeetSteps(nodes, repair.nodes);
+  const steps = [...meetings, ...findStaleReplicationLinks(nodes).map(reconnectStep)];
   const notes = steps.flatMap(({ until }) => until?.repeatsBecause ?? []);
   return steps.length > 0
-    ? { ...createRepairPlan(repair, steps, notes), routineCosts: notes, overwrites: contestedKeys(nodes) }
+    ? {
+        ...createRepairPlan(repair, steps, notes),
+        routineCosts: notes,
+        overwrites: overwritesOfContestedSlots(nodes),
+      }
     : refuseRepair(text('All nodes know each other’s current addresses.'));
 }
 
@@ -64,14 +71,14 @@ function meetMastersFirstSteps(
   const [initiator] = masters;
   const replicas = nodes.filter((one) => !masters.includes(one));
   if (!initiator || replicas.length === 0 || masters.every((a) => masters.every((b) => isLinked(a, b))))
-    return meetSteps(nodes, forcedIds);
+    return clusterMeetSteps(nodes, forcedIds);
   const timeoutMs = Number(
     initiator.node.evidence?.settings?.['cluster-node-timeout'] ?? DEFAULT_NODE_TIMEOUT_MS,
   );
-  const masterSteps = meetSteps(masters, forcedIds);
+  const masterSteps = clusterMeetSteps(masters, forcedIds);
   return [
     ...masterSteps.map((step) => (step === masterSteps.at(-1) ? { ...step, restMs: 3 * timeoutMs } : step)),
-    ...waitAfterLastStep([meetStep(initiator, replicas)], ALL_LINKED),
+    ...waitAfterLastStep([clusterMeetStep(initiator, replicas)], ALL_LINKED_CONDITION),
   ];
 }
 
@@ -83,7 +90,7 @@ export const claimSameSlot = (a: AddressedClusterMember, b: AddressedClusterMemb
  * When two masters that claim a slot meet, the one with the lower epoch deletes its keys. That epoch tells which data is
  * newer only if they have been in one cluster.
  */
-export const contestedKeys = (nodes: readonly AddressedClusterMember[]): PlannedOverwrite[] =>
+export const overwritesOfContestedSlots = (nodes: readonly AddressedClusterMember[]): PlannedOverwrite[] =>
   nodes
     .filter(({ node }) => keyCountOf(node) > 0)
     .flatMap((loser) =>
@@ -100,7 +107,7 @@ export const contestedKeys = (nodes: readonly AddressedClusterMember[]): Planned
  * The node that most others can still reach meets the rest; gossip takes care of the others.
  * @param forcedIds ids of nodes to meet even if they seem to be connected
  */
-export function meetSteps(
+export function clusterMeetSteps(
   nodes: readonly AddressedClusterMember[],
   forcedIds: readonly string[],
 ): CommandStep[] {
@@ -117,16 +124,19 @@ export function meetSteps(
   const peersWithDroppedAddress = ({ view }: AddressedClusterMember) =>
     others.filter(({ self }) => peersById(view).get(self.id)?.flags.includes('noaddr'));
   const steps = [
-    ...(first && hasMoved ? [meetStep(first, [initiator])] : []),
-    ...others.map((node) => meetStep(node, peersWithDroppedAddress(node))),
-    meetStep(initiator, targets),
+    ...(first && hasMoved ? [clusterMeetStep(first, [initiator])] : []),
+    ...others.map((node) => clusterMeetStep(node, peersWithDroppedAddress(node))),
+    clusterMeetStep(initiator, targets),
   ].filter(({ commands }) => commands.length > 0);
   const wasForgotten = (target: AddressedClusterMember): boolean =>
     peersById(target.view).has(initiator.self.id) && !peersById(initiator.view).has(target.self.id);
-  return waitAfterLastStep(steps, targets.some(wasForgotten) ? LINKED_AFTER_BAN : ALL_LINKED);
+  return waitAfterLastStep(
+    steps,
+    targets.some(wasForgotten) ? LINKED_AFTER_FORGET_BAN_CONDITION : ALL_LINKED_CONDITION,
+  );
 }
 
-export const meetStep = (
+export const clusterMeetStep = (
   initiator: AddressedClusterMember,
   targets: readonly AddressedClusterMember[],
 ): CommandStep => ({
@@ -143,7 +153,7 @@ export const meetStep = (
   }),
 });
 
-const ALL_LINKED: StepCondition = {
+const ALL_LINKED_CONDITION: StepCondition = {
   what: text('All nodes know each other’s current addresses'),
   // Gossip changes the address of a node only once it counts as failing, which takes a node timeout.
   withinMs: 30_000,
@@ -162,9 +172,9 @@ const ALL_LINKED: StepCondition = {
  */
 const FORGET_BAN_DURATION_MS = 60_000;
 
-const LINKED_AFTER_BAN: StepCondition = {
-  ...ALL_LINKED,
-  withinMs: FORGET_BAN_DURATION_MS + ALL_LINKED.withinMs,
+const LINKED_AFTER_FORGET_BAN_CONDITION: StepCondition = {
+  ...ALL_LINKED_CONDITION,
+  withinMs: FORGET_BAN_DURATION_MS + ALL_LINKED_CONDITION.withinMs,
   repeatsBecause: text('Nodes ignore a node for a minute after CLUSTER FORGET, so this may take that long'),
 };
 
@@ -184,14 +194,14 @@ function isCurrentAddress(
   return evidence?.container?.networks.some(({ address }) => address === host) ?? false;
 }
 
-interface StaleLink {
+interface StaleReplicationLink {
   readonly replica: AddressedClusterMember;
   readonly master: AddressedClusterMember;
   readonly host: string;
 }
 
 /** Replicas that look for their master at an address that it no longer has. */
-export function findStaleLinks(nodes: readonly AddressedClusterMember[]): StaleLink[] {
+export function findStaleReplicationLinks(nodes: readonly AddressedClusterMember[]): StaleReplicationLink[] {
   return nodes.flatMap((replica) => {
     const { answer } = replica.node;
     if (answer.kind !== 'data' || answer.replication.role !== 'replica') return [];
@@ -204,7 +214,7 @@ export function findStaleLinks(nodes: readonly AddressedClusterMember[]): StaleL
 }
 
 /** A replica that learns its master's new address by gossip goes on connecting to the old one. */
-const reconnectStep = ({ replica, master }: StaleLink): CommandStep => ({
+const reconnectStep = ({ replica, master }: StaleReplicationLink): CommandStep => ({
   kind: 'command',
   what: text('{0} connects to {1} at its current address', replica.node.name, master.node.name),
   node: replica.ref,

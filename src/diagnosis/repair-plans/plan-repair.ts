@@ -1,39 +1,39 @@
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { planCorrectAnnouncement } from './announcements';
-import { planForgetNodes, planSeparateTwins, planTakeOver } from './cluster';
+import { planForgetNodes, planSeparateDuplicateNodeIds, planTakeOver } from './cluster';
 import {
   planFixAddress,
   planJoinNetwork,
   planPublishPort,
-  planRecreate,
+  planRecreateContainers,
   planRenewCertificates,
 } from './containers';
 import { planCreateCluster } from './create-cluster';
-import { protectData } from './discarded-data';
+import { guardPlanAgainstDataLoss } from './discarded-data';
 import { planSeparateEpochs } from './epochs';
-import { fragmentRefusal } from './fragment-guard';
+import { refuseIfTopologyMayBeIncomplete } from './fragment-guard';
 import {
   planFinishChange,
   planFinishCreation,
   planReleaseHolds,
-  planSettleAddition,
-  planSettleContainers,
+  planResolveInterruptedAddition,
+  planResolveInterruptedRecreation,
 } from './left-behind';
-import { planMeetAgain } from './meet';
-import { mapPlans, type RepairOf, type RepairPlanResult, type RepairRefusal } from './repair-plan';
+import { planReintroduceNodes } from './meet';
+import { mapRepairPlans, type RepairOf, type RepairPlanResult, type RepairRefusal } from './repair-plan';
 import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
 import {
   planAttachReplica,
-  planRepoint,
+  planRepointReplicas,
   planServerSettings,
   planSpreadMasters,
   planSpreadReplicas,
 } from './replication';
 import { planRenewSentinelIds } from './sentinel-ids';
 import { planMonitorMaster, planResetSentinels, planSentinelSettings } from './sentinels';
-import type { KeyCounts } from './settle-slots';
-import { findSlotsRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
+import type { SlotKeyCountsByNode } from './settle-slots';
+import { findSlotRepairRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
 import { planRebuild, planStartNodes } from './start-nodes';
 
 /**
@@ -45,7 +45,7 @@ export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): R
     case 'coverSlots':
     case 'closeSlots':
     case 'agreeOnSlots':
-      return fragmentRefusal(repair, snapshot) ?? findSlotsRefusal(repair, snapshot);
+      return refuseIfTopologyMayBeIncomplete(repair, snapshot) ?? findSlotRepairRefusal(repair, snapshot);
   }
   const planResult = planRepair(repair, snapshot, new Map());
   return planResult.kind === 'cannot' ? planResult : undefined;
@@ -62,19 +62,19 @@ export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): R
 export function planRepair(
   repair: Repair,
   snapshot: TopologySnapshot,
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
   networksWithoutFixedIps: readonly string[] = [],
   outdatedNodeIds: readonly string[] = [],
 ): RepairPlanResult {
   const planResult =
-    fragmentRefusal(repair, snapshot) ??
+    refuseIfTopologyMayBeIncomplete(repair, snapshot) ??
     plannerOf(repair.kind)(repair, snapshot, { keys: keyCounts, networksWithoutFixedIps, outdatedNodeIds });
-  return mapPlans(planResult, (plan) => protectData(plan, snapshot));
+  return mapRepairPlans(planResult, (plan) => guardPlanAgainstDataLoss(plan, snapshot));
 }
 
 /** The facts that some planners need besides the snapshot. */
 interface PlanningInputs {
-  readonly keys: KeyCounts;
+  readonly keys: SlotKeyCountsByNode;
   readonly networksWithoutFixedIps: readonly string[];
   readonly outdatedNodeIds: readonly string[];
 }
@@ -94,8 +94,8 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   returnKeys: planReturnKeys,
   separateEpochs: planSeparateEpochs,
   forgetNodes: planForgetNodes,
-  reintroduceNodes: planMeetAgain,
-  separateTwins: planSeparateTwins,
+  reintroduceNodes: planReintroduceNodes,
+  separateTwins: planSeparateDuplicateNodeIds,
   correctAnnouncement: planCorrectAnnouncement,
   announcePublishedPorts: planAnnouncePublishedPorts,
   stopAnnouncingMaster: planStopAnnouncingMaster,
@@ -108,18 +108,18 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   setQuorum: planSentinelSettings,
   setSentinelTimes: planSentinelSettings,
   setSentinelPassword: planSentinelSettings,
-  repoint: planRepoint,
-  settleContainers: planSettleContainers,
+  repoint: planRepointReplicas,
+  settleContainers: planResolveInterruptedRecreation,
   releaseHolds: planReleaseHolds,
   finishCreation: planFinishCreation,
   finishChange: planFinishChange,
-  settleAddition: planSettleAddition,
+  settleAddition: planResolveInterruptedAddition,
   rebuild: planRebuild,
   startNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
   unpauseNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
-  moveSentinelFile: planRecreate,
-  recreateWithVolume: planRecreate,
-  loadModulesOnce: planRecreate,
+  moveSentinelFile: planRecreateContainers,
+  recreateWithVolume: planRecreateContainers,
+  loadModulesOnce: planRecreateContainers,
   fixAddress: (repair, snapshot, { networksWithoutFixedIps }) =>
     planFixAddress(repair, snapshot, networksWithoutFixedIps),
   publishPort: planPublishPort,

@@ -6,7 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf } from '../../core/model/topology';
 import { distinctBy, groupBy } from '../../core/model/util/collections';
-import { nodeRef } from '../../topologies/failover/failover-plan';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { replicasIn } from '../roles';
 import type { RepairStep } from './repair-step';
@@ -89,13 +89,13 @@ interface RepairChoice {
 
 export type RepairPlanResult = RepairPlan | RepairRefusal | RepairChoice;
 
-export function plansIn(planResult: RepairPlanResult): RepairPlan[] {
+export function repairPlansIn(planResult: RepairPlanResult): RepairPlan[] {
   if (planResult.kind === 'choose') return planResult.strategies.map((strategy) => strategy.plan);
   return planResult.kind === 'repair' ? [planResult] : [];
 }
 
 /** Transforms the plan of each strategy. If one is refused, all are. */
-export function mapPlans(
+export function mapRepairPlans(
   planResult: RepairPlanResult,
   transform: (plan: RepairPlan) => RepairPlan | RepairRefusal,
 ): RepairPlanResult {
@@ -130,7 +130,7 @@ export const createRepairPlan = (
   costs,
 });
 
-export const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
+export const withPlanRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
   ...plan,
   costs: [...plan.costs, ...remarks],
   remarks: [...(plan.remarks ?? []), ...remarks],
@@ -154,30 +154,30 @@ export function reachableMasterRef(snapshot: TopologySnapshot, master: NodeSnaps
   const [largestGroup] = groupBy(masterAddresses, ({ ip, port }) => `${ip} ${port}`).sort(
     (a, b) => b.length - a.length,
   );
-  if (largestGroup) return { ...nodeRef(master), ...largestGroup[0] };
+  if (largestGroup) return { ...toNodeRef(master), ...largestGroup[0] };
   // An IP address would be outdated as soon as the pod is replaced. Sentinels manage the addresses themselves.
   const stableName = snapshot.shape === 'replication' && master.pod?.stableName;
-  if (stableName) return { ...nodeRef(master), ip: stableName };
-  const usesHostnames = snapshot.nodes.some((node) => knownHostname(node) !== undefined);
-  return { ...nodeRef(master), ...(usesHostnames && { ip: hostnameOf(master) }) };
+  if (stableName) return { ...toNodeRef(master), ip: stableName };
+  const usesHostnames = snapshot.nodes.some((node) => hostnameUsedByPeers(node) !== undefined);
+  return { ...toNodeRef(master), ...(usesHostnames && { ip: resolvableHostOf(master) }) };
 }
 
 /** The name under which other nodes already know a node. */
-const knownHostname = ({ addresses = [] }: NodeSnapshot): string | undefined =>
+const hostnameUsedByPeers = ({ addresses = [] }: NodeSnapshot): string | undefined =>
   addresses
     .map((address) => address.slice(0, address.lastIndexOf(':')))
     .find((host) => !isIpAddress(host) && host !== 'localhost' && !host.endsWith('.internal'));
 
 /** A name that leads to a node, or its address in the networks in which the engine resolves no names. */
-export function hostnameOf(node: NodeSnapshot): string {
+export function resolvableHostOf(node: NodeSnapshot): string {
   const { name = node.name, networkName = 'host' } = node.container ?? {};
   return ['bridge', 'host', 'podman'].includes(networkName)
-    ? nodeRef(node).ip
-    : (knownHostname(node) ?? name);
+    ? toNodeRef(node).ip
+    : (hostnameUsedByPeers(node) ?? name);
 }
 
 /** A key that two nodes hold with different values. */
-export interface KeyConflict {
+export interface RepairKeyConflict {
   readonly key: string;
   readonly slot: number;
   /** The node that owns the slot, and the other one. */
@@ -197,4 +197,4 @@ interface ConflictingValue {
 /** Which value to keep. `leave`: both; the slot stays open on the node that does not own it. */
 export type KeyConflictChoice = 'owner' | 'other' | 'leave';
 
-export type KeyConflictResolver = (conflict: KeyConflict) => Promise<KeyConflictChoice>;
+export type KeyConflictResolver = (conflict: RepairKeyConflict) => Promise<KeyConflictChoice>;

@@ -1,7 +1,7 @@
 /**
  * Rules for what `repair` may do beyond the plans that it showed: merge them, and continue with problems that turn up.
  */
-import { isOwnersChoice } from '../../core/model/rules/owners-choice';
+import { isAboutDeliberateSetting } from '../../core/model/rules/owners-choice';
 import { type Repair, type RepairKind, repairRemedy } from '../../core/model/rules/remedy';
 import { type Finding, type RepairableFinding, repairableFindings } from '../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../core/model/text';
@@ -33,8 +33,8 @@ export function repairMergeKey(repair: Repair): string | undefined {
  * The findings that are repaired when none is named: the repairable ones except the owner's choices, and those of their
  * symptoms that need the same repair on another node.
  */
-export function findingsToRepair(allFindings: readonly Finding[]): RepairableFinding[] {
-  const findings = allFindings.filter((finding) => !isOwnersChoice(finding));
+export function findingsRepairedByDefault(allFindings: readonly Finding[]): RepairableFinding[] {
+  const findings = allFindings.filter((finding) => !isAboutDeliberateSetting(finding));
   const causes = repairableFindings(findings);
   return repairableFindings(
     findings.map((finding) => {
@@ -76,7 +76,7 @@ const NON_DISRUPTIVE_STEPS: readonly RepairStep['kind'][] = [
  * @param agreedPlans the plans that the user agreed to. A cost that one of them named is not new, but a loss of data
  * always is
  */
-export function findNewRisk(plan: RepairPlan, agreedPlans: readonly RepairPlan[]): Text | undefined {
+export function findUnagreedRisk(plan: RepairPlan, agreedPlans: readonly RepairPlan[]): Text | undefined {
   const { costs, routineCosts = [], overwrites = [], replicasLosingKeys = [], steps, repair } = plan;
   const disruptiveStep = steps.find(({ kind }) => !NON_DISRUPTIVE_STEPS.includes(kind));
   const mayLoseData =

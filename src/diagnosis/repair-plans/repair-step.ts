@@ -1,17 +1,17 @@
 import { removeBundledModulesCommand } from '../../core/model/config/bundled-modules';
 import type { ConfigSetting } from '../../core/model/config/edit';
 import { TLS_FOLDER } from '../../core/model/config/node-paths';
-import type { SaveObstacle } from '../../core/model/config/saving';
+import type { ConfigSaveObstacle } from '../../core/model/config/saving';
 import { shortContainerId } from '../../core/model/format';
-import { MASK, maskCommand } from '../../core/model/mask';
+import { maskCommand, SECRET_MASK } from '../../core/model/mask';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import { formatSlots, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { SwitchPlan } from '../../topologies/failover/failover-plan';
-import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
+import type { RoleSwitchPlan } from '../../topologies/failover/failover-plan';
+import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import { RELOAD_CERTIFICATES_COMMAND } from '../../topologies/server-config/tls';
 import type { StepCondition } from './step-condition';
 
@@ -31,7 +31,7 @@ interface BaseStep {
   readonly what: Text;
   readonly node: NodeRef;
   /** Checked right before the step. Returns why the step must not run now, or undefined if it may. */
-  readonly unless?: (latest: TopologySnapshot) => Text | undefined;
+  readonly unless?: (latestSnapshot: TopologySnapshot) => Text | undefined;
   /** Awaited after the step. */
   readonly until?: StepCondition;
   /** The delay after the step and its `until` condition. */
@@ -58,7 +58,7 @@ export interface CommandStep extends BaseStep {
   /** The user's configuration file, to which the changed settings are written. */
   readonly savesTo?: string;
   /** Why a restart may undo the step, if the plan says so. */
-  readonly obstacle?: SaveObstacle | undefined;
+  readonly obstacle?: ConfigSaveObstacle | undefined;
 }
 
 export type ConfigValues = Readonly<Record<string, string>>;
@@ -70,7 +70,7 @@ export const configSetStep = (node: NodeRef, what: Text, settings: ConfigValues)
   node,
   commands: [
     ...Object.entries(settings).map(([name, value]) => ['CONFIG', 'SET', name, value]),
-    REWRITE_COMMAND,
+    CONFIG_REWRITE_COMMAND,
   ],
   forgives: NO_CONFIG_FILE_ERRORS,
 });
@@ -114,12 +114,16 @@ export interface PromoteStep extends StepWithCommandLines {
 
 export const promoteStep = (
   kind: PromoteStep['kind'],
-  { to, steps, fenced }: Pick<SwitchPlan, 'to' | 'steps'> & { readonly fenced?: NodeRef | undefined },
+  {
+    to,
+    steps,
+    masterToKill,
+  }: Pick<RoleSwitchPlan, 'to' | 'steps'> & { readonly masterToKill?: NodeRef | undefined },
 ): PromoteStep => ({
   kind,
   what: text('{0} becomes master', to.name),
   node: to,
-  kills: fenced?.id,
+  kills: masterToKill?.id,
   shown: steps.flatMap((s) => s.commands.map((c) => (s.node === to.name ? c : `${s.node}: ${c}`))),
 });
 
@@ -175,7 +179,7 @@ interface StartStep extends BaseStep {
 }
 
 /** Leaves a node whose recreation was interrupted with one container. */
-export interface SettleContainersStep extends StepWithCommandLines {
+export interface ResolveRecreationStep extends StepWithCommandLines {
   readonly kind: 'settle';
   readonly keep: 'old' | 'new';
 }
@@ -211,7 +215,7 @@ export type RepairStep =
   | RecreateStep
   | JoinNetworkStep
   | RenewCertificatesStep
-  | SettleContainersStep
+  | ResolveRecreationStep
   | TopologyStep
   | EndAdditionStep
   | StartStep;
@@ -221,13 +225,13 @@ const MAX_DISPLAYED_ARGUMENTS = 12;
 
 /** A command for display, without secrets and of limited length. */
 export function formatRepairCommand(command: RedisCommand): string {
-  const masked = maskCommand(
+  const maskedCommand = maskCommand(
     command
       .slice(0, MAX_DISPLAYED_ARGUMENTS)
-      .map((arg) => (arg === PASSWORD_PLACEHOLDER ? MASK : arg || '""')),
+      .map((arg) => (arg === PASSWORD_PLACEHOLDER ? SECRET_MASK : arg || '""')),
   );
   const omittedCount = command.length - MAX_DISPLAYED_ARGUMENTS;
-  return omittedCount > 0 ? `${masked} … +${omittedCount}` : masked;
+  return omittedCount > 0 ? `${maskedCommand} … +${omittedCount}` : maskedCommand;
 }
 
 /** The commands of a step, for display. */

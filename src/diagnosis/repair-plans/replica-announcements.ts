@@ -2,8 +2,8 @@ import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, observedRole, sentinelViewsOf } from '../../core/model/topology';
-import { nodeRef } from '../../topologies/failover/failover-plan';
-import { REWRITE_COMMAND } from '../../topologies/nodes/commands';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
+import { CONFIG_REWRITE_COMMAND } from '../../topologies/nodes/commands';
 import { settingValueOf } from '../links/link-ends';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import {
@@ -25,15 +25,17 @@ import { type StepCondition, waitAfterLastStep } from './step-condition';
 const REPLICA_DISCOVERY_TIMEOUT_MS = 60_000;
 
 /** Why a node must not be made master again. Sentinels may have made it its own replica. */
-function whyNotRestoreMaster(master: NodeSnapshot, latest: TopologySnapshot): Text | undefined {
+function whyNotRestoreMaster(master: NodeSnapshot, latestSnapshot: TopologySnapshot): Text | undefined {
   // A sentinel that keeps the wrong entry would make the master its own replica again.
-  const unresponsiveNode = latest.nodes.find(({ answer }) => !('server' in answer));
+  const unresponsiveNode = latestSnapshot.nodes.find(({ answer }) => !('server' in answer));
   if (unresponsiveNode)
     return text(
       '{0} is not responding, but this operation has to reconfigure every node',
       unresponsiveNode.name,
     );
-  const rootNodes = latest.nodes.filter((n) => observedRole(n) === 'master' || masterOf(n, latest) === n);
+  const rootNodes = latestSnapshot.nodes.filter(
+    (n) => observedRole(n) === 'master' || masterOf(n, latestSnapshot) === n,
+  );
   const isOnlyRoot = rootNodes.length === 1 && rootNodes[0]?.id === master.id;
   return isOnlyRoot ? undefined : text('First decide which node should be the master.');
 }
@@ -41,15 +43,15 @@ function whyNotRestoreMaster(master: NodeSnapshot, latest: TopologySnapshot): Te
 const restoreMasterStep = (master: NodeSnapshot): CommandStep => ({
   kind: 'command',
   what: text('{0} is master', master.name),
-  node: nodeRef(master),
-  commands: [['REPLICAOF', 'NO', 'ONE'], REWRITE_COMMAND],
+  node: toNodeRef(master),
+  commands: [['REPLICAOF', 'NO', 'ONE'], CONFIG_REWRITE_COMMAND],
   forgives: NO_CONFIG_FILE_ERRORS,
-  unless: (latest) => whyNotRestoreMaster(master, latest),
+  unless: (latestSnapshot) => whyNotRestoreMaster(master, latestSnapshot),
 });
 
 /** A replica announces its address only when it connects, so the step also drops its link to the master. */
 function announceStep(node: NodeSnapshot, what: Text, settings: ConfigValues): CommandStep {
-  const step = configSetStep(nodeRef(node), what, settings);
+  const step = configSetStep(toNodeRef(node), what, settings);
   return { ...step, commands: [...step.commands, ['CLIENT', 'KILL', 'TYPE', 'master']] };
 }
 
@@ -116,7 +118,7 @@ export function planAnnouncePublishedPorts(
     const what = text('{0} announces itself as {1}', node.name, `${host}:${publishedPort}`);
     return announceStep(node, what, { 'replica-announce-ip': host, 'replica-announce-port': publishedPort });
   };
-  const publishedMaster = { ...nodeRef(master), ip: host, port };
+  const publishedMaster = { ...toNodeRef(master), ip: host, port };
   const monitorSteps = views.map(({ node, view }) =>
     sentinelMonitorStep(node, view.masterName, publishedMaster, view, snapshot),
   );
@@ -128,7 +130,7 @@ export function planAnnouncePublishedPorts(
         .flatMap(({ node, view }) => sentinelRemoveSteps(node, view.masterName))
         .map((step) => ({
           ...step,
-          unless: (latest: TopologySnapshot) => whyNotRestoreMaster(master, latest),
+          unless: (latestSnapshot: TopologySnapshot) => whyNotRestoreMaster(master, latestSnapshot),
         })),
       restoreMasterStep(master),
       // The master needs these settings after the next failover, when it is a replica.

@@ -1,5 +1,5 @@
-import { isMerelyUnasked } from '../../core/model/health/node-health';
-import { machinesOf } from '../../core/model/machines';
+import { isUnpolledWithoutProblem } from '../../core/model/health/node-health';
+import { swarmMachinesOf } from '../../core/model/machines';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { Repair } from '../../core/model/rules/remedy';
 import { majorityOf } from '../../core/model/sizes';
@@ -7,16 +7,22 @@ import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
-import { keyCountOf, masterOf, observedRole, replicationOf, votingMasters } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { vitalMachines } from '../../topologies/create/placement';
-import { nodeRef, replicaOfCommand, type SwitchPlan } from '../../topologies/failover/failover-plan';
-import { planFailover, successorIn } from '../../topologies/failover/plan-failover';
-import { REWRITE_COMMAND } from '../../topologies/nodes/commands';
-import { findFailingOverSentinel, shardFor } from '../../topologies/nodes/shard-roles';
-import { checkLink } from '../links/check-link';
-import { findUnresolvedNames } from '../logs/log-causes';
-import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
+import {
+  keyCountOf,
+  masterOf,
+  observedRole,
+  replicationOf,
+  slotOwningMasters,
+} from '../../core/model/topology';
+import { userActionTitle } from '../../core/model/user-actions';
+import { singlePointOfFailureMachines } from '../../topologies/create/placement';
+import { type RoleSwitchPlan, replicaOfCommand, toNodeRef } from '../../topologies/failover/failover-plan';
+import { findBestSuccessor, planFailover } from '../../topologies/failover/plan-failover';
+import { CONFIG_REWRITE_COMMAND } from '../../topologies/nodes/commands';
+import { findFailingOverSentinel, shardOfNode } from '../../topologies/nodes/shard-roles';
+import { findLinkMismatch } from '../links/check-link';
+import { findUnresolvedHostnames } from '../logs/log-causes';
+import { type AddressedClusterMember, respondingClusterMasters, sortedClusterMembersIn } from './cluster';
 import { planJoinNetwork } from './containers';
 import { containerNameInsteadOf } from './lasting-addresses';
 import { refuseAsNotResponding } from './manual-steps';
@@ -45,8 +51,8 @@ export function planAttachReplica(
   repair: RepairOf<'attachReplica'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
-  const master = clusterMasters(snapshot).find((m) => m.node.id === repair.master);
-  if (snapshot.nodes.some((node) => node.id === repair.master && isMerelyUnasked(node, snapshot)))
+  const master = respondingClusterMasters(snapshot).find((m) => m.node.id === repair.master);
+  if (snapshot.nodes.some((node) => node.id === repair.master && isUnpolledWithoutProblem(node, snapshot)))
     return refuseRepair(
       text(
         'Restart this master’s former replica, or run “CLUSTER REPLICATE” on another node to add a new replica.',
@@ -65,7 +71,7 @@ export function planAttachReplica(
     );
   return refuseRepair(
     why,
-    text('Use {0} to create a new node.', userAction('addReplica')),
+    text('Use {0} to create a new node.', userActionTitle('addReplica')),
     snapshot.origin === 'created' ? [{ kind: 'lab', command: 'add', args: ['replica', '--of', name] }] : [],
   );
 }
@@ -92,7 +98,7 @@ export function planSpreadReplicas(repair: Repair, snapshot: TopologySnapshot): 
     : createRepairPlan(repair, steps);
 }
 
-interface Handover {
+interface MasterHandover {
   readonly from: NodeSnapshot;
   readonly to: NodeSnapshot;
 }
@@ -106,26 +112,26 @@ function findHandoversOffMachine(
   masters: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
   visitedMachines: string[],
-): Handover[] | undefined {
+): MasterHandover[] | undefined {
   const machineOf = ({ container }: NodeSnapshot): string => container?.machine ?? '';
   const mastersOnMachine = masters.filter(
     (one) => machineOf(one) === machine && observedRole(one) === 'master',
   );
   const handovers = mastersOnMachine.flatMap((from) => {
-    const shard = shardFor(snapshot, from.id);
-    return machinesOf(snapshot.nodes).flatMap((otherMachine) => {
+    const shard = shardOfNode(snapshot, from.id);
+    return swarmMachinesOf(snapshot.nodes).flatMap((otherMachine) => {
       const to =
         shard &&
         otherMachine !== machine &&
-        successorIn(shard, snapshot, (one) => machineOf(one) === otherMachine);
+        findBestSuccessor(shard, snapshot, (one) => machineOf(one) === otherMachine);
       return to ? [{ from, to: to.node }] : [];
     });
   });
-  const hasRoom = ({ from, to }: Handover): boolean => {
+  const targetMachineHasRoom = ({ from, to }: MasterHandover): boolean => {
     const mastersAfter = masters.map((one) => (one === from ? to : one));
-    return !vitalMachines(mastersAfter, majorityOf(masters.length)).includes(machineOf(to));
+    return !singlePointOfFailureMachines(mastersAfter, majorityOf(masters.length)).includes(machineOf(to));
   };
-  const directHandover = handovers.find(hasRoom);
+  const directHandover = handovers.find(targetMachineHasRoom);
   if (directHandover) return [directHandover];
   for (const handover of handovers) {
     const nextMachine = machineOf(handover.to);
@@ -142,11 +148,11 @@ export function planSpreadMasters(
   repair: RepairOf<'spreadMasters'>,
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
-  let masters = votingMasters(snapshot);
+  let masters = slotOwningMasters(snapshot);
   const majority = majorityOf(masters.length);
-  const failovers: SwitchPlan[] = [];
+  const failovers: RoleSwitchPlan[] = [];
   for (;;) {
-    const [crowdedMachine] = vitalMachines(masters, majority);
+    const [crowdedMachine] = singlePointOfFailureMachines(masters, majority);
     if (crowdedMachine === undefined) break;
     const handovers = findHandoversOffMachine(crowdedMachine, masters, snapshot, [crowdedMachine]);
     if (!handovers)
@@ -170,7 +176,7 @@ export function planSpreadMasters(
 }
 
 const servingMasters = (snapshot: TopologySnapshot) =>
-  clusterMasters(snapshot).filter((m) => countSlots(m.self.slots) > 0);
+  respondingClusterMasters(snapshot).filter((m) => countSlots(m.self.slots) > 0);
 
 const clusterReplicasOf = (snapshot: TopologySnapshot, master: AddressedClusterMember) =>
   sortedClusterMembersIn(snapshot).filter(
@@ -182,7 +188,7 @@ function findIdleMaster(
   snapshot: TopologySnapshot,
   excluded: AddressedClusterMember,
 ): AddressedClusterMember | undefined {
-  return clusterMasters(snapshot).find(
+  return respondingClusterMasters(snapshot).find(
     (master) =>
       master.self.id !== excluded.self.id &&
       countSlots(master.self.slots) === 0 &&
@@ -227,7 +233,10 @@ export function clusterReplicateStep(
 }
 
 /** Points replicas to another master. */
-export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnapshot): RepairPlanResult {
+export function planRepointReplicas(
+  repair: RepairOf<'repoint'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
   if (snapshot.shape === 'cluster')
     return refuseRepair(
       text(
@@ -249,12 +258,15 @@ export function planRepoint(repair: RepairOf<'repoint'>, snapshot: TopologySnaps
     repair,
     replicas.flatMap((replica) => {
       const target =
-        masterRefByCurrentName(replica, master) ??
-        masterRefByNameToSave(replica, master, masterRef, snapshot) ??
-        (cannotResolve(replica, masterRef.ip) ? nodeRef(master) : masterRef);
+        masterRefByConfiguredHostname(replica, master) ??
+        masterRefByContainerName(replica, master, masterRef, snapshot) ??
+        (failedToResolveHost(replica, masterRef.ip) ? toNodeRef(master) : masterRef);
       const passwordSteps = masterPasswordSteps(replica, master);
-      const dialed = { host: target.ip, port: target.port };
-      const obstacle = checkLink({ kind: 'replication', from: replica, to: master, dialed }, snapshot);
+      const dialedAddress = { host: target.ip, port: target.port };
+      const obstacle = findLinkMismatch(
+        { kind: 'replication', from: replica, to: master, dialed: dialedAddress },
+        snapshot,
+      );
       const { until, ...stepWithoutWait } = replicaOfStep(replica, target);
       // Waiting for the link would be in vain if it needs another repair, which the next round makes.
       const isBlocked =
@@ -287,42 +299,42 @@ function joinNetworkSteps(
 }
 
 /** Whether a replica has just failed to resolve this name, with or without the usual domain. */
-function cannotResolve({ pod, evidence }: NodeSnapshot, host: string): boolean {
-  const failedNames = findUnresolvedNames(evidence?.log ?? []);
+function failedToResolveHost({ pod, evidence }: NodeSnapshot, host: string): boolean {
+  const failedNames = findUnresolvedHostnames(evidence?.log ?? []);
   return pod !== undefined && (failedNames.has(host) || failedNames.has(`${host}.cluster.local`));
 }
 
 /** The master under the name that a replica already has for it, which outlasts an address. */
-function masterRefByCurrentName({ answer }: NodeSnapshot, master: NodeSnapshot): NodeRef | undefined {
+function masterRefByConfiguredHostname({ answer }: NodeSnapshot, master: NodeSnapshot): NodeRef | undefined {
   if (answer.kind !== 'data' || answer.replication.role !== 'replica') return undefined;
   const { masterHost, masterPort } = answer.replication;
   const isOnlyPortWrong =
     masterPort !== master.port && master.evidence?.container?.names?.includes(masterHost);
-  return isOnlyPortWrong ? { ...nodeRef(master), ip: masterHost } : undefined;
+  return isOnlyPortWrong ? { ...toNodeRef(master), ip: masterHost } : undefined;
 }
 
 /**
  * The master under a name, if the replica saves its master's address into its owner's file, where an assigned IP
  * address must not end up. Replicas from Compose get a patch instead.
  */
-function masterRefByNameToSave(
+function masterRefByContainerName(
   replica: NodeSnapshot,
   master: NodeSnapshot,
   masterRef: NodeRef,
   { origin, shape }: TopologySnapshot,
 ): NodeRef | undefined {
-  const hasOwnersFile =
+  const savesToUserConfigFile =
     origin === 'discovered' && replica.evidence?.configFile && !replica.container?.service;
   const name =
-    hasOwnersFile && shape === 'replication' && containerNameInsteadOf(masterRef.ip, replica, master);
+    savesToUserConfigFile && shape === 'replication' && containerNameInsteadOf(masterRef.ip, replica, master);
   return name ? { ...masterRef, ip: name } : undefined;
 }
 
 export const replicaOfStep = (node: NodeSnapshot, master: NodeRef): CommandStep => ({
   kind: 'command',
   what: text('{0} follows {1}', node.name, master.name),
-  node: nodeRef(node),
-  commands: [replicaOfCommand(master), REWRITE_COMMAND],
+  node: toNodeRef(node),
+  commands: [replicaOfCommand(master), CONFIG_REWRITE_COMMAND],
   follows: master.id,
   forgives: NO_CONFIG_FILE_ERRORS,
   until: {
@@ -343,7 +355,7 @@ export function masterPasswordSteps(node: NodeSnapshot, master: NodeSnapshot): C
   const { unnamed = 'open' } = master.evidence?.config?.access ?? {};
   if (unnamed === 'open' || node.evidence?.config?.masterLogin) return [];
   return [
-    configSetStep(nodeRef(node), text('{0} gets the master’s password', node.name), {
+    configSetStep(toNodeRef(node), text('{0} gets the master’s password', node.name), {
       masterauth: PASSWORD_PLACEHOLDER,
     }),
   ];
@@ -377,9 +389,9 @@ export function planServerSettings(
       snapshot.origin === 'created'
         ? text('The configuration of {0} is changed and saved', node.name)
         : text('The configuration of {0} is changed', node.name);
-    return configSetStep(nodeRef(node), what, settingsFor(repair, node));
+    return configSetStep(toNodeRef(node), what, settingsFor(repair, node));
   });
-  return createRepairPlan(repair, steps, COSTS[repair.kind]);
+  return createRepairPlan(repair, steps, COSTS_BY_REPAIR_KIND[repair.kind]);
 }
 
 function settingsFor(repair: ServerSettingRepair, node: NodeSnapshot): ConfigValues {
@@ -407,7 +419,7 @@ function settingsFor(repair: ServerSettingRepair, node: NodeSnapshot): ConfigVal
   }
 }
 
-const COSTS: Partial<Record<ServerSettingRepair['kind'], readonly Text[]>> = {
+const COSTS_BY_REPAIR_KIND: Partial<Record<ServerSettingRepair['kind'], readonly Text[]>> = {
   allowPartialCoverage: [text('Commands for unassigned slots still fail; the others work.')],
   makeReadOnly: [text('Data written directly to the replica stays until its next full synchronization.')],
 };

@@ -1,11 +1,11 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import { nodeRef } from '../../topologies/failover/failover-plan';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import type { RepairStep } from './repair-step';
-import { nodeResponds } from './step-condition';
+import { nodeRespondsCondition } from './step-condition';
 
 /** Restarts all but the first of these sentinels without the id in their files. No command changes a sentinel's id. */
 export function planRenewSentinelIds(
@@ -19,7 +19,7 @@ export function planRenewSentinelIds(
   const steps: RepairStep[] = [];
   for (const node of sentinels.slice(1)) {
     const path = node.evidence?.file?.path;
-    if (path === undefined || !canRestart(node) || !hasOwnFile(node, path, sentinels))
+    if (path === undefined || !canRestart(node) || !hasPrivateConfigFile(node, path, sentinels))
       return refuseRepair(
         text(
           'Give each sentinel a configuration file of its own, without the line “sentinel myid”, and restart them.',
@@ -33,7 +33,13 @@ export function planRenewSentinelIds(
         ),
       );
     const what = text('{0} restarts with a new id', node.name);
-    steps.push({ kind: 'renewSentinelId', what, node: nodeRef(node), path, until: nodeResponds(node) });
+    steps.push({
+      kind: 'renewSentinelId',
+      what,
+      node: toNodeRef(node),
+      path,
+      until: nodeRespondsCondition(node),
+    });
   }
   return createRepairPlan(repair, steps, [text('Each node is unavailable while it restarts.')]);
 }
@@ -42,7 +48,7 @@ const canRestart = ({ evidence }: NodeSnapshot): boolean =>
   !evidence?.container?.deletedOnceStopped && !evidence?.sharesContainerWith?.length;
 
 /** A file that is mounted from the host is the user's to edit, and one on a shared volume would get one id again. */
-function hasOwnFile(node: NodeSnapshot, path: string, sentinels: readonly NodeSnapshot[]): boolean {
+function hasPrivateConfigFile(node: NodeSnapshot, path: string, sentinels: readonly NodeSnapshot[]): boolean {
   const mountsOf = ({ evidence }: NodeSnapshot) =>
     evidence?.container?.mounts.filter(({ destination }) => isWithinPath(path, destination)) ?? [];
   const otherMounts = sentinels.filter((other) => other !== node).flatMap(mountsOf);

@@ -1,5 +1,5 @@
 import { isIpAddress, isLocalhost } from '../../core/model/addresses/addresses';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { GLOBAL_SENTINEL_SETTINGS } from '../../core/model/parse/sentinel';
@@ -14,22 +14,22 @@ import {
   replicaEntryOnMaster,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { nodeRef } from '../../topologies/failover/failover-plan';
-import { isBeforePromotion, sentinelResetCommand } from '../../topologies/failover/sentinel-reset';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
+import { isFailoverBeforePromotion, sentinelResetCommand } from '../../topologies/failover/sentinel-reset';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { findFailingOverSentinel } from '../../topologies/nodes/shard-roles';
-import { cannotComeUp } from '../links/check-link';
-import { refuseAsNotResponding, startOrUnpauseSteps } from './manual-steps';
+import { isLinkBlockedBySettings } from '../links/check-link';
+import { manualStartOrUnpauseSteps, refuseAsNotResponding } from './manual-steps';
 import {
   createRepairPlan,
-  hostnameOf,
   type RepairOf,
   type RepairPlan,
   type RepairPlanResult,
   reachableMasterRef,
   refuseForUnknownAddress,
   refuseRepair,
-  withRemarks,
+  resolvableHostOf,
+  withPlanRemarks,
 } from './repair-plan';
 import { type CommandStep, type ConfigValues, PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
 import { type StepCondition, waitAfterLastStep } from './step-condition';
@@ -44,31 +44,35 @@ export function planMonitorMaster(
 ): RepairPlanResult {
   const { masterName } = repair;
   const sentinels = respondingSentinels(snapshot, repair.sentinels);
-  if (sentinels.length === 0) return refuseForSilentSentinels(snapshot, repair.sentinels);
+  if (sentinels.length === 0) return refuseForUnresponsiveSentinels(snapshot, repair.sentinels);
   const obstacle =
-    findSentinelObstacle(snapshot) ?? findWrongPromotionRisk(snapshot, masterName, repair.sentinels);
+    findSentinelChangeObstacle(snapshot) ?? findWrongPromotionRisk(snapshot, masterName, repair.sentinels);
   if (obstacle) return refuseRepair(obstacle);
   const master = onlyMaster(snapshot);
   if (!master)
-    return refuseRepair(text('No master is responding'), undefined, startOrUnpauseSteps(dataNodes(snapshot)));
+    return refuseRepair(
+      text('No master is responding'),
+      undefined,
+      manualStartOrUnpauseSteps(dataNodes(snapshot)),
+    );
   const masterRef = masterRefToMonitor(snapshot, master);
   if (masterRef.ip === '') return refuseForUnknownAddress(masterRef.name);
-  const templateView = findTemplateView(snapshot, repair);
+  const settingsTemplateView = findSettingsTemplateView(snapshot, repair);
   const removeSteps = sentinels.flatMap((sentinel) => sentinelRemoveSteps(sentinel, masterName));
   const monitorSteps = sentinels.map((sentinel) =>
     sentinelMonitorStep(
       sentinel,
       masterName,
       masterRef,
-      sentinelViewOf(sentinel, masterName) ?? templateView,
+      sentinelViewOf(sentinel, masterName) ?? settingsTemplateView,
       snapshot,
     ),
   );
   // Sentinels discover each other only once they monitor the same master, so wait after the last one, not after each.
   const conditions = sentinels.map((sentinel) =>
-    sentinelKnowsAllNodes(sentinel, masterName, masterRef, snapshot),
+    sentinelKnowsAllNodesCondition(sentinel, masterName, masterRef, snapshot),
   );
-  const allDiscovered: StepCondition = {
+  const allDiscoveredCondition: StepCondition = {
     what: text('All sentinels know the master, all replicas and each other'),
     withinMs: DISCOVERY_TIMEOUT_MS,
     describeUnmet: (latest) => conditions.map(({ describeUnmet }) => describeUnmet(latest)).find(Boolean),
@@ -76,7 +80,7 @@ export function planMonitorMaster(
   const resetsSettings = removeSteps.length > 0 && snapshot.origin === 'discovered';
   const repairPlan = createRepairPlan(
     repair,
-    [...removeSteps, ...waitAfterLastStep(monitorSteps, allDiscovered)],
+    [...removeSteps, ...waitAfterLastStep(monitorSteps, allDiscoveredCondition)],
     resetsSettings ? [describeSettingsReset(masterName)] : [],
   );
   // Sentinels demote a master that returns only if they remember it.
@@ -84,7 +88,7 @@ export function planMonitorMaster(
     .filter((node) => node.container?.state === 'exited')
     .filter((node) =>
       respondingSentinels(snapshot).every(
-        (sentinel) => reportedMaster(snapshot, sentinelViewOf(sentinel, masterName)) === node,
+        (sentinel) => masterReportedInView(snapshot, sentinelViewOf(sentinel, masterName)) === node,
       ),
     )
     .map(({ name }) => text('{0} may come back as a second master. If it does, make it a replica', name));
@@ -97,7 +101,7 @@ export function planMonitorMaster(
         masterRef.ip,
       ),
     );
-  return remarks.length > 0 ? withRemarks(repairPlan, remarks) : repairPlan;
+  return remarks.length > 0 ? withPlanRemarks(repairPlan, remarks) : repairPlan;
 }
 
 export const describeSettingsReset = (masterName: string): Text =>
@@ -113,13 +117,13 @@ export const describeSettingsReset = (masterName: string): Text =>
 function masterRefToMonitor(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
   const masterRef = reachableMasterRef(snapshot, master);
   const hostnameViews = snapshot.nodes.flatMap(viewsWithHostname);
-  if (hostnameViews.length === 0) return isIpAddress(masterRef.ip) ? masterRef : nodeRef(master);
+  if (hostnameViews.length === 0) return isIpAddress(masterRef.ip) ? masterRef : toNodeRef(master);
   const workingView = hostnameViews.find(
-    (view) => view.flags.join() === 'master' && reportedMaster(snapshot, view) === master,
+    (view) => view.flags.join() === 'master' && masterReportedInView(snapshot, view) === master,
   );
   return {
     ...masterRef,
-    ip: workingView?.masterIp ?? hostnameOf(master),
+    ip: workingView?.masterIp ?? resolvableHostOf(master),
     port: workingView?.masterPort ?? master.port,
   };
 }
@@ -133,7 +137,7 @@ const ENABLE_HOSTNAMES_COMMANDS: readonly RedisCommand[] = [
 ];
 
 /** The settings for sentinels that have none: those of a sentinel outside the repair, if there is one. */
-function findTemplateView(
+function findSettingsTemplateView(
   snapshot: TopologySnapshot,
   repair: RepairOf<'monitorMaster'>,
 ): SentinelView | undefined {
@@ -152,9 +156,9 @@ export function sentinelRemoveSteps(sentinel: NodeSnapshot, masterName: string):
     {
       kind: 'command',
       what: text('{0} forgets {1}', sentinel.name, masterName),
-      node: nodeRef(sentinel),
+      node: toNodeRef(sentinel),
       commands: [['SENTINEL', 'REMOVE', masterName]],
-      unless: findSentinelObstacle,
+      unless: findSentinelChangeObstacle,
     },
   ];
 }
@@ -178,7 +182,7 @@ export function sentinelMonitorStep(
   return {
     kind: 'command',
     what: text('{0} monitors {1}', sentinel.name, masterRef.name),
-    node: nodeRef(sentinel),
+    node: toNodeRef(sentinel),
     commands: [
       ...(isIpAddress(masterRef.ip) || viewsWithHostname(sentinel).length > 0
         ? []
@@ -198,7 +202,7 @@ export function sentinelMonitorStep(
 export const sentinelResetStep = (sentinel: NodeSnapshot, masterName: string): CommandStep => ({
   kind: 'command',
   what: text('{0} forgets the replicas and the other sentinels, and discovers them again', sentinel.name),
-  node: nodeRef(sentinel),
+  node: toNodeRef(sentinel),
   commands: [sentinelResetCommand(masterName)],
 });
 
@@ -214,16 +218,16 @@ export function planResetSentinels(
   const sentinels = respondingSentinels(snapshot, repair.sentinels).filter((sentinel) =>
     sentinelViewOf(sentinel, masterName),
   );
-  if (sentinels.length === 0) return refuseForSilentSentinels(snapshot, repair.sentinels);
+  if (sentinels.length === 0) return refuseForUnresponsiveSentinels(snapshot, repair.sentinels);
   const obstacle = findResetObstacle(snapshot, masterName);
   if (obstacle) return refuseRepair(obstacle);
   const steps = sentinels.map((sentinel, index): RepairStep => {
     const view = sentinelViewOf(sentinel, masterName);
-    const master = { ...nodeRef(sentinel), ip: view?.masterIp ?? '', port: view?.masterPort ?? 0 };
+    const master = { ...toNodeRef(sentinel), ip: view?.masterIp ?? '', port: view?.masterPort ?? 0 };
     return {
       ...sentinelResetStep(sentinel, masterName),
       unless: (latest) => findResetObstacle(latest, masterName),
-      until: sentinelKnowsAllNodes(sentinel, masterName, master, snapshot),
+      until: sentinelKnowsAllNodesCondition(sentinel, masterName, master, snapshot),
       ...(index < sentinels.length - 1 ? { restMs: RESET_INTERVAL_MS } : {}),
     };
   });
@@ -235,12 +239,12 @@ export function planResetSentinels(
 
 /** A sentinel that monitors a node other than the master would discover the wrong replicas and promote one of them. */
 function findResetObstacle(snapshot: TopologySnapshot, masterName: string): Text | undefined {
-  const generalObstacle = findSentinelObstacle(snapshot);
+  const generalObstacle = findSentinelChangeObstacle(snapshot);
   if (generalObstacle) return generalObstacle;
   const master = onlyMaster(snapshot);
   for (const sentinel of respondingSentinels(snapshot)) {
     const view = sentinelViewOf(sentinel, masterName);
-    if (view && reportedMaster(snapshot, view)?.id !== master?.id)
+    if (view && masterReportedInView(snapshot, view)?.id !== master?.id)
       return text(
         '{0} does not monitor {1}: resolve the disagreement between the sentinels first',
         sentinel.name,
@@ -265,12 +269,12 @@ interface UnsavedSentinelState {
 export function rewriteSentinelFile(content: string, unsaved: UnsavedSentinelState | undefined): string {
   const lines = content.split(/\r?\n/);
   const monitoredNames = new Set(lines.flatMap((l) => masterNameIn(l, 'monitor') ?? []));
-  const [onlyName] = monitoredNames.size === 1 ? monitoredNames : [];
+  const [soleMasterName] = monitoredNames.size === 1 ? monitoredNames : [];
   const views = new Map((unsaved?.views ?? []).map((v) => [v.masterName, v]));
   const keptLines = lines
     .filter((l) => !(unsaved?.myId && /^\s*sentinel\s+myid\b/i.test(l)))
     .filter((l) => !views.has(masterNameIn(l, 'config-epoch') ?? ''))
-    .map((l) => withMonitoredName(l, monitoredNames, onlyName))
+    .map((l) => withMonitoredMasterName(l, monitoredNames, soleMasterName))
     .map((l) => withCurrentMaster(l, views));
   while (keptLines.at(-1)?.trim() === '') keptLines.pop();
   const idLines = unsaved?.myId ? [`sentinel myid ${unsaved.myId}`] : [];
@@ -284,21 +288,21 @@ function masterNameIn(line: string, setting: string): string | undefined {
   return match?.[1]?.toLowerCase() === setting ? match[2] : undefined;
 }
 
-function withMonitoredName(
+function withMonitoredMasterName(
   line: string,
   monitoredNames: ReadonlySet<string>,
-  onlyName: string | undefined,
+  soleMasterName: string | undefined,
 ): string {
   const match = /^(\s*sentinel\s+)(\S+)(\s+)(\S+)(.*)$/i.exec(line);
   const [, prefix = '', setting = '', space = ' ', name = '', rest = ''] = match ?? [];
   if (
     !match ||
-    onlyName === undefined ||
+    soleMasterName === undefined ||
     GLOBAL_SENTINEL_SETTINGS.has(setting.toLowerCase()) ||
     monitoredNames.has(name)
   )
     return line;
-  return `${prefix}${setting}${space}${onlyName}${rest}`;
+  return `${prefix}${setting}${space}${soleMasterName}${rest}`;
 }
 
 function withCurrentMaster(line: string, views: ReadonlyMap<string, SentinelView>): string {
@@ -306,9 +310,9 @@ function withCurrentMaster(line: string, views: ReadonlyMap<string, SentinelView
   if (!view) return line;
   // Without a failover, a name still stands for the address that the sentinel has resolved it to.
   const [, , , host = ''] = line.trim().split(/\s+/);
-  const keepsName =
+  const keepsHostname =
     view.configEpoch === 0 && !isIpAddress(host) && host !== 'localhost' && isIpAddress(view.masterIp);
-  return `sentinel monitor ${view.masterName} ${keepsName ? host : view.masterIp} ${view.masterPort} ${view.quorum}`;
+  return `sentinel monitor ${view.masterName} ${keepsHostname ? host : view.masterIp} ${view.masterPort} ${view.quorum}`;
 }
 
 /** Sentinels send INFO to the master every 10 s and hello messages every 2 s. */
@@ -318,7 +322,7 @@ const DISCOVERY_TIMEOUT_MS = 40_000;
  * Met once a sentinel monitors the master at this address and knows its replicas and the other sentinels. It does not
  * wait for nodes that the sentinel cannot reach because of another problem: the check of the result reports them.
  */
-function sentinelKnowsAllNodes(
+function sentinelKnowsAllNodesCondition(
   sentinel: NodeSnapshot,
   masterName: string,
   master: NodeRef,
@@ -326,14 +330,14 @@ function sentinelKnowsAllNodes(
 ): StepCondition {
   const isUnreachable = (to: NodeSnapshot): boolean => {
     const kind = to.intended === 'sentinel' ? 'voting' : 'monitoring';
-    return to.id !== sentinel.id && cannotComeUp({ kind, from: sentinel, to }, snapshot);
+    return to.id !== sentinel.id && isLinkBlockedBySettings({ kind, from: sentinel, to }, snapshot);
   };
   const unreachableIds = new Set(snapshot.nodes.filter(isUnreachable).map(({ id }) => id));
   return {
     what: text('{0} knows the master, all replicas and all sentinels', sentinel.name),
     withinMs: DISCOVERY_TIMEOUT_MS,
     describeUnmet: (latest) => {
-      const view = findSentinelView(latest, sentinel, masterName);
+      const view = findLatestSentinelView(latest, sentinel, masterName);
       if (!view) return `${sentinel.name} does not know ${masterName}`;
       if (view.masterIp !== master.ip || view.masterPort !== master.port)
         return `${sentinel.name} watches ${view.masterIp}:${view.masterPort}`;
@@ -358,7 +362,7 @@ const respondingSentinels = ({ nodes }: TopologySnapshot, ids?: readonly string[
 const sentinelViewOf = (node: NodeSnapshot | undefined, masterName: string): SentinelView | undefined =>
   node && sentinelViewsOf(node).find((v) => v.masterName === masterName);
 
-function findSentinelView(
+function findLatestSentinelView(
   latest: TopologySnapshot,
   { id }: NodeSnapshot,
   masterName: string,
@@ -368,7 +372,7 @@ function findSentinelView(
 }
 
 /** The node that a sentinel considers master, by run id, or by address if it has no run id yet. */
-function reportedMaster(
+function masterReportedInView(
   snapshot: TopologySnapshot,
   view: SentinelView | undefined,
 ): NodeSnapshot | undefined {
@@ -383,7 +387,7 @@ function reportedMaster(
  * Why the sentinels' state must not be changed now: a running failover would be cut short, and without exactly one
  * master it is unclear what they should monitor.
  */
-function findSentinelObstacle(snapshot: TopologySnapshot): Text | undefined {
+function findSentinelChangeObstacle(snapshot: TopologySnapshot): Text | undefined {
   const failingOverName = findFailingOverSentinel(snapshot);
   if (failingOverName !== undefined)
     return text('{0} is failing over: wait until the failover has finished', failingOverName);
@@ -406,7 +410,7 @@ function findWrongPromotionRisk(
   const master = onlyMaster(snapshot);
   for (const node of snapshot.nodes) {
     const view = repairedIds.includes(node.id) ? undefined : sentinelViewOf(node, masterName);
-    if (!view || !master || reportedMaster(snapshot, view)?.id === master.id) continue;
+    if (!view || !master || masterReportedInView(snapshot, view)?.id === master.id) continue;
     return text(
       '{0} reports {1} as master instead of {2}, and the other sentinels would adopt that wrong master',
       node.name,
@@ -424,7 +428,7 @@ const SETTING_TIMEOUT_MS = 10_000;
 
 /** Before Redis 7.0, a sentinel logs in with a new password only when it connects again, which a reset makes it do. */
 const needsResetForPassword = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'sentinel' && lacks(answer.server, 'sentinelReconnectsOnNewPassword');
+  answer.kind === 'sentinel' && serverLacks(answer.server, 'sentinelReconnectsOnNewPassword');
 
 /** Changes settings of a monitored master on each sentinel. */
 export function planSentinelSettings(
@@ -432,15 +436,15 @@ export function planSentinelSettings(
   snapshot: TopologySnapshot,
 ): RepairPlanResult {
   const sentinels = respondingSentinels(snapshot, repair.sentinels);
-  const notMonitoring = sentinels.find((sentinel) => !sentinelViewOf(sentinel, repair.masterName));
-  if (notMonitoring)
-    return refuseRepair(text('{0} does not monitor {1}', notMonitoring.name, repair.masterName));
-  if (sentinels.length === 0) return refuseForSilentSentinels(snapshot, repair.sentinels);
+  const sentinelNotMonitoring = sentinels.find((sentinel) => !sentinelViewOf(sentinel, repair.masterName));
+  if (sentinelNotMonitoring)
+    return refuseRepair(text('{0} does not monitor {1}', sentinelNotMonitoring.name, repair.masterName));
+  if (sentinels.length === 0) return refuseForUnresponsiveSentinels(snapshot, repair.sentinels);
   const steps = sentinels.map(
     (sentinel): RepairStep => ({
       kind: 'command',
       what: text('{0} is set', sentinel.name),
-      node: nodeRef(sentinel),
+      node: toNodeRef(sentinel),
       commands: [
         ...sentinelSetCommands(repair.masterName, sentinelOptionsFor(repair, sentinel)),
         ...(repair.kind === 'setSentinelPassword' && needsResetForPassword(sentinel)
@@ -449,8 +453,8 @@ export function planSentinelSettings(
       ],
       // Once a replica may have been promoted, a reset would leave two masters.
       unless: (latest) => {
-        const state = findSentinelView(latest, sentinel, repair.masterName)?.failoverState;
-        return needsResetForPassword(sentinel) && state !== undefined && !isBeforePromotion(state)
+        const state = findLatestSentinelView(latest, sentinel, repair.masterName)?.failoverState;
+        return needsResetForPassword(sentinel) && state !== undefined && !isFailoverBeforePromotion(state)
           ? text('{0} is already failing over', sentinel.name)
           : undefined;
       },
@@ -458,21 +462,21 @@ export function planSentinelSettings(
         what: text('{0} has the new settings', sentinel.name),
         withinMs: SETTING_TIMEOUT_MS,
         describeUnmet: (latest) => {
-          const view = findSentinelView(latest, sentinel, repair.masterName);
+          const view = findLatestSentinelView(latest, sentinel, repair.masterName);
           return view && isSettingApplied(repair, view) ? undefined : `${sentinel.name}: not yet`;
         },
       },
     }),
   );
   const repairPlan = createRepairPlan(repair, steps);
-  return repair.kind === 'setQuorum' ? confirmLowerQuorum(repair, repairPlan, snapshot) : repairPlan;
+  return repair.kind === 'setQuorum' ? requireChoiceForLowerQuorum(repair, repairPlan, snapshot) : repairPlan;
 }
 
 /**
  * A lower quorum hides that sentinels are missing, and lets each of those that are cut off start a failover. In a
  * topology that was created here we know them all, and the quorum that the user wanted.
  */
-function confirmLowerQuorum(
+function requireChoiceForLowerQuorum(
   { quorum, masterName, sentinels }: RepairOf<'setQuorum'>,
   repairPlan: RepairPlan,
   snapshot: TopologySnapshot,
@@ -534,5 +538,7 @@ function isSettingApplied(repair: SentinelSettingRepair, view: SentinelView): bo
   }
 }
 
-const refuseForSilentSentinels = (snapshot: TopologySnapshot, ids: readonly string[]): RepairPlanResult =>
-  refuseAsNotResponding(text('No sentinel is responding'), ids, snapshot);
+const refuseForUnresponsiveSentinels = (
+  snapshot: TopologySnapshot,
+  ids: readonly string[],
+): RepairPlanResult => refuseAsNotResponding(text('No sentinel is responding'), ids, snapshot);

@@ -1,4 +1,4 @@
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { Repair } from '../../core/model/rules/remedy';
 import {
   eachSlot,
@@ -11,8 +11,13 @@ import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { RedisCommand } from '../../topologies/nodes/commands';
-import { type AddressedClusterMember, clusterMasters, onEveryNode, sortedClusterMembersIn } from './cluster';
-import { epochSteps } from './epochs';
+import {
+  type AddressedClusterMember,
+  requireOfEveryMember,
+  respondingClusterMasters,
+  sortedClusterMembersIn,
+} from './cluster';
+import { distinctEpochSteps } from './epochs';
 import type { RepairStep } from './repair-step';
 import type { StepCondition } from './step-condition';
 
@@ -29,14 +34,14 @@ const GOSSIP_TIMEOUT_MS = 30_000;
 export function slotOwnershipSteps(
   snapshot: TopologySnapshot,
   owners: ReadonlyMap<number, string>,
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): RepairStep[] {
-  const masters = clusterMasters(snapshot);
+  const masters = respondingClusterMasters(snapshot);
   const claims = [...Map.groupBy(owners.keys(), (slot) => owners.get(slot))].flatMap(([id, slots]) => {
     const owner = masters.find((m) => m.self.id === id);
     return owner ? [{ owner, slots: new Set(slots) }] : [];
   });
-  const claimingSteps = claims.flatMap(({ owner, slots }) => claimSteps(snapshot, owner, slots));
+  const claimingSteps = claims.flatMap(({ owner, slots }) => claimSlotsSteps(snapshot, owner, slots));
   const givesUpSlot = (id: string, slot: number) =>
     id !== owners.get(slot) && masters.some(({ self }) => self.id === id && includesSlot(self.slots, slot));
   return [
@@ -46,10 +51,10 @@ export function slotOwnershipSteps(
         (o) => o.slot === slot && o.kind === 'importing' && givesUpSlot(o.peerId, slot),
       ),
     ),
-    ...claims.flatMap(({ owner, slots }) => giveUpSteps(masters, owner, slots)),
+    ...claims.flatMap(({ owner, slots }) => giveUpSlotsSteps(masters, owner, slots)),
     // Of two masters that share the highest epoch, neither would get a new one with its claim, and nodes could not tell
     // which claim is newer.
-    ...(claimingSteps.length > 0 ? (epochSteps(snapshot) ?? []) : []),
+    ...(claimingSteps.length > 0 ? (distinctEpochSteps(snapshot) ?? []) : []),
     ...claimingSteps,
     // A node that is migrating a slot does not accept keys for it.
     ...closeSlotsSteps(snapshot, owners, (n, slot) => owners.get(slot) === n.self.id),
@@ -61,7 +66,7 @@ export function slotOwnershipSteps(
 const slotsWithin = (slots: ReadonlySet<number>, ranges: readonly SlotRange[]): SlotRange[] =>
   toSlotRanges([...slots].filter((s) => includesSlot(ranges, s)));
 
-function giveUpSteps(
+function giveUpSlotsSteps(
   masters: readonly AddressedClusterMember[],
   owner: AddressedClusterMember,
   slots: ReadonlySet<number>,
@@ -79,7 +84,7 @@ function giveUpSteps(
 }
 
 /** The owner claims the slots it lacks. The new epoch makes nodes that list another owner accept it. */
-function claimSteps(
+function claimSlotsSteps(
   snapshot: TopologySnapshot,
   owner: AddressedClusterMember,
   slots: ReadonlySet<number>,
@@ -110,12 +115,15 @@ function claimSteps(
           ['CLUSTER', 'BUMPEPOCH'],
         ]),
       ],
-      until: allNodesKnowOwner(owner, slots),
+      until: allNodesKnowOwnerCondition(owner, slots),
     },
   ];
 }
 
-function allNodesKnowOwner(owner: AddressedClusterMember, slots: ReadonlySet<number>): StepCondition {
+function allNodesKnowOwnerCondition(
+  owner: AddressedClusterMember,
+  slots: ReadonlySet<number>,
+): StepCondition {
   return {
     what: text(
       'All nodes know that slots {0} belong to {1}',
@@ -123,7 +131,7 @@ function allNodesKnowOwner(owner: AddressedClusterMember, slots: ReadonlySet<num
       owner.node.name,
     ),
     withinMs: GOSSIP_TIMEOUT_MS,
-    describeUnmet: onEveryNode((clusterNode) => {
+    describeUnmet: requireOfEveryMember((clusterNode) => {
       const disputedSlot = findDisputedSlot(clusterNode, owner.self.id, slots);
       return disputedSlot === undefined
         ? undefined
@@ -146,15 +154,15 @@ function returnKeysSteps(
   masters: readonly AddressedClusterMember[],
   owner: AddressedClusterMember,
   slots: ReadonlySet<number>,
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): RepairStep[] {
   return masters.flatMap((master): RepairStep | [] => {
     const countsBySlot = keyCounts.get(master.node.id);
     // Until the owner has closed a slot, it sends clients that create keys to the importing node, whatever was counted.
-    const importing = new Set(
+    const importingSlots = new Set(
       master.view.open.flatMap(({ slot, kind }) => (kind === 'importing' ? slot : [])),
     );
-    const mayHaveKeys = (slot: number) => importing.has(slot) || (countsBySlot?.get(slot) ?? 0) > 0;
+    const mayHaveKeys = (slot: number) => importingSlots.has(slot) || (countsBySlot?.get(slot) ?? 0) > 0;
     const straySlots = master.self.id === owner.self.id ? [] : [...slots].filter(mayHaveKeys);
     if (straySlots.length === 0) return [];
     const keyCount = straySlots.reduce((sum, s) => sum + (countsBySlot?.get(s) ?? 0), 0);
@@ -176,7 +184,7 @@ function closeSlotsSteps(
   owners: ReadonlyMap<number, string>,
   shouldClose: (master: AddressedClusterMember, slot: number) => boolean,
 ): RepairStep[] {
-  return clusterMasters(snapshot).flatMap((master): RepairStep | [] => {
+  return respondingClusterMasters(snapshot).flatMap((master): RepairStep | [] => {
     const slotsToClose = master.view.open
       .map((o) => o.slot)
       .filter((s) => owners.has(s) && shouldClose(master, s));
@@ -206,7 +214,7 @@ function closeSlotsSteps(
 }
 
 const supportsSlotRanges = ({ node }: AddressedClusterMember) =>
-  node.answer.kind === 'data' && supports(node.answer.server, 'slotRanges');
+  node.answer.kind === 'data' && serverSupports(node.answer.server, 'slotRanges');
 
 function slotCommands(
   subcommand: 'ADDSLOTS' | 'DELSLOTS',
@@ -235,10 +243,10 @@ const inTransaction = (commands: readonly RedisCommand[]): RedisCommand[] =>
   commands.length < 2 ? [...commands] : [['MULTI'], ...commands, ['EXEC']];
 
 /** How many keys each master holds in the requested slots, by node id and slot. Zeros are left out. */
-export type KeyCounts = ReadonlyMap<string, ReadonlyMap<number, number>>;
+export type SlotKeyCountsByNode = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 /** The slots whose keys must be counted before a repair can be planned. */
-export function slotsToCount(repair: Repair, snapshot: TopologySnapshot): readonly number[] {
+export function slotsNeedingKeyCounts(repair: Repair, snapshot: TopologySnapshot): readonly number[] {
   switch (repair.kind) {
     case 'coverSlots':
       return [...eachSlot(slotOwners(snapshot).unserved)];

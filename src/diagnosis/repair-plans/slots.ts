@@ -12,8 +12,8 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import { strandedKeysOn } from '../../core/model/slots/stranded-keys';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
-import { startOrUnpauseSteps } from './manual-steps';
+import { type AddressedClusterMember, respondingClusterMasters, sortedClusterMembersIn } from './cluster';
+import { manualStartOrUnpauseSteps } from './manual-steps';
 import {
   createRepairPlan,
   type RepairOf,
@@ -22,13 +22,16 @@ import {
   refuseRepair,
 } from './repair-plan';
 import type { EndMigrationsStep, RepairStep } from './repair-step';
-import { type KeyCounts, slotOwnershipSteps, slotsToCount } from './settle-slots';
+import { type SlotKeyCountsByNode, slotOwnershipSteps, slotsNeedingKeyCounts } from './settle-slots';
 
 type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;
 
 /** Why slots cannot be assigned right now, regardless of their keys; undefined if they can. */
-export function findSlotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): RepairRefusal | undefined {
-  const slots = slotsToCount(repair, snapshot);
+export function findSlotRepairRefusal(
+  repair: SlotRepair,
+  snapshot: TopologySnapshot,
+): RepairRefusal | undefined {
+  const slots = slotsNeedingKeyCounts(repair, snapshot);
   if (slots.length === 0)
     return refuseRepair(
       repair.kind === 'coverSlots' ? text('All slots are served.') : text('No slot is open.'),
@@ -41,7 +44,7 @@ export function findSlotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot)
   return refuseRepair(
     obstacle,
     repair.kind === 'coverSlots' ? next : undefined,
-    startOrUnpauseSteps(snapshot.nodes),
+    manualStartOrUnpauseSteps(snapshot.nodes),
   );
 }
 
@@ -53,11 +56,15 @@ export function findSlotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot)
 export function planSlotOwners(
   repair: SlotRepair,
   snapshot: TopologySnapshot,
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): RepairPlanResult {
-  const refusal = findSlotsRefusal(repair, snapshot);
+  const refusal = findSlotRepairRefusal(repair, snapshot);
   if (refusal) return refusal;
-  const owners = chooseOwners(slotsToCount(repair, snapshot), clusterMasters(snapshot), keyCounts);
+  const owners = chooseOwners(
+    slotsNeedingKeyCounts(repair, snapshot),
+    respondingClusterMasters(snapshot),
+    keyCounts,
+  );
   const steps = slotOwnershipSteps(snapshot, owners, keyCounts);
   if (steps.length === 0) return refuseRepair(text('The nodes already agree who owns these slots.'));
   const cost = text(
@@ -73,23 +80,23 @@ export function planSlotOwners(
 export function planCloseSlots(
   repair: RepairOf<'closeSlots'>,
   snapshot: TopologySnapshot,
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): RepairPlanResult {
-  const refusal = findSlotsRefusal(repair, snapshot);
+  const refusal = findSlotRepairRefusal(repair, snapshot);
   if (refusal) return refusal;
-  const slots = slotsToCount(repair, snapshot);
-  const masters = clusterMasters(snapshot);
+  const slots = slotsNeedingKeyCounts(repair, snapshot);
+  const masters = respondingClusterMasters(snapshot);
   const sources = slots.map((slot) => findMigrationSource(slot, masters, keyCounts));
   const [source] = sources;
   if (source && sources.every((s) => s !== undefined)) {
     const slotList = formatSlots(toSlotRanges(slots));
-    const planEnding = (how: EndMigrationsStep['how'], what: Text) =>
-      createRepairPlan(repair, [{ kind: 'endMoves', what, node: source.ref, how }]);
-    const finishPlan = planEnding(
+    const planEndMigrations = (outcome: EndMigrationsStep['how'], what: Text) =>
+      createRepairPlan(repair, [{ kind: 'endMoves', what, node: source.ref, how: outcome }]);
+    const finishPlan = planEndMigrations(
       'finish',
       text('Slots {0} finish migrating to their target nodes', slotList),
     );
-    const undoPlan = planEnding('undo', text('Slots {0} return to their owners', slotList));
+    const undoPlan = planEndMigrations('undo', text('Slots {0} return to their owners', slotList));
     return {
       kind: 'choose',
       question: text('These slots are partly migrated. Finish or undo the migration?'),
@@ -109,7 +116,7 @@ export function planCloseSlots(
 function findMigrationSource(
   slot: number,
   masters: readonly AddressedClusterMember[],
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): AddressedClusterMember | undefined {
   const [owner, ...otherClaimants] = claimantsOf(slot, masters);
   const targetId = owner?.view.open.find((o) => o.slot === slot && o.kind === 'migrating')?.peerId;
@@ -130,10 +137,10 @@ function findMigrationSource(
 function masterWithMostKeys(
   slot: number,
   candidates: readonly AddressedClusterMember[],
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): AddressedClusterMember | undefined {
-  const countOn = ({ node }: AddressedClusterMember): number => keyCounts.get(node.id)?.get(slot) ?? 0;
-  return candidates.filter((one) => countOn(one) > 0).sort((a, b) => countOn(b) - countOn(a))[0];
+  const keyCountOn = ({ node }: AddressedClusterMember): number => keyCounts.get(node.id)?.get(slot) ?? 0;
+  return candidates.filter((one) => keyCountOn(one) > 0).sort((a, b) => keyCountOn(b) - keyCountOn(a))[0];
 }
 
 const claimantsOf = (slot: number, masters: readonly AddressedClusterMember[]): AddressedClusterMember[] =>
@@ -147,7 +154,7 @@ const claimantsOf = (slot: number, masters: readonly AddressedClusterMember[]): 
 function chooseOwners(
   slots: readonly number[],
   masters: readonly AddressedClusterMember[],
-  keyCounts: KeyCounts,
+  keyCounts: SlotKeyCountsByNode,
 ): Map<number, string> {
   const owners = new Map<number, string>();
   const claimedSlots = new Set<number>();
@@ -166,7 +173,7 @@ function chooseOwners(
     slotCount: countSlots(master.self.slots) + newOwnerIds.filter((id) => id === master.self.id).length,
   }));
   const emptySlots = slots.filter((s) => !owners.has(s));
-  for (const [slot, id] of distributeSlots(emptySlots, shares)) owners.set(slot, id);
+  for (const [slot, id] of distributeUnownedSlots(emptySlots, shares)) owners.set(slot, id);
   return owners;
 }
 
@@ -175,7 +182,7 @@ function chooseOwners(
  * not know each other may belong to two different clusters.
  */
 function findOwnershipObstacle(snapshot: TopologySnapshot, slots: readonly number[]): Text | undefined {
-  const masters = clusterMasters(snapshot);
+  const masters = respondingClusterMasters(snapshot);
   if (masters.length === 0) return text('No master is responding');
   for (const { node, view } of masters) {
     const unknownMaster = masters.find(({ self }) => !peersById(view).has(self.id));
@@ -201,7 +208,7 @@ function findOwnershipObstacle(snapshot: TopologySnapshot, slots: readonly numbe
   return undefined;
 }
 
-interface SlotShare {
+interface MasterSlotCount {
   readonly id: string;
   /** How many slots it already has. */
   readonly slotCount: number;
@@ -213,37 +220,37 @@ interface SlotShare {
  * @param slots in ascending order
  * @returns the master's id for each slot
  */
-export function distributeSlots(
+export function distributeUnownedSlots(
   slots: readonly number[],
-  masters: readonly SlotShare[],
+  masters: readonly MasterSlotCount[],
 ): Map<number, string> {
-  const level = highestEvenLevel(slots.length, masters);
+  const targetSlotCount = highestEvenSlotCount(slots.length, masters);
   // The remainder that cannot be divided evenly goes to the last ones.
-  const remainder = slots.length - slotsNeededFor(level, masters);
+  const remainder = slots.length - slotsNeededToReach(targetSlotCount, masters);
   const mastersWithExtraSlot = masters
-    .filter(({ slotCount }) => slotCount <= level)
+    .filter(({ slotCount }) => slotCount <= targetSlotCount)
     .reverse()
     .slice(0, remainder);
   const owners = new Map<number, string>();
   for (const master of masters) {
     const neededCount =
-      Math.max(0, level - master.slotCount) + (mastersWithExtraSlot.includes(master) ? 1 : 0);
+      Math.max(0, targetSlotCount - master.slotCount) + (mastersWithExtraSlot.includes(master) ? 1 : 0);
     for (const slot of slots.slice(owners.size, owners.size + neededCount)) owners.set(slot, master.id);
   }
   return owners;
 }
 
 /** How many slots it takes to raise all masters that are below a share to it. */
-const slotsNeededFor = (level: number, masters: readonly SlotShare[]): number =>
-  masters.reduce((sum, { slotCount }) => sum + Math.max(0, level - slotCount), 0);
+const slotsNeededToReach = (targetSlotCount: number, masters: readonly MasterSlotCount[]): number =>
+  masters.reduce((sum, { slotCount }) => sum + Math.max(0, targetSlotCount - slotCount), 0);
 
 /** The highest share to which `count` slots can raise all masters that are below it. */
-function highestEvenLevel(count: number, masters: readonly SlotShare[]): number {
+function highestEvenSlotCount(availableSlotCount: number, masters: readonly MasterSlotCount[]): number {
   let low = 0;
   let high = SLOT_COUNT;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    if (slotsNeededFor(middle, masters) <= count) low = middle;
+    if (slotsNeededToReach(middle, masters) <= availableSlotCount) low = middle;
     else high = middle - 1;
   }
   return low;
@@ -251,33 +258,33 @@ function highestEvenLevel(count: number, masters: readonly SlotShare[]): number 
 
 /** Sends the keys that a master has in slots of other masters to them. No slot changes its owner. */
 export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: TopologySnapshot): RepairPlanResult {
-  const masters = clusterMasters(snapshot);
-  const holder = masters.find(({ node }) => node.id === repair.node);
-  const strandedKeys = holder && strandedKeysOn(holder.node);
-  if (!holder || !strandedKeys) return refuseRepair(text('This problem no longer exists.'));
-  const counts = strandedKeys.slots;
-  const slots = counts
-    ? toSlotRanges(counts.map(({ slot }) => slot))
-    : subtractSlots([[0, SLOT_COUNT - 1]], holder.self.slots);
+  const masters = respondingClusterMasters(snapshot);
+  const sourceMaster = masters.find(({ node }) => node.id === repair.node);
+  const strandedKeys = sourceMaster && strandedKeysOn(sourceMaster.node);
+  if (!sourceMaster || !strandedKeys) return refuseRepair(text('This problem no longer exists.'));
+  const keyCountsBySlot = strandedKeys.slots;
+  const slots = keyCountsBySlot
+    ? toSlotRanges(keyCountsBySlot.map(({ slot }) => slot))
+    : subtractSlots([[0, SLOT_COUNT - 1]], sourceMaster.self.slots);
   // An owner that is migrating a slot accepts no keys for it.
   const blockedSlots = intersectSlots(toSlotRanges(openSlots(snapshot)), slots);
   if (blockedSlots.length > 0)
     return refuseRepair(text('The open slots {0} must be closed first.', formatSlots(blockedSlots)));
-  const shares = masters
+  const slotsByOwner = masters
     .map((owner) => ({ owner, owned: intersectSlots(slots, owner.self.slots) }))
     .filter(({ owned: ownedSlots }) => ownedSlots.length > 0);
-  const unserved = shares.reduce(
+  const unservedSlots = slotsByOwner.reduce(
     (remaining, { owned: ownedSlots }) => subtractSlots(remaining, ownedSlots),
     slots,
   );
-  if (unserved.length > 0)
+  if (unservedSlots.length > 0)
     return refuseRepair(
-      text('No responding master owns slots {0}.', formatSlots(unserved)),
+      text('No responding master owns slots {0}.', formatSlots(unservedSlots)),
       undefined,
-      startOrUnpauseSteps(snapshot.nodes),
+      manualStartOrUnpauseSteps(snapshot.nodes),
     );
   // Keys that are sent to a master which is about to lose their slot would be deleted there.
-  const disputedSlots = shares.flatMap(({ owner, owned: ownedSlots }) =>
+  const disputedSlots = slotsByOwner.flatMap(({ owner, owned: ownedSlots }) =>
     sortedClusterMembersIn(snapshot).flatMap(({ view }) =>
       subtractSlots(ownedSlots, view.peers.find(({ id }) => id === owner.self.id)?.slots ?? []),
     ),
@@ -286,8 +293,8 @@ export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: Topolog
     return refuseRepair(
       text('The nodes must first agree on the owner of slots {0}.', formatSlots(disputedSlots, 1)),
     );
-  const steps = shares.map(({ owner, owned: ownedSlots }): RepairStep => {
-    const keyCount = counts?.reduce(
+  const steps = slotsByOwner.map(({ owner, owned: ownedSlots }): RepairStep => {
+    const keyCount = keyCountsBySlot?.reduce(
       (sum, one) => sum + (includesSlot(ownedSlots, one.slot) ? one.keys : 0),
       0,
     );
@@ -297,11 +304,11 @@ export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: Topolog
         keyCount === undefined
           ? text(
               '{0} looks for keys that belong to {1}, and transfers them',
-              holder.node.name,
+              sourceMaster.node.name,
               owner.node.name,
             )
-          : text('{0} transfers {1} keys to {2}', holder.node.name, keyCount, owner.node.name),
-      node: holder.ref,
+          : text('{0} transfers {1} keys to {2}', sourceMaster.node.name, keyCount, owner.node.name),
+      node: sourceMaster.ref,
       owner: owner.ref,
       slots: ownedSlots,
       areHidden: keyCount === undefined,

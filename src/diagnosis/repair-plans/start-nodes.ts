@@ -4,16 +4,16 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { networkHolderName } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, masterOf, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { nodeByRef, nodeRef } from '../../topologies/failover/failover-plan';
+import { userActionTitle } from '../../core/model/user-actions';
+import { findNodeByRef, toNodeRef } from '../../topologies/failover/failover-plan';
 import { planPromotions } from '../../topologies/failover/plan-failover';
-import { promotedFirstMessage } from '../../topologies/newest-copy/decision';
-import { findFailingOverSentinel, shardFor } from '../../topologies/nodes/shard-roles';
+import { replicaPromotedFirstMessage } from '../../topologies/newest-copy/decision';
+import { findFailingOverSentinel, shardOfNode } from '../../topologies/nodes/shard-roles';
 import { whyFollowingLosesData } from './discarded-data';
 import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import { promoteStep, type RepairStep } from './repair-step';
 import { masterPasswordSteps, replicaOfStep } from './replication';
-import { nodeResponds } from './step-condition';
+import { nodeRespondsCondition } from './step-condition';
 
 /**
  * Starts stopped nodes, or unpauses paused ones. A master that would come back with less data than its replicas would
@@ -65,7 +65,7 @@ export function planRebuild(repair: Repair, snapshot: TopologySnapshot): RepairP
     `docker start ${containerNames.join(' ')}`,
   ];
   return createRepairPlan(repair, [
-    { kind: 'rebuild', what: text('Rebuilding {0}', name), node: nodeRef(firstNode), shown: commandLines },
+    { kind: 'rebuild', what: text('Rebuilding {0}', name), node: toNodeRef(firstNode), shown: commandLines },
   ]);
 }
 
@@ -73,30 +73,30 @@ const startStep = (node: NodeSnapshot, action: 'start' | 'unpause'): RepairStep 
   kind: 'start',
   how: action,
   what: action === 'start' ? text('Starting {0}', node.name) : text('Unpausing {0}', node.name),
-  node: nodeRef(node),
-  until: nodeResponds(node),
+  node: toNodeRef(node),
+  until: nodeRespondsCondition(node),
 });
 
-interface Demotion {
+interface DemotionPlan {
   readonly node: NodeSnapshot;
   readonly steps: readonly RepairStep[];
   readonly costs: readonly Text[];
 }
 
 /** Brings a stopped master back as a replica; undefined if no replica of it has data to lose. */
-function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion | undefined {
+function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): DemotionPlan | undefined {
   const replica = snapshot.nodes.find(
     (n) => keyCountOf(n) > 0 && observedRole(n) === 'replica' && masterOf(n, snapshot) === node,
   );
-  const shard = replica && shardFor(snapshot, replica.id);
+  const shard = replica && shardOfNode(snapshot, replica.id);
   const [promotion] = shard && !shard.master ? planPromotions(snapshot, shard, undefined) : [];
-  const newMaster = promotion && nodeByRef(snapshot, promotion.to);
+  const newMaster = promotion && findNodeByRef(snapshot, promotion.to);
   if (!promotion || !newMaster) return undefined;
   const steps = [
     { ...promoteStep('takeOver', promotion), isForStart: true as const },
     startStep(node, 'start'),
   ];
-  const costs = [promotedFirstMessage(node.name, newMaster.name), ...promotion.losses];
+  const costs = [replicaPromotedFirstMessage(node.name, newMaster.name), ...promotion.losses];
   // Sentinels and cluster nodes turn a master that returns into a replica by themselves, and redirect its clients.
   if (snapshot.shape !== 'replication') return { node, steps, costs };
   const followNewMaster: RepairStep = {
@@ -112,7 +112,7 @@ function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion 
       text(
         'Clients must then write to {0}. Use {1} to make {2} master again.',
         newMaster.name,
-        userAction('failover'),
+        userActionTitle('failover'),
         node.name,
       ),
     ],

@@ -27,7 +27,7 @@ export const waitAfterLastStep = <S extends { readonly until?: StepCondition }>(
 export const FULL_SYNC_TIMEOUT_MS = 60_000;
 
 /** Met once a server that was started has loaded its data. */
-export const nodeResponds = ({ id, name }: NodeSnapshot): StepCondition => ({
+export const nodeRespondsCondition = ({ id, name }: NodeSnapshot): StepCondition => ({
   what: text('{0} responds', name),
   withinMs: 60_000,
   describeUnmet: (latest) => {

@@ -1,6 +1,6 @@
 import { Failure } from '../../core/model/failure';
 import { render, type Text, text } from '../../core/model/text';
-import { adviceWithCommands, manualAdviceOf } from './manual-steps';
+import { adviceWithCommands, manualStepsAdviceOf } from './manual-steps';
 import {
   REPAIR_STRATEGIES,
   type RepairPlan,
@@ -10,10 +10,10 @@ import {
 } from './repair-plan';
 
 /** A strategy's name or its position, counted from 1; undefined for the default. */
-export type StrategyChoice = string | number | undefined;
+export type RepairStrategyChoice = string | number | undefined;
 
 /** A repair has no default strategy, or not the one that was asked for. */
-export class StrategyNeeded extends Failure {
+export class StrategyNeededFailure extends Failure {
   constructor(
     question: Text,
     readonly strategies: readonly RepairStrategy[],
@@ -27,7 +27,10 @@ export class StrategyNeeded extends Failure {
  * strategy.
  * @throws Failure if no repair has a strategy of that name
  */
-export function chooseStrategy(planResult: RepairPlanResult, choice: StrategyChoice): RepairPlan | Failure {
+export function selectPlanByStrategy(
+  planResult: RepairPlanResult,
+  choice: RepairStrategyChoice,
+): RepairPlan | Failure {
   if (typeof choice === 'string' && !REPAIR_STRATEGIES.some((name) => name === choice))
     throw new Failure(text('There is no strategy {0}', choice), {
       why: `known: ${REPAIR_STRATEGIES.join(', ')}`,
@@ -39,12 +42,12 @@ export function chooseStrategy(planResult: RepairPlanResult, choice: StrategyCho
     typeof choice === 'number'
       ? strategies[choice - 1]
       : strategies.find(({ name }) => name === (choice ?? preferred));
-  return strategy?.plan ?? new StrategyNeeded(question, strategiesOf(planResult));
+  return strategy?.plan ?? new StrategyNeededFailure(question, strategiesOf(planResult));
 }
 
 function refusalToFailure(refusal: RepairRefusal): Failure {
   const { why, commands = [] } = refusal;
-  const advice = manualAdviceOf(refusal, commands);
+  const advice = manualStepsAdviceOf(refusal, commands);
   return new Failure(text('This cannot be repaired now: {0}', why), {
     next: advice && adviceWithCommands(advice, commands),
   });

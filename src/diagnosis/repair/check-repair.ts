@@ -1,12 +1,16 @@
-import { requireExisting } from '../../core/model/failure';
+import { requireTopologyExists } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { Diagnoser, TopologyReader } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
-import { ALL_RULES, evaluateNow } from '../findings/evaluate-rules';
-import { type RecheckResult, recheckAfterRepair, repairSettleTimeMs } from '../findings/repairs/recheck';
+import { ALL_RULES, evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
+import {
+  type RepairRecheckResult,
+  recheckAfterRepair,
+  repairEffectTimeoutMs,
+} from '../findings/repairs/recheck';
 import { findingsFingerprint } from '../repair-plans/repair-rounds';
 import { mastersIn } from '../roles';
 
@@ -24,7 +28,7 @@ const MIN_GRACE_MS = 3000;
 
 /** How long a problem has to last after a repair to need a repair of its own. */
 const graceMsOf = (rule: string): number =>
-  Math.max(MIN_GRACE_MS, ALL_RULES.find(({ id }) => id === rule)?.afterMs ?? 0);
+  Math.max(MIN_GRACE_MS, ALL_RULES.find(({ id }) => id === rule)?.reportAfterMs ?? 0);
 
 const masterIdsKeyOf = (topology: TopologySnapshot): string =>
   mastersIn(topology)
@@ -46,37 +50,45 @@ export interface RepairFollowUp {
  * Examines all nodes again after a repair, until nothing is wrong or what is wrong has had time to go away.
  * @throws Failure, Cancelled
  */
-export async function checkRepair(
+export async function waitForRepairResult(
   { monitor, diagnostics }: CheckContext,
   topologyBefore: TopologySnapshot,
-  repaired: readonly Finding[],
+  repairedFindings: readonly Finding[],
   { isNextRepairPlanned, canContinueWith }: RepairFollowUp,
   { signal, step }: OperationContext,
-): Promise<RecheckResult> {
+): Promise<RepairRecheckResult> {
   step(text('Checking the result'));
   const startedAt = monitor.now();
-  const unrelated = evaluateNow(topologyBefore, startedAt).filter(
-    ({ id, causedBy }) => !repaired.some((one) => [id, causedBy].includes(one.id)),
+  const unrelatedFindings = evaluateRulesWithoutDelay(topologyBefore, startedAt).filter(
+    ({ id, causedBy }) => !repairedFindings.some((one) => [id, causedBy].includes(one.id)),
   );
   let firstSeen = new Map<string, number>();
-  let offeredKey = '';
-  let firstMasters: string | undefined;
+  let offeredFindingsKey = '';
+  let initialMasterIdsKey: string | undefined;
   let failoverAt: number | undefined;
-  let reportedKey: string | undefined;
+  let reportedObstacleKey: string | undefined;
   for (;;) {
     await Promise.all(
       topologyIdsHoldingNodesOf(topologyBefore, monitor.store.topologies).map((id) => monitor.queryNodes(id)),
     );
     // The new answers decide which nodes still belong together.
     await monitor.relist();
-    const examination = requireExisting(await diagnostics.diagnose(topologyBefore.id, signal));
-    const result = recheckAfterRepair(topologyBefore, examination.topology, examination.findings, repaired);
-    const areRepairedGone = !result.remaining.some(({ id }) => repaired.some((one) => one.id === id));
+    const examination = requireTopologyExists(await diagnostics.diagnose(topologyBefore.id, signal));
+    const result = recheckAfterRepair(
+      topologyBefore,
+      examination.topology,
+      examination.findings,
+      repairedFindings,
+    );
+    const areRepairedGone = !result.remaining.some(({ id }) => repairedFindings.some((one) => one.id === id));
     const isDone = isNextRepairPlanned ? areRepairedGone : result.resolved;
     // Sentinels that leave TILT mode may still fail over, which then needs its own time to settle.
-    firstMasters ??= masterIdsKeyOf(examination.topology);
-    if (masterIdsKeyOf(examination.topology) !== firstMasters) failoverAt ??= monitor.now();
-    if (isDone || monitor.now() - (failoverAt ?? startedAt) >= repairSettleTimeMs(result, unrelated))
+    initialMasterIdsKey ??= masterIdsKeyOf(examination.topology);
+    if (masterIdsKeyOf(examination.topology) !== initialMasterIdsKey) failoverAt ??= monitor.now();
+    if (
+      isDone ||
+      monitor.now() - (failoverAt ?? startedAt) >= repairEffectTimeoutMs(result, unrelatedFindings)
+    )
       return result;
     const now = monitor.now();
     const previousFirstSeen = firstSeen;
@@ -84,13 +96,13 @@ export async function checkRepair(
     const lastingFindings = result.remaining.filter(
       ({ id, rule }) => now - (firstSeen.get(id) ?? now) >= graceMsOf(rule),
     );
-    if (canContinueWith && areRepairedGone && findingsFingerprint(lastingFindings) !== offeredKey) {
-      offeredKey = findingsFingerprint(lastingFindings);
+    if (canContinueWith && areRepairedGone && findingsFingerprint(lastingFindings) !== offeredFindingsKey) {
+      offeredFindingsKey = findingsFingerprint(lastingFindings);
       if (await canContinueWith(lastingFindings, examination.topology)) return result;
     }
     const obstacle = result.remaining[0]?.what ?? result.unchecked[0];
-    if (obstacle && obstacle.key !== reportedKey) step(text('Still waiting: {0}', obstacle));
-    reportedKey = obstacle?.key;
+    if (obstacle && obstacle.key !== reportedObstacleKey) step(text('Still waiting: {0}', obstacle));
+    reportedObstacleKey = obstacle?.key;
     await cancelableDelay(RECHECK_INTERVAL_MS, signal);
   }
 }

@@ -1,31 +1,31 @@
 import {
-  findSaveObstacle,
-  type UnsavedChange,
+  findConfigSaveObstacle,
+  type UnsavedConfigChange,
+  unsavedConfigRemarks,
   unsavedPasswordRemark,
-  unsavedRemarks,
 } from '../../core/model/config/saving';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, onlyMaster, replicationOf } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { nodeByRef } from '../../topologies/failover/failover-plan';
-import { REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { findNodeByRef } from '../../topologies/failover/failover-plan';
+import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../topologies/nodes/commands';
 import { type NodeStartConfig, readStartConfigs } from '../../topologies/nodes/start-config';
 import {
-  chooseLogin,
+  chooseLinkLogin,
   chooseSentinelLogin,
-  isPartOfSetup,
-  type LoginFacts,
+  isLoginPartOfSetup,
+  type LinkLoginFacts,
 } from '../repair-plans/choose-login';
 import {
   type ManualStep,
-  mapPlans,
-  plansIn,
+  mapRepairPlans,
   type RepairPlan,
   type RepairPlanResult,
   type RepairRefusal,
   refuseRepair,
-  withRemarks,
+  repairPlansIn,
+  withPlanRemarks,
 } from '../repair-plans/repair-plan';
 import {
   type CommandStep,
@@ -33,7 +33,7 @@ import {
   type RepairStep,
   settingChangesOf,
 } from '../repair-plans/repair-step';
-import { type LoginFactsLookup, readLinkLogins } from './link-logins';
+import { type LoginFactsLookup, readLoginFactsLookup } from './link-logins';
 
 const commandsOfStep = (step: RepairStep): RedisCommand[] =>
   step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];
@@ -48,48 +48,51 @@ const changesConfig = (step: RepairStep): step is CommandStep =>
  * saved, and the plan says what a restart would undo.
  * @throws Failure, and connection errors
  */
-export async function fitPlanToServers(
-  monitor: NodeControl,
+export async function adaptPlanToDiscoveredServers(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
-  planned: RepairPlanResult,
+  planResult: RepairPlanResult,
 ): Promise<RepairPlanResult> {
-  const steps = plansIn(planned).flatMap((plan) => plan.steps);
-  if (topology.origin !== 'discovered' || !steps.some(changesConfig)) return planned;
+  const steps = repairPlansIn(planResult).flatMap((plan) => plan.steps);
+  if (topology.origin !== 'discovered' || !steps.some(changesConfig)) return planResult;
   const startConfigs = await readStartConfigs(monitor, topology);
   const needsLogins = steps.flatMap(commandsOfStep).some(hasPassword);
-  const logins = needsLogins ? await readLinkLogins(monitor, topology, startConfigs) : undefined;
-  return mapPlans(planned, (plan) => {
-    const fitted = logins ? withLogins(plan, topology, logins) : plan;
-    return fitted.kind === 'cannot' ? fitted : withConfigSaving(fitted, startConfigs);
+  const loginFactsOf = needsLogins ? await readLoginFactsLookup(monitor, topology, startConfigs) : undefined;
+  return mapRepairPlans(planResult, (plan) => {
+    const adaptedPlan = loginFactsOf ? withLogins(plan, topology, loginFactsOf) : plan;
+    return adaptedPlan.kind === 'cannot' ? adaptedPlan : withConfigSaving(adaptedPlan, startConfigs);
   });
 }
 
 function withLogins(
   plan: RepairPlan,
   topology: TopologySnapshot,
-  logins: LoginFactsLookup,
+  loginFactsOf: LoginFactsLookup,
 ): RepairPlan | RepairRefusal {
   const steps: RepairStep[] = [];
   const unsavedNodeNames: string[] = [];
   const storingSentinelNames = new Set<string>();
   for (const step of plan.steps) {
-    const node = nodeByRef(topology, step.node);
-    const fitted =
+    const node = findNodeByRef(topology, step.node);
+    const adaptedStep =
       step.kind === 'command' && node
-        ? withLogin(step, node, loginTarget(node, plan, topology), topology, logins)
+        ? withLogin(step, node, loginTarget(node, plan, topology), topology, loginFactsOf)
         : step;
-    if (fitted.kind === 'cannot') return fitted;
-    if (commandsOfStep(step).includes(REWRITE_COMMAND) && !commandsOfStep(fitted).includes(REWRITE_COMMAND))
+    if (adaptedStep.kind === 'cannot') return adaptedStep;
+    if (
+      commandsOfStep(step).includes(CONFIG_REWRITE_COMMAND) &&
+      !commandsOfStep(adaptedStep).includes(CONFIG_REWRITE_COMMAND)
+    )
       unsavedNodeNames.push(step.node.name);
-    if ('storesLogin' in fitted) storingSentinelNames.add(step.node.name);
-    steps.push(fitted);
+    if ('storesLogin' in adaptedStep) storingSentinelNames.add(step.node.name);
+    steps.push(adaptedStep);
   }
   const remark = unsavedPasswordRemark(unsavedNodeNames.join(', '));
   const warning = text(
     'These sentinels store the password as plain text in their configuration files: {0}. No other login is available to them.',
     [...storingSentinelNames].join(', '),
   );
-  return withRemarks({ ...plan, steps, routineCosts: [...(plan.routineCosts ?? []), remark] }, [
+  return withPlanRemarks({ ...plan, steps, routineCosts: [...(plan.routineCosts ?? []), remark] }, [
     ...(unsavedNodeNames.length > 0 ? [remark] : []),
     ...(storingSentinelNames.size > 0 ? [warning] : []),
   ]);
@@ -114,26 +117,28 @@ function withLogin(
   node: NodeSnapshot,
   master: NodeSnapshot,
   { shape }: TopologySnapshot,
-  logins: LoginFactsLookup,
+  loginFactsOf: LoginFactsLookup,
 ): (CommandStep & { readonly storesLogin?: boolean }) | RepairRefusal {
   const setCommandPrefix = commandsOfStep(step).find(hasPassword)?.slice(0, -2);
   if (!setCommandPrefix) return step;
   const [, , masterName] = setCommandPrefix;
   const isSentinel = masterName !== undefined;
   const [userOption, passwordOption] = isSentinel ? ['auth-user', 'auth-pass'] : ['masteruser', 'masterauth'];
-  const loginFacts = logins(node, master, masterName);
-  const choice = isSentinel ? chooseSentinelLogin(loginFacts) : chooseLogin(loginFacts);
-  const isPasswordUnchanged = choice !== undefined && choice.secret.password === loginFacts.current.password;
-  const user = choice?.user === 'default' ? undefined : choice?.user;
+  const loginFacts = loginFactsOf(node, master, masterName);
+  const chosenLogin = isSentinel ? chooseSentinelLogin(loginFacts) : chooseLinkLogin(loginFacts);
+  const isPasswordUnchanged =
+    chosenLogin !== undefined && chosenLogin.secret.password === loginFacts.current.password;
+  const user = chosenLogin?.user === 'default' ? undefined : chosenLogin?.user;
   // A sentinel does not tell its login, and forgets it with its master.
   const setsUser = user !== loginFacts.current.user || (isSentinel && user !== undefined);
   const keepsPassword = isPasswordUnchanged && (setsUser || isSentinel);
-  const mayBeSaved = !choice || keepsPassword || (choice.isMeantForLinks && choice.secret.source === 'file');
-  const isFromOutsideSetup = !mayBeSaved && !isPartOfSetup(choice);
+  const mayBeSaved =
+    !chosenLogin || keepsPassword || (chosenLogin.isMeantForLinks && chosenLogin.secret.source === 'file');
+  const isFromOutsideSetup = !mayBeSaved && !isLoginPartOfSetup(chosenLogin);
   // At a failover, sentinels make data nodes save all settings, requirepass included.
   const wouldLeak = isFromOutsideSetup && !isSentinel && shape === 'sentinel' && user !== undefined;
   const needsLogin = !needsNoLogin(master) && loginFacts.users.some(({ hashes }) => hashes.length > 0);
-  if (wouldLeak || (!choice && (needsLogin || (!needsNoLogin(master) && !step.withPassword))))
+  if (wouldLeak || (!chosenLogin && (needsLogin || (!needsNoLogin(master) && !step.withPassword))))
     return refuseRepair(
       text(
         'No configuration file has credentials with which {0} could log in to {1}',
@@ -147,18 +152,20 @@ function withLogin(
     ...(setsUser ? [[...setCommandPrefix, userOption, user ?? '']] : []),
     ...(isPasswordUnchanged && setsUser && !isSentinel
       ? []
-      : [[...setCommandPrefix, passwordOption, choice ? PASSWORD_PLACEHOLDER : '']]),
+      : [[...setCommandPrefix, passwordOption, chosenLogin ? PASSWORD_PLACEHOLDER : '']]),
   ];
   const otherCommands = step.commands.filter(
     (command) =>
-      !hasPassword(command) && command.at(-2) !== userOption && (mayBeSaved || command !== REWRITE_COMMAND),
+      !hasPassword(command) &&
+      command.at(-2) !== userOption &&
+      (mayBeSaved || command !== CONFIG_REWRITE_COMMAND),
   );
   return {
     ...step,
     commands: [...otherCommands, ...loginCommands],
     withPassword: [],
     ...(isFromOutsideSetup && isSentinel && { storesLogin: true }),
-    ...(choice && { password: () => choice.secret.password }),
+    ...(chosenLogin && { password: () => chosenLogin.secret.password }),
   };
 }
 
@@ -167,7 +174,7 @@ function manualLoginSteps(
   { id }: NodeSnapshot,
   setCommandPrefix: RedisCommand,
   [userOption, passwordOption]: readonly [string, string],
-  { users, current }: LoginFacts,
+  { users, current }: LinkLoginFacts,
 ): ManualStep[] {
   const { name = 'default' } =
     users.find((user) => user.name === current.user) ??
@@ -186,24 +193,24 @@ function manualLoginSteps(
 }
 
 function withConfigSaving(plan: RepairPlan, startConfigs: ReadonlyMap<string, NodeStartConfig>): RepairPlan {
-  const unsaved: UnsavedChange[] = [];
+  const unsavedChanges: UnsavedConfigChange[] = [];
   const writtenNodeNames = new Set<string>();
   const steps = plan.steps.map((step): RepairStep => {
     const startConfig = startConfigs.get(step.node.id);
     if (!startConfig || !changesConfig(step)) return step;
-    const commands = step.commands.filter((command) => command !== REWRITE_COMMAND);
+    const commands = step.commands.filter((command) => command !== CONFIG_REWRITE_COMMAND);
     const hasRewrite = commands.length < step.commands.length;
     if (!hasRewrite && commands[0]?.[0] !== 'SENTINEL') return step;
-    const obstacle = findSaveObstacle(startConfig, settingChangesOf(commands, step.password?.()));
-    if (obstacle) unsaved.push({ node: step.node.name, obstacle });
+    const obstacle = findConfigSaveObstacle(startConfig, settingChangesOf(commands, step.password?.()));
+    if (obstacle) unsavedChanges.push({ node: step.node.name, obstacle });
     const writesFile =
       hasRewrite && startConfig.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
     if (!obstacle && startConfig.path !== undefined) writtenNodeNames.add(step.node.name);
     return { ...step, commands, obstacle, ...(writesFile && { savesTo: startConfig.path }) };
   });
   const notice = text('This is written to the configuration file of {0}.', [...writtenNodeNames].join(', '));
-  const givesUp = [...plan.costs, ...(writtenNodeNames.size > 0 ? [notice] : [])];
-  const remarks = unsavedRemarks(unsaved);
-  const routine = [...(plan.routineCosts ?? []), notice, ...remarks];
-  return withRemarks({ ...plan, steps, costs: givesUp, routineCosts: routine }, remarks);
+  const costs = [...plan.costs, ...(writtenNodeNames.size > 0 ? [notice] : [])];
+  const remarks = unsavedConfigRemarks(unsavedChanges);
+  const routineCosts = [...(plan.routineCosts ?? []), notice, ...remarks];
+  return withPlanRemarks({ ...plan, steps, costs, routineCosts }, remarks);
 }

@@ -1,42 +1,46 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { readPlainFile } from '../../core/docker/files/files';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readRegularFile } from '../../core/docker/files/files';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import {
   type ConfigDirective,
   canonicalDirectiveName,
   parseDirectives,
-  sentinelLines,
+  sentinelDirectivesIn,
 } from '../../core/model/config/directives';
 import type { ServerSettings } from '../../core/model/config/server-settings';
 import {
-  REPLICA_COMMANDS,
-  SENTINEL_COMMANDS,
-  WRITE_COMMANDS,
+  REPLICA_TO_MASTER_COMMANDS,
+  SAMPLE_WRITE_COMMANDS,
+  SENTINEL_TO_DATA_NODE_COMMANDS,
 } from '../../core/model/observed/evidence/required-commands';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readSettings } from '../../topologies/nodes/server-settings';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { readServerSettings } from '../../topologies/nodes/server-settings';
 import type { NodeStartConfig } from '../../topologies/nodes/start-config';
 import { settleAll } from '../../topologies/nodes/wait';
-import type { EligibleUser, KnownPassword, LoginFacts } from '../repair-plans/choose-login';
+import type { DiscoveredPassword, EligibleLinkUser, LinkLoginFacts } from '../repair-plans/choose-login';
 
 /** @param masterName set if the node is a sentinel */
-export type LoginFactsLookup = (node: NodeSnapshot, master: NodeSnapshot, masterName?: string) => LoginFacts;
+export type LoginFactsLookup = (
+  node: NodeSnapshot,
+  master: NodeSnapshot,
+  masterName?: string,
+) => LinkLoginFacts;
 
 interface NodeSecrets extends Partial<ServerSettings> {
   readonly node: NodeSnapshot;
   readonly directives: readonly ConfigDirective[];
-  readonly passwords: readonly KnownPassword[];
+  readonly passwords: readonly DiscoveredPassword[];
   /** Our own login, which is all that is known of a server that refuses ACL LIST. */
-  readonly ourUser: EligibleUser | undefined;
+  readonly ourUser: EligibleLinkUser | undefined;
 }
 
 const hashOf = (password: string): string => createHash('sha256').update(password).digest('hex');
 
 /** Reads the logins that the nodes use and accept. @throws Failure, and connection errors */
-export async function readLinkLogins(
-  monitor: NodeControl,
+export async function readLoginFactsLookup(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   startConfigs: ReadonlyMap<string, NodeStartConfig>,
 ): Promise<LoginFactsLookup> {
@@ -53,7 +57,10 @@ export async function readLinkLogins(
     const peerLogins = allSecrets.filter((one) => one !== nodeSecrets).map((one) => loginOf(one, masterName));
     return {
       users: masterSecrets
-        ? eligibleUsers(masterSecrets, masterName === undefined ? REPLICA_COMMANDS : SENTINEL_COMMANDS)
+        ? eligibleUsers(
+            masterSecrets,
+            masterName === undefined ? REPLICA_TO_MASTER_COMMANDS : SENTINEL_TO_DATA_NODE_COMMANDS,
+          )
         : [],
       passwords: allSecrets.flatMap(({ passwords }) => passwords),
       current: nodeSecrets ? loginOf(nodeSecrets, masterName) : {},
@@ -63,36 +70,36 @@ export async function readLinkLogins(
 }
 
 async function readSecrets(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   { containerId, content, options }: NodeStartConfig,
 ): Promise<NodeSecrets> {
   const engine = await monitor.connect();
   const settings =
-    node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;
+    node.answer.kind === 'data' ? await readServerSettings(await monitor.connectionTo(node.id)) : undefined;
   const setting = (name: string): string => settings?.config?.get(name) ?? '';
   const aclFile = setting('aclfile')
-    ? await readPlainFile(engine, containerId, posix.resolve(setting('dir'), setting('aclfile')))
+    ? await readRegularFile(engine, containerId, posix.resolve(setting('dir'), setting('aclfile')))
     : undefined;
   const directives = parseDirectives(`${content}\n${aclFile?.content.toString('utf8') ?? ''}`);
 
   const optionPasswords = parseDirectives(options).flatMap(passwordsInDirective);
-  const { login: startupLogin } = await readStartup(engine, containerId);
+  const { login: startupLogin } = await readServerStartup(engine, containerId);
   const ourLogin = await monitor.credentials.loginForNode(engine, node, topology);
-  const toKnownPasswords = (
-    source: KnownPassword['source'],
+  const toDiscoveredPasswords = (
+    source: DiscoveredPassword['source'],
     ...passwords: (string | undefined)[]
-  ): KnownPassword[] =>
+  ): DiscoveredPassword[] =>
     passwords.flatMap((password) => (password ? { password, hash: hashOf(password), source } : []));
   return {
     node,
     ...settings,
     directives: [...directives, ...parseDirectives(options)],
     passwords: [
-      ...toKnownPasswords('file', ...directives.flatMap(passwordsInDirective)),
-      ...toKnownPasswords('container', ...optionPasswords, startupLogin?.password),
-      ...toKnownPasswords('other', setting('masterauth'), setting('requirepass'), ourLogin?.password),
+      ...toDiscoveredPasswords('file', ...directives.flatMap(passwordsInDirective)),
+      ...toDiscoveredPasswords('container', ...optionPasswords, startupLogin?.password),
+      ...toDiscoveredPasswords('other', setting('masterauth'), setting('requirepass'), ourLogin?.password),
     ],
     ourUser: ourLogin && {
       name: ourLogin.user ?? 'default',
@@ -108,24 +115,33 @@ export function passwordsInDirective([name, ...values]: ConfigDirective): string
   return ['requirepass', 'masterauth'].includes(canonicalDirectiveName(name)) ? values : [];
 }
 
-function loginOf({ config, directives }: NodeSecrets, masterName: string | undefined): LoginFacts['current'] {
+function loginOf(
+  { config, directives }: NodeSecrets,
+  masterName: string | undefined,
+): LinkLoginFacts['current'] {
   if (masterName === undefined)
     return { user: config?.get('masteruser') || undefined, password: config?.get('masterauth') || undefined };
   const readOption = (optionName: string): string | undefined =>
-    sentinelLines(directives).findLast(({ setting, name }) => setting === optionName && name === masterName)
-      ?.values[0];
+    sentinelDirectivesIn(directives).findLast(
+      ({ setting, name }) => setting === optionName && name === masterName,
+    )?.values[0];
   return { user: readOption('auth-user'), password: readOption('auth-pass') };
 }
 
 function eligibleUsers(
   { node, users, ourUser }: NodeSecrets,
   neededCommands: readonly string[],
-): EligibleUser[] {
+): EligibleLinkUser[] {
   if (!users) return ourUser ? [ourUser] : [];
   return [...users].flatMap(([name, rules]) => {
-    const denied = node.evidence?.deniedCommands?.find(({ user }) => user === name)?.commands ?? [];
-    if (!rules.includes('on') || neededCommands.some((command) => denied.includes(command))) return [];
+    const deniedCommands = node.evidence?.deniedCommands?.find(({ user }) => user === name)?.commands ?? [];
+    if (!rules.includes('on') || neededCommands.some((command) => deniedCommands.includes(command)))
+      return [];
     const hashes = rules.filter((rule) => rule.startsWith('#')).map((rule) => rule.slice(1));
-    return { name, hashes, canWrite: !WRITE_COMMANDS.every((command) => denied.includes(command)) };
+    return {
+      name,
+      hashes,
+      canWrite: !SAMPLE_WRITE_COMMANDS.every((command) => deniedCommands.includes(command)),
+    };
   });
 }

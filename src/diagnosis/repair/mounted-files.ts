@@ -4,8 +4,8 @@
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readPlainFile } from '../../core/docker/files/files';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readRegularFile } from '../../core/docker/files/files';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { findMountOf, mountSourcePath } from '../../core/model/config/data-files';
 import { parseDirectives } from '../../core/model/config/directives';
 import { describeWithCause, Failure } from '../../core/model/failure';
@@ -13,7 +13,7 @@ import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot'
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { settleAll } from '../../topologies/nodes/wait';
 import { inspectedMountsOf } from '../evidence/mounts';
 import { passwordsInDirective } from './link-logins';
@@ -35,15 +35,18 @@ interface ChangedFiles {
   readonly remarks: readonly Text[];
 }
 
-export const noChangedFiles = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
+export const findNoChangedFiles = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
 
 /**
  * Reads the configuration and cluster files of servers that were created elsewhere.
  * @returns a function that finds the files that have changed since this call
  * @throws Failure
  */
-export async function trackMountedFiles(monitor: NodeControl, { origin, nodes }: TopologySnapshot) {
-  if (origin !== 'discovered') return noChangedFiles;
+export async function trackMountedFiles(
+  monitor: ServerAndContainerAccess,
+  { origin, nodes }: TopologySnapshot,
+) {
+  if (origin !== 'discovered') return findNoChangedFiles;
   const engine = await monitor.connect();
   const availableNodes = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
   const files = await settleAll(availableNodes.map((node) => readMountedFiles(engine, node)));
@@ -58,7 +61,7 @@ async function readMountedFiles(
   const mounts =
     evidence?.container?.mounts ?? inspectedMountsOf(await inspectContainer(engine, container.id));
   if (!mounts.some(({ type, writable }) => type === 'bind' && writable)) return [];
-  const { configFile, clusterFile } = await readStartup(engine, container.id);
+  const { configFile, clusterFile } = await readServerStartup(engine, container.id);
   const files: MountedFile[] = [];
   // A server that runs knows its file, whatever its start script does.
   for (const configuredPath of [evidence?.configFile || evidence?.file?.path || configFile, clusterFile]) {
@@ -76,7 +79,7 @@ const readContent = async (
   containerName: string,
   path: string,
 ): Promise<string | undefined> =>
-  (await readPlainFile(engine, containerName, path))?.content.toString('utf8');
+  (await readRegularFile(engine, containerName, path))?.content.toString('utf8');
 
 /**
  * Finds the files that have changed since they were read. A file that cannot be read again is reported as unchecked.

@@ -1,25 +1,25 @@
 import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { describeWithCause, Failure, requireExisting } from '../../core/model/failure';
+import { describeWithCause, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { isNodeAt, mastersOf } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { assertAllSentinelsKnown } from '../../topologies/failover/find-sentinels';
-import { assertUnlocked } from '../../topologies/failover/unqueried-nodes';
-import { countKeysInSlots } from '../../topologies/slots/count-keys';
-import { checkWithMigrationNodes, type MigrationNodes } from '../../topologies/slots/migration-node';
-import { findOutdatedMasters } from '../../topologies/start-stop/prepare-starts';
-import { manualCommandsOf } from '../repair-plans/manual-steps';
+import { isNodeAtAddress, mastersOf } from '../../core/model/topology';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import { assertAllSentinelsNotifiable } from '../../topologies/failover/find-sentinels';
+import { assertPasswordAccepted } from '../../topologies/failover/unqueried-nodes';
+import { countNodeKeysInSlots } from '../../topologies/slots/count-keys';
+import { checkWithMigrationNodes, type MigrationNodePool } from '../../topologies/slots/migration-node';
+import { findOutdatedMasterIds } from '../../topologies/start-stop/prepare-starts';
+import { manualShellCommandsOf } from '../repair-plans/manual-steps';
 import { planRepair } from '../repair-plans/plan-repair';
 import { type RepairPlanResult, type RepairRefusal, refuseRepair } from '../repair-plans/repair-plan';
-import { type KeyCounts, slotsToCount } from '../repair-plans/settle-slots';
+import { type SlotKeyCountsByNode, slotsNeedingKeyCounts } from '../repair-plans/settle-slots';
 import { mastersIn } from '../roles';
-import { fitPlanToServers } from './fit-to-servers';
+import { adaptPlanToDiscoveredServers } from './fit-to-servers';
 import type { RepairContext } from './repair-context';
 
 /** Slots counted per pipeline. A server answers this many within a few milliseconds. */
-const SLOTS_PER_PIPELINE = 2000;
+const MAX_SLOTS_PER_PIPELINE = 2000;
 
 /** Plans a repair from the current state of a topology. Changes nothing. @throws Failure */
 export async function prepareRepair(
@@ -31,20 +31,22 @@ export async function prepareRepair(
   const engine = await monitor.connect();
   await monitor.queryNodes(topologyId);
   await diagnostics.examine(topologyId);
-  const topology = requireExisting(diagnostics.examinedTopology(topologyId));
+  const topology = requireTopologyExists(diagnostics.topologyWithEvidence(topologyId));
   return checkWithMigrationNodes(monitor, topology, async (nodes) => {
-    const planned = planRepair(
+    const planResult = planRepair(
       repair,
       topology,
-      await countKeysPerSlot(nodes, topology, slotsToCount(repair, topology)),
+      await countKeysPerSlot(nodes, topology, slotsNeedingKeyCounts(repair, topology)),
       repair.kind === 'fixAddress'
         ? await findNetworksWithoutFixedAddresses(engine, topology, repair.nodes)
         : [],
-      repair.kind === 'startNodes' ? await findOutdatedMasters(monitor, topology, repair.nodes) : [],
+      repair.kind === 'startNodes' ? await findOutdatedMasterIds(monitor, topology, repair.nodes) : [],
     );
     const refusal = await refuseIfNodesUnqueried(monitor, topology, repair);
-    const fitted = refusal ?? (await fitPlanToServers(monitor, topology, planned));
-    return fitted.kind === 'cannot' ? { ...fitted, commands: manualCommandsOf(fitted, topology) } : fitted;
+    const adaptedResult = refusal ?? (await adaptPlanToDiscoveredServers(monitor, topology, planResult));
+    return adaptedResult.kind === 'cannot'
+      ? { ...adaptedResult, commands: manualShellCommandsOf(adaptedResult, topology) }
+      : adaptedResult;
   });
 }
 
@@ -69,16 +71,16 @@ async function findNetworksWithoutFixedAddresses(
 }
 
 async function countKeysPerSlot(
-  nodes: MigrationNodes,
+  nodes: MigrationNodePool,
   topology: TopologySnapshot,
   slots: readonly number[],
-): Promise<KeyCounts> {
+): Promise<SlotKeyCountsByNode> {
   const masters = slots.length > 0 ? mastersOf(topology) : [];
   const countsPerMaster = masters.map(async ({ id }) => {
     const keysBySlot = new Map<number, number>();
-    for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE) {
-      const batch = slots.slice(i, i + SLOTS_PER_PIPELINE);
-      const counts = await countKeysInSlots(nodes.of(id), batch);
+    for (let i = 0; i < slots.length; i += MAX_SLOTS_PER_PIPELINE) {
+      const batch = slots.slice(i, i + MAX_SLOTS_PER_PIPELINE);
+      const counts = await countNodeKeysInSlots(nodes.of(id), batch);
       for (const [index, slot] of batch.entries()) if (counts[index]) keysBySlot.set(slot, counts[index]);
     }
     return [id, keysBySlot] as const;
@@ -102,12 +104,12 @@ const MEMBERSHIP_REPAIRS: readonly RepairKind[] = [
 
 const isListedAsReplica = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
   mastersIn(topology).some(({ replication }) =>
-    replication.replicas.some(({ ip, port }) => isNodeAt(node, ip, port)),
+    replication.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );
 
 /** Refuses a repair if a node whose state matters to it cannot be queried. @throws NoRoute, NoReply */
 async function refuseIfNodesUnqueried(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   repair: Repair,
 ): Promise<RepairRefusal | undefined> {
@@ -118,8 +120,9 @@ async function refuseIfNodesUnqueried(
   const masters = mastersOf(topology);
   const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
   try {
-    assertUnlocked(topology.nodes.filter(mayBeMaster));
-    if (ROLE_REPAIRS.includes(repair.kind) && !keepsMaster) await assertAllSentinelsKnown(monitor, topology);
+    assertPasswordAccepted(topology.nodes.filter(mayBeMaster));
+    if (ROLE_REPAIRS.includes(repair.kind) && !keepsMaster)
+      await assertAllSentinelsNotifiable(monitor, topology);
     return undefined;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -1,10 +1,10 @@
 import type { Application } from '../../core/application';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { assertFindingsShown } from '../../core/model/conditions';
-import { describeWithCause, Failure, requireExisting, withAdvice } from '../../core/model/failure';
-import type { NextStart } from '../../core/model/observed/next-start';
-import type { Examination } from '../../core/model/rules/examination';
-import { isOwnersChoice } from '../../core/model/rules/owners-choice';
+import { describeWithCause, Failure, requireTopologyExists, withAdvice } from '../../core/model/failure';
+import type { NextStartPrediction } from '../../core/model/observed/next-start';
+import type { TopologyExamination } from '../../core/model/rules/examination';
+import { isAboutDeliberateSetting } from '../../core/model/rules/owners-choice';
 import {
   type Finding,
   findingToRepair,
@@ -12,18 +12,27 @@ import {
   repairableFindings,
 } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
+import { joinTexts, type Text, text, withEditorWording } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import type { FailoverStep } from '../../topologies/failover/failover-plan';
 import { unintendedProblemsIn } from '../findings/repairs/recheck';
 import { findingIdOf, findingName } from '../repair-plans/finding-name';
-import { type LastingEdit, lastingEdits, withoutOverruledEdits } from '../repair-plans/lasting-edits';
+import {
+  type PermanentConfigEdit,
+  planPermanentEdits,
+  withoutOverruledEdits,
+} from '../repair-plans/lasting-edits';
 import { adviceWithCommands } from '../repair-plans/manual-steps';
 import type { RepairPlan, RepairStrategy } from '../repair-plans/repair-plan';
-import { findingsToRepair } from '../repair-plans/repair-rounds';
+import { findingsRepairedByDefault } from '../repair-plans/repair-rounds';
 import { formatStepCommands } from '../repair-plans/repair-step';
-import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from '../repair-plans/strategy';
+import {
+  type RepairStrategyChoice,
+  StrategyNeededFailure,
+  selectPlanByStrategy,
+  strategiesOf,
+} from '../repair-plans/strategy';
 import { readNetworkAddressesEntry } from './network-addresses-entry';
 import { prepareRepair } from './prepare-repair';
 
@@ -32,21 +41,21 @@ export const previewStepsOf = ({ steps }: RepairPlan): FailoverStep[] =>
   steps.map((step) => ({ what: step.what, node: step.node.name, commands: formatStepCommands(step) }));
 
 /** A finding, and how it would be repaired now. */
-export interface FindingPlan {
+export interface FindingRepairPlan {
   /** Includes the evidence that the finding is based on. */
   readonly examinedTopology: TopologySnapshot;
   readonly finding: RepairableFinding;
   readonly plan: RepairPlan;
   /** Empty if there is nothing to choose. */
   readonly strategies: readonly RepairStrategy[];
-  /** The edits for the user's own files or commands, as far as the containers show them. See {@link guessedEdits}. */
-  readonly edits: readonly LastingEdit[];
+  /** The edits for the user's own files or commands, as far as the containers show them. See {@link editsForUnreadNodes}. */
+  readonly edits: readonly PermanentConfigEdit[];
 }
 
 export interface RepairRequest {
   /** A finding's name or id; undefined for all that can be repaired, and those that turn up meanwhile. */
   readonly finding?: string | undefined;
-  readonly strategy?: StrategyChoice;
+  readonly strategy?: RepairStrategyChoice;
   /** Whether the user's files are to be changed, which may help although the servers cannot be repaired. */
   readonly patchesFiles?: boolean;
   /** The rules whose problems in those files the user accepts. */
@@ -55,13 +64,13 @@ export interface RepairRequest {
 
 export interface RepairPreview {
   readonly examinedTopology: TopologySnapshot;
-  readonly plans: readonly FindingPlan[];
+  readonly plans: readonly FindingRepairPlan[];
   /** The problems that these plans do not address. */
   readonly remaining: readonly Finding[];
   /** Remarks about the advice that the plans leave out. */
   readonly remarks: readonly Text[];
   /** With the patch for the user's files, as far as it is known before the servers are repaired. */
-  readonly nextStart: NextStart | undefined;
+  readonly nextStart: NextStartPrediction | undefined;
 }
 
 /**
@@ -76,9 +85,9 @@ export async function planRepairs(
 ): Promise<RepairPreview> {
   const { topology, findings } = await examineForRepair(app, topologyId);
   const selectedFindings =
-    finding === undefined ? findingsToRepair(findings) : [getRepairableFinding(findings, finding)];
+    finding === undefined ? findingsRepairedByDefault(findings) : [getRepairableFinding(findings, finding)];
   const attempts = await Promise.all(
-    selectedFindings.map((one) => tryPlanFinding(app, topology, one, strategy)),
+    selectedFindings.map((one) => tryPlanRepairOfFinding(app, topology, one, strategy)),
   );
   const isUnrequestedAdvice = (one: Finding | undefined) => finding === undefined && one?.severity === 'info';
   const possiblePlans = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
@@ -96,12 +105,12 @@ export async function planRepairs(
     ignore,
   );
   const isAllRefused = plans.length === 0 && refusal instanceof Failure;
-  if (isAllRefused && refusal instanceof StrategyNeeded) throw refusal;
+  if (isAllRefused && refusal instanceof StrategyNeededFailure) throw refusal;
   if (isAllRefused && !(patchesFiles && nextStart?.problems.length))
     throw withLossWarning(refusal, nextStart);
   const remarks = [
     ...recreatingPlans.map((one) => recreationRemark(one.finding)),
-    ...(finding === undefined ? choiceRemarks(findings) : []),
+    ...(finding === undefined ? deliberateChoiceRemarks(findings) : []),
   ];
   const isAddressed = ({ id, causedBy }: Finding) =>
     plans.some((one) => [id, causedBy].includes(one.finding.id));
@@ -115,7 +124,7 @@ export async function planRepairs(
 }
 
 const recreationRemark = (advice: Finding): Text =>
-  inEditor(
+  withEditorWording(
     text(
       '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
       advice.what,
@@ -127,9 +136,9 @@ const recreationRemark = (advice: Finding): Text =>
   );
 
 /** Remarks on the owner's deliberate choices that are left alone, and on how to have them changed anyway. */
-export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
+export const deliberateChoiceRemarks = (findings: readonly Finding[]): Text[] =>
   findings
-    .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
+    .filter((one) => isAboutDeliberateSetting(one) && findingToRepair(findings, one.id))
     .map((choice) => {
       const cliMessage = text(
         '{0}. This is left as you configured it. To change it, repair it by name: {1}',
@@ -137,8 +146,9 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
         findingName(choice),
       );
       // The dashboard has no button for a repair that is withheld.
-      if (choice.withheld) return inEditor(cliMessage, text('{0}. This is left as you configured it.'));
-      return inEditor(
+      if (choice.withheld)
+        return withEditorWording(cliMessage, text('{0}. This is left as you configured it.'));
+      return withEditorWording(
         cliMessage,
         text(
           '{0}. This is left as you configured it. To change it, choose Repair… on this finding in the dashboard.',
@@ -147,7 +157,7 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
     });
 
 /** A user whose repair is refused often tries `down` and `up` next. */
-function withLossWarning(failure: Failure, nextStart: NextStart | undefined): Failure {
+function withLossWarning(failure: Failure, nextStart: NextStartPrediction | undefined): Failure {
   const loss = nextStart?.problems.find(({ losesData }) => losesData);
   return loss ? withMoreAdvice(failure, [text('At the next start: {0}', loss.what)], ' ') : failure;
 }
@@ -158,8 +168,8 @@ export const withMoreAdvice = (failure: Failure, extraAdvice: readonly Text[], s
 export async function examineForRepair(
   { diagnostics }: Application,
   topologyId: string,
-): Promise<Examination> {
-  const examination = requireExisting(await diagnostics.diagnose(topologyId));
+): Promise<TopologyExamination> {
+  const examination = requireTopologyExists(await diagnostics.diagnose(topologyId));
   assertFindingsShown(examination.topology);
   return examination;
 }
@@ -177,17 +187,17 @@ function getRepairableFinding(findings: readonly Finding[], nameOrId: string): R
   });
 }
 
-export async function tryPlanFinding(
+export async function tryPlanRepairOfFinding(
   app: Application,
   examinedTopology: TopologySnapshot,
   finding: RepairableFinding,
-  strategy: StrategyChoice,
-): Promise<FindingPlan | Failure> {
-  const planned = await prepareRepair(app, examinedTopology.id, finding.remedy.repair);
-  const plan = chooseStrategy(planned, strategy);
+  strategy: RepairStrategyChoice,
+): Promise<FindingRepairPlan | Failure> {
+  const planResult = await prepareRepair(app, examinedTopology.id, finding.remedy.repair);
+  const plan = selectPlanByStrategy(planResult, strategy);
   if (plan instanceof Failure) return plan;
   const edits = await readLastingEdits(app, examinedTopology, plan);
-  return { examinedTopology, finding, plan, strategies: strategiesOf(planned), edits };
+  return { examinedTopology, finding, plan, strategies: strategiesOf(planResult), edits };
 }
 
 /** Must be called before the repair, which may rewrite the files. */
@@ -195,13 +205,13 @@ export async function readLastingEdits(
   { monitor, log }: Application,
   topology: TopologySnapshot,
   plan: RepairPlan,
-): Promise<LastingEdit[]> {
+): Promise<PermanentConfigEdit[]> {
   if (topology.origin !== 'discovered') return [];
   const engine = await monitor.connect();
   const sources = topology.nodes
     .filter(hasContainer)
     .filter(({ container }) => !container.machineIsAway)
-    .map(async ({ id, container }) => [id, (await readStartup(engine, container.id)).source] as const);
+    .map(async ({ id, container }) => [id, (await readServerStartup(engine, container.id)).source] as const);
   const networks = new Set(
     topology.nodes
       .filter(({ container }) => !container?.machineIsAway)
@@ -210,7 +220,7 @@ export async function readLastingEdits(
   );
   const subnets = [...networks].map((name) => readNetworkAddressesEntry(engine, name, log));
   const [sourceEntries, subnetEntries] = await Promise.all([Promise.all(sources), Promise.all(subnets)]);
-  return lastingEdits(plan, topology, new Map(sourceEntries), new Map(subnetEntries.flat()));
+  return planPermanentEdits(plan, topology, new Map(sourceEntries), new Map(subnetEntries.flat()));
 }
 
 /** The preview of a plan that the user has chosen. @throws Failure */
@@ -231,9 +241,9 @@ export async function previewChosenPlan(
 }
 
 /** The edits for nodes whose files could not be read. */
-export const guessedEdits = (
-  plans: readonly Pick<FindingPlan, 'edits'>[],
-  nextStart: NextStart | undefined,
+export const editsForUnreadNodes = (
+  plans: readonly Pick<FindingRepairPlan, 'edits'>[],
+  nextStart: NextStartPrediction | undefined,
 ): Text[] =>
   groupBy(
     withoutOverruledEdits(plans.flatMap(({ edits }) => edits)).filter(

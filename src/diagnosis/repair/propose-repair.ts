@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { describeRepair } from '../../core/model/rules/repair-text';
 import { text } from '../../core/model/text';
-import { stepLines } from '../../topologies/failover/failover-plan';
+import { describeFailoverSteps } from '../../topologies/failover/failover-plan';
 import type { Proposal } from '../../topologies/proposal';
 import type { KeyConflictResolver } from '../repair-plans/repair-plan';
 import { previewStepsOf, type RepairPreview, type RepairRequest } from './preview-repairs';
@@ -30,7 +30,7 @@ export function proposeRepair(
           ]
         : []),
     ],
-    lines: stepLines(plans.flatMap(({ plan }) => previewStepsOf(plan))),
+    lines: describeFailoverSteps(plans.flatMap(({ plan }) => previewStepsOf(plan))),
     run: (operation) => runRepairs(app, preview, request, operation, resolveConflict),
   };
 }

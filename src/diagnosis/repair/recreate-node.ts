@@ -1,21 +1,24 @@
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { isNotFound } from '../../core/docker/engine-errors';
-import { copyBetweenContainers, putFiles, readContainerFile } from '../../core/docker/files/files';
+import { isNotFoundError } from '../../core/docker/engine-errors';
+import { copyBetweenContainers, readContainerFile, writeContainerFiles } from '../../core/docker/files/files';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure, warnOnError } from '../../core/model/failure';
-import { LockLost } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import type { Provisioner } from '../../core/monitor/roles';
-import { type ReplacementOptions, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
+import type { NodeProvisioner } from '../../core/monitor/roles';
+import {
+  type NodeReplacementOptions,
+  replaceNodeContainer,
+} from '../../topologies/apply/rolling-restart/replace-node';
 import type { Task } from '../../topologies/nodes/task';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
-import { noteRestart } from '../../topologies/temporary-changes/note-changes';
+import { recordSettingsBeforeRestart } from '../../topologies/temporary-changes/note-changes';
 import {
   describeRefusedSettings,
   describeUndoProblems,
@@ -34,7 +37,7 @@ const SENTINEL_CONFIG_FILE = 'sentinel.conf';
  * @throws Failure, Cancelled
  */
 export async function recreateNode(
-  task: Task<Provisioner>,
+  task: Task<NodeProvisioner>,
   step: RecreateStep,
   remarks: Text[],
 ): Promise<void> {
@@ -42,21 +45,22 @@ export async function recreateNode(
   const engine = await monitor.connect();
   const node = nodeOfStep(topology, step);
   const changes = await planContainerChanges(engine, node, step);
-  const notedSettings = node.answer.kind === 'data' ? await noteRestart(monitor, node) : undefined;
+  const settingsToRestore =
+    node.answer.kind === 'data' ? await recordSettingsBeforeRestart(monitor, node) : undefined;
   const restoreSettings = async (): Promise<void> => {
-    const results = (await notedSettings?.undo()) ?? [];
+    const results = (await settingsToRestore?.undo()) ?? [];
     remarks.push(...results.flatMap(describeRefusedSettings), ...describeUndoProblems(results));
   };
-  const restore = async (newId: string): Promise<void> => {
-    if (!notedSettings) return;
+  const restoreSettingsOnceLoaded = async (newId: string): Promise<void> => {
+    if (!settingsToRestore) return;
     await waitUntilLoaded(monitor, node, newId);
     await restoreSettings();
   };
   try {
-    await replaceNode(task, node, { ...changes, restore }, remarks);
+    await replaceNodeContainer(task, node, { ...changes, restore: restoreSettingsOnceLoaded }, remarks);
   } catch (error) {
     // The old container may have been started again, which loses the same settings.
-    if (error instanceof LockLost) await notedSettings?.abandon();
+    if (error instanceof LockLostFailure) await settingsToRestore?.abandon();
     else await restoreSettings().catch(warnOnError(monitor.log, `the settings of ${node.name}`));
     throw error;
   }
@@ -67,7 +71,7 @@ async function planContainerChanges(
   engine: Engine,
   node: NodeSnapshot,
   { change }: RecreateStep,
-): Promise<ReplacementOptions> {
+): Promise<NodeReplacementOptions> {
   const oldId = requireContainer(node).id;
   const folder = node.evidence?.config?.dir || DATA_DIR;
   const copyData = (newId: string, signal: AbortSignal) =>
@@ -77,30 +81,33 @@ async function planContainerChanges(
     const { Mounts } = await inspectContainer(engine, oldId, signal);
     if ((Mounts ?? []).some((m) => isWithinPath(folder, m.Destination))) return;
     await copyData(newId, signal).catch((error: unknown) => {
-      if (node.intended !== 'sentinel' || !isNotFound(error)) throw error;
+      if (node.intended !== 'sentinel' || !isNotFoundError(error)) throw error;
     });
   };
   switch (change.kind) {
     case 'sentinelFile':
       return planSentinelFileMove(engine, node, change.path);
     case 'volume':
-      return { difference: { volume: { name: recreatedVolumeName(node), target: folder } }, fill: copyData };
+      return {
+        containerChanges: { volume: { name: recreatedVolumeName(node), target: folder } },
+        prepareNewContainer: copyData,
+      };
     case 'modules': {
       const { modules } = change;
       return {
-        difference: { modules },
-        fill: async (newId, signal) => {
+        containerChanges: { modules },
+        prepareNewContainer: async (newId, signal) => {
           await copyDataUnlessMounted(newId, signal);
           await copyUnmountedFile(engine, node, newId, modules.configFile, signal);
         },
       };
     }
     case 'fixedAddress':
-      return { difference: { fixedAddress: true }, fill: copyDataUnlessMounted };
+      return { containerChanges: { fixedAddress: true }, prepareNewContainer: copyDataUnlessMounted };
     case 'publish':
       return {
-        difference: { publish: { port: node.port, hostIp: '127.0.0.1' } },
-        fill: copyDataUnlessMounted,
+        containerChanges: { publish: { port: node.port, hostIp: '127.0.0.1' } },
+        prepareNewContainer: copyDataUnlessMounted,
       };
   }
 }
@@ -143,7 +150,7 @@ async function planSentinelFileMove(
   engine: Engine,
   node: NodeSnapshot,
   path: string,
-): Promise<ReplacementOptions> {
+): Promise<NodeReplacementOptions> {
   const content = await readContainerFile(engine, requireContainer(node).id, path);
   if (!content)
     throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
@@ -160,11 +167,11 @@ async function planSentinelFileMove(
     gid: SERVER_GID,
   };
   return {
-    difference: {
+    containerChanges: {
       replaceArguments: new Map([[path, `${DATA_DIR}/${SENTINEL_CONFIG_FILE}`]]),
-      unmount: path,
+      mountToRemove: path,
       ...(hasPersistentDataDir ? {} : { volume: { name: recreatedVolumeName(node), target: DATA_DIR } }),
     },
-    fill: (newId, signal) => putFiles(engine, newId, DATA_DIR, [file], { signal }),
+    prepareNewContainer: (newId, signal) => writeContainerFiles(engine, newId, DATA_DIR, [file], { signal }),
   };
 }

@@ -3,16 +3,16 @@ import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
-import { nodeByRef } from '../../topologies/failover/failover-plan';
+import type { Diagnoser, NodeProvisioner } from '../../core/monitor/roles';
+import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import type { WriteBlocks } from '../../topologies/write-pause/write-blocks';
 import type { KeyConflictResolver } from '../repair-plans/repair-plan';
 import type { RepairStep } from '../repair-plans/repair-step';
 
 export interface RepairContext {
-  readonly monitor: Provisioner;
+  readonly monitor: NodeProvisioner;
   readonly migrations: MigrationRegistry;
-  readonly diagnostics: Pick<Diagnoser, 'diagnose' | 'examine' | 'examinedTopology'>;
+  readonly diagnostics: Pick<Diagnoser, 'diagnose' | 'examine' | 'topologyWithEvidence'>;
   /** Asks the user to resolve conflicts that only the user can decide. */
   readonly resolveConflict: KeyConflictResolver;
 }
@@ -28,14 +28,14 @@ export interface RunningRepair extends RepairContext {
   readonly writeBlocks: WriteBlocks;
 }
 
-export interface StepContext extends RunningRepair {
+export interface RepairStepContext extends RunningRepair {
   /** As the nodes reported it right before the step. */
   readonly topology: TopologySnapshot;
 }
 
 /** @throws Failure */
 export function nodeOfStep(topology: TopologySnapshot, { node }: RepairStep): NodeSnapshot {
-  const snapshot = nodeByRef(topology, node);
+  const snapshot = findNodeByRef(topology, node);
   if (!snapshot) throw new Failure(text('Node {0} no longer exists.', node.name));
   return snapshot;
 }

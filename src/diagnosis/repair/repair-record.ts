@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles, readPlainFile } from '../../core/docker/files/files';
+import { readRegularFile, writeContainerFiles } from '../../core/docker/files/files';
 import { debugOnError, isFailure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, runIdOf } from '../../core/model/topology';
@@ -14,8 +14,8 @@ import type { RepairPlan } from '../repair-plans/repair-plan';
  */
 const REPAIRS_FILE = '.topology-lab-repairs';
 
-export async function readRepairLines(engine: Engine, containerId: string): Promise<string[]> {
-  const file = await readPlainFile(engine, containerId, `/${REPAIRS_FILE}`);
+export async function readRepairRecordLines(engine: Engine, containerId: string): Promise<string[]> {
+  const file = await readRegularFile(engine, containerId, `/${REPAIRS_FILE}`);
   return file?.content.toString('utf8').split('\n').filter(Boolean) ?? [];
 }
 
@@ -24,7 +24,7 @@ export async function readRepairLines(engine: Engine, containerId: string): Prom
  * Where that fails, as in a read-only container, that command reports the difference instead of patching it.
  * @param reason `advice` if nothing was wrong, and the user has not asked for this repair by name
  */
-export async function recordRepair(
+export async function recordRepairedSettings(
   { monitor, log }: Application,
   { origin, nodes }: TopologySnapshot,
   plan: RepairPlan,
@@ -42,9 +42,9 @@ export async function recordRepair(
     const write = async (): Promise<void> => {
       const { Config } = await inspectContainer(engine, node.container.id);
       if (!Config.Labels?.['com.docker.compose.project.config_files']) return;
-      const lines = new Set([...(await readRepairLines(engine, node.container.id)), ...newLines]);
+      const lines = new Set([...(await readRepairRecordLines(engine, node.container.id)), ...newLines]);
       const file = { path: REPAIRS_FILE, content: `${[...lines].join('\n')}\n`, mode: 0o644, uid: 0, gid: 0 };
-      await putFiles(engine, node.container.id, '/', [file]);
+      await writeContainerFiles(engine, node.container.id, '/', [file]);
     };
     await write().catch(debugOnError(log, `record of the repair of ${node.name}`, isFailure));
   }

@@ -1,52 +1,56 @@
 import type { Application } from '../../core/application';
 import {
+  catchFailure,
   describeWithCause,
   Failure,
-  onFailure,
-  requireExisting,
+  requireTopologyExists,
   withoutNothingChanged,
 } from '../../core/model/failure';
-import type { NextStart } from '../../core/model/observed/next-start';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { LossRefused } from '../../core/model/refuse-loss';
+import type { NextStartPrediction } from '../../core/model/observed/next-start';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import { describeFinishedRepair } from '../../core/model/rules/repair-text';
 import { type Finding, findCurrentFinding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { joinTexts, type Text, text, withEditorWording } from '../../core/model/text';
+import { userActionTitle } from '../../core/model/user-actions';
 import { distinctBy, groupBy } from '../../core/model/util/collections';
 import { proposeApply } from '../../topologies/apply/apply';
 import { runOperation } from '../../topologies/run-operation';
-import { type RecheckResult, recheckAfterRepair, unintendedProblemsIn } from '../findings/repairs/recheck';
+import {
+  type RepairRecheckResult,
+  recheckAfterRepair,
+  unintendedProblemsIn,
+} from '../findings/repairs/recheck';
 import { findingName } from '../repair-plans/finding-name';
 import type { KeyConflictResolver, RepairOf, RepairPlan } from '../repair-plans/repair-plan';
 import {
   findingsFingerprint,
-  findingsToRepair,
-  findNewRisk,
+  findingsRepairedByDefault,
+  findUnagreedRisk,
   isCoveredByPlans,
   mergeRepairs,
   repairMergeKey,
 } from '../repair-plans/repair-rounds';
-import { type StrategyChoice, StrategyNeeded } from '../repair-plans/strategy';
-import { checkRepair, type RepairFollowUp } from './check-repair';
-import { noChangedFiles, trackMountedFiles } from './mounted-files';
+import { type RepairStrategyChoice, StrategyNeededFailure } from '../repair-plans/strategy';
+import { type RepairFollowUp, waitForRepairResult } from './check-repair';
+import { findNoChangedFiles, trackMountedFiles } from './mounted-files';
 import { prepareRepair } from './prepare-repair';
 import {
-  choiceRemarks,
+  deliberateChoiceRemarks,
+  editsForUnreadNodes,
   examineForRepair,
-  type FindingPlan,
-  guessedEdits,
+  type FindingRepairPlan,
   planRepairs,
   type RepairPreview,
   type RepairRequest,
-  tryPlanFinding,
+  tryPlanRepairOfFinding,
   withMoreAdvice,
 } from './preview-repairs';
-import { recordRepair } from './repair-record';
-import { runRepair } from './run-repair';
+import { recordRepairedSettings } from './repair-record';
+import { executeRepairPlan } from './run-repair';
 
-export interface RepairOutcome extends RecheckResult {
+export interface RepairOutcome extends RepairRecheckResult {
   readonly summary: Text;
   /** The findings that are gone, and what was done about each. */
   readonly repaired: readonly { readonly finding: Finding; readonly done: Text }[];
@@ -55,7 +59,7 @@ export interface RepairOutcome extends RecheckResult {
   /** Whether a problem returns without those edits. Edits that only follow advice are optional. */
   readonly needsEdits?: boolean;
   /** Undefined unless Compose has started the topology. */
-  readonly nextStart?: NextStart | undefined;
+  readonly nextStart?: NextStartPrediction | undefined;
   /** Whether a patch was planned before the repair, which has since changed what the files need. */
   readonly isPatchRevised?: boolean;
   /** The mounted files that changed while the servers were repaired, as paths on the engine's host. */
@@ -78,7 +82,7 @@ export async function repairTopology(
 }
 
 /** Far more than any known chain of problems needs. Ends a repair whose findings keep changing. */
-const MAX_ROUNDS = 8;
+const MAX_REPAIR_ROUNDS = 8;
 
 /**
  * Carries out the plans that the user has agreed to. Unless the request names a finding, it then plans again, round
@@ -121,8 +125,8 @@ export async function runRepairs(
       [],
     ),
   };
-  const findChanges =
-    agreedPlans.length > 0 ? await trackMountedFiles(app.monitor, topologyBefore) : noChangedFiles;
+  const findChangedFiles =
+    agreedPlans.length > 0 ? await trackMountedFiles(app.monitor, topologyBefore) : findNoChangedFiles;
   try {
     const stopReason = await tryRound(run, agreedPlans, 1);
     const initialFindings = [...findingsOf(plans), ...remaining];
@@ -131,23 +135,24 @@ export async function runRepairs(
       run.remarks.push(...(await runLaterRounds(run, initialFindings)));
   } catch (error) {
     // There is no result, but the user still needs the names of backups and changed files, and the edits to make.
-    const { remarks } = await findChanges();
+    const { remarks } = await findChangedFiles();
     for (const remark of distinctTexts([
       ...run.remarks,
-      ...guessedEdits(run.appliedPlans, undefined),
+      ...editsForUnreadNodes(run.appliedPlans, undefined),
       ...remarks,
     ]))
       operation.step(remark);
     throw withRemarks(error, remarks);
   }
-  const fileChanges = await findChanges();
+  const fileChanges = await findChangedFiles();
   // A deliberate choice may have become visible only during the repair, such as that of a replica which was stopped.
-  const choiceNotes = requestedFinding === undefined ? choiceRemarks(run.check.advice) : [];
+  const deliberateChoiceNotes =
+    requestedFinding === undefined ? deliberateChoiceRemarks(run.check.advice) : [];
   const result = toOutcome(run.appliedPlans, run.check, [
     ...run.remarks,
     ...fileChanges.remarks,
     ...previewRemarks,
-    ...choiceNotes,
+    ...deliberateChoiceNotes,
   ]);
   const { examinedTopology: topology, remaining: problems, advice } = result;
   const mustPersist = ({ severity }: Finding): boolean =>
@@ -168,8 +173,8 @@ export async function runRepairs(
     isPatchRevised:
       plannedNextStart?.patch !== undefined && plannedNextStart.patch.diff !== nextStart?.patch?.diff,
     changedFiles: fileChanges.paths,
-    edits: guessedEdits(run.appliedPlans, nextStart),
-    needsEdits: guessedEdits(persistentPlans, nextStart).length > 0,
+    edits: editsForUnreadNodes(run.appliedPlans, nextStart),
+    needsEdits: editsForUnreadNodes(persistentPlans, nextStart).length > 0,
   };
 }
 
@@ -184,21 +189,21 @@ interface RepairRun {
   readonly topologyBefore: TopologySnapshot;
   readonly operation: OperationContext;
   readonly resolveConflict: KeyConflictResolver;
-  readonly strategy: StrategyChoice;
+  readonly strategy: RepairStrategyChoice;
   readonly agreedPlans: readonly RepairPlan[];
   /** Whether problems that turn up are repaired too. */
   readonly repairsNewFindings: boolean;
   /** Whether the files are to be patched, which may solve problems that no repair of the servers can. */
   readonly hasFilesToFix: boolean;
-  readonly appliedPlans: FindingPlan[];
+  readonly appliedPlans: FindingRepairPlan[];
   readonly remarks: Text[];
-  check: RecheckResult;
+  check: RepairRecheckResult;
   /** The plans for the next round, set if the latest recheck ended early because there is more to repair. */
   nextPlans?: UnpreviewedPlans | undefined;
 }
 
 interface UnpreviewedPlans {
-  readonly plans: readonly FindingPlan[];
+  readonly plans: readonly FindingRepairPlan[];
   /** Why the other problems are left alone. */
   readonly obstacles: readonly Text[];
 }
@@ -208,7 +213,7 @@ interface UnpreviewedPlans {
  * @returns why the repair stopped although repairable problems are left
  */
 async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[]): Promise<readonly Text[]> {
-  const seenStateKeys = new Set(
+  const earlierFingerprints = new Set(
     run.appliedPlans.length > 0
       ? [findingsFingerprint(initialFindings), findingsFingerprint(unintendedProblemsIn(initialFindings))]
       : [],
@@ -217,17 +222,18 @@ async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[
     const { examinedTopology, advice } = run.check;
     // If no problem is left and it is still not healthy, advice may be about the reason, such as a replica that is gone.
     const remaining = run.check.remaining.length > 0 ? run.check.remaining : advice;
-    const { plans, obstacles } = run.nextPlans ?? (await planUnpreviewed(run, remaining, examinedTopology));
+    const { plans, obstacles } =
+      run.nextPlans ?? (await planUnpreviewedRepairs(run, remaining, examinedTopology));
     run.nextPlans = undefined;
     if (plans.length === 0) return obstacles;
-    if (seenStateKeys.has(findingsFingerprint(remaining)))
+    if (earlierFingerprints.has(findingsFingerprint(remaining)))
       return [...obstacles, text('The repair stopped, because its last round changed nothing.')];
-    if (round > MAX_ROUNDS)
+    if (round > MAX_REPAIR_ROUNDS)
       return [
         ...obstacles,
-        text('The repair stopped after {0} rounds, because new problems keep appearing.', MAX_ROUNDS),
+        text('The repair stopped after {0} rounds, because new problems keep appearing.', MAX_REPAIR_ROUNDS),
       ];
-    seenStateKeys.add(findingsFingerprint(remaining));
+    earlierFingerprints.add(findingsFingerprint(remaining));
     run.operation.step(text('Round {0}: repairing what is left', round));
     const stopReason = await tryRound(run, plans, round);
     if (stopReason) return [stopReason];
@@ -241,7 +247,7 @@ async function runLaterRounds(run: RepairRun, initialFindings: readonly Finding[
  */
 async function tryRound(
   run: RepairRun,
-  plans: readonly FindingPlan[],
+  plans: readonly FindingRepairPlan[],
   round: number,
 ): Promise<Text | undefined> {
   try {
@@ -249,7 +255,7 @@ async function tryRound(
     return undefined;
   } catch (error) {
     const isTotalFailure = round === 1 && run.appliedPlans.length === 0 && !run.hasFilesToFix;
-    if (!(error instanceof Failure) || error instanceof LockLost || isTotalFailure) throw error;
+    if (!(error instanceof Failure) || error instanceof LockLostFailure || isTotalFailure) throw error;
     const { topology, findings } = await examineForRepair(run.app, run.topologyBefore.id);
     run.check = recheckAfterRepair(run.topologyBefore, topology, findings, findingsOf(plans));
     return text('The repair stopped in round {0}: {1}', round, explanationOf(error, '\n'));
@@ -264,30 +270,36 @@ function explanationOf({ what, why, next }: Failure, separator = '. '): Text {
 }
 
 /** Plans for problems that no preview has shown. */
-async function planUnpreviewed(
+async function planUnpreviewedRepairs(
   run: RepairRun,
   findings: readonly Finding[],
   examinedTopology: TopologySnapshot,
 ): Promise<UnpreviewedPlans> {
-  const plans: FindingPlan[] = [];
+  const plans: FindingRepairPlan[] = [];
   const obstacles: Text[] = [];
-  for (const finding of findingsToRepair(findings)) {
-    const planning = tryPlanFinding(run.app, examinedTopology, finding, strategyForLaterRounds(run));
-    const planned = await planning.catch(onFailure((failure) => failure));
-    const obstacle = planned instanceof Failure ? refusalRemark(planned, finding) : riskRemark(planned, run);
+  for (const finding of findingsRepairedByDefault(findings)) {
+    const pendingPlan = tryPlanRepairOfFinding(
+      run.app,
+      examinedTopology,
+      finding,
+      strategyForLaterRounds(run),
+    );
+    const planResult = await pendingPlan.catch(catchFailure((failure) => failure));
+    const obstacle =
+      planResult instanceof Failure ? refusalRemark(planResult, finding) : riskRemark(planResult, run);
     if (obstacle) obstacles.push(text('{0}. {1}', finding.what, obstacle));
-    else if (!(planned instanceof Failure)) plans.push(planned);
+    else if (!(planResult instanceof Failure)) plans.push(planResult);
   }
   return { plans, obstacles };
 }
 
 const refusalRemark = (refusal: Failure, finding: Finding): Text =>
-  refusal instanceof StrategyNeeded
-    ? inEditor(
+  refusal instanceof StrategyNeededFailure
+    ? withEditorWording(
         text(
           'This needs your decision: repair {0} with {1} ({2}).',
           findingName(finding),
-          userAction('chooseStrategy'),
+          userActionTitle('chooseStrategy'),
           refusal.strategies.map(({ name }) => name).join(', '),
         ),
         text('This needs your decision: choose Repair… on this finding in the dashboard.'),
@@ -295,20 +307,25 @@ const refusalRemark = (refusal: Failure, finding: Finding): Text =>
     : explanationOf(refusal);
 
 /** A strategy's position is dropped, because it referred to the list that the user saw. */
-const strategyForLaterRounds = ({ strategy }: RepairRun): StrategyChoice =>
+const strategyForLaterRounds = ({ strategy }: RepairRun): RepairStrategyChoice =>
   typeof strategy === 'string' ? strategy : undefined;
 
 function riskRemark(
-  { finding, plan }: FindingPlan,
+  { finding, plan }: FindingRepairPlan,
   { agreedPlans, appliedPlans }: RepairRun,
 ): Text | undefined {
   const loss = joinTexts(plan.losses ?? [], ' ');
   if (loss)
-    return inEditor(
-      text('{0} To go ahead, repair {1} with {2}.', loss, findingName(finding), userAction('acceptLoss')),
+    return withEditorWording(
+      text(
+        '{0} To go ahead, repair {1} with {2}.',
+        loss,
+        findingName(finding),
+        userActionTitle('acceptLoss'),
+      ),
       text('{0} To go ahead, choose Repair… on this finding in the dashboard.'),
     );
-  const risk = findNewRisk(plan, agreedPlans);
+  const risk = findUnagreedRisk(plan, agreedPlans);
   if (
     risk &&
     appliedPlans.some((one) => findingsFingerprint([one.finding]) === findingsFingerprint([finding]))
@@ -316,7 +333,7 @@ function riskRemark(
     return text('Its repair was carried out, but did not solve it.');
   return (
     risk &&
-    inEditor(
+    withEditorWording(
       text(
         'This problem is repaired only if you specify it by name ({0}), because the repair has a drawback: {1}',
         findingName(finding),
@@ -334,26 +351,30 @@ function riskRemark(
  * @param isUnpreviewed whether no preview has shown the plans. They then take no new risk, and no accepted loss extends
  * to them
  */
-async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnpreviewed = false): Promise<void> {
+async function runRound(
+  run: RepairRun,
+  plans: readonly FindingRepairPlan[],
+  isUnpreviewed = false,
+): Promise<void> {
   const { app, topologyBefore, agreedPlans } = run;
   const operation = isUnpreviewed ? { ...run.operation, acceptLoss: false } : run.operation;
   const isAllowed = (plan: RepairPlan): boolean =>
-    !isUnpreviewed || findNewRisk(plan, agreedPlans) === undefined;
+    !isUnpreviewed || findUnagreedRisk(plan, agreedPlans) === undefined;
   const canContinueWith: RepairFollowUp['canContinueWith'] = async (lastingFindings, examinedTopology) => {
-    const nextPlans = await planUnpreviewed(run, lastingFindings, examinedTopology);
+    const nextPlans = await planUnpreviewedRepairs(run, lastingFindings, examinedTopology);
     if (nextPlans.plans.length > 0) run.nextPlans = nextPlans;
     return run.nextPlans !== undefined;
   };
-  const groups: FindingPlan[][] = groupBy(plans, (one) => repairMergeKey(one.plan.repair) ?? one);
+  const groups: FindingRepairPlan[][] = groupBy(plans, (one) => repairMergeKey(one.plan.repair) ?? one);
   // Finishing a change needs a sound topology, so the other leftovers of its process are repaired first.
-  const orderOf = ([one]: FindingPlan[]): number => Number(one?.plan.repair.kind === 'finishChange');
+  const orderOf = ([one]: FindingRepairPlan[]): number => Number(one?.plan.repair.kind === 'finishChange');
   groups.sort((a, b) => orderOf(a) - orderOf(b));
   let hasChanged = false;
   for (let group = groups.shift(); group; group = groups.shift()) {
     const currentPlans = hasChanged
       ? await planAgain(run, group, isUnpreviewed ? strategyForLaterRounds(run) : run.strategy)
       : group;
-    const plan = await planTogether(run, currentPlans);
+    const plan = await planMergedRepair(run, currentPlans);
     const followUp = {
       isNextRepairPlanned: groups.length > 0,
       ...(run.repairsNewFindings && { canContinueWith }),
@@ -365,7 +386,7 @@ async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnprevi
     } else if (currentPlans.length > 1) {
       groups.unshift(...currentPlans.map((one) => [one]));
     } else if (groups.length === 0) {
-      run.check = await checkRepair(app, topologyBefore, findingsOf(group), followUp, operation);
+      run.check = await waitForRepairResult(app, topologyBefore, findingsOf(group), followUp, operation);
     }
   }
 }
@@ -373,25 +394,31 @@ async function runRound(run: RepairRun, plans: readonly FindingPlan[], isUnprevi
 /** An earlier repair may have solved a problem, or changed what its repair would have to do. */
 async function planAgain(
   { app, agreedPlans }: RepairRun,
-  group: readonly FindingPlan[],
-  strategy: StrategyChoice,
-): Promise<FindingPlan[]> {
-  const { topology, findings } = await examineForRepair(app, requireExisting(group[0]).examinedTopology.id);
-  const plans: FindingPlan[] = [];
+  group: readonly FindingRepairPlan[],
+  strategy: RepairStrategyChoice,
+): Promise<FindingRepairPlan[]> {
+  const { topology, findings } = await examineForRepair(
+    app,
+    requireTopologyExists(group[0]).examinedTopology.id,
+  );
+  const plans: FindingRepairPlan[] = [];
   for (const { finding, plan } of group) {
-    const stillPresent = findCurrentFinding(findingsToRepair(findings), finding.id);
-    const planned = stillPresent && (await tryPlanFinding(app, topology, stillPresent, strategy));
-    if (!planned || planned instanceof Failure) continue;
-    if (planned.plan.repair.kind === plan.repair.kind && mayReplace(planned.plan, [plan], agreedPlans))
-      plans.push(planned);
+    const stillPresent = findCurrentFinding(findingsRepairedByDefault(findings), finding.id);
+    const planResult = stillPresent && (await tryPlanRepairOfFinding(app, topology, stillPresent, strategy));
+    if (!planResult || planResult instanceof Failure) continue;
+    if (
+      planResult.plan.repair.kind === plan.repair.kind &&
+      mayReplacePlans(planResult.plan, [plan], agreedPlans)
+    )
+      plans.push(planResult);
   }
   return plans;
 }
 
 /** One plan that does what all of these do; undefined if there are none, or if they have to run one by one. */
-async function planTogether(
+async function planMergedRepair(
   { app, agreedPlans }: RepairRun,
-  group: readonly FindingPlan[],
+  group: readonly FindingRepairPlan[],
 ): Promise<RepairPlan | undefined> {
   const [first, ...others] = group;
   if (!first || others.length === 0) return first?.plan;
@@ -401,31 +428,33 @@ async function planTogether(
     first.plan.repair,
     others.map(({ plan }) => plan.repair),
   );
-  const joined = await prepareRepair(app, first.examinedTopology.id, repair);
-  return joined.kind === 'repair' && mayReplace(joined, plans, agreedPlans) ? joined : undefined;
+  const mergedPlan = await prepareRepair(app, first.examinedTopology.id, repair);
+  return mergedPlan.kind === 'repair' && mayReplacePlans(mergedPlan, plans, agreedPlans)
+    ? mergedPlan
+    : undefined;
 }
 
 /** Beyond the plans that it replaces, a plan may do only what a later round could do without asking. */
-const mayReplace = (
+const mayReplacePlans = (
   plan: RepairPlan,
   replacedPlans: readonly RepairPlan[],
   agreedPlans: readonly RepairPlan[],
-): boolean => isCoveredByPlans(plan, replacedPlans) || findNewRisk(plan, agreedPlans) === undefined;
+): boolean => isCoveredByPlans(plan, replacedPlans) || findUnagreedRisk(plan, agreedPlans) === undefined;
 
 /** Applies an interrupted change again, with all checks of `apply`. @returns remarks */
-async function finishChange(
+async function reapplyInterruptedChange(
   { app, topologyBefore }: RepairRun,
   repair: RepairOf<'finishChange'>,
   operation: OperationContext,
 ): Promise<readonly Text[]> {
   await app.monitor.relist();
-  const planned = await prepareRepair(app, topologyBefore.id, repair);
-  if (planned.kind === 'cannot') throw new Failure(planned.why);
-  const topology = requireExisting(app.monitor.store.get(topologyBefore.id));
+  const planResult = await prepareRepair(app, topologyBefore.id, repair);
+  if (planResult.kind === 'cannot') throw new Failure(planResult.why);
+  const topology = requireTopologyExists(app.monitor.store.get(topologyBefore.id));
   const proposal = await proposeApply(app, topology, repair.request, operation);
   // The plan of the repair has shown no loss, so none was accepted.
   const applyResult = await proposal.run({ ...operation, acceptLoss: false }).catch((error: unknown) => {
-    if (!(error instanceof LossRefused)) throw error;
+    if (!(error instanceof LossNotAcceptedFailure)) throw error;
     throw new Failure(error.what, { next: text('To go ahead, apply the change again.'), cause: error });
   });
   return applyResult.remarks;
@@ -433,7 +462,7 @@ async function finishChange(
 
 async function runPlanAndRecheck(
   run: RepairRun,
-  findingPlans: readonly FindingPlan[],
+  findingPlans: readonly FindingRepairPlan[],
   plan: RepairPlan,
   followUp: RepairFollowUp,
   operation: OperationContext,
@@ -443,7 +472,7 @@ async function runPlanAndRecheck(
   const describeEnd = ({ resolved, summary }: RepairOutcome) =>
     ({ severity: resolved ? 'good' : 'warning', what: summary }) as const;
   const operationOptions = {
-    doing: text('Repairing {0}', topologyBefore.name),
+    progressTitle: text('Repairing {0}', topologyBefore.name),
     entry: {
       nodes: [...new Set(findings.flatMap(({ nodes }) => nodes))],
       stepActions: [],
@@ -452,28 +481,28 @@ async function runPlanAndRecheck(
   };
   // A change takes the lock itself.
   const changeRemarks =
-    plan.repair.kind === 'finishChange' && (await finishChange(run, plan.repair, operation));
+    plan.repair.kind === 'finishChange' && (await reapplyInterruptedChange(run, plan.repair, operation));
   return runOperation(app, topologyBefore, operationOptions, operation, async (repairOperation) => {
     const examinedTopology = findingPlans[0]?.examinedTopology ?? topologyBefore;
     const reason =
       run.repairsNewFindings && findings.every(({ severity }) => severity === 'info') ? 'advice' : 'repair';
-    await recordRepair(app, examinedTopology, plan, reason);
+    await recordRepairedSettings(app, examinedTopology, plan, reason);
     const remarks =
       changeRemarks ||
-      (await runRepair({ ...app, resolveConflict }, topologyBefore.id, plan, repairOperation));
+      (await executeRepairPlan({ ...app, resolveConflict }, topologyBefore.id, plan, repairOperation));
     run.remarks.push(...remarks);
     run.appliedPlans.push(...findingPlans);
     return toOutcome(
       findingPlans,
-      await checkRepair(app, topologyBefore, findings, followUp, repairOperation),
+      await waitForRepairResult(app, topologyBefore, findings, followUp, repairOperation),
       remarks,
     );
   });
 }
 
 function toOutcome(
-  appliedPlans: readonly FindingPlan[],
-  recheckResult: RecheckResult,
+  appliedPlans: readonly FindingRepairPlan[],
+  recheckResult: RepairRecheckResult,
   remarks: readonly Text[],
 ): RepairOutcome {
   const solvedPlans = appliedPlans.filter(
@@ -496,7 +525,7 @@ function toOutcome(
   return { ...result, summary };
 }
 
-const findingsOf = (plans: readonly FindingPlan[]): Finding[] => plans.map(({ finding }) => finding);
+const findingsOf = (plans: readonly FindingRepairPlan[]): Finding[] => plans.map(({ finding }) => finding);
 
 const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, (one) => JSON.stringify(one));
 

@@ -1,43 +1,46 @@
 import { Failure, throwIfCancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { Login } from '../../core/model/secrets';
 import { eachSlot, intersectSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { type BytesReply, type RedisCommand, ServerError } from '../../core/redis/reply';
 import {
-  copyWithProtection,
-  hasProtectedKeys,
-  lostProtectionRemark,
+  copyKeepingEvictionProtection,
+  hasEvictionProtectedKeys,
+  lostEvictionProtectionRemark,
 } from '../../topologies/backup/restore/eviction-protection';
 import { copyNonKeyData, planNonKeyDataCopy } from '../../topologies/slots/copy-non-key-data';
-import { countByDatabase, countKeysInSlots } from '../../topologies/slots/count-keys';
-import { sendTo, sendWithAsking } from '../../topologies/slots/key-by-key';
-import { waitForGossip } from '../../topologies/slots/late-gossip';
+import { countNodeKeysInSlots, countNodeSlotKeysByDatabase } from '../../topologies/slots/count-keys';
+import { createAskingBatchSender, createBatchSender } from '../../topologies/slots/key-by-key';
+import { waitForBusMessagesFrom } from '../../topologies/slots/late-gossip';
 import { listSlotKeys } from '../../topologies/slots/list-keys';
 import {
-  haveSameValue,
+  formatKeyForMessage,
+  haveSameKeyValue,
   keyConflictFailure,
   migrateAuthArgs,
-  printableKey,
 } from '../../topologies/slots/migrate-keys';
-import { type MigrationNode, MigrationNodes, setSlotStates } from '../../topologies/slots/migration-node';
-import { describeRuleLossOfSlot, RULE_LOSS_ADVICE } from '../../topologies/slots/time-series-rules';
-import { type AddressedClusterMember, clusterMasters } from '../repair-plans/cluster';
+import { type MigrationNode, MigrationNodePool, setSlotStates } from '../../topologies/slots/migration-node';
+import {
+  COMPACTION_RULE_LOSS_ADVICE,
+  describeCompactionRuleLossOfSlot,
+} from '../../topologies/slots/time-series-rules';
+import { type AddressedClusterMember, respondingClusterMasters } from '../repair-plans/cluster';
 import type { KeyConflictChoice } from '../repair-plans/repair-plan';
 import type { ReturnKeysStep } from '../repair-plans/repair-step';
-import type { RepairContext, StepContext } from './repair-context';
+import type { RepairContext, RepairStepContext } from './repair-context';
 import { refreshExaminedTopology } from './wait-for-effect';
 
-const KEYS_PER_MIGRATE = 100;
+const MAX_KEYS_PER_MIGRATE = 100;
 
 const MIGRATE_IDLE_TIMEOUT_MS = 5000;
 
 const REPLY_TIMEOUT_MS = 30_000;
 
-const SLOTS_PER_PIPELINE = 500;
+const MAX_SLOTS_PER_PIPELINE = 500;
 
 interface KeyReturnContext {
   readonly from: MigrationNode;
@@ -64,29 +67,31 @@ interface KeyReturnContext {
  * Notes the conflict that is left, and whether keys have lost compaction rules or their protection from eviction.
  * @throws LossRefused, which leaves that slot open; Failure; Cancelled between slots. Keys moved so far stay moved, and none is lost
  */
-export async function returnKeys(context: StepContext, step: ReturnKeysStep): Promise<void> {
+export async function returnKeysToSlotOwner(context: RepairStepContext, step: ReturnKeysStep): Promise<void> {
   const { topology, operation } = context;
-  using nodes = new MigrationNodes(context.monitor, topology);
+  using nodes = new MigrationNodePool(context.monitor, topology);
   const login = await context.monitor.credentials.loginOf(topology.id, 'admin');
   const from = nodes.of(step.node.id);
   const owner = nodes.of(step.owner.id);
   assertNotReplaced(step, topology);
   // An earlier step may have just given these slots to the owner.
-  await waitForGossip(owner, from, operation.signal);
-  const carryPlan = await planNonKeyDataCopy(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
-  const carryRemarks = await copyNonKeyData(nodes, carryPlan, operation);
+  await waitForBusMessagesFrom(owner, from, operation.signal);
+  const nonKeyDataPlan = await planNonKeyDataCopy(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
+  const nonKeyDataRemarks = await copyNonKeyData(nodes, nonKeyDataPlan, operation);
   const remarks: Text[] = [];
   const addProtectionRemark = (why: string): void => {
-    remarks[0] ??= lostProtectionRemark(owner.name, why);
+    remarks[0] ??= lostEvictionProtectionRemark(owner.name, why);
   };
-  const onProtectionLost = (await hasProtectedKeys(from.control)) ? addProtectionRemark : undefined;
+  const onProtectionLost = (await hasEvictionProtectedKeys(from.controlConnection))
+    ? addProtectionRemark
+    : undefined;
   const undecidedKeys: Buffer[] = [];
   const lostRules: Text[] = [];
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   const slots = [...eachSlot(step.slots)];
   for (const slot of step.areHidden ? await findSlotsWithKeys(from, owner, slots, operation) : slots) {
     throwIfCancelled(operation.signal);
-    await returnSlot({
+    await returnKeysOfSlot({
       from,
       owner,
       slot,
@@ -99,7 +104,7 @@ export async function returnKeys(context: StepContext, step: ReturnKeysStep): Pr
     });
   }
   assertNotReplaced(step, await refreshExaminedTopology(context, topology.id));
-  context.remarks.push(...carryRemarks, ...remarks, ...lostRules);
+  context.remarks.push(...nonKeyDataRemarks, ...remarks, ...lostRules);
   if (undecidedKeys[0])
     context.conflicts.push(keyConflictFailure({ source: owner, target: from }, undecidedKeys[0]));
 }
@@ -110,16 +115,16 @@ export async function returnKeys(context: StepContext, step: ReturnKeysStep): Pr
  * @throws Failure
  */
 function assertNotReplaced({ node, owner }: ReturnKeysStep, topology: TopologySnapshot): void {
-  const masters = clusterMasters(topology);
+  const masters = respondingClusterMasters(topology);
   for (const { id, name } of [node, owner]) {
     const selfEntry = masters.find((master) => master.node.id === id)?.self;
-    const isRival = ({ self }: AddressedClusterMember): boolean =>
+    const claimsSlotsWithHigherEpoch = ({ self }: AddressedClusterMember): boolean =>
       selfEntry !== undefined &&
       self.configEpoch > selfEntry.configEpoch &&
       intersectSlots(self.slots, selfEntry.slots).length > 0;
-    if (!selfEntry || masters.some(isRival))
+    if (!selfEntry || masters.some(claimsSlotsWithHigherEpoch))
       throw new Failure(text('{0} no longer responds as a master, so some keys may not be back yet', name), {
-        next: text('Use {0} again to see the current plan.', userAction('repair')),
+        next: text('Use {0} again to see the current plan.', userActionTitle('repair')),
         remedies: ['retry'],
       });
   }
@@ -133,11 +138,11 @@ async function findSlotsWithKeys(
   operation: OperationContext,
 ): Promise<number[]> {
   const nonEmptySlots: number[] = [];
-  for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE) {
+  for (let i = 0; i < slots.length; i += MAX_SLOTS_PER_PIPELINE) {
     throwIfCancelled(operation.signal);
-    await operation.proveLock?.();
-    const batch = slots.slice(i, i + SLOTS_PER_PIPELINE);
-    const replies = await from.control.runAll(
+    await operation.assertLockHeld?.();
+    const batch = slots.slice(i, i + MAX_SLOTS_PER_PIPELINE);
+    const replies = await from.controlConnection.runAll(
       batch.map(String).flatMap((slot) => [
         ['CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.clusterId],
         ['CLUSTER', 'COUNTKEYSINSLOT', slot],
@@ -150,42 +155,44 @@ async function findSlotsWithKeys(
   return nonEmptySlots;
 }
 
-async function returnSlot(keyReturn: Omit<KeyReturnContext, 'database'>): Promise<void> {
+async function returnKeysOfSlot(keyReturn: Omit<KeyReturnContext, 'database'>): Promise<void> {
   const { from, owner, slot, undecidedKeys, lostRules, operation } = keyReturn;
   const undecidedCountBefore = undecidedKeys.length;
   // A client that was redirected here earlier may create a key just before the slot is closed.
   do {
-    await setSlotStates(from, [slot], { state: 'importing', peer: owner.clusterId });
+    await setSlotStates(from, [slot], { state: 'importing', peerId: owner.clusterId });
     // Only now does the node answer for these keys.
-    if (lostRules.length === 0) lostRules.push(...(await describeRuleLossOfSlot(from, slot)));
-    refuseLoss(operation, lostRules, RULE_LOSS_ADVICE);
-    for (const [database, [keys]] of await countByDatabase(from, [slot]))
-      if (keys !== 0) await emptySlot({ ...keyReturn, database });
+    if (lostRules.length === 0) lostRules.push(...(await describeCompactionRuleLossOfSlot(from, slot)));
+    assertLossAccepted(operation, lostRules, COMPACTION_RULE_LOSS_ADVICE);
+    for (const [database, [keys]] of await countNodeSlotKeysByDatabase(from, [slot]))
+      if (keys !== 0) await migrateAllKeysOfSlot({ ...keyReturn, database });
     if (undecidedKeys.length > undecidedCountBefore) return;
     await setSlotStates(from, [slot], { state: 'stable' });
-  } while ((await countKeysInSlots(from, [slot]))[0] !== 0);
+  } while ((await countNodeKeysInSlots(from, [slot]))[0] !== 0);
 }
 
 /** Runs commands in a database. @returns the reply to the last one @throws ServerError if there is no such database */
 async function runInDatabase(
-  { control }: MigrationNode,
+  { controlConnection }: MigrationNode,
   database: number,
   ...commands: readonly RedisCommand[]
 ): Promise<BytesReply | ServerError | undefined> {
-  if (database === 0) return (await control.batchBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
+  if (database === 0) return (await controlConnection.batchBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
   const select = ['SELECT', String(database)];
   // SELECT is sent alone first, because the commands would otherwise run in database 0 after a refusal.
-  const [selectReply] = await control.batch([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
+  const [selectReply] = await controlConnection.batch([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
   if (selectReply instanceof ServerError) throw selectReply;
-  return (await control.batchBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)).at(-2);
+  return (await controlConnection.batchBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)).at(
+    -2,
+  );
 }
 
-async function emptySlot(keyReturn: KeyReturnContext): Promise<void> {
+async function migrateAllKeysOfSlot(keyReturn: KeyReturnContext): Promise<void> {
   const { undecidedKeys, operation } = keyReturn;
   const skippedKeys = new Set<string>();
   for (;;) {
     throwIfCancelled(operation.signal);
-    const keys = (await listKeysOfSlot(keyReturn, KEYS_PER_MIGRATE + skippedKeys.size)).filter(
+    const keys = (await listKeysOfSlot(keyReturn, MAX_KEYS_PER_MIGRATE + skippedKeys.size)).filter(
       (key) => !skippedKeys.has(key.toString('latin1')),
     );
     if (keys.length === 0) return;
@@ -208,7 +215,7 @@ async function moveOneKey(keyReturn: KeyReturnContext, key: Buffer): Promise<boo
   const choice = (await hasSameValue(keyReturn, key)) ? 'owner' : await askWhichToKeep(keyReturn, key);
   if (choice === 'leave') return false;
   // Comparing and asking take time. If another operation has moved the slot meanwhile, this may be the only copy.
-  await keyReturn.operation.proveLock?.();
+  await keyReturn.operation.assertLockHeld?.();
   const reply =
     choice === 'other'
       ? await migrate(keyReturn, [key], true)
@@ -218,7 +225,7 @@ async function moveOneKey(keyReturn: KeyReturnContext, key: Buffer): Promise<boo
 }
 
 async function hasSameValue({ from, owner, database }: KeyReturnContext, key: Buffer): Promise<boolean> {
-  if (database === 0) return haveSameValue(owner, from, key);
+  if (database === 0) return haveSameKeyValue(owner, from, key);
   const [ownerDump, sourceDump] = await Promise.all(
     [owner, from].map((node) => runInDatabase(node, database, ['ASKING'], ['DUMP', key])),
   );
@@ -234,7 +241,7 @@ async function askWhichToKeep(keyReturn: KeyReturnContext, key: Buffer): Promise
     readValuePreview(from, database, key),
   ]);
   return context.resolveConflict({
-    key: printableKey(key),
+    key: formatKeyForMessage(key),
     slot,
     owner: { node: owner.name, value: ownerValue },
     other: { node: from.name, value: sourceValue },
@@ -254,9 +261,9 @@ function migrate(
     return reply instanceof ServerError ? reply : undefined;
   };
   if (!onProtectionLost) return copy();
-  return copyWithProtection(
+  return copyKeepingEvictionProtection(
     keys,
-    { source: sendWithAsking(from), target: sendTo(owner) },
+    { source: createAskingBatchSender(from), target: createBatchSender(owner) },
     copy,
     onProtectionLost,
   );
@@ -306,5 +313,5 @@ async function readValuePreview(node: MigrationNode, database: number, key: Buff
 
 function formatReply(reply: BytesReply | ServerError | undefined): string {
   if (Array.isArray(reply)) return `[${reply.map(formatReply).join(', ')}]`;
-  return Buffer.isBuffer(reply) ? `"${printableKey(reply)}"` : String(reply);
+  return Buffer.isBuffer(reply) ? `"${formatKeyForMessage(reply)}"` : String(reply);
 }

@@ -1,41 +1,41 @@
 import { posix } from 'node:path';
-import { putFiles, readPlainFile } from '../../core/docker/files/files';
+import { readRegularFile, writeContainerFiles } from '../../core/docker/files/files';
 import { connectNetwork } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
-import { unsavedRemarks } from '../../core/model/config/saving';
+import { unsavedConfigRemarks } from '../../core/model/config/saving';
 import {
   addChangesToFailure,
   Cancelled,
   Failure,
-  nothingChanged,
-  requireExisting,
+  requireTopologyExists,
   throwIfCancelled,
+  withNothingChanged,
 } from '../../core/model/failure';
 import { isPausedOrCutOff } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { cancelableDelay } from '../../core/wait';
-import { nodeByRef } from '../../topologies/failover/failover-plan';
+import { findNodeByRef } from '../../topologies/failover/failover-plan';
 import { backUpOverwrittenNodes } from '../../topologies/failover/keep-overwritten';
 import { planPromotions } from '../../topologies/failover/plan-failover';
 import { runPromotion } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
 import { releaseHolds } from '../../topologies/holds/release-holds';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import { shardFor } from '../../topologies/nodes/shard-roles';
-import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
-import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
-import { finishCreation } from '../../topologies/start-stop/bring-up';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
+import { finishInterruptedAddition, removeUnfinishedAddition } from '../../topologies/scaling/add-nodes';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../topologies/slots/close-migration';
+import { finishInterruptedCreation } from '../../topologies/start-stop/bring-up';
 import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
-import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
-import { confirmStarted } from '../../topologies/verify/node-states';
+import { resumePausedSentinels } from '../../topologies/start-stop/misled-sentinels';
+import { confirmNodesStarted } from '../../topologies/verify/node-states';
 import { WriteBlocks } from '../../topologies/write-pause/write-blocks';
-import { plansIn, type RepairPlan, type RepairPlanResult } from '../repair-plans/repair-plan';
+import { type RepairPlan, type RepairPlanResult, repairPlansIn } from '../repair-plans/repair-plan';
 import {
   formatStepCommands,
   type JoinNetworkStep,
@@ -46,12 +46,12 @@ import {
 import { prepareRepair } from './prepare-repair';
 import { recreateNode } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
-import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } from './repair-context';
-import { returnKeys } from './return-keys';
-import { sendCommands } from './send-commands';
-import { settleInterruptedRecreation } from './settle-node';
-import { waitForDiscards } from './wait-for-discards';
-import { refreshExaminedTopology, waitForCondition } from './wait-for-effect';
+import { nodeOfStep, type RepairContext, type RepairStepContext, type RunningRepair } from './repair-context';
+import { returnKeysToSlotOwner } from './return-keys';
+import { sendStepCommands } from './send-commands';
+import { resolveInterruptedRecreation } from './settle-node';
+import { waitUntilDataOverwritten } from './wait-for-discards';
+import { refreshExaminedTopology, waitForStepCondition } from './wait-for-effect';
 
 /**
  * Executes the repair plan that the user agreed to, step by step, waiting for each. After every step the topology is in
@@ -59,7 +59,7 @@ import { refreshExaminedTopology, waitForCondition } from './wait-for-effect';
  * @returns remarks for the result: backups, and what a restart would undo
  * @throws Failure when the topology has changed since the plan was shown, or when a step fails; Cancelled between steps
  */
-export async function runRepair(
+export async function executeRepairPlan(
   context: RepairContext,
   topologyId: string,
   agreedPlan: RepairPlan,
@@ -69,37 +69,37 @@ export async function runRepair(
     const plan = findSamePlan(agreedPlan, await prepareRepair(context, topologyId, agreedPlan.repair));
     if (!plan)
       throw new Failure(text('The topology has changed since the plan was shown'), {
-        next: nothingChanged(text('Use {0} again to see the current plan.', userAction('repair'))),
+        next: withNothingChanged(text('Use {0} again to see the current plan.', userActionTitle('repair'))),
         remedies: ['retry'],
       });
-    const topology = requireExisting(context.diagnostics.examinedTopology(topologyId));
-    refuseLoss(
+    const topology = requireTopologyExists(context.diagnostics.topologyWithEvidence(topologyId));
+    assertLossAccepted(
       operation,
       plan.losses ?? [],
-      nothingChanged(text('If you go on, data that would be lost is backed up first.')),
+      withNothingChanged(text('If you go on, data that would be lost is backed up first.')),
     );
     const task = { ...context, topology, operation };
     await using writeBlocks = new WriteBlocks(task);
     const remarks = await backUpOverwrittenNodes(task, plan.overwrites ?? [], writeBlocks);
     const conflicts: Failure[] = [];
-    const repair = { ...context, operation, remarks, conflicts, writeBlocks };
+    const runningRepair = { ...context, operation, remarks, conflicts, writeBlocks };
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
       if (conflicts[0] && step.kind !== 'returnKeys') break;
       operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
-      await runStep(repair, topologyId, step).catch((error: unknown) => {
+      await runStep(runningRepair, topologyId, step).catch((error: unknown) => {
         const failure = wrapServerError(text('The repair failed on {0}', step.node.name), error);
-        throw withProgress(failure, i, plan.steps.length, remarks);
+        throw withCompletedStepCount(failure, i, plan.steps.length, remarks);
       });
     }
     if (conflicts[0]) throw conflicts[0];
-    await waitForDiscards(repair, topologyId, plan.overwrites ?? []);
+    await waitUntilDataOverwritten(runningRepair, topologyId, plan.overwrites ?? []);
     // Say the plan already warns that a node cannot save its config file,
     // and another step on that node runs into the same obstacle. The user is told only once.
     const plannedWarnings = plan.steps.flatMap((step) =>
       step.kind === 'command' && step.obstacle
-        ? unsavedRemarks([{ node: step.node.name, obstacle: step.obstacle }])
+        ? unsavedConfigRemarks([{ node: step.node.name, obstacle: step.obstacle }])
         : [],
     );
     return [
@@ -111,23 +111,23 @@ export async function runRepair(
   }
 }
 
-async function runStep(repair: RunningRepair, topologyId: string, step: RepairStep): Promise<void> {
-  const { operation } = repair;
-  const context = { ...repair, topology: await refreshExaminedTopology(repair, topologyId) };
+async function runStep(runningRepair: RunningRepair, topologyId: string, step: RepairStep): Promise<void> {
+  const { operation } = runningRepair;
+  const context = { ...runningRepair, topology: await refreshExaminedTopology(runningRepair, topologyId) };
   const refusal = step.unless?.(context.topology);
   if (refusal) throw new Failure(refusal);
   const perform = async (): Promise<void> => {
-    await operation.proveLock?.();
-    repair.writeBlocks.assertUnbroken();
+    await operation.assertLockHeld?.();
+    runningRepair.writeBlocks.assertNoBlockLapsed();
     await executeStep(context, step);
   };
   await perform();
-  if (step.until) await waitForCondition(context, step.node, step.until, perform);
+  if (step.until) await waitForStepCondition(context, step.node, step.until, perform);
   if (step.restMs) await cancelableDelay(step.restMs, operation.signal);
 }
 
 /** Adds to a failure how many steps were completed. */
-function withProgress(
+function withCompletedStepCount(
   error: unknown,
   doneSteps: number,
   totalSteps: number,
@@ -138,7 +138,7 @@ function withProgress(
     '{0} of {1} steps are done. Use {2} again to continue.',
     doneSteps,
     totalSteps,
-    userAction('repair'),
+    userActionTitle('repair'),
   );
   // Each step on a node makes the same remark.
   const distinctRemarks = remarks.filter(
@@ -156,26 +156,26 @@ function withProgress(
 const HOLD_RELEASE_TIMEOUT_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
-async function executeStep(context: StepContext, step: RepairStep): Promise<void> {
+async function executeStep(context: RepairStepContext, step: RepairStep): Promise<void> {
   const { monitor, migrations, topology, operation, remarks } = context;
   switch (step.kind) {
     case 'command': {
-      const obstacle = await sendCommands(context, step);
+      const obstacle = await sendStepCommands(context, step);
       if (obstacle && obstacle !== step.obstacle)
-        remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
+        remarks.push(...unsavedConfigRemarks([{ node: step.node.name, obstacle }]));
       else if (!step.obstacle && topology.origin === 'discovered' && writesConfigFile(step))
         remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
       return;
     }
     case 'returnKeys':
-      return returnKeys(context, step);
+      return returnKeysToSlotOwner(context, step);
     case 'takeOver':
-      return takeOver(context, step);
+      return promoteReplica(context, step);
     case 'failOver':
       await runFailover(monitor, topology.id, step.node.id, operation);
       return;
     case 'endMoves': {
-      const endMigration = step.how === 'finish' ? finishMigration : undoMigration;
+      const endMigration = step.how === 'finish' ? finishOpenSlotMoves : undoOpenSlotMoves;
       const { outcome, remarks: migrationRemarks } = await endMigration(
         monitor,
         migrations,
@@ -196,34 +196,36 @@ async function executeStep(context: StepContext, step: RepairStep): Promise<void
     case 'renewSentinelId':
       return renewSentinelId(context, findNodeByName(topology, step.node.id), step.path);
     case 'settle':
-      return settleInterruptedRecreation(context, step);
+      return resolveInterruptedRecreation(context, step);
     case 'release': {
       const [remainingHold] = await releaseHolds(context, topology.id, { waitMs: HOLD_RELEASE_TIMEOUT_MS });
       if (remainingHold) throw new Failure(remainingHold.what);
       return;
     }
     case 'finishCreation':
-      return finishCreation(monitor, topology.id, operation);
+      return finishInterruptedCreation(monitor, topology.id, operation);
     case 'endAddition':
       if (step.how === 'finish')
-        remarks.push(...(await finishAddition({ monitor, operation }, step.node.id)));
-      else await removeAddition(context, step.addition);
+        remarks.push(...(await finishInterruptedAddition({ monitor, operation }, step.node.id)));
+      else await removeUnfinishedAddition(context, step.addition);
       return;
     case 'rebuild': {
       const ids = startableNodes(topology).map(({ id }) => id);
       for (const { what } of await startNodes(monitor, ids, operation)) remarks.push(what);
-      await confirmStarted(monitor, ids, operation);
+      await confirmNodesStarted(monitor, ids, operation);
       return;
     }
     case 'start': {
       const resumeRemarks =
-        step.how === 'start' ? [] : await resumeSentinels(monitor, topology.id, operation, [step.node.id]);
+        step.how === 'start'
+          ? []
+          : await resumePausedSentinels(monitor, topology.id, operation, [step.node.id]);
       const startOrUnpause = step.how === 'start' ? startNodes : unpauseNodes;
       const startRemarks = await startOrUnpause(monitor, [step.node.id], operation);
       // Later steps change the roles that other remarks are about.
       remarks.push(
         ...[...resumeRemarks, ...startRemarks]
-          .filter(({ isAboutData }) => isAboutData)
+          .filter(({ reportsFateOfData }) => reportsFateOfData)
           .map(({ what }) => what),
       );
     }
@@ -234,8 +236,8 @@ async function executeStep(context: StepContext, step: RepairStep): Promise<void
  * The current plan that matches what the user agreed to: the same commands for the same nodes in the same order, and no
  * further loss.
  */
-function findSamePlan(agreedPlan: RepairPlan, planned: RepairPlanResult): RepairPlan | undefined {
-  const currentPlans = plansIn(planned);
+function findSamePlan(agreedPlan: RepairPlan, planResult: RepairPlanResult): RepairPlan | undefined {
+  const currentPlans = repairPlansIn(planResult);
   const losesNoMore = ({ replicasLosingKeys = [] }: RepairPlan) =>
     replicasLosingKeys.every((id) => agreedPlan.replicasLosingKeys?.includes(id));
   return currentPlans.find((plan) => stepsKeyOf(plan) === stepsKeyOf(agreedPlan) && losesNoMore(plan));
@@ -251,25 +253,31 @@ const stepsKeyOf = ({ steps }: RepairPlan): string =>
  * first may restore the majority that can elect the next one.
  * @throws Failure, Cancelled
  */
-async function takeOver(context: StepContext, { node: to, kills, isForStart }: PromoteStep): Promise<void> {
+async function promoteReplica(
+  context: RepairStepContext,
+  { node: replicaRef, kills, isForStart }: PromoteStep,
+): Promise<void> {
   const { monitor, topology, operation, remarks } = context;
-  const shard = shardFor(topology, to.id);
-  const node = nodeByRef(topology, to);
+  const shard = shardOfNode(topology, replicaRef.id);
+  const node = findNodeByRef(topology, replicaRef);
   const [promotion] = shard && node ? planPromotions(topology, shard, node) : [];
   if (!promotion)
-    throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', to.name));
-  if (promotion.fenced && promotion.fenced.id !== kills)
+    throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', replicaRef.name));
+  if (promotion.masterToKill && promotion.masterToKill.id !== kills)
     throw new Failure(
-      text('{0} is still running and may be serving clients, so it is not replaced', promotion.fenced.name),
+      text(
+        '{0} is still running and may be serving clients, so it is not replaced',
+        promotion.masterToKill.name,
+      ),
     );
-  const result = await runPromotion({ monitor, operation }, topology.id, to.id, promotion.method, {
-    isForStart,
+  const result = await runPromotion({ monitor, operation }, topology.id, replicaRef.id, promotion.method, {
+    isBeforeOldMasterStart: isForStart,
   });
   remarks.push(...(result.remarks ?? []));
 }
 
 /** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
-async function joinNetwork(context: StepContext, step: JoinNetworkStep): Promise<void> {
+async function joinNetwork(context: RepairStepContext, step: JoinNetworkStep): Promise<void> {
   const { monitor, topology, operation, remarks } = context;
   const { network, address } = step;
   const node = nodeOfStep(topology, step);
@@ -285,16 +293,18 @@ async function joinNetwork(context: StepContext, step: JoinNetworkStep): Promise
 }
 
 /** Restarts a sentinel without the id in its file, so that it picks a new one. @throws Failure, Cancelled */
-async function renewSentinelId(context: StepContext, node: NodeSnapshot, path: string): Promise<void> {
+async function renewSentinelId(context: RepairStepContext, node: NodeSnapshot, path: string): Promise<void> {
   const { monitor, operation } = context;
   const engine = await monitor.connect();
   const containerId = requireContainer(node).id;
-  const file = await readPlainFile(engine, containerId, path, operation.signal);
+  const file = await readRegularFile(engine, containerId, path, operation.signal);
   if (!file)
     throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
   // Latin-1 preserves every byte: a password may not be valid UTF-8.
   const content = file.content.toString('latin1').replace(/^[ \t]*sentinel\s+myid\b.*$/gim, '');
-  const edited = { ...file, path: posix.basename(path), content: Buffer.from(content, 'latin1') };
-  await putFiles(engine, containerId, posix.dirname(path), [edited], { signal: operation.signal });
+  const editedFile = { ...file, path: posix.basename(path), content: Buffer.from(content, 'latin1') };
+  await writeContainerFiles(engine, containerId, posix.dirname(path), [editedFile], {
+    signal: operation.signal,
+  });
   await restartNodes(monitor, [node.id], operation);
 }

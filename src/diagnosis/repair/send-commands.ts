@@ -1,4 +1,4 @@
-import { isSaveError, type SaveObstacle } from '../../core/model/config/saving';
+import { type ConfigSaveObstacle, isConfigRewriteError } from '../../core/model/config/saving';
 import { hasAllKeysOf } from '../../core/model/copies/compare-replies';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { maskSecrets } from '../../core/model/mask';
@@ -8,32 +8,32 @@ import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { FOLLOW_NOBODY_COMMAND, PROMOTE_COMMAND } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
 import { retryableFailure } from '../../topologies/nodes/server-errors';
-import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
+import { readStartConfigs, saveSettingsToConfigFile } from '../../topologies/nodes/start-config';
 import {
   type CommandStep,
   formatRepairCommand,
   PASSWORD_PLACEHOLDER,
   settingChangesOf,
 } from '../repair-plans/repair-step';
-import type { StepContext } from './repair-context';
+import type { RepairStepContext } from './repair-context';
 
 /**
  * Sends a step's commands to its node, and saves what they change.
  * @returns why a restart may undo the changes; undefined if no obstacle was found
  * @throws Failure with the node, the command and the server's reply; connection errors
  */
-export async function sendCommands(
-  context: StepContext,
+export async function sendStepCommands(
+  context: RepairStepContext,
   step: CommandStep,
-): Promise<SaveObstacle | undefined> {
+): Promise<ConfigSaveObstacle | undefined> {
   const { monitor, topology, writeBlocks } = context;
   const logins = await loginsFor(monitor, topology, step);
   const plannedCommands = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
@@ -44,9 +44,9 @@ export async function sendCommands(
   });
   const startConfig = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
-  await stepDown(connection, step, topology);
+  await stopWritesBeforeDemotion(connection, step, topology);
   const [prefixCommands, suffixCommands] = commands.some(([name]) => name === 'FLUSHALL')
-    ? writeBlocks.exemptionCommands(step.node)
+    ? writeBlocks.commandsAroundExemptWrite(step.node)
     : [[], []];
   const pendingReplies = connection.batch(
     [...prefixCommands, ...commands, ...suffixCommands],
@@ -55,7 +55,7 @@ export async function sendCommands(
   const replies = await pendingReplies
     .then((allReplies) => allReplies.slice(prefixCommands.length, allReplies.length - suffixCommands.length))
     .catch(async (error: unknown) => {
-      if (await areInEffect(connection, commands)) return [];
+      if (await areSettingsInEffect(connection, commands)) return [];
       const what =
         error instanceof NoReply
           ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
@@ -63,12 +63,12 @@ export async function sendCommands(
       throw retryableFailure(what, error);
     });
   const errors = replies.map(errorInReply);
-  let obstacle: SaveObstacle | undefined;
+  let obstacle: ConfigSaveObstacle | undefined;
   for (const [i, message] of errors.entries()) {
     if (message === undefined || step.forgives?.some((beginning) => message.startsWith(beginning))) continue;
     monitor.log.warn(`${step.node.name}: ${maskSecrets(message)}`);
-    if (isSaveError(message)) obstacle = 'readOnly';
-    else if (!(await areInEffect(connection, commands.slice(i, i + 1)))) {
+    if (isConfigRewriteError(message)) obstacle = 'readOnly';
+    else if (!(await areSettingsInEffect(connection, commands.slice(i, i + 1)))) {
       // The server has gone on with the rest of the pipeline.
       const executedCommands = plannedCommands
         .filter((command, n) => replies[n] === 'OK' && command[0] !== 'MULTI')
@@ -85,12 +85,12 @@ export async function sendCommands(
       );
     }
   }
-  return startConfig ? saveSettings(monitor, startConfig, settingChangesOf(commands)) : obstacle;
+  return startConfig ? saveSettingsToConfigFile(monitor, startConfig, settingChangesOf(commands)) : obstacle;
 }
 
 /** Servers that were created elsewhere get only the password that the plan has chosen. */
 async function loginsFor(
-  { credentials }: NodeControl,
+  { credentials }: ServerAndContainerAccess,
   { id, origin, spec }: TopologySnapshot,
   step: CommandStep,
 ): Promise<InternalLogins> {
@@ -105,7 +105,10 @@ async function loginsFor(
 }
 
 /** Whether a server reports the settings that these commands were to make. False if that cannot be told. */
-async function areInEffect(connection: NodeConnection, commands: readonly RedisCommand[]): Promise<boolean> {
+async function areSettingsInEffect(
+  connection: NodeConnection,
+  commands: readonly RedisCommand[],
+): Promise<boolean> {
   const changes = settingChangesOf(commands);
   if (changes.length < commands.length) return false;
   // The caller reports the first error, which says more than this one.
@@ -116,13 +119,13 @@ async function areInEffect(connection: NodeConnection, commands: readonly RedisC
 /** The error in a reply. A transaction returns the errors of its commands inside its reply. */
 function errorInReply(reply: RedisReply | ServerError): string | undefined {
   if (reply instanceof ServerError) return reply.message;
-  const inner = Array.isArray(reply) ? reply.find((part: unknown) => part instanceof Error) : undefined;
-  return inner === undefined ? undefined : errorMessage(inner);
+  const nestedError = Array.isArray(reply) ? reply.find((part: unknown) => part instanceof Error) : undefined;
+  return nestedError === undefined ? undefined : errorMessage(nestedError);
 }
 
 const unknownPasswordFailure = (step: CommandStep) =>
   new Failure(text('The password of {0} is unknown', step.node.name), {
-    next: text('Enter it first, then use {0} again.', userAction('repair')),
+    next: text('Enter it first, then use {0} again.', userActionTitle('repair')),
     remedies: ['enterPassword'],
   });
 
@@ -161,7 +164,7 @@ export function fillInLogin(command: RedisCommand, logins: InternalLogins): Redi
  * @param checkedTopology the topology in which the step was found to be safe
  * @throws Failure if a client has written to it, after making it a master again; NoRoute, NoReply
  */
-async function stepDown(
+async function stopWritesBeforeDemotion(
   connection: NodeConnection,
   step: CommandStep,
   checkedTopology: TopologySnapshot,
@@ -195,7 +198,7 @@ async function stepDown(
     {
       next: text(
         'A client has just written to it, so it stays a master. Use {0} again to see the current plan.',
-        userAction('repair'),
+        userActionTitle('repair'),
       ),
     },
   );

@@ -1,4 +1,4 @@
-import { nameBeforeSetAside } from '../../core/docker/containers/container-row';
+import { containerNameBeforeSetAside } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { removeSetAsideContainers } from '../../core/docker/servers/replace-container';
@@ -10,24 +10,24 @@ import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { findNodeByName, requireContainer } from '../../core/model/topology';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import { restoreOldContainer } from '../../topologies/apply/rolling-restart/restore-containers';
-import { readInfo } from '../../topologies/nodes/node-state';
+import { readNodeInfo } from '../../topologies/nodes/node-state';
 import type { Remark } from '../../topologies/nodes/remark';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { startNodes } from '../../topologies/start-stop/lifecycle';
-import { takeDown } from '../../topologies/start-stop/take-down';
-import type { SettleContainersStep } from '../repair-plans/repair-step';
-import type { StepContext } from './repair-context';
+import { takeServersDown } from '../../topologies/start-stop/take-down';
+import type { ResolveRecreationStep } from '../repair-plans/repair-step';
+import type { RepairStepContext } from './repair-context';
 
 /**
  * Leaves a node whose recreation was interrupted with one container.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function settleInterruptedRecreation(
-  context: StepContext,
-  step: SettleContainersStep,
+export async function resolveInterruptedRecreation(
+  context: RepairStepContext,
+  step: ResolveRecreationStep,
 ): Promise<void> {
   const { monitor, topology, operation } = context;
   const engine = await monitor.connect();
@@ -39,7 +39,9 @@ export async function settleInterruptedRecreation(
   }
   const remarks: Remark[] = [];
   const rows = await listAllContainers(engine);
-  const oldContainer = rows.find(({ facts }) => nameBeforeSetAside(facts.name, facts.id) === name)?.facts;
+  const oldContainer = rows.find(
+    ({ facts }) => containerNameBeforeSetAside(facts.name, facts.id) === name,
+  )?.facts;
   const start = async (): Promise<void> => {
     await restoreOldContainer(
       engine,
@@ -49,14 +51,19 @@ export async function settleInterruptedRecreation(
     );
     await waitUntilListed(monitor, node, oldContainer?.id ?? id);
     remarks.push(
-      ...(await startNodes(monitor, [node.id], { ...operation, signal: NEVER_ABORTED }, { comesBack: true })),
+      ...(await startNodes(
+        monitor,
+        [node.id],
+        { ...operation, signal: NEVER_ABORTED },
+        { isPartOfRestart: true },
+      )),
     );
     await waitUntilLoaded(monitor, node, oldContainer?.id ?? id);
   };
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();
     // Its writes are paused by now.
-    if (keyCountIn(await readInfo(monitor, node, 'keyspace')) > 0)
+    if (keyCountIn(await readNodeInfo(monitor, node, 'keyspace')) > 0)
       throw new Failure(
         text('{0} has data of its own now, so its previous container cannot take its place.', node.name),
       );
@@ -64,12 +71,12 @@ export async function settleInterruptedRecreation(
     await removeContainer(engine, id, undefined, true);
   };
   if (oldContainer)
-    await takeDown(context, [{ node, topology }], { comesBack: true }, { stop, start }, remarks);
+    await takeServersDown(context, [{ node, topology }], { isPartOfRestart: true }, { stop, start }, remarks);
   else await start();
   const messages = remarks.map(({ what }) => what);
   if (node.intended !== 'sentinel') {
-    const keys = formatCount(keyCountIn(await readInfo(monitor, node, 'keyspace')));
-    messages.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keys));
+    const keyCount = formatCount(keyCountIn(await readNodeInfo(monitor, node, 'keyspace')));
+    messages.push(text('{0} runs in its previous container again (keys: {1}).', node.name, keyCount));
   }
   context.remarks.push(...messages);
 }
@@ -78,14 +85,15 @@ export async function settleInterruptedRecreation(
 const REDISCOVERY_TIMEOUT_MS = 30_000;
 
 async function waitUntilListed(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   { id, name }: NodeSnapshot,
   containerId: string,
 ): Promise<void> {
-  const checkListed = async (): Promise<true | NotYet> => {
+  const checkListed = async (): Promise<true | ConditionNotMet> => {
     await monitor.relist();
     return (
-      monitor.store.findNode(id)?.node.container?.id === containerId || new NotYet(`${name} is not listed`)
+      monitor.store.findNode(id)?.node.container?.id === containerId ||
+      new ConditionNotMet(`${name} is not listed`)
     );
   };
   await waitUntil(text('Checking which nodes are stopped'), checkListed, {

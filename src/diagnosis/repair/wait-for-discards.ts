@@ -16,21 +16,23 @@ const SYNC_START_TIMEOUT_MS = 15_000;
  * of those nodes blocked until then.
  * @throws Failure, Cancelled
  */
-export async function waitForDiscards(
-  repair: RunningRepair,
+export async function waitUntilDataOverwritten(
+  runningRepair: RunningRepair,
   topologyId: string,
   overwrites: readonly PlannedOverwrite[],
 ): Promise<void> {
-  const { writeBlocks, operation, remarks } = repair;
+  const { writeBlocks, operation, remarks } = runningRepair;
   const isBlocked = ({ node }: PlannedOverwrite): boolean => writeBlocks.isActive({ id: node });
   for (
     let deadline = performance.now() + SYNC_START_TIMEOUT_MS;
     overwrites.some(isBlocked);
     await cancelableDelay(200, operation.signal)
   ) {
-    const topology = await refreshExaminedTopology(repair, topologyId);
-    const pending = overwrites.filter((one) => isBlocked(one) && !isOverwriteSettled(one, topology));
-    const nodes = topology.nodes.filter(({ id }) => pending.some(({ node }) => node === id));
+    const topology = await refreshExaminedTopology(runningRepair, topologyId);
+    const pendingOverwrites = overwrites.filter(
+      (one) => isBlocked(one) && !staysMasterWithoutConflict(one, topology),
+    );
+    const nodes = topology.nodes.filter(({ id }) => pendingOverwrites.some(({ node }) => node === id));
     if (nodes.length === 0) return;
     const names = joinNames(nodes);
     const isSynchronizing = nodes.some(
@@ -50,7 +52,7 @@ export async function waitForDiscards(
 }
 
 /** A cluster master that is left with slots of its own, or with none, stays a master. */
-function isOverwriteSettled({ node, by }: PlannedOverwrite, topology: TopologySnapshot): boolean {
+function staysMasterWithoutConflict({ node, by }: PlannedOverwrite, topology: TopologySnapshot): boolean {
   const members = sortedClusterMembersIn(topology);
   const [overwritten, source] = [node, by].map((id) => members.find((one) => one.node.id === id));
   if (overwritten?.node.answer.kind !== 'data' || overwritten.node.answer.replication.role !== 'master')

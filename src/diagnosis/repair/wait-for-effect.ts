@@ -1,17 +1,17 @@
 import { readExitReport } from '../../core/docker/containers/logs';
-import { Failure, requireExisting, throwIfCancelled } from '../../core/model/failure';
+import { Failure, requireTopologyExists, throwIfCancelled } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { cancelableDelay } from '../../core/wait';
-import { evaluateNow } from '../findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../findings/evaluate-rules';
 import { unintendedProblemsIn } from '../findings/repairs/recheck';
 import type { StepCondition } from '../repair-plans/step-condition';
-import type { RepairContext, StepContext } from './repair-context';
+import type { RepairContext, RepairStepContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */
 export async function refreshExaminedTopology(
@@ -19,7 +19,7 @@ export async function refreshExaminedTopology(
   topologyId: string,
 ): Promise<TopologySnapshot> {
   await monitor.queryNodes(topologyId);
-  return requireExisting(diagnostics.examinedTopology(topologyId));
+  return requireTopologyExists(diagnostics.topologyWithEvidence(topologyId));
 }
 
 const CONDITION_POLL_INTERVAL_MS = 500;
@@ -28,19 +28,19 @@ const CONDITION_POLL_INTERVAL_MS = 500;
 const EXPLAIN_INTERVAL_MS = 10_000;
 
 /** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
-export async function waitForCondition(
-  context: StepContext,
+export async function waitForStepCondition(
+  context: RepairStepContext,
   { id, name }: NodeRef,
   { what, describeUnmet, withinMs, repeatsBecause }: StepCondition,
-  repeat: () => Promise<void>,
+  repeatStep: () => Promise<void>,
 ): Promise<void> {
   const { monitor, diagnostics } = context;
   const { signal, step } = context.operation;
   const topologyId = context.topology.id;
-  const explain = async (): Promise<StepObstacle> => {
+  const diagnoseObstacle = async (): Promise<StepObstacle> => {
     await diagnostics.examine(topologyId);
-    const topology = requireExisting(diagnostics.examinedTopology(topologyId));
-    return findObstacle(id, topology, evaluateNow(topology, monitor.now()));
+    const topology = requireTopologyExists(diagnostics.topologyWithEvidence(topologyId));
+    return findObstacle(id, topology, evaluateRulesWithoutDelay(topology, monitor.now()));
   };
   const deadline = performance.now() + withinMs;
   for (
@@ -58,7 +58,7 @@ export async function waitForCondition(
     if (exitReason)
       throw new Failure(text('{0}: its server exited', name), { why: exitReason, remedies: ['showLog'] });
     if (performance.now() >= deadline) {
-      const { evidence, next } = await explain();
+      const { evidence, next } = await diagnoseObstacle();
       throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(withinMs / 1000)), {
         why: [unmetReason, ...evidence].join('; '),
         next,
@@ -66,8 +66,8 @@ export async function waitForCondition(
       });
     }
     if (performance.now() >= explainAt) {
-      step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? unmetReason));
-      if (repeatsBecause) await repeat();
+      step(text('Still waiting: {0}', repeatsBecause ?? (await diagnoseObstacle()).what ?? unmetReason));
+      if (repeatsBecause) await repeatStep();
       explainAt = performance.now() + EXPLAIN_INTERVAL_MS;
     }
   }
@@ -103,7 +103,7 @@ function findObstacle(
       evidence: lastEntry ? [truncateLine(lastEntry.message)] : [],
       next: text(
         'No fault was found, so the node may only need more time. Use {0} to check.',
-        userAction('showNodeLogs'),
+        userActionTitle('showNodeLogs'),
       ),
     };
   }

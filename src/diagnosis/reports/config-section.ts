@@ -1,6 +1,6 @@
-import { notePart, type ReportSection, type SectionPart } from '../../core/document';
+import { noteReportPart, type ReportPart, type ReportSection } from '../../core/document';
 import { canonicalDirectiveName, parseConfigNumber } from '../../core/model/config/directives';
-import { maskSecrets, maskValue } from '../../core/model/mask';
+import { maskDirectiveValue, maskSecrets } from '../../core/model/mask';
 import { text } from '../../core/model/text';
 
 /** A directive whose running value differs from the file, or from the default if the file does not set it. */
@@ -20,7 +20,7 @@ export function maskedConfigLines(content: string): string[] {
       /^(sentinel\s+(auth-pass)\s+\S+\s+)(.*)$/is.exec(line) ??
       /^((?:sentinel\s+)?(\S+)\s*)(.*)$/is.exec(line) ??
       [];
-    return maskSecrets(prefix + maskValue(name, value));
+    return maskSecrets(prefix + maskDirectiveValue(name, value));
   });
 }
 
@@ -29,9 +29,9 @@ export function maskedConfigLines(content: string): string[] {
  * default if the file does not set them and the default is known. Skips directives that may occur several times, or for
  * which the server reports more than the file says.
  */
-export function findRuntimeChanges(
+export function findRuntimeConfigChanges(
   content: string,
-  running: ReadonlyMap<string, string>,
+  runningConfig: ReadonlyMap<string, string>,
 ): ConfigDifference[] {
   const fileValues = new Map<string, string | undefined>();
   for (const line of effectiveLines(content)) {
@@ -42,14 +42,14 @@ export function findRuntimeChanges(
   const namesInFile = new Set([...fileValues.keys()].map(canonicalDirectiveName));
   const defaults = [...KNOWN_DEFAULTS].filter(([name]) => fileValues.has(name) || !namesInFile.has(name));
   return [...new Map([...defaults, ...fileValues])].flatMap(([directive, value]) => {
-    const runningValue = running.get(directive);
+    const runningValue = runningConfig.get(directive);
     if (
       value === undefined ||
       runningValue === undefined ||
       normalizeValue(value) === normalizeValue(runningValue)
     )
       return [];
-    const formatValue = (rawValue: string): string => maskValue(directive, rawValue) || '""';
+    const formatValue = (rawValue: string): string => maskDirectiveValue(directive, rawValue) || '""';
     return {
       directive,
       inFile: fileValues.has(directive),
@@ -90,22 +90,22 @@ export interface NodeConfigFile {
  * How a node differs from the server's defaults: what its configuration file sets and what was changed since. Secrets
  * are masked.
  */
-export function configSection(
+export function configReportSection(
   file: NodeConfigFile | undefined,
-  running: ReadonlyMap<string, string> | undefined,
+  runningConfig: ReadonlyMap<string, string> | undefined,
 ): ReportSection {
   const title = text('Configuration that differs from the default');
   if (!file)
-    return { title, parts: [notePart(text('The server was started without a configuration file.'))] };
+    return { title, parts: [noteReportPart(text('The server was started without a configuration file.'))] };
   const { path, content } = file;
-  if (content === undefined) return { title, parts: [notePart(text('{0} could not be read.', path))] };
-  const parts: SectionPart[] = [
-    notePart(text('Set by {0}:', path)),
+  if (content === undefined) return { title, parts: [noteReportPart(text('{0} could not be read.', path))] };
+  const parts: ReportPart[] = [
+    noteReportPart(text('Set by {0}:', path)),
     { kind: 'lines', lines: maskedConfigLines(content) },
   ];
-  const changes = running ? findRuntimeChanges(content, running) : [];
+  const changes = runningConfig ? findRuntimeConfigChanges(content, runningConfig) : [];
   if (changes.length > 0)
-    parts.push(notePart(text('Changed at runtime:')), {
+    parts.push(noteReportPart(text('Changed at runtime:')), {
       kind: 'table',
       head: [text('Directive'), text('Before'), text('Now')],
       rows: changes.map((change) => [

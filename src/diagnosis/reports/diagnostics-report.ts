@@ -1,14 +1,14 @@
 import type { Application } from '../../core/application';
 import {
-  notePart,
+  nameValueReportPart,
+  noteReportPart,
   type ReportDocument,
+  type ReportPart,
   type ReportSection,
   renderMarkdown,
-  rowsPart,
-  type SectionPart,
 } from '../../core/document';
-import { describeNode, describeShape } from '../../core/model/health/describe';
-import { diagnosedHealth } from '../../core/model/health/topology-health';
+import { describeNode, describeShapeCompactly } from '../../core/model/health/describe';
+import { topologyHealthWithFindings } from '../../core/model/health/topology-health';
 import {
   CLIENT_ORIGINS,
   type ClientAccess,
@@ -18,23 +18,24 @@ import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
 import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { sourceCan } from '../../core/model/sources';
+import { sourceHasAbility } from '../../core/model/sources';
 import { render, type Text, type Translate, text } from '../../core/model/text';
 import { hostOf, sentinelViewsOf } from '../../core/model/topology';
 import { getOrCreate, groupBy } from '../../core/model/util/collections';
 import {
+  ACCESS_FIX_HEADINGS,
   accessFixSections,
   CANNOT_CONNECT_MESSAGES,
   describeClientAccess,
-  FIX_HEADINGS,
-  findFailingLocation,
+  findFailingClientLocation,
 } from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
-import { describeGaps } from '../findings/inputs';
-import { conditionSections } from './verify-report';
+import { describeCheckGaps } from '../findings/inputs';
+import { failoverConditionSections } from './verify-report';
 
 /** When and with what a diagnosis was made. */
-interface DiagnosisReportContext extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'access'>> {
+interface DiagnosisReportContext
+  extends Partial<Pick<Diagnosis, 'uncheckedInputs' | 'conditions' | 'access'>> {
   /** ms since 1970. */
   readonly now: number;
   readonly engine: string;
@@ -47,7 +48,7 @@ interface DiagnosisReportContext extends Partial<Pick<Diagnosis, 'gaps' | 'condi
  * A Markdown report with everything someone needs to help: versions, nodes, roles, findings with their evidence, and
  * what each sentinel and each cluster node reports. Contains no secrets.
  */
-export function diagnosticsReport(
+export function renderDiagnosisMarkdown(
   snapshot: TopologySnapshot,
   findings: readonly Finding[],
   context: DiagnosisReportContext,
@@ -57,24 +58,24 @@ export function diagnosticsReport(
   const findingsParts = groupWithSymptoms(findings, snapshot.nodes)
     .flatMap(({ causes, symptoms }) => [causes, ...symptoms])
     .flatMap((similarFindings) => findingParts(similarFindings, snapshot));
-  const notChecked = describeGaps(context.gaps ?? []);
-  const { sentence } = diagnosedHealth(snapshot, findings);
-  const failingLocation = findFailingLocation(context.access, context.client);
+  const notCheckedText = describeCheckGaps(context.uncheckedInputs ?? []);
+  const { sentence } = topologyHealthWithFindings(snapshot, findings);
+  const failingLocation = findFailingClientLocation(context.access, context.client);
   const noFindingsText = snapshot.manual?.hiddenFindings?.what ?? text('Nothing found.');
   const document: ReportDocument = {
     heading: snapshot.name,
-    lead: [
-      text('{0} · {1}', describeShape(snapshot), byline),
+    introduction: [
+      text('{0} · {1}', describeShapeCompactly(snapshot), byline),
       failingLocation ? text('{0}; {1}', sentence, CANNOT_CONNECT_MESSAGES[failingLocation]) : sentence,
-      ...(notChecked ? [notChecked] : []),
+      ...(notCheckedText ? [notCheckedText] : []),
     ],
     sections: [
       {
         title: text('Findings'),
-        parts: findingsParts.length > 0 ? findingsParts : [notePart(noFindingsText)],
+        parts: findingsParts.length > 0 ? findingsParts : [noteReportPart(noFindingsText)],
       },
       ...(context.access ? accessSections(context.access, context.client) : []),
-      ...conditionSections(context.conditions),
+      ...failoverConditionSections(context.conditions),
       { title: text('Nodes'), parts: [nodeTable(snapshot)] },
       ...sentinelSections(snapshot),
       ...clusterSections(snapshot),
@@ -85,15 +86,15 @@ export function diagnosticsReport(
 
 const SEVERITY_ICONS: Readonly<Record<FindingSeverity, string>> = { error: '✖', warning: '▲', info: '•' };
 
-const verbatim = (value: string | number): Text => text('{0}', value);
+const verbatimText = (value: string | number): Text => text('{0}', value);
 
 function findingParts(
   similarFindings: readonly [Finding, ...Finding[]],
   { nodes }: TopologySnapshot,
-): SectionPart[] {
+): ReportPart[] {
   const [{ severity, why, rule, causedBy }] = similarFindings;
-  const remedies = similarFindings.map(({ remedy, commands }): SectionPart[] => [
-    notePart(
+  const remedies = similarFindings.map(({ remedy, commands }): ReportPart[] => [
+    noteReportPart(
       text('{0} {1}', '→', remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, nodes)),
     ),
     ...(commands ? [{ kind: 'lines', lines: commands } as const] : []),
@@ -107,11 +108,11 @@ function findingParts(
         describeFindingGroup(similarFindings, nodes),
       ),
     },
-    notePart(text('{0} ({1})', why, rule)),
-    rowsPart(
+    noteReportPart(text('{0} ({1})', why, rule)),
+    nameValueReportPart(
       ...similarFindings
         .flatMap(({ evidence }) => evidence)
-        .map(({ node, words }) => [verbatim(node), words] as const),
+        .map(({ node, words }) => [verbatimText(node), words] as const),
     ),
     ...groupBy(remedies, (parts) => JSON.stringify(parts)).flatMap(([parts]) => parts),
   ];
@@ -120,18 +121,18 @@ function findingParts(
 function accessSections(access: ClientAccess, clientLocation: ClientOrigin | undefined): ReportSection[] {
   const accessSection = {
     title: text('Can a client connect?'),
-    parts: CLIENT_ORIGINS.map((location) => notePart(describeClientAccess(access, location))),
+    parts: CLIENT_ORIGINS.map((location) => noteReportPart(describeClientAccess(access, location))),
   };
-  const place = clientLocation ?? findFailingLocation(access);
-  const fix = place && access[place].cure;
+  const locationToFix = clientLocation ?? findFailingClientLocation(access);
+  const fix = locationToFix && access[locationToFix].cure;
   if (!fix) return [accessSection];
-  const parts = accessFixSections(fix).flatMap(({ what, lines }): SectionPart[] =>
-    lines.length > 0 ? [notePart(what), { kind: 'lines', lines }] : [notePart(what)],
+  const parts = accessFixSections(fix).flatMap(({ what, lines }): ReportPart[] =>
+    lines.length > 0 ? [noteReportPart(what), { kind: 'lines', lines }] : [noteReportPart(what)],
   );
-  return [accessSection, { title: FIX_HEADINGS[place], parts }];
+  return [accessSection, { title: ACCESS_FIX_HEADINGS[locationToFix], parts }];
 }
 
-const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
+const nodeTable = (snapshot: TopologySnapshot): ReportPart => ({
   kind: 'grid',
   head: [
     text('Node'),
@@ -146,12 +147,12 @@ const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
     const { status = '–', image = '–' } = node.container ?? node.pod ?? {};
     const publishedPort = node.container?.publishedPort ?? '–';
     const cells = [describeServer(node), `${hostOf(node) ?? '–'}:${node.port}`, publishedPort, status, image];
-    return [verbatim(node.name), describeNode(node, snapshot), ...cells.map(verbatim)];
+    return [verbatimText(node.name), describeNode(node, snapshot), ...cells.map(verbatimText)];
   }),
 });
 
 const replySection = (command: string, lines: readonly string[]): ReportSection => ({
-  title: verbatim(command),
+  title: verbatimText(command),
   parts: [{ kind: 'lines', lines }],
 });
 
@@ -208,13 +209,13 @@ function peerLine(peer: ClusterPeer, openSlotMarkers: readonly string[]): string
 /** Returns a diagnosis as Markdown without secrets, with everything that somebody needs in order to help. */
 export function buildDiagnosisReport(
   { monitor, version }: Application,
-  { topology, findings, gaps, conditions, access }: Diagnosis,
+  { topology, findings, uncheckedInputs, conditions, access }: Diagnosis,
   translate?: Translate,
   client?: ClientOrigin,
 ): string {
   const { engine } = monitor.store;
   const namespace = topology.nodes.find(({ pod }) => pod)?.pod?.namespace;
-  const engineDescription = !sourceCan(topology, 'containers')
+  const engineDescription = !sourceHasAbility(topology, 'containers')
     ? namespace
       ? `Kubernetes, namespace ${namespace}`
       : 'watched by address'
@@ -225,10 +226,10 @@ export function buildDiagnosisReport(
     now: monitor.now(),
     engine: engineDescription,
     extensionVersion: version,
-    gaps,
+    uncheckedInputs,
     conditions,
     access,
     client,
   };
-  return diagnosticsReport(topology, findings, context, translate);
+  return renderDiagnosisMarkdown(topology, findings, context, translate);
 }

@@ -4,11 +4,11 @@ import { readContainerFile } from '../../core/docker/files/files';
 import {
   formatEngineTime,
   formatTimestamp,
-  notePart,
+  noteReportPart,
   type ReportDocument,
   type ReportSection,
 } from '../../core/document';
-import { withoutRelay } from '../../core/model/config/loopback-relay';
+import { withoutLoopbackRelay } from '../../core/model/config/loopback-relay';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { describeWithCause, errorMessage, Failure } from '../../core/model/failure';
 import { shortId } from '../../core/model/format';
@@ -23,46 +23,47 @@ import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import type { InspectedContainer } from '../evidence/mounts';
-import { configSection, type NodeConfigFile } from './config-section';
+import { configReportSection, type NodeConfigFile } from './config-section';
 import {
-  clusterSection,
+  clusterViewSection,
   keyspaceSection,
   memorySection,
   type NodeNameLookup,
-  type OptionalRow,
+  nameValueSection,
+  type OptionalReportRow,
   persistenceSection,
   replicationSection,
-  rowSection,
   type SentinelDetails,
   sentinelSections,
-  serverSection,
+  serverInfoSection,
 } from './server-sections';
 
 /** Everything known about a node. Where something could not be read, the report says why. */
-export function nodeDocument(
+export function nodeReportDocument(
   node: NodeSnapshot,
   topology: TopologySnapshot,
-  { at, container, server, file }: NodeDetails,
+  { at, container, server, file }: NodeReportDetails,
 ): ReportDocument {
   const nameOf: NodeNameLookup = (ip, port) => findNodeAt(topology, ip, port)?.name;
-  const running = server.kind === 'known' && server.value.kind === 'data' ? server.value.config : undefined;
+  const runningConfig =
+    server.kind === 'known' && server.value.kind === 'data' ? server.value.config : undefined;
   return {
     heading: node.container?.name ?? node.name,
-    lead: [...tlsLead(node, topology), text('As of {0}.', formatTimestamp(at))],
+    introduction: [...describeTls(node, topology), text('As of {0}.', formatTimestamp(at))],
     sections: [
       ...(server.kind === 'known'
         ? serverSections(server.value, nameOf)
-        : [{ title: text('Server'), parts: [notePart(server.why)] }]),
+        : [{ title: text('Server'), parts: [noteReportPart(server.why)] }]),
       ...(container.kind === 'known' ? containerSections(container.value, node.port) : []),
       ...(node.container && container.kind !== 'known'
-        ? [{ title: text('Container'), parts: [notePart(container.why)] }]
+        ? [{ title: text('Container'), parts: [noteReportPart(container.why)] }]
         : []),
-      ...(node.container ? [configSection(file, running)] : []),
+      ...(node.container ? [configReportSection(file, runningConfig)] : []),
     ],
   };
 }
 
-function tlsLead(node: NodeSnapshot, { spec }: TopologySnapshot): Text[] {
+function describeTls(node: NodeSnapshot, { spec }: TopologySnapshot): Text[] {
   if (spec?.tls)
     return [
       text('Accepts TLS connections only, with a certificate from the topology’s own certificate authority.'),
@@ -74,13 +75,13 @@ function tlsLead(node: NodeSnapshot, { spec }: TopologySnapshot): Text[] {
   return node.tls === 'mutual' ? [tlsNote, text('It also requires client certificates.')] : [tlsNote];
 }
 
-function serverSections(server: ServerDetails, nameOf: NodeNameLookup): ReportSection[] {
+function serverSections(server: QueriedServerDetails, nameOf: NodeNameLookup): ReportSection[] {
   const { info } = server;
-  if (server.kind === 'sentinel') return [...sentinelSections(server, nameOf), serverSection(info)];
+  if (server.kind === 'sentinel') return [...sentinelSections(server, nameOf), serverInfoSection(info)];
   return [
     replicationSection(info, nameOf),
-    ...(server.cluster ? [clusterSection(server.cluster, nameOf)] : []),
-    serverSection(info),
+    ...(server.cluster ? [clusterViewSection(server.cluster, nameOf)] : []),
+    serverInfoSection(info),
     memorySection(info),
     persistenceSection(info),
     keyspaceSection(info),
@@ -99,14 +100,14 @@ interface DataNodeDetails {
   readonly cluster: ClusterView | undefined;
 }
 
-export type ServerDetails = DataNodeDetails | SentinelDetails;
+export type QueriedServerDetails = DataNodeDetails | SentinelDetails;
 
 /** Everything that was read about a node at one time. */
-export interface NodeDetails {
+export interface NodeReportDetails {
   /** ms since 1970. */
   readonly at: number;
   readonly container: ReadResult<InspectedContainer>;
-  readonly server: ReadResult<ServerDetails>;
+  readonly server: ReadResult<QueriedServerDetails>;
   /** The configuration file; undefined if the node has none. */
   readonly file: NodeConfigFile | undefined;
 }
@@ -118,7 +119,7 @@ export interface NodeDetails {
 export async function readNodeDetails(
   monitor: TopologySource & { connect?(): Promise<Engine> },
   node: NodeSnapshot,
-): Promise<NodeDetails> {
+): Promise<NodeReportDetails> {
   const engine = await monitor.connect?.();
   if (!engine) {
     const why = text('{0} has no container on this engine', node.name);
@@ -132,7 +133,10 @@ export async function readNodeDetails(
   return { at: monitor.now(), container, server, file: await readConfigFile(monitor, engine, node, server) };
 }
 
-async function queryServer(monitor: TopologySource, node: NodeSnapshot): Promise<ReadResult<ServerDetails>> {
+async function queryServer(
+  monitor: TopologySource,
+  node: NodeSnapshot,
+): Promise<ReadResult<QueriedServerDetails>> {
   const { state = 'running', status = '' } = node.container ?? {};
   // A paused server would not answer before the timeout, and a stopped one has no address.
   if (state !== 'running')
@@ -150,7 +154,7 @@ async function readConfigFile(
   monitor: TopologySource,
   engine: Engine,
   node: NodeSnapshot,
-  server: ReadResult<ServerDetails>,
+  server: ReadResult<QueriedServerDetails>,
 ): Promise<NodeConfigFile | undefined> {
   const defaultPath = `${DATA_DIR}/${node.intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf'}`;
   const path = server.kind === 'known' ? (server.value.info.get('config_file') ?? '') : defaultPath;
@@ -177,7 +181,7 @@ async function toReadResult<T>(query: Promise<T>): Promise<ReadResult<T>> {
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-async function queryDataNode(connection: NodeConnection): Promise<ServerDetails> {
+async function queryDataNode(connection: NodeConnection): Promise<QueriedServerDetails> {
   const [info, config, nodes, clusterInfo] = await connection.batch([
     ['INFO', 'everything'],
     ['CONFIG', 'GET', '*'],
@@ -193,19 +197,21 @@ async function queryDataNode(connection: NodeConnection): Promise<ServerDetails>
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-async function querySentinel(connection: NodeConnection): Promise<ServerDetails> {
+async function querySentinel(connection: NodeConnection): Promise<QueriedServerDetails> {
   const [info, myId, masters] = await connection.batch([
     ['INFO'],
     ['SENTINEL', 'MYID'],
     ['SENTINEL', 'MASTERS'],
   ]);
   if (info instanceof ServerError) throw info;
-  const monitored = (Array.isArray(masters) ? masters : []).flatMap((reply) => flatReplyToMap(reply) ?? []);
+  const monitoredMasters = (Array.isArray(masters) ? masters : []).flatMap(
+    (reply) => flatReplyToMap(reply) ?? [],
+  );
   return {
     kind: 'sentinel',
     info: parseInfo(String(info)),
     myId: typeof myId === 'string' ? myId : '',
-    views: await Promise.all(monitored.map((master) => querySentinelView(connection, master))),
+    views: await Promise.all(monitoredMasters.map((master) => querySentinelView(connection, master))),
   };
 }
 
@@ -226,13 +232,16 @@ function containerSections(container: InspectedContainer, serverPort: number): R
   const { State: state, Config: config } = container;
   const hasExited = state.Status !== 'running' && state.Status !== 'paused' && state.Status !== 'created';
   return [
-    rowSection(
+    nameValueSection(
       text('Container'),
       [text('Name'), container.Name.replace(/^\//, '')],
       [text('Id'), shortId(container.Id)],
       [text('Image'), config.Image],
       [text('Image id'), shortId(container.Image.replace(/^sha256:/, ''))],
-      [text('Command'), maskCommand(withoutRelay([container.Path ?? '', ...(container.Args ?? [])])).trim()],
+      [
+        text('Command'),
+        maskCommand(withoutLoopbackRelay([container.Path ?? '', ...(container.Args ?? [])])).trim(),
+      ],
       [text('State'), state.Status],
       [text('Started'), formatEngineTime(state.StartedAt)],
       [text('Exited'), hasExited ? formatEngineTime(state.FinishedAt) : undefined],
@@ -241,13 +250,13 @@ function containerSections(container: InspectedContainer, serverPort: number): R
       [text('Error'), state.Error],
       [text('Created'), formatEngineTime(container.Created)],
     ),
-    rowSection(text('Network'), ...networkRows(container), ...portRows(container, serverPort)),
-    rowSection(text('Volumes'), ...volumeRows(container)),
+    nameValueSection(text('Network'), ...networkRows(container), ...portRows(container, serverPort)),
+    nameValueSection(text('Volumes'), ...volumeRows(container)),
   ];
 }
 
-function networkRows({ NetworkSettings }: InspectedContainer): OptionalRow[] {
-  return Object.entries(NetworkSettings.Networks).flatMap(([name, network]): OptionalRow[] => [
+function networkRows({ NetworkSettings }: InspectedContainer): OptionalReportRow[] {
+  return Object.entries(NetworkSettings.Networks).flatMap(([name, network]): OptionalReportRow[] => [
     [text('Network'), name],
     [text('Address'), network.IPAddress],
     [text('Gateway'), network.Gateway],
@@ -255,14 +264,16 @@ function networkRows({ NetworkSettings }: InspectedContainer): OptionalRow[] {
 }
 
 /** Leaves out ports that only the image declares, such as 6379 if the server listens on another. */
-function portRows({ NetworkSettings }: InspectedContainer, serverPort: number): OptionalRow[] {
-  return Object.entries(NetworkSettings.Ports).map(([port, bindings]): OptionalRow => {
-    const published = (bindings ?? []).map((b) => `${b.HostIp}:${b.HostPort}`).join(', ');
-    const unpublished = port === `${serverPort}/tcp` ? text('not published') : undefined;
-    return [text('Port {0}', port), published || unpublished];
+function portRows({ NetworkSettings }: InspectedContainer, serverPort: number): OptionalReportRow[] {
+  return Object.entries(NetworkSettings.Ports).map(([port, bindings]): OptionalReportRow => {
+    const publishedAddresses = (bindings ?? []).map((b) => `${b.HostIp}:${b.HostPort}`).join(', ');
+    const unpublishedNote = port === `${serverPort}/tcp` ? text('not published') : undefined;
+    return [text('Port {0}', port), publishedAddresses || unpublishedNote];
   });
 }
 
-function volumeRows({ Mounts }: InspectedContainer): OptionalRow[] {
-  return Mounts.map((mount): OptionalRow => [text('{0}', mount.Destination), mount.Name ?? mount.Source]);
+function volumeRows({ Mounts }: InspectedContainer): OptionalReportRow[] {
+  return Mounts.map(
+    (mount): OptionalReportRow => [text('{0}', mount.Destination), mount.Name ?? mount.Source],
+  );
 }

@@ -10,16 +10,21 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer, requireContainer } from '../../core/model/topology';
-import { type SentinelSettings, sentinelSettings } from '../../topologies/export/blueprint';
+import { type ExportedSentinelSettings, exportedSentinelSettingsOf } from '../../topologies/export/blueprint';
 import { intendedSpec, withMissingNodes } from '../../topologies/export/current-spec';
 import { specToExport } from '../../topologies/export/export';
-import { type Wiring, wiringOf } from '../../topologies/export/wiring';
+import { buildManualSetupGuide, type ManualSetupGuide } from '../../topologies/export/wiring';
 import { queryTopology } from '../../topologies/find-topologies';
 import { readServerVersion } from '../../topologies/servers/inspect-image';
 import { verifyAndDiagnose } from '../findings/verify';
-import type { InspectedNode } from './explained-config';
+import type { NodeWithDetails } from './explained-config';
 import { readNodeDetails } from './node-report';
-import { reportDocument, type SentinelLog, setupDocument, type TopologySetup } from './topology-reports';
+import {
+  type SentinelLogEvents,
+  type TopologySetup,
+  topologyReportDocument,
+  topologySetupDocument,
+} from './topology-reports';
 
 /** Explains how a topology is set up. Only reads, and works with stopped nodes too. @throws Failure, Cancelled */
 export async function explainTopology(
@@ -27,7 +32,7 @@ export async function explainTopology(
   topologyId: string,
   operation: OperationContext,
 ): Promise<ReportDocument> {
-  return setupDocument(await readSetup(app, topologyId, operation));
+  return topologySetupDocument(await readTopologySetup(app, topologyId, operation));
 }
 
 /**
@@ -35,14 +40,14 @@ export async function explainTopology(
  * @param allowsWrites whether test keys may be written
  * @throws Failure, Cancelled
  */
-export async function reportTopology(
+export async function verifyAndReportTopology(
   app: Application,
   topology: TopologySnapshot,
   allowsWrites: boolean,
   operation: OperationContext,
 ): Promise<{ readonly document: ReportDocument; readonly passed: boolean }> {
   const { checks, conditions } = await verifyAndDiagnose(app, topology, allowsWrites, operation);
-  const setup = await readSetup(app, topology.id, operation);
+  const setup = await readTopologySetup(app, topology.id, operation);
   // This also fetches what other windows and commands have recorded.
   await app.activity.findLosses(topology.id);
   await app.activity.whenIdle();
@@ -53,14 +58,14 @@ export async function reportTopology(
   );
   throwIfCancelled(operation.signal);
   return {
-    document: reportDocument(setup, { checks, conditions, allowsWrites, activity, sentinelLogs }),
+    document: topologyReportDocument(setup, { checks, conditions, allowsWrites, activity, sentinelLogs }),
     passed: checks.every(({ outcome }) => outcome === 'passed'),
   };
 }
 
 const MAX_CONCURRENT_READS = 6;
 
-async function readSetup(
+async function readTopologySetup(
   app: Application,
   topologyId: string,
   operation: OperationContext,
@@ -75,17 +80,17 @@ async function readSetup(
     throwIfCancelled(operation.signal);
     return { node, ...(await readNodeDetails(app.monitor, node)) };
   });
-  const wiring = await readWiring(app, topology, nodes, operation.signal);
+  const wiring = await readConnectionSteps(app, topology, nodes, operation.signal);
   throwIfCancelled(operation.signal);
   return { at: app.monitor.now(), topology, nodes, wiring };
 }
 
-async function readWiring(
+async function readConnectionSteps(
   { monitor }: Application,
   topology: TopologySnapshot,
-  nodes: readonly InspectedNode[],
+  nodes: readonly NodeWithDetails[],
   signal: AbortSignal,
-): Promise<Wiring | undefined> {
+): Promise<ManualSetupGuide | undefined> {
   const image = nodes[0]?.node.container?.image ?? topology.spec?.image;
   // How other servers log in to each other, and under which addresses, is up to whoever created them.
   if (topology.origin !== 'created' || image === undefined) return undefined;
@@ -93,18 +98,18 @@ async function readWiring(
   // A prune may have removed it along with the containers.
   if (nodes.length === 0 && !(await hasImage(engine, image, signal))) return undefined;
   const serverVersion = await readServerVersion(engine, image, signal);
-  return wiringOf(
+  return buildManualSetupGuide(
     withMissingNodes(topology),
     serverVersion,
-    readSavedSentinelSettings(nodes, sentinelSettings(topology, intendedSpec(topology))),
+    readSavedSentinelSettings(nodes, exportedSentinelSettingsOf(topology, intendedSpec(topology))),
   );
 }
 
 /** A sentinel saves every change to its settings, and leaves out those that have the default value. */
 function readSavedSentinelSettings(
-  nodes: readonly InspectedNode[],
-  plannedSettings: SentinelSettings,
-): SentinelSettings {
+  nodes: readonly NodeWithDetails[],
+  plannedSettings: ExportedSentinelSettings,
+): ExportedSentinelSettings {
   const { masterName } = plannedSettings;
   for (const { file } of nodes) {
     const lines = parseDirectives(file?.content ?? '');
@@ -134,7 +139,7 @@ async function readSentinelEvents(
   { monitor }: Application,
   node: NodeSnapshot,
   signal: AbortSignal,
-): Promise<SentinelLog> {
+): Promise<SentinelLogEvents> {
   try {
     const log = await readLogTail(await monitor.connect(), requireContainer(node).id, MAX_LOG_LINES, signal);
     const events = log.split(/\r?\n/).filter((line) => SENTINEL_EVENT_PATTERN.test(line));

@@ -1,13 +1,13 @@
 import {
   formatUnixTime,
-  notePart,
+  nameValueReportPart,
+  noteReportPart,
+  type ReportPart,
   type ReportSection,
-  rowsPart,
-  type SectionPart,
   type TableRow,
 } from '../../core/document';
 import { formatBytes, formatDuration } from '../../core/model/format';
-import { type Info, parseReplicationFacts, parseServerFacts } from '../../core/model/parse/info';
+import { type InfoFields, parseReplicationFacts, parseServerFacts } from '../../core/model/parse/info';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type {
   ClusterPeer,
@@ -18,18 +18,18 @@ import type {
 } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
-export type OptionalRow = readonly [TableRow['name'], TableRow['value'] | undefined];
+export type OptionalReportRow = readonly [TableRow['name'], TableRow['value'] | undefined];
 
 /** A section that is only a list of names and values. */
-export const rowSection = (title: Text, ...entries: readonly OptionalRow[]): ReportSection => ({
+export const nameValueSection = (title: Text, ...entries: readonly OptionalReportRow[]): ReportSection => ({
   title,
-  parts: [rowsPart(...entries)],
+  parts: [nameValueReportPart(...entries)],
 });
 
 /** The server process according to INFO: version, age, clients. */
-export function serverSection(info: Info): ReportSection {
+export function serverInfoSection(info: InfoFields): ReportSection {
   const server = parseServerFacts(info);
-  return rowSection(
+  return nameValueSection(
     text('Server'),
     [text('Version'), `${server.product} ${server.version}`],
     [text('Mode'), info.get('redis_mode') ?? info.get('server_mode')],
@@ -43,13 +43,13 @@ export function serverSection(info: Info): ReportSection {
   );
 }
 
-export function memorySection(info: Info): ReportSection {
+export function memorySection(info: InfoFields): ReportSection {
   const formatByteField = (field: string) => {
     const value = info.get(field);
     return value === undefined ? undefined : formatBytes(Number(value));
   };
   const limit = info.get('maxmemory');
-  return rowSection(
+  return nameValueSection(
     text('Memory'),
     [text('Used'), formatByteField('used_memory')],
     [text('Peak'), formatByteField('used_memory_peak')],
@@ -60,10 +60,10 @@ export function memorySection(info: Info): ReportSection {
   );
 }
 
-export function persistenceSection(info: Info): ReportSection {
+export function persistenceSection(info: InfoFields): ReportSection {
   const isAofEnabled = info.get('aof_enabled') === '1';
   const aofSize = info.get('aof_current_size');
-  return rowSection(
+  return nameValueSection(
     text('Persistence'),
     [text('Append-only file'), isAofEnabled ? text('on') : text('off')],
     [text('AOF size'), isAofEnabled && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
@@ -76,7 +76,7 @@ export function persistenceSection(info: Info): ReportSection {
   );
 }
 
-export function keyspaceSection(info: Info): ReportSection {
+export function keyspaceSection(info: InfoFields): ReportSection {
   const databases = [...info].flatMap(([field, value]) => {
     if (!/^db\d+$/.test(field)) return [];
     const statOf = (name: string) => new RegExp(`${name}=(\\d+)`).exec(value)?.[1] ?? '';
@@ -84,7 +84,7 @@ export function keyspaceSection(info: Info): ReportSection {
     return [[field, statOf('keys'), statOf('expires'), ttl > 0 ? formatDuration(ttl) : '-']];
   });
   const title = text('Keyspace');
-  if (databases.length === 0) return { title, parts: [notePart(text('No keys.'))] };
+  if (databases.length === 0) return { title, parts: [noteReportPart(text('No keys.'))] };
   const head = [text('Database'), text('Keys'), text('With expiry'), text('Average TTL')];
   return { title, parts: [{ kind: 'table', head, rows: databases }] };
 }
@@ -95,21 +95,21 @@ export type NodeNameLookup = (ip: string, port: number) => string | undefined;
 /** A node's role and replication, as reported by the node itself. */
 export function replicationSection(info: ReadonlyMap<string, string>, nameOf: NodeNameLookup): ReportSection {
   const facts = parseReplicationFacts(info);
-  if (!facts) return { title: text('Role and replication'), parts: [notePart(text('unknown'))] };
+  if (!facts) return { title: text('Role and replication'), parts: [noteReportPart(text('unknown'))] };
   const parts = facts.role === 'master' ? masterParts(facts, nameOf) : replicaParts(facts, nameOf);
   return { title: text('Role and replication'), parts };
 }
 
-function masterParts(facts: MasterFacts, nameOf: NodeNameLookup): SectionPart[] {
+function masterParts(facts: MasterFacts, nameOf: NodeNameLookup): ReportPart[] {
   return [
-    rowsPart(
+    nameValueReportPart(
       [text('Role'), text('master')],
       [text('Offset'), String(facts.offset)],
       [text('Replication id'), facts.replicationId],
       [text('Backlog'), `${formatBytes(facts.backlogHeld)} / ${formatBytes(facts.backlogSize)}`],
     ),
     facts.replicas.length === 0
-      ? notePart(text('No replica is connected.'))
+      ? noteReportPart(text('No replica is connected.'))
       : {
           kind: 'table',
           head: [text('Replica'), text('State'), text('Offset'), text('Behind'), text('Acknowledged')],
@@ -124,10 +124,10 @@ function masterParts(facts: MasterFacts, nameOf: NodeNameLookup): SectionPart[] 
   ];
 }
 
-function replicaParts(facts: ReplicaFacts, nameOf: NodeNameLookup): SectionPart[] {
+function replicaParts(facts: ReplicaFacts, nameOf: NodeNameLookup): ReportPart[] {
   const linkDownSeconds = facts.linkDownSeconds;
   return [
-    rowsPart(
+    nameValueReportPart(
       [text('Role'), text('replica')],
       [text('Master'), describeAddress(facts.masterHost, facts.masterPort, nameOf)],
       [text('Link'), facts.link],
@@ -156,10 +156,10 @@ function describeAddress(ip: string, port: number, nameOf: NodeNameLookup): stri
 }
 
 /** A cluster node's own view of the cluster: its state, and every node it knows. */
-export function clusterSection(view: ClusterView, nameOf: NodeNameLookup): ReportSection {
+export function clusterViewSection(view: ClusterView, nameOf: NodeNameLookup): ReportSection {
   const self = view.peers.find((p) => p.id === view.myId);
-  const parts: SectionPart[] = [
-    rowsPart(
+  const parts: ReportPart[] = [
+    nameValueReportPart(
       [text('Node id'), view.myId],
       [text('Cluster state'), view.state],
       [text('Slots assigned'), text('{0} of 16384', view.slotsAssigned)],
@@ -209,7 +209,7 @@ function peerName(id: string, view: ClusterView, nameOf: NodeNameLookup): string
 
 export interface SentinelDetails {
   readonly kind: 'sentinel';
-  readonly info: Info;
+  readonly info: InfoFields;
   readonly myId: string;
   readonly views: readonly SentinelView[];
 }
@@ -223,21 +223,21 @@ export function sentinelSections(
   const overview: ReportSection = {
     title: text('Sentinel'),
     parts: [
-      rowsPart(
+      nameValueReportPart(
         [text('Node id'), myId],
         [text('TILT mode'), isInTiltMode ? text('yes: it only observes') : text('no')],
       ),
-      ...(views.length === 0 ? [notePart(text('It does not monitor any master.'))] : []),
+      ...(views.length === 0 ? [noteReportPart(text('It does not monitor any master.'))] : []),
     ],
   };
-  return [overview, ...views.map((view) => viewSection(view, nameOf))];
+  return [overview, ...views.map((view) => monitoredMasterSection(view, nameOf))];
 }
 
-function viewSection(view: SentinelView, nameOf: NodeNameLookup): ReportSection {
+function monitoredMasterSection(view: SentinelView, nameOf: NodeNameLookup): ReportSection {
   return {
     title: text('Monitored: {0}', view.masterName),
     parts: [
-      rowsPart(
+      nameValueReportPart(
         [text('Master'), describeAddress(view.masterIp, view.masterPort, nameOf)],
         [text('Flags'), view.flags.join(',')],
         [text('Quorum'), String(view.quorum)],

@@ -1,91 +1,109 @@
 import {
   formatTimeOffset,
   formatTimestamp,
-  notePart,
+  noteReportPart,
   type ReportDocument,
+  type ReportPart,
   type ReportSection,
-  type SectionPart,
 } from '../../core/document';
 import type { ActivityEntry } from '../../core/model/activity-entry';
-import { publishedAt } from '../../core/model/addresses/addresses';
+import { findPublishedAddress } from '../../core/model/addresses/addresses';
 import type { QuotedReply, ReadinessCheck } from '../../core/model/checks';
-import { warningTextOf } from '../../core/model/conditions';
+import { findActionWarningText } from '../../core/model/conditions';
 import { shortId } from '../../core/model/format';
-import { describeNode, describeShape } from '../../core/model/health/describe';
+import { describeNode, describeShapeCompactly } from '../../core/model/health/describe';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import { nodeAddressOf } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { withMissingNodes } from '../../topologies/export/current-spec';
-import type { Wiring } from '../../topologies/export/wiring';
-import { explainedConfigSection, type InspectedNode } from './explained-config';
-import { checkEvidencePart, checksVerdict, checkTitle, conditionSections } from './verify-report';
+import type { ManualSetupGuide } from '../../topologies/export/wiring';
+import { explainedConfigSection, type NodeWithDetails } from './explained-config';
+import {
+  checkEvidencePart,
+  describeChecksVerdict,
+  failoverConditionSections,
+  readinessCheckTitle,
+} from './verify-report';
 
 /** How a topology is set up at one time. */
 export interface TopologySetup {
   /** ms since 1970. */
   readonly at: number;
   readonly topology: TopologySnapshot;
-  readonly nodes: readonly InspectedNode[];
+  readonly nodes: readonly NodeWithDetails[];
   /** Undefined for a topology that was created elsewhere. */
-  readonly wiring: Wiring | undefined;
+  readonly wiring: ManualSetupGuide | undefined;
 }
 
 /** The observations that show whether a topology works. */
-export interface ReportObservations {
+export interface VerificationObservations {
   readonly checks: readonly ReadinessCheck[];
   readonly conditions?: readonly FailoverCondition[];
   /** Whether the checks were allowed to write. */
   readonly allowsWrites: boolean;
   readonly activity: readonly ActivityEntry[];
-  readonly sentinelLogs: readonly SentinelLog[];
+  readonly sentinelLogs: readonly SentinelLogEvents[];
 }
 
-export type SentinelLog = { readonly node: string } & (
+export type SentinelLogEvents = { readonly node: string } & (
   | { readonly events: readonly string[] }
   | { readonly unread: Text }
 );
 
 /** How This Was Built: the nodes, the commands that connect them, and their configuration. */
-export function setupDocument({ at, topology, nodes, wiring }: TopologySetup): ReportDocument {
+export function topologySetupDocument({ at, topology, nodes, wiring }: TopologySetup): ReportDocument {
   const completeTopology = withMissingNodes(topology);
   const images = new Set(
     completeTopology.nodes.flatMap(({ container }) => container?.image || topology.spec?.image || []),
   );
-  const stateWarning = warningTextOf(topology, 'explain');
+  const stateWarning = findActionWarningText(topology, 'explain');
   return {
     heading: topology.name,
-    lead: [
-      text('{0} · {1}', describeShape(completeTopology), [...images, formatTimestamp(at)].join(' · ')),
+    introduction: [
+      text(
+        '{0} · {1}',
+        describeShapeCompactly(completeTopology),
+        [...images, formatTimestamp(at)].join(' · '),
+      ),
       ...(stateWarning ? [stateWarning] : []),
     ],
     sections: [
       nodesSection(topology),
-      ...(wiring ? [wiringSection(wiring)] : []),
+      ...(wiring ? [connectionStepsSection(wiring)] : []),
       explainedConfigSection(topology, nodes),
     ],
   };
 }
 
 /** The document of `setupDocument`, followed by the verification and the failovers. */
-export function reportDocument(
+export function topologyReportDocument(
   setup: TopologySetup,
-  { checks, conditions, allowsWrites, activity, sentinelLogs }: ReportObservations,
+  { checks, conditions, allowsWrites, activity, sentinelLogs }: VerificationObservations,
 ): ReportDocument {
-  const { heading, lead, sections } = setupDocument(setup);
+  const { heading, introduction, sections } = topologySetupDocument(setup);
   const losses = activity.filter(({ loss }) => loss === 'new');
   return {
     heading,
-    lead: [...lead, ...checksVerdict(checks, allowsWrites), ...losses.map(({ what }) => text('{0}.', what))],
+    introduction: [
+      ...introduction,
+      ...describeChecksVerdict(checks, allowsWrites),
+      ...losses.map(({ what }) => text('{0}.', what)),
+    ],
     sections: [
       ...sections,
       { title: text('Verification'), parts: checks.flatMap(checkParts) },
-      ...conditionSections(conditions),
+      ...failoverConditionSections(conditions),
       ...(losses.length > 0 ? [{ title: text('Lost writes'), parts: losses.flatMap(lossParts) }] : []),
       failoverSection(activity),
       ...(sentinelLogs.length > 0
-        ? [{ title: text('Latest events in the sentinels’ logs'), parts: sentinelLogs.flatMap(logParts) }]
+        ? [
+            {
+              title: text('Latest events in the sentinels’ logs'),
+              parts: sentinelLogs.flatMap(sentinelLogParts),
+            },
+          ]
         : []),
     ],
   };
@@ -97,7 +115,7 @@ function nodesSection(topology: TopologySnapshot): ReportSection {
     const { name = '', id, machine } = node.container ?? {};
     const containerCells =
       id === undefined ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
-    const published = publishedAt(topology.engine, node.container)?.address ?? text('not published');
+    const published = findPublishedAddress(topology.engine, node.container)?.address ?? text('not published');
     return [node.name, describeNode(node, topology), nodeAddressOf(node) ?? '', published, ...containerCells];
   });
   const head = [
@@ -111,47 +129,47 @@ function nodesSection(topology: TopologySnapshot): ReportSection {
   return { title: text('Nodes'), parts: [{ kind: 'grid', head, rows }] };
 }
 
-function wiringSection({ isCurrent, steps }: Wiring): ReportSection {
+function connectionStepsSection({ usesCurrentRoles, steps }: ManualSetupGuide): ReportSection {
   const title = text('Connecting the nodes by hand');
-  if (steps.length === 0) return { title, parts: [notePart(text('There are no nodes to connect.'))] };
+  if (steps.length === 0) return { title, parts: [noteReportPart(text('There are no nodes to connect.'))] };
   return {
     title,
     parts: [
-      notePart(
+      noteReportPart(
         text(
           'These commands connect new servers that do not know each other yet. Type each command into redis-cli on the node that is shown with it.',
         ),
       ),
-      notePart(
-        isCurrent
+      noteReportPart(
+        usesCurrentRoles
           ? text('After these commands, the same nodes are masters as in this topology now.')
           : text(
               'The topology is not fully connected now, so these commands give the nodes the roles that they were created for.',
             ),
       ),
-      ...steps.flatMap(({ title, why, commands, doneWhen }, i): SectionPart[] => [
+      ...steps.flatMap(({ title, why, commands, doneWhen }, i): ReportPart[] => [
         { kind: 'heading', title: text('{0}. {1}', i + 1, title) },
-        ...why.map(notePart),
-        ...commands.flatMap(({ on, lines }): SectionPart[] => [
-          notePart(text('On {0}:', nameList(on))),
+        ...why.map(noteReportPart),
+        ...commands.flatMap(({ on, lines }): ReportPart[] => [
+          noteReportPart(text('On {0}:', nameList(on))),
           { kind: 'commands', lines },
         ]),
-        ...(doneWhen ? [notePart(doneWhen)] : []),
+        ...(doneWhen ? [noteReportPart(doneWhen)] : []),
       ]),
     ],
   };
 }
 
-const checkParts = (check: ReadinessCheck): SectionPart[] => [
-  { kind: 'heading', title: checkTitle(check) },
+const checkParts = (check: ReadinessCheck): ReportPart[] => [
+  { kind: 'heading', title: readinessCheckTitle(check) },
   checkEvidencePart(check),
   ...quotedReplyParts(check),
 ];
 
-const lossParts = ({ at, what, details = [] }: ActivityEntry): SectionPart[] => [
+const lossParts = ({ at, what, details = [] }: ActivityEntry): ReportPart[] => [
   { kind: 'heading', title: text('{0}', formatTimestamp(at)) },
-  notePart(text('{0}.', what)),
-  ...details.map(notePart),
+  noteReportPart(text('{0}.', what)),
+  ...details.map(noteReportPart),
 ];
 
 function failoverSection(activity: readonly ActivityEntry[]): ReportSection {
@@ -160,9 +178,9 @@ function failoverSection(activity: readonly ActivityEntry[]): ReportSection {
     activity.some(({ drill }) => drill && at >= drill.at && at <= drill.at + drill.lastedMs);
   const parts = activity
     .filter(({ at, kind, drill }) => drill || (kind === 'failover' && !isInDrill(at)))
-    .flatMap(({ at, what, steps = [], drill }): SectionPart[] => [
+    .flatMap(({ at, what, steps = [], drill }): ReportPart[] => [
       { kind: 'heading', title: text('{0}', formatTimestamp(drill?.at ?? at)) },
-      notePart(what),
+      noteReportPart(what),
       {
         kind: 'grid',
         head: [text('After'), text('Event')],
@@ -176,27 +194,30 @@ function failoverSection(activity: readonly ActivityEntry[]): ReportSection {
     ]);
   const noFailoverText = text(
     'No failover was recorded in the last 24 hours. To add one to the report, use {0} or {1} first.',
-    userAction('failover'),
-    userAction('drill'),
+    userActionTitle('failover'),
+    userActionTitle('drill'),
   );
   return {
     title: text('Failovers and drills'),
-    parts: parts.length > 0 ? parts : [notePart(noFailoverText)],
+    parts: parts.length > 0 ? parts : [noteReportPart(noFailoverText)],
   };
 }
 
-function logParts(log: SentinelLog): SectionPart[] {
-  const heading: SectionPart = { kind: 'heading', title: text('{0}', log.node) };
-  if ('unread' in log) return [heading, notePart(log.unread)];
-  return [heading, log.events.length > 0 ? { kind: 'lines', lines: log.events } : notePart(text('none'))];
+function sentinelLogParts(log: SentinelLogEvents): ReportPart[] {
+  const heading: ReportPart = { kind: 'heading', title: text('{0}', log.node) };
+  if ('unread' in log) return [heading, noteReportPart(log.unread)];
+  return [
+    heading,
+    log.events.length > 0 ? { kind: 'lines', lines: log.events } : noteReportPart(text('none')),
+  ];
 }
 
 /** In a cluster of 100 nodes, the replies to CLUSTER NODES alone would fill 10,000 lines. */
-const MAX_REPLIES = 12;
+const MAX_QUOTED_REPLIES = 12;
 
 /** The commands of a check with the servers' replies, as in a terminal. A failed check is quoted in full. */
-export function quotedReplyParts({ outcome, exchanges = [] }: ReadinessCheck): SectionPart[] {
-  const quotedExchanges = outcome === 'passed' ? exchanges.slice(0, MAX_REPLIES) : exchanges;
+export function quotedReplyParts({ outcome, exchanges = [] }: ReadinessCheck): ReportPart[] {
+  const quotedExchanges = outcome === 'passed' ? exchanges.slice(0, MAX_QUOTED_REPLIES) : exchanges;
   if (quotedExchanges.length === 0) return [];
   const lines = quotedExchanges.flatMap(({ node, command, reply }) => [
     `${node}> ${command.join(' ')}`,
@@ -206,7 +227,7 @@ export function quotedReplyParts({ outcome, exchanges = [] }: ReadinessCheck): S
     quotedExchanges.length === exchanges.length
       ? text('The servers replied:')
       : text('The first {0} of {1} replies:', quotedExchanges.length, exchanges.length);
-  return [notePart(lead), { kind: 'lines', lines }];
+  return [noteReportPart(lead), { kind: 'lines', lines }];
 }
 
 function replyLines(reply: QuotedReply): string[] {

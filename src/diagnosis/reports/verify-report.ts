@@ -1,35 +1,38 @@
 import {
   formatTimestamp,
   type ReportDocument,
+  type ReportPart,
   type ReportSection,
-  type SectionPart,
 } from '../../core/document';
 import type { ReadinessCheck } from '../../core/model/checks';
 import type { FailoverCondition } from '../../core/model/rules/examination';
 import { type Text, text } from '../../core/model/text';
-import { describeConditionOutcome, failoverOutlook } from '../findings/outlook/failover-outlook';
+import { describeConditionOutcome, describeFailoverOutlook } from '../findings/outlook/failover-outlook';
 
 /** Reports a topology's verification: every check with its evidence, as the servers worded it. */
 export function verificationDocument(
   topologyName: string,
   checks: readonly ReadinessCheck[],
-  at: number,
+  verifiedAt: number,
   allowsWrites = true,
   conditions: readonly FailoverCondition[] = [],
 ): ReportDocument {
   return {
     heading: topologyName,
-    lead: [...checksVerdict(checks, allowsWrites), text('Verified {0}.', formatTimestamp(at))],
+    introduction: [
+      ...describeChecksVerdict(checks, allowsWrites),
+      text('Verified {0}.', formatTimestamp(verifiedAt)),
+    ],
     sections: [
       ...checks.map(
-        (check): ReportSection => ({ title: checkTitle(check), parts: [checkEvidencePart(check)] }),
+        (check): ReportSection => ({ title: readinessCheckTitle(check), parts: [checkEvidencePart(check)] }),
       ),
-      ...conditionSections(conditions),
+      ...failoverConditionSections(conditions),
     ],
   };
 }
 
-export function checksVerdict(checks: readonly ReadinessCheck[], allowsWrites: boolean): Text[] {
+export function describeChecksVerdict(checks: readonly ReadinessCheck[], allowsWrites: boolean): Text[] {
   const failedCount = checks.filter((check) => check.outcome === 'failed').length;
   const verdict =
     failedCount === 0
@@ -38,16 +41,16 @@ export function checksVerdict(checks: readonly ReadinessCheck[], allowsWrites: b
   return [verdict, ...(allowsWrites ? [] : [text('Writes were not checked.')])];
 }
 
-export const checkEvidencePart = ({ evidence }: ReadinessCheck): SectionPart => ({
+export const checkEvidencePart = ({ evidence }: ReadinessCheck): ReportPart => ({
   kind: 'lines',
   lines: evidence,
 });
 
-export const checkTitle = ({ what, outcome }: ReadinessCheck): Text =>
+export const readinessCheckTitle = ({ what, outcome }: ReadinessCheck): Text =>
   text('{0} {1}', outcome === 'passed' ? '✔' : '✖', what);
 
 /** Whether a topology could fail over; no section if it is not meant to. */
-export function conditionSections(conditions: readonly FailoverCondition[] = []): ReportSection[] {
+export function failoverConditionSections(conditions: readonly FailoverCondition[] = []): ReportSection[] {
   if (conditions.length === 0) return [];
   const rows = conditions.map((condition) => {
     const outcome = describeConditionOutcome(condition);
@@ -55,7 +58,7 @@ export function conditionSections(conditions: readonly FailoverCondition[] = [])
   });
   return [
     {
-      title: failoverOutlook(conditions),
+      title: describeFailoverOutlook(conditions),
       parts: [{ kind: 'grid', head: [text('Condition'), text('Result')], rows }],
     },
   ];

@@ -1,4 +1,4 @@
-import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -6,14 +6,14 @@ import { text } from '../../core/model/text';
 import { Emitter } from '../../core/model/util/emitter';
 import { pollIntervalMs } from '../../core/monitor/polling';
 import type { TopologySource } from '../../core/monitor/roles';
-import { Store } from '../../core/monitor/store';
-import { Viewers } from '../../core/monitor/viewers';
+import { TopologyStore } from '../../core/monitor/store';
+import { TopologyViewers } from '../../core/monitor/viewers';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import type { EngineSessions } from '../../core/sessions/engine-sessions';
-import type { AddressAccess, SurveyOptions } from '../addresses/address-entry';
+import type { AddressEntryWithLogins, AddressSurveyOptions } from '../addresses/address-entry';
 import type { AddressSurvey } from '../addresses/address-survey';
-import type { NamespaceEntry } from '../kubernetes/kubectl';
+import type { WatchedNamespaceEntry } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 
 /**
@@ -22,7 +22,7 @@ import type { PodSurvey } from '../kubernetes/pod-survey';
  */
 type ServerSurvey = AddressSurvey | PodSurvey;
 
-export interface SavedAddressAccess extends AddressAccess {
+export interface SavedAddressAccess extends AddressEntryWithLogins {
   /** Why the logins could not be read. The servers are then watched without them. */
   readonly loginReadError?: string;
 }
@@ -33,7 +33,7 @@ interface AddressMonitorOptions {
   readonly intervalMs?: () => number;
   /** Loads the addresses that were watched when the last window closed. */
   readonly loadSavedAddresses?: () => Promise<readonly SavedAddressAccess[]>;
-  readonly loadSavedNamespaces?: () => readonly NamespaceEntry[];
+  readonly loadSavedNamespaces?: () => readonly WatchedNamespaceEntry[];
 }
 
 /** Answers that arrive within this time are published together. */
@@ -41,16 +41,16 @@ const PUBLISH_DELAY_MS = 50;
 
 /** Keeps a store current for servers that are watched by address or in Kubernetes. They are only read. */
 export class AddressMonitor implements TopologySource {
-  readonly store = new Store();
+  readonly store = new TopologyStore();
   readonly log: Log;
   readonly now = Date.now;
-  readonly #viewers = new Viewers();
-  readonly #attentionChanged = new Emitter();
-  readonly onViewersChange = this.#attentionChanged.subscribe;
+  readonly #viewers = new TopologyViewers();
+  readonly #viewersChanged = new Emitter();
+  readonly onViewersChange = this.#viewersChanged.subscribe;
   readonly #options: AddressMonitorOptions;
   readonly #surveys = new Map<string, ServerSurvey>();
   /** The states that the namespaces' rows showed at the last change of the list. */
-  #namespaceStates = '';
+  #namespaceStatesKey = '';
   #loading: Promise<void> | undefined;
   #hasLoaded = false;
   /** Why some saved logins could not be read the last time. */
@@ -61,17 +61,17 @@ export class AddressMonitor implements TopologySource {
   constructor(options: AddressMonitorOptions) {
     this.log = options.log;
     this.#options = options;
-    this.store.setEngine({ kind: 'ready', name: '', version: '' });
+    this.store.setEngineStatus({ kind: 'ready', name: '', version: '' });
   }
 
   /** Creates a survey that has not queried any server yet. Pass it to {@link watch}, or dispose of it. */
-  async createAddressSurvey(access: AddressAccess): Promise<AddressSurvey> {
+  async createAddressSurvey(access: AddressEntryWithLogins): Promise<AddressSurvey> {
     const { AddressSurvey } = await import('../evidence/diagnosis-rules');
     return new AddressSurvey(access, this.#surveyOptions());
   }
 
   /** Like {@link createAddressSurvey}, for the pods of a namespace. @throws Failure if its selector is not valid */
-  async createPodSurvey(entry: NamespaceEntry): Promise<PodSurvey> {
+  async createPodSurvey(entry: WatchedNamespaceEntry): Promise<PodSurvey> {
     const { PodSurvey } = await import('../evidence/diagnosis-rules');
     return new PodSurvey(entry, this.#surveyOptions());
   }
@@ -93,14 +93,14 @@ export class AddressMonitor implements TopologySource {
   watch(survey: ServerSurvey): void {
     this.#surveys.get(survey.id)?.dispose();
     this.#surveys.set(survey.id, survey);
-    this.#publish();
-    this.#poll();
+    this.#publishToStore();
+    this.#pollViewedSurveys();
   }
 
   unwatch(surveyId: string): void {
     this.#surveys.get(surveyId)?.dispose();
     this.#surveys.delete(surveyId);
-    this.#publish();
+    this.#publishToStore();
   }
 
   /** Shows the saved addresses, unless that has been done. */
@@ -139,14 +139,14 @@ export class AddressMonitor implements TopologySource {
 
   async queryNodes(topologyId: string): Promise<TopologySnapshot | undefined> {
     await this.surveyOf(topologyId)?.poll();
-    this.#publish();
+    this.#publishToStore();
     return this.store.get(topologyId);
   }
 
   setViewing(viewerId: string, topologyId: string | undefined): void {
     this.#viewers.set(viewerId, topologyId);
-    this.#attentionChanged.emit();
-    this.#poll();
+    this.#viewersChanged.emit();
+    this.#pollViewedSurveys();
     if (topologyId !== undefined)
       this.relist().catch((error: unknown) => this.log.error(`saved addresses: ${errorMessage(error)}`));
   }
@@ -160,18 +160,18 @@ export class AddressMonitor implements TopologySource {
     if (!(route && 'isShared' in route && route.isShared)) return route?.target;
     // A command that is sent to a shared address could reach any of its servers.
     const clientOptions =
-      route.target.clientOptions?.with(1, 'HOST-OF-THIS-SERVER').with(3, 'PORT-OF-THIS-SERVER') ?? [];
-    return { ...route.target, clientOptions };
+      route.target.redisCliOptions?.with(1, 'HOST-OF-THIS-SERVER').with(3, 'PORT-OF-THIS-SERVER') ?? [];
+    return { ...route.target, redisCliOptions: clientOptions };
   }
 
   async connectionTo(nodeId: string): Promise<NodeConnection> {
-    return requireExisting(this.#findRoute(nodeId)).connection;
+    return requireTopologyExists(this.#findRoute(nodeId)).connection;
   }
 
   /** The end of the output of a node in a pod. @throws Failure */
-  outputOf(nodeId: string): Promise<string> {
+  readPodLog(nodeId: string): Promise<string> {
     const { survey, pod } = this.findPodOf(nodeId);
-    return survey.outputOf(pod);
+    return survey.readPodLog(pod);
   }
 
   /** @throws Failure */
@@ -184,7 +184,7 @@ export class AddressMonitor implements TopologySource {
 
   dispose(): void {
     this.#viewers.clear();
-    this.#attentionChanged.dispose();
+    this.#viewersChanged.dispose();
     clearTimeout(this.#pollTimer);
     clearTimeout(this.#publishTimer);
     for (const survey of this.#surveys.values()) survey.dispose();
@@ -195,8 +195,8 @@ export class AddressMonitor implements TopologySource {
     if (!this.#hasLoaded)
       for (const entry of this.#options.loadSavedNamespaces?.() ?? [])
         this.watch(await this.createPodSurvey(entry));
-    const saved = (await this.#options.loadSavedAddresses?.()) ?? [];
-    for (const { entry, logins } of saved) {
+    const savedAddresses = (await this.#options.loadSavedAddresses?.()) ?? [];
+    for (const { entry, logins } of savedAddresses) {
       const survey = await this.createAddressSurvey({ entry, logins });
       const watchedSurvey = this.#surveys.get(survey.id);
       // A later attempt only supplies missing logins: the user may have added or removed servers meanwhile.
@@ -209,15 +209,17 @@ export class AddressMonitor implements TopologySource {
       else survey.dispose();
     }
     this.#hasLoaded = true;
-    this.#loginReadError = saved.find(({ loginReadError }) => loginReadError !== undefined)?.loginReadError;
+    this.#loginReadError = savedAddresses.find(
+      ({ loginReadError }) => loginReadError !== undefined,
+    )?.loginReadError;
     if (this.#loginReadError !== undefined)
       this.log.warn(`saved addresses, reading logins: ${this.#loginReadError}`);
-    this.#publish();
+    this.#publishToStore();
   }
 
-  #surveyOptions(): SurveyOptions {
+  #surveyOptions(): AddressSurveyOptions {
     const onAnswer = (): void => {
-      this.#publishTimer ??= setTimeout(() => this.#publish(), PUBLISH_DELAY_MS);
+      this.#publishTimer ??= setTimeout(() => this.#publishToStore(), PUBLISH_DELAY_MS);
     };
     return { log: this.log, now: this.now, onAnswer };
   }
@@ -227,33 +229,33 @@ export class AddressMonitor implements TopologySource {
     return listedNode && this.surveyOf(nodeId)?.routeTo(listedNode.node.name);
   }
 
-  #poll(): void {
+  #pollViewedSurveys(): void {
     clearTimeout(this.#pollTimer);
-    const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyUnder(id));
+    const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyWithBaseId(id));
     if (viewedSurveys.length === 0) return;
     for (const survey of viewedSurveys) void survey.poll();
     const serverCount = viewedSurveys.reduce((sum, { routes }) => sum + routes.length, 0);
     this.#pollTimer = setTimeout(
-      () => this.#poll(),
+      () => this.#pollViewedSurveys(),
       pollIntervalMs(this.#options.intervalMs?.() ?? 1000, serverCount),
     );
   }
 
-  #publish(): void {
+  #publishToStore(): void {
     clearTimeout(this.#publishTimer);
     this.#publishTimer = undefined;
     const { store } = this;
     const topologies = this.surveys.flatMap((survey) => survey.topologies());
-    const previousStates = this.#namespaceStates;
-    this.#namespaceStates = this.podSurveys
+    const previousStates = this.#namespaceStatesKey;
+    this.#namespaceStatesKey = this.podSurveys
       .map(({ id, listError, podCount }) => `${id} ${listError?.message} ${podCount && 1}`)
       .join();
     if (
       store.listed &&
-      previousStates === this.#namespaceStates &&
+      previousStates === this.#namespaceStatesKey &&
       structureKeyOf(topologies) === structureKeyOf(store.topologies)
     )
-      for (const { id, nodes } of topologies) store.setNodes(id, nodes);
+      for (const { id, nodes } of topologies) store.updateNodes(id, nodes);
     else
       store.setTopologies(
         topologies.map((one) => ({ ...one, revision: (store.get(one.id)?.revision ?? 0) + 1 })),
@@ -271,5 +273,5 @@ const structureKeyOf = (topologies: readonly TopologySnapshot[]): string =>
     .join();
 
 /** The monitor of the servers that a window watches by address, if it has one. */
-export const addressMonitorOf = ({ addressSession }: EngineSessions): AddressMonitor | undefined =>
-  addressSession?.monitor instanceof AddressMonitor ? addressSession.monitor : undefined;
+export const addressMonitorOf = ({ watchedAddressSession }: EngineSessions): AddressMonitor | undefined =>
+  watchedAddressSession?.monitor instanceof AddressMonitor ? watchedAddressSession.monitor : undefined;

@@ -33,8 +33,8 @@ const routingKeyOf = ({ nodes, manual }: TopologySnapshot): string =>
 export class ClientAccessWatch {
   current: ClientAccess | undefined;
   #routingKey = '';
-  #walkedAt = Number.NEGATIVE_INFINITY;
-  #isWalking = false;
+  #checkedAt = Number.NEGATIVE_INFINITY;
+  #isChecking = false;
 
   constructor(
     private readonly source: TopologySource,
@@ -44,20 +44,20 @@ export class ClientAccessWatch {
   update(topologyWithEvidence: TopologySnapshot): void {
     // The deliberate changes of a running operation say nothing about the addresses.
     if (
-      this.#isWalking ||
+      this.#isChecking ||
       topologyWithEvidence.runningOperations ||
       topologyWithEvidence.nodes.some(({ answer }) => answer.kind === 'pending')
     )
       return;
     const routingKey = routingKeyOf(topologyWithEvidence);
-    if (routingKey === this.#routingKey && this.source.now() - this.#walkedAt < RECHECK_INTERVAL_MS) return;
+    if (routingKey === this.#routingKey && this.source.now() - this.#checkedAt < RECHECK_INTERVAL_MS) return;
     this.#routingKey = routingKey;
-    this.#isWalking = true;
-    this.#walk(topologyWithEvidence)
+    this.#isChecking = true;
+    this.#checkAccess(topologyWithEvidence)
       .catch(warnOnError(this.source.log, `clients of ${topologyWithEvidence.name}`))
       .finally(() => {
-        this.#isWalking = false;
-        this.#walkedAt = this.source.now();
+        this.#isChecking = false;
+        this.#checkedAt = this.source.now();
       });
   }
 
@@ -66,10 +66,10 @@ export class ClientAccessWatch {
     this.onChange = undefined;
   }
 
-  async #walk(topologyWithEvidence: TopologySnapshot): Promise<void> {
-    const { clientAccessFromWalk, walkAsClient } = await import('../evidence/diagnosis-rules');
-    this.current = clientAccessFromWalk(
-      await walkAsClient(this.source, topologyWithEvidence),
+  async #checkAccess(topologyWithEvidence: TopologySnapshot): Promise<void> {
+    const { clientAccessFromProbe, probeEndpointsAsClient } = await import('../evidence/diagnosis-rules');
+    this.current = clientAccessFromProbe(
+      await probeEndpointsAsClient(this.source, topologyWithEvidence),
       topologyWithEvidence,
     );
     this.onChange?.();

@@ -1,23 +1,23 @@
-import { failedCheck, type ReadinessCheck } from '../../core/model/checks';
-import { Failure, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
+import { findingToFailedCheck, type ReadinessCheck } from '../../core/model/checks';
+import { Failure, raceWithCancellation, throwIfCancelled } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeAnswer } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { AddressAccess } from '../addresses/address-entry';
+import type { AddressEntryWithLogins } from '../addresses/address-entry';
 import type { AddressSurvey } from '../addresses/address-survey';
 import type { Diagnosis } from '../findings/diagnose';
 import type { AddressMonitor } from './address-monitor';
 
-type AccessNeed = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
+type MissingAccessInput = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
 
 /** No server answers at an address that the user named, which may be mistyped. */
 export class AddressUnreachable extends Failure {}
 
 /** A failure that the user can resolve by providing one more input. */
-export class AccessNeeded extends Failure {
+export class AccessInputNeeded extends Failure {
   constructor(
-    readonly need: AccessNeed,
+    readonly missingInput: MissingAccessInput,
     what: Text,
     why: string,
     readonly choices: readonly string[] = [],
@@ -31,23 +31,24 @@ export class AccessNeeded extends Failure {
  * @returns its survey, to be watched by the monitor or disposed of
  * @throws AccessNeeded, Failure if none of the servers can be queried; Cancelled
  */
-export async function findByAddress(
+export async function surveyServersByAddress(
   monitor: AddressMonitor,
-  access: AddressAccess,
+  access: AddressEntryWithLogins,
   operation: OperationContext,
 ): Promise<AddressSurvey> {
   const survey = await monitor.createAddressSurvey(access);
   operation.step(text('Checking {0}', survey.name));
   try {
     throwIfCancelled(operation.signal);
-    await unlessCancelled(survey.poll(), operation.signal);
+    await raceWithCancellation(survey.poll(), operation.signal);
     const seeds = survey.routes.filter(({ isSeed }) => isSeed);
     const failures = seeds.flatMap(({ name, answer }) =>
       answer.kind === 'unreachable' ? toSeedFailure(name, answer, access) : [],
     );
     if (failures.length === seeds.length)
-      throw failures.find((one) => one instanceof AccessNeeded) ?? failures[0];
-    for (const { name, answer } of seeds) assertOneMaster(name, answer, access.entry.masterName);
+      throw failures.find((one) => one instanceof AccessInputNeeded) ?? failures[0];
+    for (const { name, answer } of seeds)
+      assertMasterNameIsUnambiguous(name, answer, access.entry.masterName);
     return survey;
   } catch (error) {
     survey.dispose();
@@ -55,7 +56,7 @@ export async function findByAddress(
   }
 }
 
-function assertOneMaster(
+function assertMasterNameIsUnambiguous(
   sentinelName: string,
   answer: NodeAnswer,
   wantedMasterName: string | undefined,
@@ -67,7 +68,7 @@ function assertOneMaster(
     wantedMasterName === undefined
       ? text('{0} monitors several masters', sentinelName)
       : text('{0} does not monitor {1}', sentinelName, wantedMasterName);
-  throw new AccessNeeded(
+  throw new AccessInputNeeded(
     'masterName',
     what,
     `${wantedMasterName === undefined ? '' : 'it monitors '}${names.join(', ') || 'none'}`,
@@ -78,12 +79,12 @@ function assertOneMaster(
 function toSeedFailure(
   name: string,
   { reason, cause: why, failure }: Extract<NodeAnswer, { kind: 'unreachable' }>,
-  { entry, logins }: AddressAccess,
+  { entry, logins }: AddressEntryWithLogins,
 ): Failure {
   if (failure) return new Failure(failure.what, failure);
   if (reason === 'auth') {
     if (why.startsWith('NOPERM'))
-      return new AccessNeeded(
+      return new AccessInputNeeded(
         'login',
         text('This user does not have permission to read the state of {0}', name),
         why,
@@ -92,18 +93,18 @@ function toSeedFailure(
       logins.length === 0
         ? text('{0} requires a password', name)
         : text('{0} rejects the user or the password', name);
-    return new AccessNeeded('login', what, why);
+    return new AccessInputNeeded('login', what, why);
   }
   if (reason === 'trust') {
     if (/alert|key values/i.test(why))
-      return new AccessNeeded(
+      return new AccessInputNeeded(
         'certificate',
         text('{0} requires a client certificate that it trusts', name),
         why,
       );
-    const need = /altnames|cert's/.test(why) ? 'serverName' : 'authority';
-    return new AccessNeeded(
-      need,
+    const missingInput = /altnames|cert's/.test(why) ? 'serverName' : 'authority';
+    return new AccessInputNeeded(
+      missingInput,
       text('The certificate of {0} could not be verified', name),
       why.replace(/; if the root CA.*/, ''),
     );
@@ -141,7 +142,7 @@ function toSeedFailure(
 
 /** The checks that need no writes, and no connection to every node. */
 export function checksFromDiagnosis({ health, findings }: Diagnosis): ReadinessCheck[] {
-  const failedChecks = seriousFindings(findings).map(failedCheck);
+  const failedChecks = seriousFindings(findings).map(findingToFailedCheck);
   return failedChecks.length > 0
     ? failedChecks
     : [{ what: health.sentence, outcome: health.level === 'ok' ? 'passed' : 'failed', evidence: [] }];

@@ -1,5 +1,10 @@
 import type { Application } from '../../core/application';
-import { Failure, requireExisting, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
+import {
+  Failure,
+  raceWithCancellation,
+  requireTopologyExists,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import { maskSecrets } from '../../core/model/mask';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -9,7 +14,7 @@ import { text } from '../../core/model/text';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
 import type { TopologyHealthSummary } from '../findings/diagnose-all';
-import { type NamespaceEntry, resolveKubeTarget } from '../kubernetes/kubectl';
+import { resolveKubeTarget, type WatchedNamespaceEntry } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 import { AddressMonitor } from './address-monitor';
 
@@ -17,7 +22,9 @@ import { AddressMonitor } from './address-monitor';
 const LOGIN_NOTICE_INTERVAL_MS = 2000;
 
 /** Where to look for pods. Omitted fields have kubectl's defaults. */
-export type PodQuery = { readonly [Field in keyof NamespaceEntry]?: NamespaceEntry[Field] | undefined };
+export type PodQuery = {
+  readonly [Field in keyof WatchedNamespaceEntry]?: WatchedNamespaceEntry[Field] | undefined;
+};
 
 /**
  * Queries the servers in the pods of a namespace.
@@ -42,7 +49,7 @@ export async function findPods(
   }, LOGIN_NOTICE_INTERVAL_MS);
   try {
     throwIfCancelled(signal);
-    await unlessCancelled(survey.poll(), signal);
+    await raceWithCancellation(survey.poll(), signal);
     if (survey.listError) throw survey.listError;
     return survey;
   } catch (error) {
@@ -83,7 +90,7 @@ export class PodTopologies {
   }
 
   /** Contacts no Docker engine. @throws Failure, also if there are no servers; Cancelled */
-  static async use<T>(
+  static async withSurvey<T>(
     app: Application,
     query: PodQuery,
     operation: OperationContext,
@@ -114,7 +121,7 @@ export class PodTopologies {
    * @param login goes only to the pods of that topology
    * @throws Failure that lists the existing topologies
    */
-  async select(nameOrId: string | undefined, login?: Login): Promise<TopologySnapshot> {
+  async selectTopology(nameOrId: string | undefined, login?: Login): Promise<TopologySnapshot> {
     const topologies = this.monitor.store.topologies;
     const selected =
       nameOrId === undefined
@@ -132,11 +139,11 @@ export class PodTopologies {
     for (
       let topology = selected;
       ;
-      topology = requireExisting(this.#findByNodeName([...triedNames][0] ?? ''))
+      topology = requireTopologyExists(this.#findByNodeName([...triedNames][0] ?? ''))
     ) {
-      const untried = topology.nodes.filter(({ name, pod }) => pod && !triedNames.has(name));
-      if (untried.length === 0) return topology;
-      for (const { name } of untried) {
+      const untriedNodes = topology.nodes.filter(({ name, pod }) => pod && !triedNames.has(name));
+      if (untriedNodes.length === 0) return topology;
+      for (const { name } of untriedNodes) {
         triedNames.add(name);
         this.survey.routeTo(name)?.useLogin(login);
       }

@@ -1,7 +1,7 @@
 import { withHashTag } from '../../core/model/slots/key-names';
 import { type Text, text } from '../../core/model/text';
 import type { ClusterFinding, KeyLibrary } from './finding';
-import { isSplittable } from './libraries';
+import { isSplittableBySlot } from './libraries';
 
 /** Describes what would happen on a cluster. */
 export function describeClusterConsequence({
@@ -85,15 +85,15 @@ export function describeClusterFixes(finding: ClusterFinding): Text[] {
     ];
   switch (rule) {
     case 'cross-slot':
-      return (isSplittable(command) || command === 'JSON.MGET') && !finding.hashTag?.spreads
+      return (isSplittableBySlot(command) || command === 'JSON.MGET') && !finding.hashTag?.spreads
         ? [
             text('If the operation does not have to be atomic, send one command per key.'),
-            ...tagAdvice(finding, true),
+            ...hashTagAdvice(finding, true),
           ]
-        : tagAdvice(finding);
+        : hashTagAdvice(finding);
     case 'transaction':
     case 'unsupported-transaction':
-      return [...tagAdvice(finding), ...withoutMultiAdvice(finding)];
+      return [...hashTagAdvice(finding), ...withoutMultiAdvice(finding)];
     case 'pipeline':
       return [
         text(
@@ -115,9 +115,9 @@ export function describeClusterFixes(finding: ClusterFinding): Text[] {
         ),
       ];
     case 'watch':
-      return tagAdvice(finding);
+      return hashTagAdvice(finding);
     case 'undeclared-key':
-      return [text('Pass every key to the script in KEYS.'), ...tagAdvice(finding)];
+      return [text('Pass every key to the script in KEYS.'), ...hashTagAdvice(finding)];
     case 'sort-pattern':
       return [
         text(
@@ -150,7 +150,7 @@ export function describeClusterFixes(finding: ClusterFinding): Text[] {
 }
 
 /** The keys of the example, with the suggested hash tag. */
-export const taggedKeys = ({ example, hashTag }: ClusterFinding): string[] =>
+export const exampleKeysWithHashTag = ({ example, hashTag }: ClusterFinding): string[] =>
   hashTag ? example.map(({ key }) => withHashTag(key, hashTag.tag)) : [];
 
 const withoutMultiAdvice = ({ clientWithoutMulti }: ClusterFinding): Text[] =>
@@ -163,10 +163,10 @@ const withoutMultiAdvice = ({ clientWithoutMulti }: ClusterFinding): Text[] =>
         ),
       ];
 
-function tagAdvice(finding: ClusterFinding, isSecondChoice = false): Text[] {
+function hashTagAdvice(finding: ClusterFinding, isSecondChoice = false): Text[] {
   const { hashTag } = finding;
   if (!hashTag) return [];
-  const keys = taggedKeys(finding).join(', ');
+  const keys = exampleKeysWithHashTag(finding).join(', ');
   const advice = isSecondChoice
     ? text('Otherwise, give the keys the same hash tag, as in {0}.', keys)
     : text('Give the keys the same hash tag, as in {0}.', keys);

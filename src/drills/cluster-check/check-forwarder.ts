@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/containers/port-holders';
-import { assertOnlyListener } from '../../core/docker/networks/ports';
+import { assertPortFreeOnLocalhost } from '../../core/docker/networks/ports';
 import { clientEnvironmentOf } from '../../core/model/client-environment';
-import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { dataNodes, requireContainer } from '../../core/model/topology';
 import { publishesOnLoopback } from '../../core/monitor/reachability';
 import { dialTcp } from '../../core/redis/dial';
 import { startTls } from '../../core/redis/tls';
-import type { ProgramAccess } from '../../topologies/connection-code/program-access';
-import { loadIssuer } from '../../topologies/tls/topology-certificates';
+import type { ProgramConnectionSettings } from '../../topologies/connection-code/program-access';
+import { loadCertificateIssuer } from '../../topologies/tls/topology-certificates';
 import { Forwarder } from '../forwarder/forwarder';
 import type { ForwardedTraffic } from './forwarded-traffic';
 
@@ -23,8 +23,8 @@ const CONNECT_TIMEOUT_MS = 15_000;
 /** How long to wait for the last commands of a program that has exited. A process that it started may stay connected. */
 const DRAIN_TIMEOUT_MS = 2000;
 
-export interface ForwardRequest {
-  readonly access: ProgramAccess;
+export interface CheckForwarderRequest {
+  readonly access: ProgramConnectionSettings;
   /** Whether the program may have the server's port built in, so that no other will do. */
   readonly needsPort?: boolean | undefined;
 }
@@ -42,7 +42,7 @@ export interface CheckForwarder {
  * Whether ports are published on loopback only. Otherwise, programs on other machines or in containers may use the
  * server's port, and would not reach the forwarder.
  */
-async function isLocalOnly({ monitor }: Application): Promise<boolean> {
+async function publishesOnlyOnLoopback({ monitor }: Application): Promise<boolean> {
   return (
     publishesOnLoopback(monitor, await monitor.connect()) &&
     monitor.containerSettings().publishOn === LOOPBACK
@@ -53,26 +53,26 @@ async function isLocalOnly({ monitor }: Application): Promise<boolean> {
  * Whether the forwarder can take the master's port on this machine. Sentinels would go on announcing that port for the
  * master itself.
  */
-export const canForwardPort = async (app: Application, { shape }: Spec): Promise<boolean> =>
-  shape === 'replication' && (await isLocalOnly(app));
+export const canForwarderTakeMasterPort = async (app: Application, { shape }: Spec): Promise<boolean> =>
+  shape === 'replication' && (await publishesOnlyOnLoopback(app));
 
 /** @returns undefined if programs must be given the server's own address @throws Failure, Cancelled */
 export async function openCheckForwarder(
   app: Application,
   id: string,
-  { access: { info, password, variables }, needsPort }: ForwardRequest,
+  { access: { info, password, variables }, needsPort }: CheckForwarderRequest,
   traffic: ForwardedTraffic,
   signal: AbortSignal,
 ): Promise<CheckForwarder | undefined> {
-  if (!(await isLocalOnly(app))) return undefined;
+  if (!(await publishesOnlyOnLoopback(app))) return undefined;
   const { monitor, log } = app;
   const topology = await monitor.query(id);
-  const server = requireExisting(info.nodes[0]);
-  const node = requireExisting(
+  const server = requireTopologyExists(info.nodes[0]);
+  const node = requireTopologyExists(
     dataNodes(topology).find(({ container }) => container?.publishedPort === server.port),
   );
-  const identity = await monitor.targetTo(node.id)?.tls?.();
-  const issuer = info.tls ? await loadIssuer(monitor, topology, signal) : undefined;
+  const tlsIdentity = await monitor.targetTo(node.id)?.tls?.();
+  const issuer = info.tls ? await loadCertificateIssuer(monitor, topology, signal) : undefined;
   /** Connections to the server that are open or being opened. */
   let openConnectionCount = 0;
   const forwarder = new Forwarder({
@@ -81,7 +81,7 @@ export async function openCheckForwarder(
       openConnectionCount++;
       try {
         const tcpSocket = await dialTcp(server.host, server.port, CONNECT_TIMEOUT_MS);
-        const stream = identity ? await startTls(tcpSocket, identity, CONNECT_TIMEOUT_MS) : tcpSocket;
+        const stream = tlsIdentity ? await startTls(tcpSocket, tlsIdentity, CONNECT_TIMEOUT_MS) : tcpSocket;
         return { node: node.name, stream: stream.once('close', () => openConnectionCount--) };
       } catch (error) {
         openConnectionCount--;
@@ -92,10 +92,10 @@ export async function openCheckForwarder(
     onError: (error) => log.warn(`forwarding to ${node.name}: ${errorMessage(error)}`),
   });
   const listen = (port: number): Promise<number> =>
-    assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
+    assertPortFreeOnLocalhost(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
   // On the node's own port, REDIS_PORT is also right for a program in the topology's network.
-  const isOwnPortFree = requireContainer(node).publishedPort !== node.port;
-  const port = isOwnPortFree ? node.port : 0;
+  const isNodePortFree = requireContainer(node).publishedPort !== node.port;
+  const port = isNodePortFree ? node.port : 0;
   const listeningPort = await listen(port).catch(async (error: unknown) => {
     // Another run may have chosen the same port, because it looked free.
     if (port !== 0 && !needsPort) return listen(0);

@@ -1,27 +1,32 @@
-import { notePart, type ReportDocument, type ReportSection, type SectionPart } from '../../core/document';
-import { requireExisting } from '../../core/model/failure';
+import {
+  noteReportPart,
+  type ReportDocument,
+  type ReportPart,
+  type ReportSection,
+} from '../../core/document';
+import { requireTopologyExists } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { powerShellString, quoteShellArg } from '../../core/model/quoting';
+import { quotePowerShellString, quoteShellArg } from '../../core/model/quoting';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { distinctBy, groupBy } from '../../core/model/util/collections';
 import { programNameArgsOf } from '../programs/child-program';
 import { describeClusterConsequence, describeClusterFixes } from './advice';
 import {
   CLUSTER_OUTCOMES,
-  type ClusterCheck,
   type ClusterFinding,
-  type ClusterOutcome,
   clusterFindingLabel,
+  type OutcomeOnCluster,
+  type RecordedClusterCheck,
   unacceptedFindings,
 } from './finding';
 
-const OUTCOME_TITLES: Readonly<Record<ClusterOutcome, Text>> = {
+const OUTCOME_TITLES: Readonly<Record<OutcomeOnCluster, Text>> = {
   refused: text('Refused by a cluster'),
   different: text('Silently different on a cluster'),
   depends: text('Depends on your client'),
 };
 
-const UNCHECKED_NOTES: Readonly<Record<ClusterCheck['forwarded'], readonly Text[]>> = {
+const UNCHECKED_NOTES: Readonly<Record<RecordedClusterCheck['forwardedShare'], readonly Text[]>> = {
   all: [],
   some: [
     text(
@@ -32,30 +37,30 @@ const UNCHECKED_NOTES: Readonly<Record<ClusterCheck['forwarded'], readonly Text[
 };
 
 /** The open findings of an outcome, without those that look like the tests' clean-up. */
-const programFindings = (check: ClusterCheck, outcome: ClusterOutcome): ClusterFinding[] =>
+const nonCleanupFindings = (check: RecordedClusterCheck, outcome: OutcomeOnCluster): ClusterFinding[] =>
   unacceptedFindings(check, outcome).filter(({ isCleanup }) => !isCleanup);
 
-const cleanupFindings = ({ findings }: ClusterCheck): ClusterFinding[] =>
+const cleanupFindings = ({ findings }: RecordedClusterCheck): ClusterFinding[] =>
   findings.filter(({ isCleanup, accepted }) => isCleanup && !accepted);
 
-export function clusterCheckSummary(check: ClusterCheck): Text {
-  const { missed, refused } = check;
+export function clusterCheckSummary(check: RecordedClusterCheck): Text {
+  const { nodesRunUnrecorded, refused } = check;
   const sentences = [
-    missed.length > 0 &&
+    nodesRunUnrecorded.length > 0 &&
       text(
         'The check is incomplete: programs may have used {0}, where commands were not recorded.',
-        missed.join(', '),
+        nodesRunUnrecorded.join(', '),
       ),
     ...findingsSummary(check),
     refused.length > 0 && text('The server refused some commands, which were not checked.'),
   ].filter((sentence) => sentence !== false);
-  return requireExisting(joinTexts(sentences, ' '));
+  return requireTopologyExists(joinTexts(sentences, ' '));
 }
 
-function findingsSummary(check: ClusterCheck): Text[] {
+function findingsSummary(check: RecordedClusterCheck): Text[] {
   const commandCount = formatCount(check.commands);
   const [refusedCount = 0, differentCount = 0, dependsCount = 0] = CLUSTER_OUTCOMES.map(
-    (outcome) => programFindings(check, outcome).length,
+    (outcome) => nonCleanupFindings(check, outcome).length,
   );
   const flushCommands = [...new Set(cleanupFindings(check).map(({ command }) => command))].join(', ');
   const cleanupNote = flushCommands
@@ -108,7 +113,7 @@ export function formatClusterRunCommand(
 ): string {
   const quoteArgument = (arg: string): string => {
     if (process.platform !== 'win32') return quoteShellArg(arg);
-    return /^[\w.:/\\=-]+$/.test(arg) ? arg : powerShellString(arg);
+    return /^[\w.:/\\=-]+$/.test(arg) ? arg : quotePowerShellString(arg);
   };
   const programNameArgs = programNameArgsOf(program);
   return [
@@ -121,41 +126,45 @@ export function formatClusterRunCommand(
 }
 
 /** @param command see {@link formatClusterRunCommand} */
-export function clusterCheckReport(heading: string, check: ClusterCheck, command: string): ReportDocument {
-  const { findings, unused, unrecorded, refused } = check;
-  const commandParts = (lines: readonly string[]): SectionPart[] =>
+export function clusterCheckReport(
+  heading: string,
+  check: RecordedClusterCheck,
+  command: string,
+): ReportDocument {
+  const { findings, unusedAcceptedEntries, unrecordedNodes, refused } = check;
+  const commandParts = (lines: readonly string[]): ReportPart[] =>
     lines.length > 0 ? [{ kind: 'commands', lines }] : [];
   const sections: ReportSection[] = [
     ...CLUSTER_OUTCOMES.map((outcome) => ({
       title: OUTCOME_TITLES[outcome],
-      parts: findingParts(programFindings(check, outcome)),
+      parts: findingParts(nonCleanupFindings(check, outcome)),
     })),
     { title: text('Probably the tests’ clean-up'), parts: findingParts(cleanupFindings(check)) },
     {
       title: text('Accepted findings'),
-      parts: commandParts(findings.filter(({ accepted }) => accepted).map(headline)),
+      parts: commandParts(findings.filter(({ accepted }) => accepted).map(findingHeadline)),
     },
-    { title: text('Accepted, but not seen in this run'), parts: commandParts(unused) },
+    { title: text('Accepted, but not seen in this run'), parts: commandParts(unusedAcceptedEntries) },
     {
       title: text('What was not checked'),
       parts: [
-        ...(unrecorded.length > 0
+        ...(unrecordedNodes.length > 0
           ? [
-              notePart(
+              noteReportPart(
                 text(
                   'These nodes were not recorded, because they were not running when the check started: {0}',
-                  unrecorded.join(', '),
+                  unrecordedNodes.join(', '),
                 ),
               ),
             ]
           : []),
-        ...(refused.length > 0 ? [notePart(text('The server refused these commands:'))] : []),
+        ...(refused.length > 0 ? [noteReportPart(text('The server refused these commands:'))] : []),
         ...commandParts(
           refused.map(({ command, reason, count }) => `${command}  (${formatCount(count)}×, ${reason})`),
         ),
-        ...UNCHECKED_NOTES[check.forwarded].map(notePart),
-        notePart(text('Administrative commands such as CONFIG SET, and code that did not run.')),
-        notePart(
+        ...UNCHECKED_NOTES[check.forwardedShare].map(noteReportPart),
+        noteReportPart(text('Administrative commands such as CONFIG SET, and code that did not run.')),
+        noteReportPart(
           text(
             'Switch your program to a cluster client that reads the node addresses from REDIS_CLUSTER_NODES. Then run the same tests on a real cluster:',
           ),
@@ -166,16 +175,16 @@ export function clusterCheckReport(heading: string, check: ClusterCheck, command
   ];
   return {
     heading,
-    lead: [clusterCheckSummary(check)],
+    introduction: [clusterCheckSummary(check)],
     sections: sections.filter(({ parts }) => parts.length > 0),
   };
 }
 
-const headline = (finding: ClusterFinding): string =>
+const findingHeadline = (finding: ClusterFinding): string =>
   `${clusterFindingLabel(finding)}  (${[`${formatCount(finding.count)}×`, ...finding.programs].join(', ')})`;
 
 /** Findings with the same fix come together, so that it is given once. */
-function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
+function findingParts(findings: readonly ClusterFinding[]): ReportPart[] {
   const groups = groupBy(findings, (finding) => {
     const fixes = describeClusterFixes(finding);
     // Advice for the same patterns differs only in the keys that it uses as an example.
@@ -184,16 +193,16 @@ function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
   const libraryNote = text(
     'If a library chooses these key names, put the hash tag in the library’s prefix or namespace option, and check that the library supports clusters.',
   );
-  const lastTagged = groups.findLast((group) =>
+  const lastGroupWithHashTag = groups.findLast((group) =>
     group.some(({ hashTag, outcome }) => hashTag && outcome === 'refused'),
   );
   return groups.flatMap((group) => [
     ...groupParts(group),
-    ...(group === lastTagged ? [notePart(libraryNote)] : []),
+    ...(group === lastGroupWithHashTag ? [noteReportPart(libraryNote)] : []),
   ]);
 }
 
-function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): SectionPart[] {
+function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): ReportPart[] {
   const [first] = group;
   const fix = joinTexts(describeClusterFixes(first), ' ') ?? '';
   const example = joinTexts(
@@ -205,10 +214,10 @@ function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): Sect
     first.isCleanup ||
     (first.owner !== undefined && first.rule !== 'pipeline');
   return [
-    { kind: 'commands', lines: group.map(headline) },
-    ...distinctBy(group.map(describeClusterConsequence), (what) => JSON.stringify(what)).map(notePart),
-    ...(example ? [notePart(text('Example: {0}', example))] : []),
-    notePart(
+    { kind: 'commands', lines: group.map(findingHeadline) },
+    ...distinctBy(group.map(describeClusterConsequence), (what) => JSON.stringify(what)).map(noteReportPart),
+    ...(example ? [noteReportPart(text('Example: {0}', example))] : []),
+    noteReportPart(
       isCertain ? text('Fix: {0}', fix) : text('Fix, needed only if this fails on a real cluster: {0}', fix),
     ),
   ];

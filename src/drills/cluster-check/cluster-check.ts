@@ -1,15 +1,26 @@
 import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { Cancelled, causedBy, Failure, requireExisting, throwIfCancelled } from '../../core/model/failure';
+import {
+  Cancelled,
+  causeOptionsOf,
+  Failure,
+  requireTopologyExists,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import { settleAll } from '../../topologies/nodes/wait';
-import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './check-forwarder';
-import { type ClusterCheck, type ClusterIncident, isFlush, type RefusedCommand } from './finding';
-import { FindingTally } from './finding-tally';
+import { type CheckForwarder, type CheckForwarderRequest, openCheckForwarder } from './check-forwarder';
+import {
+  type ClusterIncident,
+  isFlushCommand,
+  type RecordedClusterCheck,
+  type RefusedCommand,
+} from './finding';
+import { ClusterFindingTally } from './finding-tally';
 import { ForwardedTraffic } from './forwarded-traffic';
 import { MonitorRecorder } from './recorder';
 
@@ -22,20 +33,20 @@ export interface ClusterCheckRecording {
   /** Resolves when the recording has ended. If it broke off, {@link stop} says why. */
   readonly ended: Promise<unknown>;
   /** Ends the recording and returns its result. @throws Failure if it broke off or is empty; Cancelled */
-  stop(operation: OperationContext): Promise<ClusterCheck>;
+  stop(operation: OperationContext): Promise<RecordedClusterCheck>;
   /** Ends the recording without a result. */
   close(): void;
 }
 
 /** For a program that the caller starts once the recording has begun. */
-export interface CheckedProgramRequest extends ForwardRequest {
+export interface CheckedProgramRequest extends CheckForwarderRequest {
   /** Advice for the case that the program does not use the topology. */
   readonly ifUnused?: Text | undefined;
 }
 
 /**
  * Starts to record what programs send to a topology, including its replicas. It changes nothing, so it takes no lock.
- * @param accepted the ids of findings that the user has accepted
+ * @param acceptedFindingIds the ids of findings that the user has accepted
  * @param program if given, it gets a forwarder, which sees batches and rejected commands. MONITOR is needed as well:
  *   only it shows the commands of scripts, and of programs that connect directly
  * @throws Failure, Cancelled
@@ -43,7 +54,7 @@ export interface CheckedProgramRequest extends ForwardRequest {
 export async function startClusterCheck(
   app: Application,
   id: string,
-  accepted: readonly string[],
+  acceptedFindingIds: readonly string[],
   { signal }: OperationContext,
   program?: CheckedProgramRequest,
 ): Promise<ClusterCheckRecording> {
@@ -51,8 +62,8 @@ export async function startClusterCheck(
   const topology = await monitor.query(id);
   assertRecordable(topology);
   const startedAt = Date.now();
-  const tally = new FindingTally(accepted);
-  const report = (incident: ClusterIncident): void => tally.add(incident);
+  const tally = new ClusterFindingTally(acceptedFindingIds);
+  const reportIncident = (incident: ClusterIncident): void => tally.add(incident);
   const recorders = new Map<string, MonitorRecorder>();
   let traffic: ForwardedTraffic | undefined;
   let forwarder: CheckForwarder | undefined;
@@ -61,7 +72,10 @@ export async function startClusterCheck(
     void forwarder?.close();
   };
   const startRecorder = async (node: NodeSnapshot): Promise<void> => {
-    recorders.set(node.name, await MonitorRecorder.open(requireExisting(monitor.targetTo(node.id)), report));
+    recorders.set(
+      node.name,
+      await MonitorRecorder.open(requireTopologyExists(monitor.targetTo(node.id)), reportIncident),
+    );
   };
   try {
     await settleAll(
@@ -70,7 +84,10 @@ export async function startClusterCheck(
         .map(startRecorder),
     );
     if (program) {
-      traffic = new ForwardedTraffic(requireExisting([...recorders.values()][0]).positions, report);
+      traffic = new ForwardedTraffic(
+        requireTopologyExists([...recorders.values()][0]).keyPositions,
+        reportIncident,
+      );
       forwarder = await openCheckForwarder(app, id, program, traffic, signal);
     }
     throwIfCancelled(signal);
@@ -80,13 +97,15 @@ export async function startClusterCheck(
   }
   const countCommands = (): number =>
     [...recorders.values()].reduce((sum, one) => sum + one.traffic.commandCount, 0);
-  const stop = async (operation: OperationContext): Promise<ClusterCheck> => {
+  const stop = async (operation: OperationContext): Promise<RecordedClusterCheck> => {
     operation.step(text('Reading the rest of the recording'));
     operation.signal.addEventListener('abort', close);
     try {
       throwIfCancelled(operation.signal);
       await forwarder?.drain();
-      await Promise.all([...recorders].map(([name, recorder]) => catchUp(name, recorder, operation.signal)));
+      await Promise.all(
+        [...recorders].map(([name, recorder]) => readRestOfRecording(name, recorder, operation.signal)),
+      );
     } finally {
       operation.signal.removeEventListener('abort', close);
       close();
@@ -96,18 +115,18 @@ export async function startClusterCheck(
     const unrecordedNodes = dataNodes(monitor.store.get(id) ?? topology).filter(
       ({ name }) => !recorders.has(name),
     );
-    const haveRun = await Promise.all(unrecordedNodes.map((node) => hasRunSince(app, node, startedAt)));
+    const hasRunByNode = await Promise.all(unrecordedNodes.map((node) => hasRunSince(app, node, startedAt)));
     const isCleanup = [...recorders.values()].some((one) => one.traffic.flushesLookLikeCleanup);
     const forwardedCount = traffic?.commandCount ?? 0;
     return {
       commands: countCommands(),
       findings: tally.findings.map((one) =>
-        isCleanup && one.rule === 'one-node' && isFlush(one.command) ? { ...one, isCleanup } : one,
+        isCleanup && one.rule === 'one-node' && isFlushCommand(one.command) ? { ...one, isCleanup } : one,
       ),
-      unused: tally.unusedEntries,
-      unrecorded: unrecordedNodes.map(({ name }) => name),
-      missed: unrecordedNodes.filter((_, i) => haveRun[i]).map(({ name }) => name),
-      forwarded: forwardedCount === 0 ? 'none' : forwardedCount < countCommands() ? 'some' : 'all',
+      unusedAcceptedEntries: tally.unusedAcceptedEntries,
+      unrecordedNodes: unrecordedNodes.map(({ name }) => name),
+      nodesRunUnrecorded: unrecordedNodes.filter((_, i) => hasRunByNode[i]).map(({ name }) => name),
+      forwardedShare: forwardedCount === 0 ? 'none' : forwardedCount < countCommands() ? 'some' : 'all',
       refused: refusedCommands,
     };
   };
@@ -117,12 +136,12 @@ export async function startClusterCheck(
 
 function nothingCheckedFailure(
   name: string,
-  refused: readonly RefusedCommand[],
+  refusedCommands: readonly RefusedCommand[],
   adviceIfUnused: Text | undefined,
 ): Failure {
-  if (refused.length > 0)
+  if (refusedCommands.length > 0)
     return new Failure(text('{0} refused every command, so nothing was checked', name), {
-      why: refused.map(({ command, reason }) => `${command} (${reason})`).join(', '),
+      why: refusedCommands.map(({ command, reason }) => `${command} (${reason})`).join(', '),
       next: text('Make your program work on a single server first.'),
     });
   return new Failure(text('No program used {0}, so nothing was checked', name), {
@@ -144,7 +163,11 @@ async function hasRunSince(
   return State.Running || State.Paused || engine.toLocalTime(Date.parse(State.FinishedAt)) > since;
 }
 
-async function catchUp(nodeName: string, recorder: MonitorRecorder, signal: AbortSignal): Promise<void> {
+async function readRestOfRecording(
+  nodeName: string,
+  recorder: MonitorRecorder,
+  signal: AbortSignal,
+): Promise<void> {
   try {
     await recorder.catchUp();
   } catch (error) {
@@ -152,7 +175,7 @@ async function catchUp(nodeName: string, recorder: MonitorRecorder, signal: Abor
     throw new Failure(
       text('The recording of commands on {0} was interrupted, so there is no result', nodeName),
       {
-        ...causedBy(error),
+        ...causeOptionsOf(error),
         next: text('Run the check again, and avoid restarts, failovers and CLIENT KILL while it runs.'),
       },
     );

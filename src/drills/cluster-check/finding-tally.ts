@@ -1,32 +1,32 @@
 import {
   type ByteString,
   findCrossSlotKey,
-  fitsPattern,
+  fitsKeyPattern,
   keyPatternOf,
   keyPrefixPatternOf,
   printableKey,
-  slotOf,
+  slotOfByteString,
   suggestHashTag,
 } from '../../core/model/slots/key-names';
 import { bullQueueOf } from '../programs/bullmq';
 import {
   CLUSTER_OUTCOMES,
+  type ClusterCheckRule,
   type ClusterFinding,
   type ClusterIncident,
-  type ClusterRule,
   type CommandSender,
   clusterFindingId,
-  findingIdOfEntry,
+  findingIdOfAcceptedEntry,
 } from './finding';
 import {
-  clientWithoutMulti,
   clusterOutcomeOf,
   detectKeyLibrary,
-  isSplittable,
-  needsOneSlot,
+  isSplittableBySlot,
+  libraryNeedsOneSlot,
+  nameOfClientWithoutMulti,
 } from './libraries';
 
-const SLOT_RULES: readonly ClusterRule[] = [
+const SLOT_RULES: readonly ClusterCheckRule[] = [
   'cross-slot',
   'transaction',
   'pipeline',
@@ -38,13 +38,13 @@ const MAX_PATTERNS = 4;
 const MAX_PROGRAMS = 4;
 
 /** More findings than this with the same first parts become one: their ids are words, as in `user:alice`. */
-const MAX_FINDINGS_PER_STEM = 4;
+const MAX_FINDINGS_PER_KEY_PREFIX = 4;
 
 /** Beyond this many first parts for a command, the rest is counted under `*`. */
-const MAX_STEMS = 20;
+const MAX_KEY_PREFIXES = 20;
 
 /** Findings whose keys begin alike. */
-interface FindingFamily {
+interface FindingsWithSamePrefix {
   readonly byPatterns: Map<string, ClusterFinding>;
   isMerged: boolean;
 }
@@ -59,52 +59,58 @@ interface AcceptedEntry {
 const sortedDistinct = (values: readonly string[]): string[] => [...new Set(values)].sort();
 
 /** Groups incidents by command and key pattern. Its size does not depend on the number of incidents or keys. */
-export class FindingTally {
-  readonly #accepted: readonly AcceptedEntry[];
-  readonly #byCommand = new Map<string, Map<string, FindingFamily>>();
+export class ClusterFindingTally {
+  readonly #acceptedEntries: readonly AcceptedEntry[];
+  readonly #groupsByCommand = new Map<string, Map<string, FindingsWithSamePrefix>>();
 
   /** @param accepted each a command, followed by patterns that all its keys must fit, if any */
   constructor(accepted: readonly string[]) {
-    this.#accepted = accepted.map((entry) => {
-      const [command = '', ...patterns] = findingIdOfEntry(entry.trim()).split(/\s+/);
+    this.#acceptedEntries = accepted.map((entry) => {
+      const [command = '', ...patterns] = findingIdOfAcceptedEntry(entry.trim()).split(/\s+/);
       return { entry, command: command.toUpperCase().replace('EVALSHA', 'EVAL'), patterns, isUsed: false };
     });
   }
 
   add(incident: ClusterIncident): void {
     const keyNames = [...new Set(incident.keys)].map(printableKey);
-    const finding = findingOf(incident, keyNames, this.#accepts(incident.command, keyNames));
+    const finding = findingOf(incident, keyNames, this.#matchAcceptedEntries(incident.command, keyNames));
     const { outcome, rule, command, owner, accepted } = finding;
     const groupKey = [outcome, rule, command, owner, finding.clientWithoutMulti, accepted].join();
-    const families = this.#byCommand.get(groupKey) ?? new Map<string, FindingFamily>();
-    const incidentStems = sortedDistinct(keyNames.map(keyPrefixPatternOf));
+    const groupsByPrefix = this.#groupsByCommand.get(groupKey) ?? new Map<string, FindingsWithSamePrefix>();
+    const incidentPrefixes = sortedDistinct(keyNames.map(keyPrefixPatternOf));
     const isWithinLimits =
-      incidentStems.length <= MAX_PATTERNS &&
-      (families.size < MAX_STEMS || families.has(incidentStems.join(' ')));
-    const stems = isWithinLimits ? incidentStems : ['*'];
-    const family: FindingFamily = families.get(stems.join(' ')) ?? { byPatterns: new Map(), isMerged: false };
-    this.#byCommand.set(groupKey, families.set(stems.join(' '), family));
+      incidentPrefixes.length <= MAX_PATTERNS &&
+      (groupsByPrefix.size < MAX_KEY_PREFIXES || groupsByPrefix.has(incidentPrefixes.join(' ')));
+    const prefixes = isWithinLimits ? incidentPrefixes : ['*'];
+    const prefixGroup: FindingsWithSamePrefix = groupsByPrefix.get(prefixes.join(' ')) ?? {
+      byPatterns: new Map(),
+      isMerged: false,
+    };
+    this.#groupsByCommand.set(groupKey, groupsByPrefix.set(prefixes.join(' '), prefixGroup));
 
-    const { byPatterns } = family;
-    const isCoarse =
-      family.isMerged || !isWithinLimits || needsOneSlot(owner) || finding.patterns.length > MAX_PATTERNS;
-    const patterns = isCoarse ? stems : finding.patterns;
+    const { byPatterns } = prefixGroup;
+    const groupsByPrefixOnly =
+      prefixGroup.isMerged ||
+      !isWithinLimits ||
+      libraryNeedsOneSlot(owner) ||
+      finding.patterns.length > MAX_PATTERNS;
+    const patterns = groupsByPrefixOnly ? prefixes : finding.patterns;
     const existingFinding = byPatterns.get(patterns.join(' '));
     byPatterns.set(
       patterns.join(' '),
       existingFinding ? mergeFindings(existingFinding, finding) : { ...finding, patterns },
     );
-    if (byPatterns.size <= MAX_FINDINGS_PER_STEM) return;
-    const combined = [...byPatterns.values()].reduce(mergeFindings);
+    if (byPatterns.size <= MAX_FINDINGS_PER_KEY_PREFIX) return;
+    const combinedFinding = [...byPatterns.values()].reduce(mergeFindings);
     byPatterns.clear();
-    byPatterns.set(stems.join(' '), { ...combined, patterns: stems });
-    family.isMerged = true;
+    byPatterns.set(prefixes.join(' '), { ...combinedFinding, patterns: prefixes });
+    prefixGroup.isMerged = true;
   }
 
   /** The worst first, then the most frequent. */
   get findings(): ClusterFinding[] {
     const rank = ({ outcome }: ClusterFinding): number => CLUSTER_OUTCOMES.indexOf(outcome);
-    const sortedFindings = [...this.#byCommand.values()]
+    const sortedFindings = [...this.#groupsByCommand.values()]
       .flatMap((families) => [...families.values()].flatMap(({ byPatterns }) => [...byPatterns.values()]))
       .sort(
         (a, b) =>
@@ -112,21 +118,23 @@ export class FindingTally {
           b.count - a.count ||
           clusterFindingId(a).localeCompare(clusterFindingId(b), 'en'),
       );
-    return withAgreeingTags(sortedFindings);
+    return withConsistentHashTags(sortedFindings);
   }
 
-  get unusedEntries(): string[] {
-    return this.#accepted.filter(({ isUsed }) => !isUsed).map(({ entry }) => entry);
+  get unusedAcceptedEntries(): string[] {
+    return this.#acceptedEntries.filter(({ isUsed }) => !isUsed).map(({ entry }) => entry);
   }
 
   /** Compares the keys themselves, so that an entry means the same however a run's findings are grouped. */
-  #accepts(command: string, keyNames: readonly string[]): boolean {
+  #matchAcceptedEntries(command: string, keyNames: readonly string[]): boolean {
     const covers = ({ patterns }: AcceptedEntry): boolean =>
       patterns.length === 0 ||
-      keyNames.every((name) => patterns.some((pattern) => fitsPattern(name, pattern)));
-    const matching = this.#accepted.filter((entry) => entry.command === command && covers(entry));
-    for (const entry of matching) entry.isUsed = true;
-    return matching.length > 0;
+      keyNames.every((name) => patterns.some((pattern) => fitsKeyPattern(name, pattern)));
+    const matchingEntries = this.#acceptedEntries.filter(
+      (entry) => entry.command === command && covers(entry),
+    );
+    for (const entry of matchingEntries) entry.isUsed = true;
+    return matchingEntries.length > 0;
   }
 }
 
@@ -139,10 +147,10 @@ function findingOf(
   const isAboutSlots = SLOT_RULES.includes(rule);
   // Queues that have hash tags of their own may share a connection, so their commands arrive together.
   const isTaggedBatch = rule === 'pipeline' && keyNames.some((name) => name.includes('{'));
-  const owner = isAboutSlots && !isTaggedBatch ? detectKeyLibrary(keyNames) : undefined;
+  const keyLibrary = isAboutSlots && !isTaggedBatch ? detectKeyLibrary(keyNames) : undefined;
   const example = isAboutSlots ? exampleOf(keys) : [];
   return {
-    outcome: clusterOutcomeOf(incident, owner),
+    outcome: clusterOutcomeOf(incident, keyLibrary),
     rule,
     command,
     patterns: sortedDistinct(
@@ -150,10 +158,10 @@ function findingOf(
     ),
     count: 1,
     programs: [describeSender(sender)].filter(Boolean),
-    example: example.map((key) => ({ key: printableKey(key), slot: slotOf(key) })),
-    hashTag: example.length > 1 && !owner && rule !== 'pipeline' ? suggestHashTag(keyNames) : undefined,
-    owner,
-    clientWithoutMulti: command === 'MULTI' ? clientWithoutMulti(sender) : undefined,
+    example: example.map((key) => ({ key: printableKey(key), slot: slotOfByteString(key) })),
+    hashTag: example.length > 1 && !keyLibrary && rule !== 'pipeline' ? suggestHashTag(keyNames) : undefined,
+    owner: keyLibrary,
+    clientWithoutMulti: command === 'MULTI' ? nameOfClientWithoutMulti(sender) : undefined,
     isCleanup: false,
     accepted,
   };
@@ -190,38 +198,50 @@ const exampleKeysOf = ({ example }: ClusterFinding): string[] => example.map(({ 
 
 const coversKey = (finding: ClusterFinding, key: string): boolean =>
   exampleKeysOf(finding).includes(key) ||
-  finding.patterns.some((pattern) => pattern !== '*' && fitsPattern(key, pattern));
+  finding.patterns.some((pattern) => pattern !== '*' && fitsKeyPattern(key, pattern));
 
 const shareKeys = (a: ClusterFinding, b: ClusterFinding): boolean =>
   a !== b &&
   (exampleKeysOf(a).some((key) => coversKey(b, key)) || exampleKeysOf(b).some((key) => coversKey(a, key)));
 
 /** A key can have only one name, so findings that share keys must not suggest different hash tags. */
-function withAgreeingTags(findings: readonly ClusterFinding[]): ClusterFinding[] {
-  const tagged = findings.filter(({ hashTag }) => hashTag);
+function withConsistentHashTags(findings: readonly ClusterFinding[]): ClusterFinding[] {
+  const findingsWithHashTag = findings.filter(({ hashTag }) => hashTag);
   // A finding that the user has accepted must not force the keys of the others into one slot.
-  const tagsForAll = agreeingTags(tagged);
-  const tagsForOpen = agreeingTags(tagged.filter(({ accepted }) => !accepted));
+  const tagsForAll = hashTagChangesForConsistency(findingsWithHashTag);
+  const tagsForUnaccepted = hashTagChangesForConsistency(
+    findingsWithHashTag.filter(({ accepted }) => !accepted),
+  );
   return findings.map((finding) => {
-    const tags = finding.accepted ? tagsForAll : tagsForOpen;
+    const tags = finding.accepted ? tagsForAll : tagsForUnaccepted;
     return tags.has(finding) ? { ...finding, hashTag: tags.get(finding) } : finding;
   });
 }
 
 /** The tags that have to change. */
-function agreeingTags(tagged: readonly ClusterFinding[]): Map<ClusterFinding, ClusterFinding['hashTag']> {
+function hashTagChangesForConsistency(
+  findingsWithHashTag: readonly ClusterFinding[],
+): Map<ClusterFinding, ClusterFinding['hashTag']> {
   // A command that can be split must not force the keys of others into one slot.
-  const splittable = tagged.filter(
+  const splittableFindings = findingsWithHashTag.filter(
     (one) =>
-      isSplittable(one.command) && !one.hashTag?.spreads && tagged.some((other) => shareKeys(one, other)),
+      isSplittableBySlot(one.command) &&
+      !one.hashTag?.spreads &&
+      findingsWithHashTag.some((other) => shareKeys(one, other)),
   );
-  const tags = new Map<ClusterFinding, ClusterFinding['hashTag']>(splittable.map((one) => [one, undefined]));
-  const ungrouped = new Set(tagged.filter((one) => !tags.has(one)));
-  for (const first of ungrouped) {
+  const tags = new Map<ClusterFinding, ClusterFinding['hashTag']>(
+    splittableFindings.map((one) => [one, undefined]),
+  );
+  const ungroupedFindings = new Set(findingsWithHashTag.filter((one) => !tags.has(one)));
+  for (const first of ungroupedFindings) {
     const group = [first];
-    ungrouped.delete(first);
+    ungroupedFindings.delete(first);
     for (const member of group)
-      group.push(...[...ungrouped].filter((other) => shareKeys(member, other) && ungrouped.delete(other)));
+      group.push(
+        ...[...ungroupedFindings].filter(
+          (other) => shareKeys(member, other) && ungroupedFindings.delete(other),
+        ),
+      );
     if (group.length === 1 || group.every(({ hashTag }) => hashTag?.spreads)) continue;
     const { tag } = suggestHashTag(group.flatMap(exampleKeysOf));
     for (const member of group) tags.set(member, { tag, spreads: false });

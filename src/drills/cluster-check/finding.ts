@@ -1,11 +1,11 @@
-import type { ByteString, HashTag } from '../../core/model/slots/key-names';
+import type { ByteString, SuggestedHashTag } from '../../core/model/slots/key-names';
 
 /** What a cluster would do: refuse it, give another result without an error, or either, depending on the client. */
-export type ClusterOutcome = 'refused' | 'different' | 'depends';
+export type OutcomeOnCluster = 'refused' | 'different' | 'depends';
 
-export const CLUSTER_OUTCOMES: readonly ClusterOutcome[] = ['refused', 'different', 'depends'];
+export const CLUSTER_OUTCOMES: readonly OutcomeOnCluster[] = ['refused', 'different', 'depends'];
 
-export type ClusterRule =
+export type ClusterCheckRule =
   | 'cross-slot'
   | 'transaction'
   | 'unsupported-transaction'
@@ -34,7 +34,7 @@ export interface CommandSender {
 
 /** One time that a program did something that is not the same on a cluster. */
 export interface ClusterIncident {
-  readonly rule: ClusterRule;
+  readonly rule: ClusterCheckRule;
   /** The command's name, in capitals. */
   readonly command: string;
   /** The command's keys; or its pattern, channel or database. */
@@ -46,15 +46,15 @@ export interface ClusterIncident {
 
 /** Incidents of one command and key pattern. */
 export interface ClusterFinding {
-  readonly outcome: ClusterOutcome;
-  readonly rule: ClusterRule;
+  readonly outcome: OutcomeOnCluster;
+  readonly rule: ClusterCheckRule;
   readonly command: string;
   readonly patterns: readonly string[];
   readonly count: number;
   readonly programs: readonly string[];
   /** Keys that were used together; empty if the rule is not about slots. */
   readonly example: readonly { readonly key: string; readonly slot: number }[];
-  readonly hashTag: HashTag | undefined;
+  readonly hashTag: SuggestedHashTag | undefined;
   readonly owner: KeyLibrary | undefined;
   /** For a transaction, the name of its client, if that client has no transactions on a cluster. */
   readonly clientWithoutMulti: string | undefined;
@@ -72,19 +72,19 @@ export interface RefusedCommand {
 }
 
 /** The result of a complete recording. */
-export interface ClusterCheck {
+export interface RecordedClusterCheck {
   /** The number of commands that the user's programs sent, without the commands of scripts and those for connecting. */
   readonly commands: number;
   /** The findings, the worst first. */
   readonly findings: readonly ClusterFinding[];
   /** Accepted entries that nothing matched. */
-  readonly unused: readonly string[];
+  readonly unusedAcceptedEntries: readonly string[];
   /** Nodes that were not running when the recording began. */
-  readonly unrecorded: readonly string[];
+  readonly unrecordedNodes: readonly string[];
   /** The unrecorded nodes that have run since, so that programs may have used them unseen. */
-  readonly missed: readonly string[];
+  readonly nodesRunUnrecorded: readonly string[];
   /** How many of the commands passed through the forwarder, which alone sees pipelines and refusals. */
-  readonly forwarded: 'all' | 'some' | 'none';
+  readonly forwardedShare: 'all' | 'some' | 'none';
   readonly refused: readonly RefusedCommand[];
 }
 
@@ -108,19 +108,23 @@ const COMMAND_LABELS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The id for an entry in the list of accepted findings, which may be a label. */
-export function findingIdOfEntry(entry: string): string {
+export function findingIdOfAcceptedEntry(entry: string): string {
   const [command, label] =
     [...COMMAND_LABELS].find(([, one]) => entry.toUpperCase().startsWith(one.toUpperCase())) ?? [];
   return label === undefined ? entry : `${command}${entry.slice(label.length).replace(/^:/, '')}`;
 }
 
-export const isFlush = (command: string): boolean => command === 'FLUSHDB' || command === 'FLUSHALL';
+export const isFlushCommand = (command: string): boolean => command === 'FLUSHDB' || command === 'FLUSHALL';
 
-export const unacceptedFindings = ({ findings }: ClusterCheck, outcome: ClusterOutcome): ClusterFinding[] =>
-  findings.filter((finding) => !finding.accepted && finding.outcome === outcome);
+export const unacceptedFindings = (
+  { findings }: RecordedClusterCheck,
+  outcome: OutcomeOnCluster,
+): ClusterFinding[] => findings.filter((finding) => !finding.accepted && finding.outcome === outcome);
 
-export function clusterCheckVerdict(check: ClusterCheck): 'passed' | 'depends' | 'failed' | 'incomplete' {
+export function clusterCheckVerdict(
+  check: RecordedClusterCheck,
+): 'passed' | 'depends' | 'failed' | 'incomplete' {
   const worst = CLUSTER_OUTCOMES.find((outcome) => unacceptedFindings(check, outcome).length > 0);
   if (worst === 'refused' || worst === 'different') return 'failed';
-  return check.missed.length > 0 ? 'incomplete' : (worst ?? 'passed');
+  return check.nodesRunUnrecorded.length > 0 ? 'incomplete' : (worst ?? 'passed');
 }

@@ -5,9 +5,9 @@ import {
   printableKey,
 } from '../../core/model/slots/key-names';
 import type { KeyPositionTable } from '../../core/model/slots/key-positions';
-import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../forwarder/exchange';
+import type { ForwardedCommand, ForwardedConnectionListener, ForwardedReply } from '../forwarder/exchange';
 import type { ClusterIncident, CommandSender, RefusedCommand } from './finding';
-import { isHousekeeping } from './server-traffic';
+import { isConnectionUpkeepCommand } from './server-traffic';
 
 /** Errors with which a server answers instead of executing a command. MONITOR does not show such a command. */
 const REFUSAL_CODE_PATTERN =
@@ -27,24 +27,24 @@ const MAX_BATCHES = 50;
 export class ForwardedTraffic {
   /** How many commands of programs have passed through, including refused ones. */
   commandCount = 0;
-  readonly #refused = new Map<string, RefusedCommand>();
+  readonly #refusedCommands = new Map<string, RefusedCommand>();
 
   constructor(
-    private readonly positions: KeyPositionTable,
-    private readonly report: (incident: ClusterIncident) => void,
+    private readonly keyPositions: KeyPositionTable,
+    private readonly reportIncident: (incident: ClusterIncident) => void,
   ) {}
 
   get refusedCommands(): RefusedCommand[] {
-    return [...this.#refused.values()];
+    return [...this.#refusedCommands.values()];
   }
 
   /** @returns the listener for a new connection */
-  createListener(): ConnectionListener {
-    const detector = new PipelineDetector(this.positions, this.report);
+  createListener(): ForwardedConnectionListener {
+    const detector = new PipelineDetector(this.keyPositions, this.reportIncident);
     return {
       onCommand: (command) => {
         const name = command.name.toUpperCase();
-        if (!isHousekeeping(name) && name !== 'SELECT') this.commandCount++;
+        if (!isConnectionUpkeepCommand(name) && name !== 'SELECT') this.commandCount++;
         detector.add(name, command);
       },
       onBatchEnd: () => detector.endBatch(),
@@ -52,20 +52,20 @@ export class ForwardedTraffic {
         if (reply.kind === 'error') this.#noteError(command.name.toUpperCase(), reply);
         detector.onReply();
       },
-      onUnknown: () => detector.end(),
+      onUnparsableStream: () => detector.end(),
       onClientEnd: () => detector.end(),
       onServerEnd: () => detector.end(),
     };
   }
 
   #noteError(name: string, { code = '' }: ForwardedReply): void {
-    const reason = this.positions.has(name) ? REFUSAL_CODE_PATTERN.exec(code)?.[0] : 'unknown command';
-    if (reason === undefined || isHousekeeping(name)) return;
+    const reason = this.keyPositions.has(name) ? REFUSAL_CODE_PATTERN.exec(code)?.[0] : 'unknown command';
+    if (reason === undefined || isConnectionUpkeepCommand(name)) return;
     const command = printableKey(name.slice(0, MAX_NAME_LENGTH));
     const id = `${command} ${reason}`;
-    const count = this.#refused.get(id)?.count ?? 0;
-    if (count > 0 || this.#refused.size < MAX_REFUSED_COMMANDS)
-      this.#refused.set(id, { command, reason, count: count + 1 });
+    const count = this.#refusedCommands.get(id)?.count ?? 0;
+    if (count > 0 || this.#refusedCommands.size < MAX_REFUSED_COMMANDS)
+      this.#refusedCommands.set(id, { command, reason, count: count + 1 });
   }
 }
 
@@ -99,22 +99,22 @@ class PipelineDetector {
   /** The batches since the connection was last idle. */
   #burst: KeyedRequest[][] = [];
   #unansweredCount = 0;
-  #transaction: 'none' | 'begun' | 'keyed' = 'none';
+  #transactionState: 'none' | 'begun' | 'keyed' = 'none';
 
   constructor(
-    private readonly positions: KeyPositionTable,
-    private readonly report: (incident: ClusterIncident) => void,
+    private readonly keyPositions: KeyPositionTable,
+    private readonly reportIncident: (incident: ClusterIncident) => void,
   ) {}
 
   add(name: string, { key, clientName, library }: ForwardedCommand): void {
     this.#unansweredCount++;
     if (clientName !== undefined) this.#sender = { ...this.#sender, name: clientName };
     if (library !== undefined) this.#sender = { ...this.#sender, library };
-    if (name === 'MULTI') this.#transaction = 'begun';
-    if (name === 'EXEC' || name === 'DISCARD') this.#transaction = 'none';
-    if (key === undefined || this.#transaction === 'keyed' || !this.#takesKeys(name)) return;
-    const isTransaction = this.#transaction === 'begun';
-    if (isTransaction) this.#transaction = 'keyed';
+    if (name === 'MULTI') this.#transactionState = 'begun';
+    if (name === 'EXEC' || name === 'DISCARD') this.#transactionState = 'none';
+    if (key === undefined || this.#transactionState === 'keyed' || !this.#takesKeys(name)) return;
+    const isTransaction = this.#transactionState === 'begun';
+    if (isTransaction) this.#transactionState = 'keyed';
     // In a full batch, a key of another slot replaces the last one, so that we still see that the batch spans slots.
     if (this.#batch.length === MAX_KEYS) {
       if (findCrossSlotKey([this.#batch[0]?.key ?? key, key]) === undefined) return;
@@ -140,7 +140,7 @@ class PipelineDetector {
 
   /** The first argument of PUBLISH, for example, is no key. */
   #takesKeys(name: string): boolean {
-    const keyPosition = this.positions.get(name);
+    const keyPosition = this.keyPositions.get(name);
     return keyPosition !== undefined && (typeof keyPosition !== 'object' || keyPosition.first > 0);
   }
 
@@ -157,7 +157,7 @@ class PipelineDetector {
     );
     for (const batch of crossSlotBatches) {
       if (batch.every((request) => shapesSentAlone.has(requestShapeOf(request)))) continue;
-      this.report({
+      this.reportIncident({
         rule: 'pipeline',
         command: 'PIPELINE',
         keys: sampleKeys(batch.map(({ key }) => key)),

@@ -1,4 +1,4 @@
-import type { ClusterIncident, ClusterOutcome, CommandSender, KeyLibrary } from './finding';
+import type { ClusterIncident, CommandSender, KeyLibrary, OutcomeOnCluster } from './finding';
 
 const BULL_STATE_KEY_PATTERN = /:(?:wait|stalled-check|marker|meta-paused|prioritized)$/;
 const BULL_OTHER_KEY_PATTERN = /:(?:active|paused|delayed|meta|events|id|stalled)$/;
@@ -17,17 +17,20 @@ export function detectKeyLibrary(keyNames: readonly string[]): KeyLibrary | unde
 }
 
 /** Libraries that are known to fail unless all their keys share a slot. Their findings are grouped by prefix. */
-export const needsOneSlot = (owner: KeyLibrary | undefined): boolean =>
-  owner === 'bull' || owner === 'bee-queue' || owner === 'bottleneck' || owner === 'celery';
+export const libraryNeedsOneSlot = (keyLibrary: KeyLibrary | undefined): boolean =>
+  keyLibrary === 'bull' ||
+  keyLibrary === 'bee-queue' ||
+  keyLibrary === 'bottleneck' ||
+  keyLibrary === 'celery';
 
 /** The name of a client whose cluster client has no MULTI. */
-export function clientWithoutMulti({ library }: CommandSender): string | undefined {
+export function nameOfClientWithoutMulti({ library }: CommandSender): string | undefined {
   if (/^jedis/i.test(library)) return 'Jedis';
   return /^lettuce/i.test(library) ? 'Lettuce' : undefined;
 }
 
 /** Commands that some cluster clients split by slot. */
-export const isSplittable = (command: string): boolean =>
+export const isSplittableBySlot = (command: string): boolean =>
   /^(?:MGET|MSET|DEL|UNLINK|EXISTS|TOUCH)$/.test(command);
 
 /** The commands that a client, or a common library on top of it, may send to every master. */
@@ -41,19 +44,24 @@ const FAN_OUT_COMMANDS: readonly (readonly [library: RegExp, commands: RegExp])[
 ];
 
 /** The outcome of an incident once the program uses the cluster client of its library. */
-export function clusterOutcomeOf(incident: ClusterIncident, owner: KeyLibrary | undefined): ClusterOutcome {
+export function clusterOutcomeOf(
+  incident: ClusterIncident,
+  keyLibrary: KeyLibrary | undefined,
+): OutcomeOnCluster {
   const { rule, command, sender } = incident;
   switch (rule) {
     case 'cross-slot':
       if (command === 'JSON.MGET') return 'different';
-      return isSplittable(command) && !/^io(?:redis|valkey)/.test(sender.library) ? 'depends' : 'refused';
+      return isSplittableBySlot(command) && !/^io(?:redis|valkey)/.test(sender.library)
+        ? 'depends'
+        : 'refused';
     case 'transaction':
-      return !needsOneSlot(owner) && mayBeBatch(incident) ? 'depends' : 'refused';
+      return !libraryNeedsOneSlot(keyLibrary) && mayBeNonAtomicOnCluster(incident) ? 'depends' : 'refused';
     case 'pipeline':
       return 'depends';
     case 'one-node':
     case 'loaded-code':
-      return mayFanOut(incident) ? 'depends' : 'different';
+      return mayBeSentToAllMasters(incident) ? 'depends' : 'different';
     case 'one-node-script':
     case 'watch':
     case 'notifications':
@@ -69,13 +77,13 @@ export function clusterOutcomeOf(incident: ClusterIncident, owner: KeyLibrary | 
 }
 
 /** The pipelines of redis-py, and the bulk writes of Keyv, are transactions only on a single server. */
-function mayBeBatch({ sender: { library }, context = [] }: ClusterIncident): boolean {
+function mayBeNonAtomicOnCluster({ sender: { library }, context = [] }: ClusterIncident): boolean {
   if (context.includes('WATCH')) return false;
   if (library.startsWith('node-redis')) return /^(?:SET|UNLINK|DEL|EXISTS)$/.test(context.join());
   return /^$|^(?:redis|valkey)-py|^go-redis|^redisson/i.test(library);
 }
 
-function mayFanOut({ command, keys, sender, context = [] }: ClusterIncident): boolean {
+function mayBeSentToAllMasters({ command, keys, sender, context = [] }: ClusterIncident): boolean {
   // The client loads a script when a call has failed, so it may do that on each node.
   if (command === 'SCRIPT' && context.includes('EVALSHA')) return true;
   if (command === 'PUBSUB') return keys.some((channel) => channel.startsWith('socket.io'));

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { parseInfo, parseServerFacts } from '../../core/model/parse/info';
-import type { SentCommand } from '../../core/model/parse/monitor';
+import type { MonitorFeedCommand } from '../../core/model/parse/monitor';
 import type { ByteString } from '../../core/model/slots/key-names';
 import {
   commandKeysOf,
@@ -11,12 +11,12 @@ import {
 } from '../../core/model/slots/key-positions';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import { openClient } from '../../core/redis/open-client';
+import { openRedisClient } from '../../core/redis/open-client';
 import { ConnectionLost, NoReply, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { type MonitorEvent, MonitorParser } from '../programs/monitor-parser';
 import type { ClusterIncident } from './finding';
-import { ServerTraffic } from './server-traffic';
+import { ServerTrafficAnalyzer } from './server-traffic';
 
 /** How often the server lists its clients, which names them and shows which are gone. */
 const CLIENT_LIST_INTERVAL_MS = 1000;
@@ -30,18 +30,18 @@ export class MonitorRecorder {
   readonly ended: Promise<unknown>;
   /** The callbacks for the replies that are due on the stream, in order. */
   readonly #replyCallbacks: ((refusal?: ServerError) => void)[] = [];
-  readonly #timer: NodeJS.Timeout;
+  readonly #clientListTimer: NodeJS.Timeout;
   #chunkCount = 0;
 
   private constructor(
     private readonly stream: Duplex,
     /** A separate connection for queries, whose replies must not wait behind the backlog. */
     private readonly connection: NodeConnection,
-    readonly positions: KeyPositionTable,
-    readonly traffic: ServerTraffic,
+    readonly keyPositions: KeyPositionTable,
+    readonly traffic: ServerTrafficAnalyzer,
   ) {
     stream.pause().removeAllListeners('data');
-    this.#timer = setInterval(() => {
+    this.#clientListTimer = setInterval(() => {
       // A server that is busy with a script refuses, and is asked again.
       if (this.#replyCallbacks.length === 0) this.#send('CLIENT LIST', () => {});
     }, CLIENT_LIST_INTERVAL_MS);
@@ -53,14 +53,14 @@ export class MonitorRecorder {
   /** Resolves once the server is being recorded. @throws NoRoute, NoReply, ServerError */
   static async open(
     target: ServerTarget,
-    report: (incident: ClusterIncident) => void,
+    reportIncident: (incident: ClusterIncident) => void,
   ): Promise<MonitorRecorder> {
     const connection = new NodeConnection(target);
     let recorder: MonitorRecorder | undefined;
     try {
       const positions = parseKeyPositions(await connection.run(['COMMAND'], timeLimits.stalledReply));
       const info = parseInfo(String(await connection.run(['INFO', 'server'], timeLimits.stalledReply)));
-      const { redis, stream } = await openClient(target, timeLimits.stalledReply);
+      const { redis, stream } = await openRedisClient(target, timeLimits.stalledReply);
       // The client must have all its replies before the stream is taken from it.
       await withReplyTimeout(timeLimits.stalledReply, redis.ping()).catch((error: unknown) => {
         stream.destroy();
@@ -70,7 +70,10 @@ export class MonitorRecorder {
         stream,
         connection,
         positions,
-        new ServerTraffic(report, supports(parseServerFacts(info), 'taggedSortPatterns')),
+        new ServerTrafficAnalyzer(
+          reportIncident,
+          serverSupports(parseServerFacts(info), 'taggedSortPatterns'),
+        ),
       );
       await Promise.all([recorder.#request('CLIENT LIST'), recorder.#request('MONITOR')]);
       return recorder;
@@ -86,7 +89,7 @@ export class MonitorRecorder {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    clearInterval(this.#clientListTimer);
     this.stream.destroy();
     this.connection.close();
   }
@@ -98,10 +101,10 @@ export class MonitorRecorder {
 
   /** The reply follows the backlog, so the time limit is on silence. */
   async #request(command: string): Promise<void> {
-    const replied = Promise.race([this.ended, new Promise((resolve) => this.#send(command, resolve))]);
+    const replyOrEnd = Promise.race([this.ended, new Promise((resolve) => this.#send(command, resolve))]);
     for (;;) {
       const chunksBefore = this.#chunkCount;
-      const replyError = await withReplyTimeout(timeLimits.stalledReply, replied).catch(
+      const replyError = await withReplyTimeout(timeLimits.stalledReply, replyOrEnd).catch(
         (error: unknown) => error,
       );
       if (replyError === undefined) return;
@@ -120,23 +123,23 @@ export class MonitorRecorder {
 
   /** Commands are judged at once, up to the first whose keys the server must name. The rest shares that round trip. */
   async #handleEvents(events: readonly MonitorEvent[]): Promise<void> {
-    const commandsWithUnknownKeys: SentCommand[] = [];
-    const deferred: ((keyLists: readonly ByteString[][]) => void)[] = [];
+    const commandsWithUnknownKeys: MonitorFeedCommand[] = [];
+    const deferredJudgments: ((keyLists: readonly ByteString[][]) => void)[] = [];
     for (const event of events) {
       const command = event.kind === 'command' ? event.command : undefined;
-      const keys = command && commandKeysOf(command, this.positions);
+      const keys = command && commandKeysOf(command, this.keyPositions);
       const index = command && !keys ? commandsWithUnknownKeys.push(command) - 1 : 0;
       const judge = (keyLists: readonly ByteString[][]): void =>
         command ? this.traffic.add(command, keys ?? keyLists[index] ?? []) : this.#handleReply(event);
       if (commandsWithUnknownKeys.length === 0) judge([]);
-      else deferred.push(judge);
+      else deferredJudgments.push(judge);
     }
     if (commandsWithUnknownKeys.length === 0) return;
-    const answers = await this.#queryKeys(commandsWithUnknownKeys);
-    for (const judge of deferred) judge(answers);
+    const queriedKeyLists = await this.#queryKeys(commandsWithUnknownKeys);
+    for (const judge of deferredJudgments) judge(queriedKeyLists);
   }
 
-  async #queryKeys(commands: readonly SentCommand[]): Promise<ByteString[][]> {
+  async #queryKeys(commands: readonly MonitorFeedCommand[]): Promise<ByteString[][]> {
     const queries = commands.map((command) => [
       'COMMAND',
       'GETKEYS',

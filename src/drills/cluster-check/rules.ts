@@ -1,30 +1,30 @@
-import type { SentCommand } from '../../core/model/parse/monitor';
-import { type ByteString, findCrossSlotKey, slotOf } from '../../core/model/slots/key-names';
-import { callsScript, sliceArgs } from '../../core/model/slots/key-positions';
+import type { MonitorFeedCommand } from '../../core/model/parse/monitor';
+import { type ByteString, findCrossSlotKey, slotOfByteString } from '../../core/model/slots/key-names';
+import { isScriptOrFunctionCall, sliceArgs } from '../../core/model/slots/key-positions';
 import type { ClusterIncident } from './finding';
 
-export type RuleViolation = Omit<ClusterIncident, 'sender'>;
+export type ClusterRuleViolation = Omit<ClusterIncident, 'sender'>;
 
 /** EVAL and EVALSHA count as one: libraries switch between them. */
 export const normalizeCommandName = (name: string): string =>
-  callsScript(name) ? name.replace(/SHA|_RO/g, '') : name;
+  isScriptOrFunctionCall(name) ? name.replace(/SHA|_RO/g, '') : name;
 
 /**
  * Finds what a cluster would not do in the same way, as far as one command shows it.
  * @param allowsTaggedSortPatterns whether this server version accepts patterns of SORT that have the key's hash tag
  */
-export function violationsOf(
-  command: SentCommand,
+export function clusterViolationsOf(
+  command: MonitorFeedCommand,
   keys: readonly ByteString[],
   allowsTaggedSortPatterns: boolean,
-): RuleViolation[] {
+): ClusterRuleViolation[] {
   const specificViolation = commandSpecificViolation(command, allowsTaggedSortPatterns);
   const violations = specificViolation ? [specificViolation] : [];
-  if (forbidsCluster(command))
+  if (hasNoClusterFlag(command))
     violations.push({
       rule: 'no-cluster',
       command: normalizeCommandName(command.name),
-      keys: callsScript(command.name) ? keys : ['LOAD'],
+      keys: isScriptOrFunctionCall(command.name) ? keys : ['LOAD'],
     });
   if (findCrossSlotKey(keys) !== undefined)
     violations.push({ rule: 'cross-slot', command: normalizeCommandName(command.name), keys });
@@ -45,9 +45,9 @@ const ALL_SHARD_COMMANDS: ReadonlySet<string> = new Set(
 );
 
 /** Finds what a cluster refuses only in a transaction or script, because nothing may wait there. */
-export function atomicViolationsOf({ name, word }: SentCommand): RuleViolation[] {
+export function violationsInTransactionOrScript({ name, argAt }: MonitorFeedCommand): ClusterRuleViolation[] {
   const needsAllShards =
-    ALL_SHARD_COMMANDS.has(name) || (name === 'FT.CURSOR' && word(1).toUpperCase() === 'READ');
+    ALL_SHARD_COMMANDS.has(name) || (name === 'FT.CURSOR' && argAt(1).toUpperCase() === 'READ');
   return needsAllShards ? [{ rule: 'all-shards', command: name, keys: [] }] : [];
 }
 
@@ -57,24 +57,24 @@ const NO_CLUSTER_FLAG_PATTERN = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
  * Whether the command sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a
  * name.
  */
-function forbidsCluster({ name, length, word }: SentCommand): boolean {
-  if (name === 'EVAL' || name === 'EVAL_RO') return NO_CLUSTER_FLAG_PATTERN.test(word(1));
-  if ((name !== 'SCRIPT' && name !== 'FUNCTION') || word(1).toUpperCase() !== 'LOAD') return false;
-  const code = word(length - 1);
+function hasNoClusterFlag({ name, length, argAt }: MonitorFeedCommand): boolean {
+  if (name === 'EVAL' || name === 'EVAL_RO') return NO_CLUSTER_FLAG_PATTERN.test(argAt(1));
+  if ((name !== 'SCRIPT' && name !== 'FUNCTION') || argAt(1).toUpperCase() !== 'LOAD') return false;
+  const code = argAt(length - 1);
   return name === 'SCRIPT'
     ? NO_CLUSTER_FLAG_PATTERN.test(code)
     : /flags\s*=\s*\{[^{}]*['"]no-cluster['"]/.test(code);
 }
 
 function commandSpecificViolation(
-  command: SentCommand,
+  command: MonitorFeedCommand,
   allowsTaggedSortPatterns: boolean,
-): RuleViolation | undefined {
+): ClusterRuleViolation | undefined {
   const { name } = command;
   const violationIfAny = (
-    rule: RuleViolation['rule'],
+    rule: ClusterRuleViolation['rule'],
     keys: readonly ByteString[],
-  ): RuleViolation | undefined => (keys.length > 0 ? { rule, command: name, keys } : undefined);
+  ): ClusterRuleViolation | undefined => (keys.length > 0 ? { rule, command: name, keys } : undefined);
   const isNonZeroDatabase = (database: ByteString): boolean => database !== '0';
   switch (name) {
     case 'SELECT':
@@ -95,7 +95,7 @@ function commandSpecificViolation(
     case 'FLUSHALL':
       return { rule: 'one-node', command: name, keys: [] };
     case 'PUBSUB':
-      return /^(?:channels|numsub|numpat|shardchannels)$/i.test(command.word(1))
+      return /^(?:channels|numsub|numpat|shardchannels)$/i.test(command.argAt(1))
         ? { rule: 'one-node', command: name, keys: sliceArgs(command, 2) }
         : undefined;
     case 'SUBSCRIBE':
@@ -106,23 +106,25 @@ function commandSpecificViolation(
       );
     case 'SCRIPT':
     case 'FUNCTION':
-      return /^(?:load|restore)$/i.test(command.word(1))
-        ? { rule: 'loaded-code', command: name, keys: [command.word(1).toUpperCase()] }
+      return /^(?:load|restore)$/i.test(command.argAt(1))
+        ? { rule: 'loaded-code', command: name, keys: [command.argAt(1).toUpperCase()] }
         : undefined;
     case 'SORT':
     case 'SORT_RO': {
-      const patterns = refusedPatterns(command, allowsTaggedSortPatterns);
-      return patterns.length > 0 ? violationIfAny('sort-pattern', [command.word(1), ...patterns]) : undefined;
+      const patterns = refusedSortPatterns(command, allowsTaggedSortPatterns);
+      return patterns.length > 0
+        ? violationIfAny('sort-pattern', [command.argAt(1), ...patterns])
+        : undefined;
     }
     default:
       return undefined;
   }
 }
 
-const optionValues = (command: SentCommand, from: number, option: string): ByteString[] =>
+const optionValues = (command: MonitorFeedCommand, from: number, option: string): ByteString[] =>
   sliceArgs(command, from).filter((_, i, args) => args[i - 1]?.toUpperCase() === option);
 
-function refusedPatterns(command: SentCommand, allowsTaggedSortPatterns: boolean): ByteString[] {
+function refusedSortPatterns(command: MonitorFeedCommand, allowsTaggedSortPatterns: boolean): ByteString[] {
   // BY without a wildcard only turns sorting off.
   const patterns = [
     ...optionValues(command, 2, 'BY').filter((by) => by.includes('*')),
@@ -130,6 +132,7 @@ function refusedPatterns(command: SentCommand, allowsTaggedSortPatterns: boolean
   ];
   const staysInSlot = (pattern: ByteString): boolean =>
     pattern === '#' ||
-    (/^[^*?[\\{]*\{[^*?[\\}]+\}/.test(pattern) && slotOf(pattern) === slotOf(command.word(1)));
+    (/^[^*?[\\{]*\{[^*?[\\}]+\}/.test(pattern) &&
+      slotOfByteString(pattern) === slotOfByteString(command.argAt(1)));
   return patterns.filter((pattern) => !(allowsTaggedSortPatterns && staysInSlot(pattern)));
 }

@@ -1,15 +1,15 @@
 import {
+  type ClientListEntry,
   clientAddressOf,
   isInternalClient,
-  type ListedClient,
-  OWN_CLIENT_NAME,
+  TOPOLOGY_LAB_CLIENT_NAME,
 } from '../../core/model/parse/client-list';
-import { isSentinelHello, type SentCommand } from '../../core/model/parse/monitor';
-import { type ByteString, findCrossSlotKey, slotOf } from '../../core/model/slots/key-names';
-import { callsScript, sliceArgs } from '../../core/model/slots/key-positions';
-import { type ClusterIncident, type CommandSender, isFlush } from './finding';
-import { clientWithoutMulti } from './libraries';
-import { atomicViolationsOf, normalizeCommandName, violationsOf } from './rules';
+import { isSentinelHello, type MonitorFeedCommand } from '../../core/model/parse/monitor';
+import { type ByteString, findCrossSlotKey, slotOfByteString } from '../../core/model/slots/key-names';
+import { isScriptOrFunctionCall, sliceArgs } from '../../core/model/slots/key-positions';
+import { type ClusterIncident, type CommandSender, isFlushCommand } from './finding';
+import { nameOfClientWithoutMulti } from './libraries';
+import { clusterViolationsOf, normalizeCommandName, violationsInTransactionOrScript } from './rules';
 
 /**
  * The commands that clients send to connect and to stay connected. A recording of nothing else says nothing about a
@@ -19,7 +19,7 @@ const HOUSEKEEPING_COMMANDS = new Set(
   'AUTH CLIENT CLUSTER COMMAND ECHO HELLO INFO PING QUIT READONLY RESET ROLE TIME'.split(' '),
 );
 
-export const isHousekeeping = (name: string): boolean => HOUSEKEEPING_COMMANDS.has(name);
+export const isConnectionUpkeepCommand = (name: string): boolean => HOUSEKEEPING_COMMANDS.has(name);
 
 /** This many flushes look like one for each test, wherever they are. */
 const MIN_REPEATED_FLUSHES = 3;
@@ -37,8 +37,8 @@ class KeySet {
 
   add(keys: readonly ByteString[]): this {
     for (const key of keys) {
-      this.#slot ??= slotOf(key);
-      const isInNewSlot = !this.spansSlots && slotOf(key) !== this.#slot;
+      this.#slot ??= slotOfByteString(key);
+      const isInNewSlot = !this.spansSlots && slotOfByteString(key) !== this.#slot;
       if (isInNewSlot || this.keys.length < MAX_KEYS) this.keys.push(key);
       this.spansSlots ||= isInNewSlot;
     }
@@ -54,9 +54,9 @@ interface ConnectionState {
   /**
    * A database that the connection has selected, and that is not reported yet: the name of the client may still follow.
    */
-  selected?: number | undefined;
+  unreportedDatabase?: number | undefined;
   previousCommand: string;
-  watched?: KeySet | undefined;
+  watchedKeys?: KeySet | undefined;
   transaction?: { readonly used: KeySet; readonly commands: Set<string> } | undefined;
 }
 
@@ -69,7 +69,7 @@ interface RunningScript {
 }
 
 /** Follows the connections, transactions and scripts of one server, and reports what a cluster would not do alike. */
-export class ServerTraffic {
+export class ServerTrafficAnalyzer {
   /** How many commands the user's programs have sent. */
   commandCount = 0;
   #connections = new Map<string, ConnectionState>();
@@ -79,7 +79,7 @@ export class ServerTraffic {
   #endedWithFlush = false;
 
   constructor(
-    private readonly report: (incident: ClusterIncident) => void,
+    private readonly reportIncident: (incident: ClusterIncident) => void,
     private readonly allowsTaggedSortPatterns: boolean,
   ) {}
 
@@ -89,9 +89,9 @@ export class ServerTraffic {
   }
 
   /** Takes the server's clients, in order with its commands. No script is running at that point. */
-  onClientList(clients: readonly ListedClient[]): void {
+  onClientList(clients: readonly ClientListEntry[]): void {
     this.#endScript();
-    for (const connection of this.#connections.values()) this.#reportSelected(connection);
+    for (const connection of this.#connections.values()) this.#reportSelectedDatabase(connection);
     this.#connections = new Map(
       clients.map((client) => [
         clientAddressOf(client),
@@ -109,7 +109,7 @@ export class ServerTraffic {
     );
   }
 
-  add(command: SentCommand, keys: readonly ByteString[]): void {
+  add(command: MonitorFeedCommand, keys: readonly ByteString[]): void {
     if (command.source === 'lua') this.#addToScript(command, keys);
     else {
       this.#endScript();
@@ -124,17 +124,23 @@ export class ServerTraffic {
   }
 
   #countCommand(name: string): void {
-    this.#endedWithFlush = isFlush(name);
+    this.#endedWithFlush = isFlushCommand(name);
     if (this.#endedWithFlush) this.#flushCount++;
     if (++this.commandCount === 1) this.#beganWithFlush = this.#endedWithFlush;
   }
 
-  #reportSelected(connection: ConnectionState): void {
-    const { selected, sender, isInternal } = connection;
-    if (selected === undefined) return;
-    if (!isInternal) this.report({ rule: 'database', command: 'SELECT', keys: [String(selected)], sender });
-    connection.database = selected;
-    connection.selected = undefined;
+  #reportSelectedDatabase(connection: ConnectionState): void {
+    const { unreportedDatabase, sender, isInternal } = connection;
+    if (unreportedDatabase === undefined) return;
+    if (!isInternal)
+      this.reportIncident({
+        rule: 'database',
+        command: 'SELECT',
+        keys: [String(unreportedDatabase)],
+        sender,
+      });
+    connection.database = unreportedDatabase;
+    connection.unreportedDatabase = undefined;
   }
 
   #connectionAt(address: string): ConnectionState {
@@ -152,23 +158,23 @@ export class ServerTraffic {
     return newConnection;
   }
 
-  #judgeCommand(connection: ConnectionState, command: SentCommand, keys: readonly ByteString[]): void {
+  #judgeCommand(connection: ConnectionState, command: MonitorFeedCommand, keys: readonly ByteString[]): void {
     const { sender, previousCommand } = connection;
     const { name, database } = command;
-    this.#reportSelected(connection);
+    this.#reportSelectedDatabase(connection);
     // MONITOR shows SELECT with the database that it has led to. For other commands, it may precede the recording.
-    if (database !== 0 && database !== connection.database) connection.selected = database;
+    if (database !== 0 && database !== connection.database) connection.unreportedDatabase = database;
     if (name === 'SELECT') return;
-    this.#reportSelected(connection);
-    const atomicViolations = connection.transaction ? atomicViolationsOf(command) : [];
+    this.#reportSelectedDatabase(connection);
+    const atomicViolations = connection.transaction ? violationsInTransactionOrScript(command) : [];
     for (const violation of [
-      ...violationsOf(command, keys, this.allowsTaggedSortPatterns),
+      ...clusterViolationsOf(command, keys, this.allowsTaggedSortPatterns),
       ...atomicViolations,
     ])
-      this.report({ ...violation, sender, context: [previousCommand] });
+      this.reportIncident({ ...violation, sender, context: [previousCommand] });
     connection.database = database;
     connection.previousCommand = name;
-    if (!callsScript(name)) return;
+    if (!isScriptOrFunctionCall(name)) return;
     const usedKeys = new KeySet().add(keys);
     this.#script = {
       command: normalizeCommandName(name),
@@ -179,41 +185,41 @@ export class ServerTraffic {
   }
 
   #followTransaction(connection: ConnectionState, name: string, keys: readonly ByteString[]): void {
-    const { transaction, watched } = connection;
+    const { transaction, watchedKeys } = connection;
     if (name === 'MULTI')
-      connection.transaction = { used: new KeySet(), commands: new Set(watched && ['WATCH']) };
+      connection.transaction = { used: new KeySet(), commands: new Set(watchedKeys && ['WATCH']) };
     else if (name === 'EXEC' || name === 'DISCARD') {
       this.#judgeTransaction(connection);
       connection.transaction = undefined;
-      connection.watched = undefined;
+      connection.watchedKeys = undefined;
     } else if (transaction) {
       transaction.used.add(keys);
       transaction.commands.add(name);
-    } else if (name === 'WATCH') connection.watched = (watched ?? new KeySet()).add(keys);
-    else if (name === 'UNWATCH') connection.watched = undefined;
+    } else if (name === 'WATCH') connection.watchedKeys = (watchedKeys ?? new KeySet()).add(keys);
+    else if (name === 'UNWATCH') connection.watchedKeys = undefined;
   }
 
-  #judgeTransaction({ transaction, watched, sender }: ConnectionState): void {
+  #judgeTransaction({ transaction, watchedKeys, sender }: ConnectionState): void {
     if (!transaction) return;
     const { used, commands } = transaction;
-    const keys = [...(watched?.keys ?? []), ...used.keys];
+    const keys = [...(watchedKeys?.keys ?? []), ...used.keys];
     if (used.spansSlots)
-      this.report({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
-    else if (clientWithoutMulti(sender))
-      this.report({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
-    if (!used.spansSlots && watched && findCrossSlotKey(keys) !== undefined)
-      this.report({ rule: 'watch', command: 'WATCH', keys, sender });
+      this.reportIncident({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
+    else if (nameOfClientWithoutMulti(sender))
+      this.reportIncident({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
+    if (!used.spansSlots && watchedKeys && findCrossSlotKey(keys) !== undefined)
+      this.reportIncident({ rule: 'watch', command: 'WATCH', keys, sender });
   }
 
-  #addToScript(command: SentCommand, keys: readonly ByteString[]): void {
+  #addToScript(command: MonitorFeedCommand, keys: readonly ByteString[]): void {
     const script = this.#script;
     if (!script) return;
     script.used?.add(keys);
     for (const violation of [
-      ...violationsOf(command, [], this.allowsTaggedSortPatterns),
-      ...atomicViolationsOf(command),
+      ...clusterViolationsOf(command, [], this.allowsTaggedSortPatterns),
+      ...violationsInTransactionOrScript(command),
     ]) {
-      this.report({
+      this.reportIncident({
         ...violation,
         rule: violation.rule === 'one-node' ? 'one-node-script' : violation.rule,
         sender: script.sender,
@@ -230,7 +236,7 @@ export class ServerTraffic {
     this.#script = undefined;
     // Without a declared key, a client sends the script to any node.
     if (used && (declaresKeys ? used.spansSlots : used.keys.length > 0))
-      this.report({ rule: 'undeclared-key', command, keys: used.keys, sender });
+      this.reportIncident({ rule: 'undeclared-key', command, keys: used.keys, sender });
   }
 }
 
@@ -238,12 +244,12 @@ export class ServerTraffic {
  * Takes the name and library from a connection's own commands, because it may be gone before the server next lists its
  * clients.
  */
-function updateSender(connection: ConnectionState, command: SentCommand): void {
+function updateSender(connection: ConnectionState, command: MonitorFeedCommand): void {
   if (command.name !== 'CLIENT' && command.name !== 'HELLO') return;
   const [option = '', value = ''] = sliceArgs(command, Math.max(command.length - 2, 1));
   if (/^lib-name$/i.test(option)) connection.sender = { ...connection.sender, library: value };
   if (/^lib-ver$/i.test(option)) connection.sender = { ...connection.sender, version: value };
   if (!/^setname$/i.test(option)) return;
   connection.sender = { ...connection.sender, name: value };
-  connection.isInternal = value.split(':', 1)[0] === OWN_CLIENT_NAME;
+  connection.isInternal = value.split(':', 1)[0] === TOPOLOGY_LAB_CLIENT_NAME;
 }

@@ -1,35 +1,35 @@
 import { formatCount, formatDuration } from '../../core/model/format';
 import type { DrillOutcome } from '../../core/model/observed/drill-report';
 import { joinTexts, render, type Text, text } from '../../core/model/text';
-import { programTitle } from '../programs/program-impact';
+import { programSentenceSubject } from '../programs/program-impact';
 import {
+  countFailedWrites,
+  countLostWrites,
   describeFault,
-  failedWrites,
-  hadPrograms,
-  isAboutPrograms,
+  hadObservedPrograms,
+  isDrillAboutPrograms,
   longestWaitMs,
-  lostWrites,
 } from './drill-result';
 import {
+  DRILL_GRADE_LABELS,
   describeFailedRequests,
-  describeInterruption,
-  describeLostWrites,
-  GRADE_LABELS,
+  describeProgramInterruption,
+  describeProgramLostWrites,
   judgedPrograms,
   programsGrade,
 } from './with-programs/program-figures';
 
 /** One fact about two drills. */
-export type ComparedRow = readonly [name: Text, earlier: Text, later: Text];
+export type DrillComparisonRow = readonly [name: Text, earlier: Text, later: Text];
 
 export interface DrillComparison {
   /** The change for the user's programs if both drills had some, and otherwise for the test clients. */
   readonly verdict: Text;
-  readonly results: readonly ComparedRow[];
+  readonly results: readonly DrillComparisonRow[];
   /** The figures of the test clients, if those of the results are about the user's programs. */
-  readonly testClients: readonly ComparedRow[];
+  readonly testClients: readonly DrillComparisonRow[];
   /** The server version, sizes and settings that differed. */
-  readonly differences: readonly ComparedRow[];
+  readonly differences: readonly DrillComparisonRow[];
   /** Why there are no differences. */
   readonly note: Text | undefined;
 }
@@ -43,10 +43,10 @@ export function findBaselineDrill<D extends DrillOutcome>(drill: D, drills: read
     .filter(({ at }) => at !== drill.at)
     .sort((a, b) => Math.abs(a.at - drill.at) - Math.abs(b.at - drill.at));
   const withSameFault = otherDrills.filter(({ fault }) => fault === drill.fault);
-  const earlier = withSameFault.filter(({ at }) => at < drill.at);
+  const earlierDrills = withSameFault.filter(({ at }) => at < drill.at);
   const isSameProgram = (other: D): boolean =>
-    other.run?.command === drill.run?.command && hadPrograms(other) === hadPrograms(drill);
-  return earlier.find(isSameProgram) ?? earlier[0] ?? withSameFault[0] ?? otherDrills[0];
+    other.run?.command === drill.run?.command && hadObservedPrograms(other) === hadObservedPrograms(drill);
+  return earlierDrills.find(isSameProgram) ?? earlierDrills[0] ?? withSameFault[0] ?? otherDrills[0];
 }
 
 const verbatim = (value: string): Text => text('{0}', value);
@@ -60,11 +60,10 @@ const describeCount = (n: number | undefined): Text =>
 const NO_VALUE = verbatim('–');
 
 export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): DrillComparison {
-  const row = (name: Text, describe: (drill: DrillOutcome) => Text | false | undefined): ComparedRow => [
-    name,
-    describe(earlier) || NO_VALUE,
-    describe(later) || NO_VALUE,
-  ];
+  const row = (
+    name: Text,
+    describe: (drill: DrillOutcome) => Text | false | undefined,
+  ): DrillComparisonRow => [name, describe(earlier) || NO_VALUE, describe(later) || NO_VALUE];
   const earlierSettings = earlier.settings;
   const laterSettings = later.settings;
   const changedNames =
@@ -77,25 +76,25 @@ export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): Drill
     earlierSettings && laterSettings
       ? text('The server version and the recorded settings were the same.')
       : text('The settings cannot be compared: they were not recorded for both drills.');
-  const hasPrograms = [earlier, later].some(isAboutPrograms);
+  const hasPrograms = [earlier, later].some(isDrillAboutPrograms);
   const programRows = [
-    row(text('Result'), (drill) => isAboutPrograms(drill) && GRADE_LABELS[programsGrade(drill)]),
+    row(text('Result'), (drill) => isDrillAboutPrograms(drill) && DRILL_GRADE_LABELS[programsGrade(drill)]),
     row(text('Your programs'), (drill) =>
       joinTexts(
-        judgedPrograms(drill).map((one) => programTitle(one, drill.programs ?? [])),
+        judgedPrograms(drill).map((one) => programSentenceSubject(one, drill.programs ?? [])),
         ', ',
       ),
     ),
-    row(text('Interrupted for'), (drill) => hadPrograms(drill) && describeInterruption(drill)),
-    row(text('Lost writes'), (drill) => hadPrograms(drill) && describeLostWrites(drill)),
+    row(text('Interrupted for'), (drill) => hadObservedPrograms(drill) && describeProgramInterruption(drill)),
+    row(text('Lost writes'), (drill) => hadObservedPrograms(drill) && describeProgramLostWrites(drill)),
     ...([earlier, later].some(describeFailedRequests)
       ? [row(text('Failed requests'), describeFailedRequests)]
       : []),
   ];
   const clientRows = [
     row(text('Longest wait'), describeLongestWait),
-    row(text('Lost writes'), (drill) => describeCount(lostWrites(drill))),
-    row(text('Failed writes'), (drill) => describeCount(failedWrites(drill))),
+    row(text('Lost writes'), (drill) => describeCount(countLostWrites(drill))),
+    row(text('Failed writes'), (drill) => describeCount(countFailedWrites(drill))),
   ];
   return {
     verdict: hasPrograms
@@ -121,7 +120,7 @@ export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): Drill
 
 function programsVerdict(earlier: DrillOutcome, later: DrillOutcome): Text {
   const [firstProgram, ...otherPrograms] = judgedPrograms(later);
-  if (!firstProgram || !hadPrograms(earlier))
+  if (!firstProgram || !hadObservedPrograms(earlier))
     return text(
       'Your programs cannot be compared, because at least one of the drills saw no activity from them.',
     );
@@ -132,21 +131,30 @@ function programsVerdict(earlier: DrillOutcome, later: DrillOutcome): Text {
       ? text('{0} both times', after)
       : text('{0} instead of {1}', after, before);
   };
-  const interrupted = describeChange(describeInterruption);
-  const lost = describeChange(describeLostWrites);
+  const interruptionChange = describeChange(describeProgramInterruption);
+  const lostWritesChange = describeChange(describeProgramLostWrites);
   if (otherPrograms.length > 0)
-    return text('Later drill: your programs were interrupted for {0}. Lost writes: {1}.', interrupted, lost);
-  const name = programTitle(firstProgram, later.programs ?? []);
-  return text('Later drill: {0} was interrupted for {1}. Lost writes: {2}.', name, interrupted, lost);
+    return text(
+      'Later drill: your programs were interrupted for {0}. Lost writes: {1}.',
+      interruptionChange,
+      lostWritesChange,
+    );
+  const name = programSentenceSubject(firstProgram, later.programs ?? []);
+  return text(
+    'Later drill: {0} was interrupted for {1}. Lost writes: {2}.',
+    name,
+    interruptionChange,
+    lostWritesChange,
+  );
 }
 
 /** Drills do not count shorter waits either. */
 const WAIT_TOLERANCE_MS = 250;
 
-function clientsVerdict(longerMs: number): Text {
-  if (Math.abs(longerMs) < WAIT_TOLERANCE_MS)
+function clientsVerdict(waitIncreaseMs: number): Text {
+  if (Math.abs(waitIncreaseMs) < WAIT_TOLERANCE_MS)
     return text('The longest wait was about the same in both drills.');
-  return longerMs > 0
-    ? text('Clients waited {0} longer in the later drill.', formatDuration(longerMs))
-    : text('Clients waited {0} less in the later drill.', formatDuration(-longerMs));
+  return waitIncreaseMs > 0
+    ? text('Clients waited {0} longer in the later drill.', formatDuration(waitIncreaseMs))
+    : text('Clients waited {0} less in the later drill.', formatDuration(-waitIncreaseMs));
 }

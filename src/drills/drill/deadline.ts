@@ -28,7 +28,7 @@ const MIN_RECOVERY_DURATION_MS = 3000;
  * @param faultAt when the fault began or begins, ms since 1970
  * @returns ms since 1970
  */
-export function latestFaultEnd(
+export function latestFaultEndTime(
   deadline: DrillDeadline | undefined,
   { fault }: Partial<Pick<DrillPlan, 'fault'>>,
   faultAt: number,
@@ -45,11 +45,11 @@ export function latestFaultEnd(
 }
 
 /** How long a program gets from its first command until it works steadily. */
-const STEADY_TIMEOUT_MS = 20_000;
+const STEADY_WORK_TIMEOUT_MS = 20_000;
 
 /** The time for a failover, the longest default hold, and the recovery. */
 const DRILL_DURATION_MS = 60_000;
 
 /** When a run stops waiting for steady work. That wait takes no time that the drill itself may need. ms since 1970 */
-export const steadyWaitEnd = (deadline: DrillDeadline | undefined, now: number): number =>
-  Math.min(now + STEADY_TIMEOUT_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_DURATION_MS);
+export const steadyWorkWaitEndTime = (deadline: DrillDeadline | undefined, now: number): number =>
+  Math.min(now + STEADY_WORK_TIMEOUT_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_DURATION_MS);

@@ -8,22 +8,22 @@ import type {
   WriteOutage,
   WritesPerInterval,
 } from '../../core/model/observed/drill-report';
-import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
+import { parseClientList, TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { NoRoute, withNetworkRoutesOnly } from '../../core/redis/dial';
 import { ConnectionLost, NoReply, type RedisReply } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
-import { targetOf } from '../../topologies/nodes/node-handle';
+import { serverTargetOf } from '../../topologies/nodes/node-handle';
 import { isServerRequestError } from '../../topologies/nodes/server-errors';
-import { shardFor } from '../../topologies/nodes/shard-roles';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
 import { FAULT_KINDS } from '../faults/faults';
 import { countPerInterval } from './drill-result';
 
@@ -33,7 +33,7 @@ const WRITE_INTERVAL_MS = 5;
 const WRITE_TIMEOUT_MS = 1000;
 
 /** The write timeout of a client that sits out a pause of writes, as most libraries do. This is Lettuce's default. */
-const PATIENT_WRITE_TIMEOUT_MS = 60_000;
+const LONG_WRITE_TIMEOUT_MS = 60_000;
 
 /** The pause between two attempts to find a master. */
 const RETRY_DELAY_MS = 50;
@@ -49,7 +49,7 @@ const keyOf = (prefix: string, i: number) => `${prefix}:${i}`;
 /** Writes one key after another, waiting for each acknowledgment, as an application does that must not lose writes. */
 export class DrillWriter {
   readonly #errorCounts = new Map<string, number>();
-  readonly #waits: { from: number; to: number }[] = [];
+  readonly #outages: { from: number; to: number }[] = [];
   /** When writes were acknowledged and when they failed (performance.now()). */
   readonly #acknowledgedAt: number[] = [];
   readonly #failedAt: number[] = [];
@@ -60,14 +60,14 @@ export class DrillWriter {
 
   /**
    * @param prefix common prefix of all keys; in a cluster with a hash tag, so that they share a slot
-   * @param isPatient whether it stays with a master that is slow to reply
+   * @param usesLongTimeout whether it stays with a master that is slow to reply
    */
   constructor(
     readonly prefix: string,
     readonly findMaster: MasterLookup,
-    private readonly connections: ClientConnections,
+    private readonly connections: DrillClientConnections,
     private readonly fault: Fault,
-    private readonly isPatient = false,
+    private readonly usesLongTimeout = false,
   ) {}
 
   keyAt = (i: number) => keyOf(this.prefix, i);
@@ -90,23 +90,25 @@ export class DrillWriter {
 
   /** The time since the writer's last interruption, in ms; 0 during one. */
   get uninterruptedMs(): number {
-    return this.waitingMs > 0 ? 0 : performance.now() - (this.#waits.at(-1)?.to ?? Number.NEGATIVE_INFINITY);
+    return this.waitingMs > 0
+      ? 0
+      : performance.now() - (this.#outages.at(-1)?.to ?? Number.NEGATIVE_INFINITY);
   }
 
   /** The interruptions since a moment (performance.now()), including one that still lasts. */
-  waitsSince(moment: number): WriteOutage[] {
+  outagesSince(moment: number): WriteOutage[] {
     const now = performance.now();
-    const ongoing = this.waitingMs > 0 ? [{ from: this.#lastAcknowledgedAt, to: now }] : [];
-    return [...this.#waits, ...ongoing]
+    const ongoingOutage = this.waitingMs > 0 ? [{ from: this.#lastAcknowledgedAt, to: now }] : [];
+    return [...this.#outages, ...ongoingOutage]
       .filter(({ to }) => to >= moment)
-      .map(({ from: batchStart, to }) => ({
-        fromMs: Math.round(batchStart - moment),
-        forMs: Math.round(to - batchStart),
+      .map(({ from: outageStart, to }) => ({
+        fromMs: Math.round(outageStart - moment),
+        forMs: Math.round(to - outageStart),
       }));
   }
 
   /** Write counts before and after a fault (performance.now()). */
-  countsAround(faultAt: number): WritesPerInterval {
+  writeCountsAround(faultAt: number): WritesPerInterval {
     const now = performance.now();
     return {
       acknowledged: countPerInterval(this.#acknowledgedAt, faultAt, now),
@@ -122,18 +124,18 @@ export class DrillWriter {
   }
 
   start(): void {
-    this.#writeLoop = this.#run();
+    this.#writeLoop = this.#runWriteLoop();
   }
 
   /** Resolves when the current write has ended. A patient one is left to end with its connection. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await (this.isPatient
+    await (this.usesLongTimeout
       ? Promise.race([this.#writeLoop, sleep(WRITE_TIMEOUT_MS, undefined, { ref: false })])
       : this.#writeLoop);
   }
 
-  async #run(): Promise<void> {
+  async #runWriteLoop(): Promise<void> {
     let master: NodeSnapshot | undefined;
     while (!this.#isStopped) {
       try {
@@ -147,9 +149,9 @@ export class DrillWriter {
         await this.connections.run(
           master,
           command,
-          this.isPatient ? PATIENT_WRITE_TIMEOUT_MS : WRITE_TIMEOUT_MS,
+          this.usesLongTimeout ? LONG_WRITE_TIMEOUT_MS : WRITE_TIMEOUT_MS,
         );
-        this.#acknowledge();
+        this.#recordAcknowledgment();
         await sleep(WRITE_INTERVAL_MS);
       } catch (error) {
         master = undefined;
@@ -174,10 +176,10 @@ export class DrillWriter {
     });
   }
 
-  #acknowledge(): void {
+  #recordAcknowledgment(): void {
     const now = performance.now();
     if (now - this.#lastAcknowledgedAt >= WRITE_GAP_TOLERANCE_MS)
-      this.#waits.push({ from: this.#lastAcknowledgedAt, to: now });
+      this.#outages.push({ from: this.#lastAcknowledgedAt, to: now });
     this.#lastAcknowledgedAt = now;
     this.#acknowledgedAt.push(now);
   }
@@ -199,7 +201,7 @@ const MAX_QUERIED_NODES = 5;
 export function createMasterLookup(
   topology: TopologySnapshot,
   key: string,
-  connections: ClientConnections,
+  connections: DrillClientConnections,
   masterId?: string,
 ): MasterLookup {
   const sentinels = sentinelNodes(topology);
@@ -210,7 +212,7 @@ export function createMasterLookup(
   };
   switch (topology.shape) {
     case 'replication': {
-      const shard = shardFor(topology, masterId);
+      const shard = shardOfNode(topology, masterId);
       const candidates = shard?.master ? [shard.master, ...shard.replicas] : dataNodeList;
       return () => firstAnswer(candidates, confirmMaster);
     }
@@ -257,16 +259,16 @@ function firstAnswer<T>(
 }
 
 /** The connections of a drill's clients: one per node, kept open, as applications do. */
-export class ClientConnections {
+export class DrillClientConnections {
   readonly #connections = new Map<string, NodeConnection>();
 
   /**
-   * @param throughContainers whether nodes may be reached at their container's loopback address as a last resort. Not
+   * @param mayTunnelThroughContainers whether nodes may be reached at their container's loopback address as a last resort. Not
    *   when a network is disconnected: that would bypass the fault
    */
   constructor(
-    private readonly monitor: ServerAccess,
-    private readonly throughContainers: boolean,
+    private readonly monitor: RedisServerAccess,
+    private readonly mayTunnelThroughContainers: boolean,
   ) {}
 
   /** @throws Failure when the node is gone; NoRoute, NoReply, ServerError */
@@ -277,8 +279,8 @@ export class ClientConnections {
   /** The connection to a node. @throws Failure when the node is gone */
   connectionTo(id: string, name: string): NodeConnection {
     return getOrCreate(this.#connections, id, () => {
-      const target = targetOf(this.monitor, { id, name });
-      return new NodeConnection(this.throughContainers ? target : withNetworkRoutesOnly(target));
+      const target = serverTargetOf(this.monitor, { id, name });
+      return new NodeConnection(this.mayTunnelThroughContainers ? target : withNetworkRoutesOnly(target));
     });
   }
 
@@ -301,37 +303,37 @@ const KEY_BATCH_SIZE = 1000;
 async function disconnectWriters(master: NodeConnection): Promise<void> {
   // A server that refuses these commands may keep that one key until it expires.
   const [list] = await master.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.batchReply);
-  const kills = (typeof list === 'string' ? parseClientList(list) : [])
-    .filter(({ name, command }) => name === OWN_CLIENT_NAME && command === 'psetex')
+  const killCommands = (typeof list === 'string' ? parseClientList(list) : [])
+    .filter(({ name, command }) => name === TOPOLOGY_LAB_CLIENT_NAME && command === 'psetex')
     .map(({ id }) => ['CLIENT', 'KILL', 'ID', id.slice(0, id.indexOf(' '))]);
-  if (kills.length > 0) await master.batch(kills, timeLimits.batchReply);
+  if (killCommands.length > 0) await master.batch(killCommands, timeLimits.batchReply);
 }
 
 /**
  * Reads back every acknowledged write as a client would, and deletes the keys.
  * @returns how many are missing or have another value, and the master's name; undefined when they could not be read
  */
-export async function verifyWrites(
+export async function verifyAndDeleteWrites(
   writer: DrillWriter,
-  connections: ClientConnections,
+  connections: DrillClientConnections,
   log: Log,
 ): Promise<{ lost: number; master: string } | undefined> {
   try {
     const master = await writer.findMaster();
     const connection = connections.connectionTo(master.id, master.name);
     await disconnectWriters(connection);
-    let lost = 0;
+    let lostCount = 0;
     for (let batchStart = 0; batchStart < writer.acknowledgedCount; batchStart += KEY_BATCH_SIZE) {
       const count = Math.min(KEY_BATCH_SIZE, writer.acknowledgedCount - batchStart);
       const keys = Array.from({ length: count }, (_, i) => writer.keyAt(batchStart + i));
       const reads = keys.map((key) => ['GET', key]);
       const values = await connection.runAll(reads, timeLimits.batchReply);
-      lost += values.filter((value, i) => value !== writer.valueAt(batchStart + i)).length;
+      lostCount += values.filter((value, i) => value !== writer.valueAt(batchStart + i)).length;
       await connection.run(['DEL', ...keys], timeLimits.batchReply);
     }
     // The last write may have been executed without its acknowledgment arriving.
     await connection.run(['DEL', writer.keyAt(writer.acknowledgedCount)], timeLimits.batchReply);
-    return { lost, master: master.name };
+    return { lost: lostCount, master: master.name };
   } catch (error) {
     log.warn(
       `drill: the keys could not be checked and deleted; they expire within an hour: ${errorMessage(error)}`,
@@ -347,13 +349,13 @@ export async function verifyWrites(
 export async function removeDrillKeys(
   topology: TopologySnapshot,
   prefix: string,
-  connections: ClientConnections,
+  connections: DrillClientConnections,
 ): Promise<void> {
-  const foundMaster = await createMasterLookup(topology, prefix, connections)();
+  const currentMaster = await createMasterLookup(topology, prefix, connections)();
   // In plain replication, nothing says which of several masters the client wrote to.
   const otherNodes =
-    topology.shape === 'replication' ? topology.nodes.filter(({ id }) => id !== foundMaster.id) : [];
-  for (const master of [foundMaster, ...otherNodes.filter((node) => observedRole(node) === 'master')]) {
+    topology.shape === 'replication' ? topology.nodes.filter(({ id }) => id !== currentMaster.id) : [];
+  for (const master of [currentMaster, ...otherNodes.filter((node) => observedRole(node) === 'master')]) {
     await disconnectWriters(connections.connectionTo(master.id, master.name));
     for (let batchStart = 0; ; batchStart += KEY_BATCH_SIZE) {
       const keys = Array.from({ length: KEY_BATCH_SIZE }, (_, i) => keyOf(prefix, batchStart + i));

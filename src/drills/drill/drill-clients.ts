@@ -1,16 +1,21 @@
 import { randomUUID } from 'node:crypto';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import { DRILL_KEY_MARKER } from '../../core/model/observed/interrupted-drill';
 import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { nodeByRef } from '../../topologies/failover/failover-plan';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
-import { faultDisconnects, faultSilences } from '../faults/faults';
-import { ClientConnections, createMasterLookup, DrillWriter, verifyWrites } from './drill-client';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import { findNodeByRef } from '../../topologies/failover/failover-plan';
+import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
+import { faultDisconnectsNode, faultSilencesNode } from '../faults/faults';
+import {
+  createMasterLookup,
+  DrillClientConnections,
+  DrillWriter,
+  verifyAndDeleteWrites,
+} from './drill-client';
 import { PRE_FAULT_DURATION_MS } from './drill-phases';
 import type { DrillPlan } from './plan-drill';
 
@@ -20,36 +25,36 @@ const MIN_FIRST_WRITES = 20;
 const FIRST_WRITES_TIMEOUT_MS = 10_000;
 
 function withAddedNodes(before: TopologySnapshot, latest: TopologySnapshot = before): TopologySnapshot {
-  const added = latest.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
-  return { ...before, nodes: [...before.nodes, ...added] };
+  const addedNodes = latest.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
+  return { ...before, nodes: [...before.nodes, ...addedNodes] };
 }
 
 /** The clients of a drill: one for each master that is written to. */
 export class DrillClients {
-  readonly #connections: ClientConnections;
+  readonly #connections: DrillClientConnections;
   readonly #writers: readonly { readonly master: NodeRef; readonly writer: DrillWriter }[];
   #hasEnded = false;
 
   /** @param hasScript whether the user's script runs, which may pause writes or add nodes */
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     topology: TopologySnapshot,
     { fault, mastersToWrite }: DrillPlan,
     hasScript = false,
   ) {
-    const connections = new ClientConnections(monitor, !faultDisconnects(fault));
+    const connections = new DrillClientConnections(monitor, !faultDisconnectsNode(fault));
     this.#connections = connections;
     // A client that gave up after a second would escape from a paused master, and hide the loss that follows the pause.
-    const isPatient = hasScript && !faultSilences(fault) && !faultDisconnects(fault);
-    const knownTopology = (): TopologySnapshot =>
+    const usesLongTimeout = hasScript && !faultSilencesNode(fault) && !faultDisconnectsNode(fault);
+    const currentTopology = (): TopologySnapshot =>
       hasScript ? withAddedNodes(topology, monitor.store.get(topology.id)) : topology;
     this.#writers = mastersToWrite.map((master) => {
       const name = `${DRILL_KEY_MARKER}${randomUUID()}`;
-      const node = nodeByRef(topology, master);
-      const [slots] = node ? ownSlots(node) : [];
+      const node = findNodeByRef(topology, master);
+      const [slots] = node ? claimedSlotsOf(node) : [];
       const prefix = slots ? `{${findKeyInSlots(name, slots)}}` : name;
-      const findMaster = () => createMasterLookup(knownTopology(), prefix, connections, master.id)();
-      return { master, writer: new DrillWriter(prefix, findMaster, connections, fault, isPatient) };
+      const findMaster = () => createMasterLookup(currentTopology(), prefix, connections, master.id)();
+      return { master, writer: new DrillWriter(prefix, findMaster, connections, fault, usesLongTimeout) };
     });
   }
 
@@ -66,7 +71,7 @@ export class DrillClients {
     for (const { master, writer } of this.#writers) {
       const hasWrittenEnough = async () =>
         (writer.acknowledgedCount >= MIN_FIRST_WRITES && writer.writingMs >= PRE_FAULT_DURATION_MS) ||
-        new NotYet(writer.refusals[0]?.words ?? 'no write was acknowledged');
+        new ConditionNotMet(writer.refusals[0]?.words ?? 'no write was acknowledged');
       await waitUntil(text('Writing to {0}', master.name), hasWrittenEnough, {
         signal,
         timeoutMs: FIRST_WRITES_TIMEOUT_MS,
@@ -94,9 +99,9 @@ export class DrillClients {
     const results = await Promise.all(
       this.#writers.map(async ({ master, writer }) => {
         await writer.stop();
-        const waits = writer.waitsSince(since);
-        const writes = writer.countsAround(since);
-        const verification = await verifyWrites(writer, this.#connections, this.monitor.log);
+        const waits = writer.outagesSince(since);
+        const writes = writer.writeCountsAround(since);
+        const verification = await verifyAndDeleteWrites(writer, this.#connections, this.monitor.log);
         const { acknowledgedCount, refusals } = writer;
         return {
           felt: {

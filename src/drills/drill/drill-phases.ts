@@ -1,8 +1,8 @@
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { type Text, text } from '../../core/model/text';
-import { type EventId, isEventText } from '../../core/stored/event-texts';
-import { programTitle } from '../programs/program-impact';
+import { type ActivityEventId, isTextOfAnyEvent } from '../../core/stored/event-texts';
+import { programSentenceSubject } from '../programs/program-impact';
 
 /** A part of a drill, in ms after the fault began. */
 export interface DrillPhase {
@@ -13,9 +13,9 @@ export interface DrillPhase {
 
 type PhaseEnd = readonly [toMs: number, what: Text];
 
-const AGREEMENT_EVENTS: readonly EventId[] = ['sentinelsAgree', 'mastersAgree'];
-const SELECTION_EVENTS: readonly EventId[] = ['chosen', 'chosenBehind', 'chosenFor'];
-const PROMOTION_EVENTS: readonly EventId[] = ['isMaster', 'isMasterInEpoch'];
+const AGREEMENT_EVENTS: readonly ActivityEventId[] = ['sentinelsAgree', 'mastersAgree'];
+const SELECTION_EVENTS: readonly ActivityEventId[] = ['chosen', 'chosenBehind', 'chosenFor'];
+const PROMOTION_EVENTS: readonly ActivityEventId[] = ['isMaster', 'isMasterInEpoch'];
 
 const FAULT_UNDONE_LABEL = text('The fault is undone');
 const CLIENTS_FIND_MASTER_LABEL = text('Clients find the new master');
@@ -42,7 +42,7 @@ function faultPhases(drill: DrillReport): DrillPhase[] {
     masterAfter !== client?.master
   )
     return [
-      ...inSequence(failoverPhaseEnds(drill, masterAfter, endMs)),
+      ...toConsecutivePhases(failoverPhaseEnds(drill, masterAfter, endMs)),
       { fromMs: lastedMs, toMs: lastedMs, what: FAULT_UNDONE_LABEL },
     ];
   const faultPhase = { fromMs: 0, toMs: lastedMs, what: text('The fault lasts') };
@@ -57,21 +57,21 @@ function faultPhases(drill: DrillReport): DrillPhase[] {
 export function programPhases(drill: DrillReport, program: ProgramImpact): DrillPhase[] {
   const { fromMs, silentMs, hung, outcome } = program;
   const phases = drillPhases(drill);
-  const undonePhases = phases.filter(({ what }) => what === FAULT_UNDONE_LABEL);
+  const faultUndonePhases = phases.filter(({ what }) => what === FAULT_UNDONE_LABEL);
   const serverPhases = phases.filter(
     ({ what }) => ![FAULT_UNDONE_LABEL, CLIENTS_FIND_MASTER_LABEL, CLIENTS_WAITING_LABEL].includes(what),
   );
   const readyMs = Math.max(serverPhases.at(-1)?.toMs ?? 0, fromMs);
   const endMs = fromMs + silentMs;
-  if (silentMs === 0 || endMs <= readyMs) return [...serverPhases, ...undonePhases];
-  const name = programTitle(program, drill.programs ?? [program]);
+  if (silentMs === 0 || endMs <= readyMs) return [...serverPhases, ...faultUndonePhases];
+  const name = programSentenceSubject(program, drill.programs ?? [program]);
   const what =
-    undonePhases.length === 0 || (outcome === 'gone' && !hung)
+    faultUndonePhases.length === 0 || (outcome === 'gone' && !hung)
       ? text('{0} is still interrupted', name)
       : hung
         ? text('{0} does not move to the new master', name)
         : text('{0} finds the new master', name);
-  return [...serverPhases, { fromMs: readyMs, toMs: endMs, what }, ...undonePhases];
+  return [...serverPhases, { fromMs: readyMs, toMs: endMs, what }, ...faultUndonePhases];
 }
 
 /** Polling may see a step only after clients have recovered. Phases whose boundary is unknown are combined. */
@@ -80,10 +80,14 @@ function failoverPhaseEnds(
   newMaster: string,
   endMs: number,
 ): PhaseEnd[] {
-  const timeOfEvent = (ids: readonly EventId[], node: string, notBeforeMs: number): number | undefined =>
+  const timeOfEvent = (
+    ids: readonly ActivityEventId[],
+    node: string,
+    notBeforeMs: number,
+  ): number | undefined =>
     events.find(
       ({ what, afterMs }) =>
-        isEventText(what, ids) && what.args[0] === node && afterMs >= notBeforeMs && afterMs <= endMs,
+        isTextOfAnyEvent(what, ids) && what.args[0] === node && afterMs >= notBeforeMs && afterMs <= endMs,
     )?.afterMs;
   const agreedMs = timeOfEvent(AGREEMENT_EVENTS, victim.name, 0);
   if (agreedMs === undefined) return [[endMs, text('The failure is noticed, and {0} takes over', newMaster)]];
@@ -99,7 +103,7 @@ function failoverPhaseEnds(
     : [...phaseEnds, [promotedMs, text('{0} is promoted', newMaster)], [endMs, CLIENTS_FIND_MASTER_LABEL]];
 }
 
-const inSequence = (phaseEnds: readonly PhaseEnd[]): DrillPhase[] =>
+const toConsecutivePhases = (phaseEnds: readonly PhaseEnd[]): DrillPhase[] =>
   phaseEnds.map(([toMs, what], i) => ({ fromMs: phaseEnds[i - 1]?.[0] ?? 0, toMs, what }));
 
 /** Counting starts this long before the fault, so that the report shows normal operation too. */

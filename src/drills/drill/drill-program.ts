@@ -15,28 +15,28 @@ import { type AddProgramRun, proposeDrill } from './drill';
 import type { DrillWork } from './run-drill';
 import { runningDrills, withDrillTracker } from './running-drills';
 import {
-  connectionsInBaseline,
+  baselineConnectionCountOf,
   firstCommandTimeoutMs,
   hasProgramConnected,
   readProgramBaseline,
   type StartingProgram,
-  waitForProgram,
+  waitForProgramToWork,
 } from './with-programs/await-program';
-import { type ConnectionHelp, withConnectionHint } from './with-programs/connection-hint';
-import type { DrilledEndpoint, DrilledPrograms } from './with-programs/drill-observers';
+import { type ProgramConnectionHelp, withConnectionHint } from './with-programs/connection-hint';
+import type { DrillProgramSources, EndpointUnderDrill } from './with-programs/drill-observers';
 import { NonClusterClientDetector } from './with-programs/plain-client';
-import { markStillRunning } from './with-programs/program-run';
+import { withProgramRunState } from './with-programs/program-run';
 import { RequestLoad, type RequestLoadOptions } from './with-programs/request-load';
 
 /** How long an offered URL may take to answer. Its server has said that it listens. */
 const OFFERED_URL_TIMEOUT_MS = 10_000;
 
 /** A program that is started for a drill. */
-export interface ProgramToDrill extends ConnectionHelp {
+export interface ProgramToDrill extends ProgramConnectionHelp {
   /** Starts the program with the addresses of `proxy`. @throws Failure */
   start(): Promise<BackgroundProgram>;
   /** The endpoint or forwarders that the program is told to connect to instead of the nodes, if any. */
-  readonly proxy: DrilledEndpoint | ForwardedAccess | undefined;
+  readonly proxy: EndpointUnderDrill | ForwardedAccess | undefined;
   /** The title of the program's framework in the catalog, if the user has told us. */
   readonly builtWith?: string | undefined;
   /** The URL at which the program gets requests, if it is a web server. */
@@ -50,13 +50,13 @@ export interface ProgramToDrill extends ConnectionHelp {
   noteUnusable?(isIdle: boolean): void;
 }
 
-export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'watchMs' | 'isDisposable'>;
+export type ProgramDrillWork = OperationContext & Pick<DrillWork, 'deadline' | 'watchMs' | 'isDisposable'>;
 
 /** A program that works with a topology. No fault may begin before it is steady. */
 interface WorkingProgram extends StartingProgram {
-  readonly through: DrilledPrograms;
+  readonly programSources: DrillProgramSources;
   /** Waits for the program's last requests, and adds its state to a result. */
-  readonly finish: AddProgramRun;
+  readonly addProgramRun: AddProgramRun;
 }
 
 /**
@@ -67,7 +67,7 @@ export async function withWorkingProgram<T>(
   app: Application,
   topology: TopologySnapshot,
   program: ProgramToDrill,
-  work: ProgramWork,
+  work: ProgramDrillWork,
   use: (program: WorkingProgram) => Promise<T>,
 ): Promise<T> {
   const { command, start, proxy, url, urlAdvice, builtWith } = program;
@@ -82,44 +82,57 @@ export async function withWorkingProgram<T>(
     detector.stop();
     throw error;
   });
-  let load = url && new RequestLoad(url, program.requestOptions);
+  let requestLoad = url && new RequestLoad(url, program.requestOptions);
   const waitForWork = async (): Promise<StartingProgram> => {
-    const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, detector.detected]) };
-    if (!load) {
+    const workUntilExit = {
+      ...work,
+      signal: AbortSignal.any([work.signal, exited, detector.detectedSignal]),
+    };
+    if (!requestLoad) {
       const waitUnlessAborted = (ended: AbortSignal): Promise<StartingProgram> =>
-        waitForProgram(baseline, urlAdvice, { ...work, signal: AbortSignal.any([untilExit.signal, ended]) });
+        waitForProgramToWork(baseline, urlAdvice, {
+          ...work,
+          signal: AbortSignal.any([workUntilExit.signal, ended]),
+        });
       const programOrUrl = await waitForWorkOrUrl(waitUnlessAborted, program);
       if (!(programOrUrl instanceof URL)) return programOrUrl;
-      load = new RequestLoad(programOrUrl, program.requestOptions);
+      requestLoad = new RequestLoad(programOrUrl, program.requestOptions);
     }
-    await load.start(url ? firstCommandTimeoutMs(work.deadline) : OFFERED_URL_TIMEOUT_MS, untilExit);
-    return waitForProgram(baseline, text('Choose a URL that makes your program use Redis.'), untilExit);
+    await requestLoad.start(
+      url ? firstCommandTimeoutMs(work.deadline) : OFFERED_URL_TIMEOUT_MS,
+      workUntilExit,
+    );
+    return waitForProgramToWork(
+      baseline,
+      text('Choose a URL that makes your program use Redis.'),
+      workUntilExit,
+    );
   };
   let wasCanceled = false;
-  const finish: AddProgramRun = async (result) => {
+  const addProgramRun: AddProgramRun = async (result) => {
     wasCanceled = work.signal.aborted;
     const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
     const { at, lastedMs } = result;
     const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
     const requests = wasCanceled
       ? undefined
-      : await load?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
+      : await requestLoad?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
     const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
     const withRequests = (impact: ProgramImpact): ProgramImpact =>
-      requests?.endedLimited ? withRateLimit(impact, requests.summary.longestOutageMs) : impact;
+      requests?.endedLimited ? withRateLimitExcused(impact, requests.summary.longestOutageMs) : impact;
     const programs = result.programs?.map((impact) =>
-      impact.command || connectionsInBaseline(baseline, impact) === 0
-        ? { ...withRequests(markStillRunning(impact, run)), ...(builtWith && { builtWith }) }
+      impact.command || baselineConnectionCountOf(baseline, impact) === 0
+        ? { ...withRequests(withProgramRunState(impact, run)), ...(builtWith && { builtWith }) }
         : impact,
     );
     return { ...result, programs, run };
   };
-  let unusable: { readonly isIdle: boolean } | undefined;
+  let unusableState: { readonly isIdle: boolean } | undefined;
   const explainExit = async (error: unknown): Promise<never> => {
     if (work.signal.aborted) throw error;
     const redirectionFailure = await detector.findFailure(command);
-    unusable = { isIdle: !redirectionFailure && !exited.aborted };
+    unusableState = { isIdle: !redirectionFailure && !exited.aborted };
     if (redirectionFailure || !exited.aborted) throw redirectionFailure ?? error;
     throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
       next: text(
@@ -130,22 +143,22 @@ export async function withWorkingProgram<T>(
   try {
     const isConnected = async (): Promise<boolean> =>
       (await detector.findFailure(command)) !== undefined || hasProgramConnected(baseline);
-    const waiting = waitForWork().catch(explainExit);
-    const starting = await withConnectionHint(waiting, program, isConnected, work.signal);
-    detector.noteWorking();
-    const steady = starting.steady.catch(explainExit).finally(() => detector.stop());
+    const workStartPromise = waitForWork().catch(explainExit);
+    const startingProgram = await withConnectionHint(workStartPromise, program, isConnected, work.signal);
+    detector.onProgramWorking();
+    const steady = startingProgram.steady.catch(explainExit).finally(() => detector.stop());
     // The promise may reject before `use` awaits it, or after `use` has failed for a reason of its own.
     steady.catch(() => {});
-    const through = isEndpoint ? { ...proxy, exited } : { traffic, exited };
-    const result = await use({ steady, finish, through });
+    const programSources = isEndpoint ? { ...proxy, exited } : { traffic, exited };
+    const result = await use({ steady, addProgramRun, programSources });
     // A program that was given no time to come back cannot be judged.
     if (wasCanceled) throw new Cancelled();
     return result;
   } finally {
     // This comes before the program is stopped, which would look like an exit of its own.
-    if (unusable) program.noteUnusable?.(unusable.isIdle);
+    if (unusableState) program.noteUnusable?.(unusableState.isIdle);
     detector.stop();
-    load?.stop();
+    requestLoad?.stop();
     await stop();
   }
 }
@@ -157,13 +170,17 @@ async function waitForWorkOrUrl(
 ): Promise<StartingProgram | URL> {
   const waitController = new AbortController();
   const offerController = new AbortController();
-  const working = wait(waitController.signal);
-  if (!offerUrl) return working;
-  const offeredUrl = offerUrl(offerController.signal).then<StartingProgram | URL>((url) => url ?? working);
-  const programOrUrl = await Promise.race([working, offeredUrl]).finally(() => offerController.abort());
+  const workStartPromise = wait(waitController.signal);
+  if (!offerUrl) return workStartPromise;
+  const offeredUrl = offerUrl(offerController.signal).then<StartingProgram | URL>(
+    (url) => url ?? workStartPromise,
+  );
+  const programOrUrl = await Promise.race([workStartPromise, offeredUrl]).finally(() =>
+    offerController.abort(),
+  );
   if (programOrUrl instanceof URL) {
     waitController.abort();
-    await Promise.allSettled([working.then(({ steady }) => steady)]);
+    await Promise.allSettled([workStartPromise.then(({ steady }) => steady)]);
   }
   return programOrUrl;
 }
@@ -176,12 +193,12 @@ interface ProgramDrillOptions {
 }
 
 /** Starts a program, breaks a master that it uses, and stops it. @throws Failure, Cancelled */
-export async function drillProgram(
+export async function runDrillWithProgram(
   app: Application,
   topology: TopologySnapshot,
   program: ProgramToDrill,
   { fault, holdMs, victim }: ProgramDrillOptions,
-  operation: ProgramWork,
+  operation: ProgramDrillWork,
   report?: (line: Text) => void,
 ): Promise<DrillReport> {
   if (runningDrills.get(topology.id))
@@ -191,14 +208,25 @@ export async function drillProgram(
   const initialState = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
   return runningDrills.track(topology.id, initialState, (tracker) => {
     const work = withDrillTracker(tracker, operation);
-    return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
-      // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
-      const usedMaster = onlyMaster(topology) && program.proxy ? undefined : await steady;
-      const node = victim ?? usedMaster;
-      const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
-      const drillWork = { ...work, programStarted: steady };
-      return proposal.run(drillWork, report);
-    });
+    return withWorkingProgram(
+      app,
+      topology,
+      program,
+      work,
+      async ({ steady, programSources, addProgramRun }) => {
+        // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
+        const usedMaster = onlyMaster(topology) && program.proxy ? undefined : await steady;
+        const node = victim ?? usedMaster;
+        const proposal = await proposeDrill(
+          app,
+          topology,
+          { node, fault, holdMs, finish: addProgramRun },
+          programSources,
+        );
+        const drillWork = { ...work, programStarted: steady };
+        return proposal.run(drillWork, report);
+      },
+    );
   });
 }
 
@@ -212,7 +240,7 @@ const needsNoRequest = (workLabel: string): boolean =>
  * lost writes still count.
  * @param outageMs for how long the requests were not answered
  */
-export function withRateLimit(program: ProgramImpact, outageMs: number): ProgramImpact {
+export function withRateLimitExcused(program: ProgramImpact, outageMs: number): ProgramImpact {
   const { ending, missingWork = [], hasExited, hung, stuckLocks } = program;
   const hasOtherCause = ending === 'refused' || ending === 'silent' || hasExited || hung || stuckLocks;
   if (hasOtherCause || missingWork.length === 0 || missingWork.some(needsNoRequest)) return program;

@@ -1,19 +1,27 @@
 import {
   formatTimeOffset,
   formatTimestamp,
-  notePart,
+  noteReportPart,
   type ReportCell,
   type ReportDocument,
+  type ReportPart,
   type ReportSection,
-  type SectionPart,
 } from '../../core/document';
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { ClientImpact, DrillReport, RequestReport } from '../../core/model/observed/drill-report';
+import type {
+  DrillClientImpact,
+  DrillReport,
+  HttpRequestReport,
+} from '../../core/model/observed/drill-report';
 import type { ProgramImpact, ProgramsReport } from '../../core/model/observed/program-impact';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { adviceCodeLines, adviceForPrograms } from '../programs/advice/program-advice';
-import { describeObservationMethod, NO_PROGRAMS_MESSAGE, programTable } from '../programs/program-impact';
+import {
+  describeObservationMethod,
+  NO_PROGRAMS_MESSAGE,
+  programImpactTable,
+} from '../programs/program-impact';
 import { summarizePrograms } from '../programs/programs-outcome';
 import { compareDrills } from './compare-drills';
 import {
@@ -22,7 +30,7 @@ import {
   describeFinalHealth,
   describeScriptOutcome,
   drillLessons,
-  isAboutPrograms,
+  isDrillAboutPrograms,
 } from './drill-result';
 import { programsHeadline } from './with-programs/program-figures';
 import { describeRequests } from './with-programs/program-run';
@@ -30,13 +38,13 @@ import { describeRequests } from './with-programs/program-run';
 /**
  * Reports a drill: how clients were affected, which errors they got, what happened meanwhile, and the lessons from it.
  */
-export function drillDocument(topologyName: string, report: DrillReport): ReportDocument {
+export function drillReportDocument(topologyName: string, report: DrillReport): ReportDocument {
   const { felt, trouble, at, lastedMs, events, programs, shape, run } = report;
-  const hasPrograms = isAboutPrograms(report);
+  const hasPrograms = isDrillAboutPrograms(report);
   const clientsTitle = hasPrograms ? text('Test clients of the drill') : text('Impact on clients');
   const errorRows = felt.flatMap(errorRowsOf);
   const eventRows = events.map(({ afterMs, what }) => [formatTimeOffset(afterMs), what]);
-  const recommendations = drillLessons(report).map(notePart);
+  const recommendations = drillLessons(report).map(noteReportPart);
   const sections: (ReportSection | false)[] = [
     ...adviceSections(programs ?? [], shape),
     programs !== undefined && programsSection(programs, run?.requests),
@@ -47,15 +55,15 @@ export function drillDocument(topologyName: string, report: DrillReport): Report
     {
       title: text('How it was measured'),
       parts: [
-        notePart(METHOD_NOTE),
-        ...(report.script ? [notePart(SCRIPT_METHOD_NOTE)] : []),
-        ...(programs && programs.length > 0 ? [notePart(describeObservationMethod(programs))] : []),
+        noteReportPart(METHOD_NOTE),
+        ...(report.script ? [noteReportPart(SCRIPT_METHOD_NOTE)] : []),
+        ...(programs && programs.length > 0 ? [noteReportPart(describeObservationMethod(programs))] : []),
       ],
     },
   ];
   return {
     heading: topologyName,
-    lead: [
+    introduction: [
       ...(hasPrograms
         ? [programsHeadline(report), text('{0} while clients were writing.', describeFault(report))]
         : [describeDrillOutcome(report)]),
@@ -69,7 +77,7 @@ export function drillDocument(topologyName: string, report: DrillReport): Report
 }
 
 /** Two drills side by side. */
-export function comparisonDocument(
+export function drillComparisonDocument(
   topologyName: string,
   earlier: DrillReport,
   later: DrillReport,
@@ -86,30 +94,32 @@ export function comparisonDocument(
   );
   return {
     heading: topologyName,
-    lead: [verdict],
+    introduction: [verdict],
     sections: [
       tableSection(text('Impact on clients'), head, results),
       ...(testClients.length > 0 ? [tableSection(text('Test clients of the drill'), head, testClients)] : []),
       {
         title: text('What differed'),
-        parts: [noDifferenceNote ? notePart(noDifferenceNote) : { kind: 'table', head, rows: differences }],
+        parts: [
+          noDifferenceNote ? noteReportPart(noDifferenceNote) : { kind: 'table', head, rows: differences },
+        ],
       },
     ],
   };
 }
 
 /** Reports what an event, such as a failover, meant for the user's programs. */
-export function programsDocument(
+export function programImpactDocument(
   topologyName: string,
   { at, cause, shape, programs }: ProgramsReport,
 ): ReportDocument {
   return {
     heading: topologyName,
-    lead: [summarizePrograms(programs), text('{0}, {1}', cause, formatTimestamp(at))],
+    introduction: [summarizePrograms(programs), text('{0}, {1}', cause, formatTimestamp(at))],
     sections: [
       ...adviceSections(programs, shape),
       programsSection(programs),
-      { title: text('How it was measured'), parts: [notePart(describeObservationMethod(programs))] },
+      { title: text('How it was measured'), parts: [noteReportPart(describeObservationMethod(programs))] },
     ],
   };
 }
@@ -123,19 +133,24 @@ function tableSection(
 }
 
 /** None if there is no advice. */
-function adviceSections(programs: readonly ProgramImpact[], shape: Shape): ReportSection[] {
-  const parts = adviceForPrograms(programs, shape).flatMap((advice): SectionPart[] => [
-    notePart(advice.what),
+function adviceSections(programs: readonly ProgramImpact[], shape: TopologyShape): ReportSection[] {
+  const parts = adviceForPrograms(programs, shape).flatMap((advice): ReportPart[] => [
+    noteReportPart(advice.what),
     { kind: 'commands', lines: adviceCodeLines(advice) },
   ]);
   return parts.length > 0 ? [{ title: text('What to change in your programs'), parts }] : [];
 }
 
-const programsSection = (programs: readonly ProgramImpact[], requests?: RequestReport): ReportSection => ({
+const programsSection = (
+  programs: readonly ProgramImpact[],
+  requests?: HttpRequestReport,
+): ReportSection => ({
   title: text('Your programs'),
   parts: [
-    programs.length === 0 ? notePart(NO_PROGRAMS_MESSAGE) : { kind: 'table', ...programTable(programs) },
-    ...(requests ? [notePart(describeRequests(requests))] : []),
+    programs.length === 0
+      ? noteReportPart(NO_PROGRAMS_MESSAGE)
+      : { kind: 'table', ...programImpactTable(programs) },
+    ...(requests ? [noteReportPart(describeRequests(requests))] : []),
   ],
 });
 
@@ -159,7 +174,7 @@ const SCRIPT_METHOD_NOTE = text(
 );
 
 /** One row for each time a client had to wait; the first row also holds the client's totals. */
-function impactRows({ master, waits, acknowledged, lost }: ClientImpact): ReportCell[][] {
+function impactRows({ master, waits, acknowledged, lost }: DrillClientImpact): ReportCell[][] {
   const totals = [formatCount(acknowledged), lost === undefined ? text('unknown') : formatCount(lost)];
   const [firstWait, ...laterWaits] = waits;
   if (!firstWait) return [[master, text('never'), '', ...totals]];
@@ -169,5 +184,5 @@ function impactRows({ master, waits, acknowledged, lost }: ClientImpact): Report
   ];
 }
 
-const errorRowsOf = ({ master, refusals }: ClientImpact): ReportCell[][] =>
+const errorRowsOf = ({ master, refusals }: DrillClientImpact): ReportCell[][] =>
   refusals.map(({ words, times }) => [master, formatCount(times), words]);

@@ -1,11 +1,11 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { ClientImpact, DrillOutcome } from '../../core/model/observed/drill-report';
+import type { DrillClientImpact, DrillOutcome } from '../../core/model/observed/drill-report';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
-import { wasObserved } from '../programs/program-impact';
+import { wasProgramActive } from '../programs/program-impact';
 import { PRE_FAULT_DURATION_MS } from './drill-phases';
-import { headlineSentences } from './with-programs/program-run';
+import { programHeadlineSentences } from './with-programs/program-run';
 
 /** The length of the interval that one count of writes covers. */
 export const WRITE_COUNT_INTERVAL_MS = 100;
@@ -30,15 +30,15 @@ export function countPerInterval(timestamps: readonly number[], faultAt: number,
 }
 
 /** The longest wait of any client, in ms; 0 if none was affected. */
-export function longestWaitMs(impacts: readonly ClientImpact[]): number {
-  return Math.max(0, ...impacts.flatMap(({ waits }) => waits.map((waitMs) => waitMs.forMs)));
+export function longestWaitMs(impacts: readonly DrillClientImpact[]): number {
+  return Math.max(0, ...impacts.flatMap(({ waits }) => waits.map((wait) => wait.forMs)));
 }
 
 /** The acknowledged writes that were lost; undefined if that could not be determined. */
-export const lostWrites = ({ felt }: Pick<DrillOutcome, 'felt'>): number | undefined =>
+export const countLostWrites = ({ felt }: Pick<DrillOutcome, 'felt'>): number | undefined =>
   felt.some(({ lost }) => lost === undefined) ? undefined : felt.reduce((sum, { lost = 0 }) => sum + lost, 0);
 
-export const failedWrites = ({ felt }: DrillOutcome): number =>
+export const countFailedWrites = ({ felt }: DrillOutcome): number =>
   felt.flatMap(({ writes }) => writes.failed).reduce((sum, count) => sum + count, 0);
 
 /** What happened to the node, as the start of a sentence. */
@@ -88,35 +88,36 @@ export const earlyDemotionRemark = (oldMaster: string): Text =>
   );
 
 /** Whether any of the user's programs was seen working. They then come first, and the test clients are named as such. */
-export const hadPrograms = ({ programs = [] }: DrillOutcome): boolean => programs.some(wasObserved);
+export const hadObservedPrograms = ({ programs = [] }: DrillOutcome): boolean =>
+  programs.some(wasProgramActive);
 
 /**
  * Whether a program was seen working, or one was started for the drill: the test clients say nothing about it, even if
  * it was idle.
  */
-export const isAboutPrograms = (drill: DrillOutcome): boolean =>
-  hadPrograms(drill) || drill.run !== undefined;
+export const isDrillAboutPrograms = (drill: DrillOutcome): boolean =>
+  hadObservedPrograms(drill) || drill.run !== undefined;
 
 /** Clients that lost writes were affected, even if they noticed nothing. */
-const hadSilentLoss = (impacts: readonly ClientImpact[]): boolean =>
-  longestWaitMs(impacts) === 0 && Boolean(lostWrites({ felt: impacts }));
+const hadSilentLoss = (impacts: readonly DrillClientImpact[]): boolean =>
+  longestWaitMs(impacts) === 0 && Boolean(countLostWrites({ felt: impacts }));
 
 /** Describes the impact on the drill's own clients, for a report that is about the user's programs. */
-export function describeTestClientsOutcome(impacts: readonly ClientImpact[]): Text {
+export function describeTestClientsOutcome(impacts: readonly DrillClientImpact[]): Text {
   const waitMs = longestWaitMs(impacts);
-  const lost = lostWrites({ felt: impacts });
+  const lostCount = countLostWrites({ felt: impacts });
   if (hadSilentLoss(impacts))
     return text(
       'The test clients of the drill never had to wait, but lost {0} writes.',
-      formatCount(lost ?? 0),
+      formatCount(lostCount ?? 0),
     );
   const waitText =
     waitMs === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(waitMs));
-  if (lost === undefined)
+  if (lostCount === undefined)
     return text('The test clients of the drill {0}; whether they lost writes is unknown.', waitText);
-  return lost === 0
+  return lostCount === 0
     ? text('The test clients of the drill {0}, and kept all their own writes.', waitText)
-    : text('The test clients of the drill {0}, and lost {1} writes.', waitText, formatCount(lost));
+    : text('The test clients of the drill {0}, and lost {1} writes.', waitText, formatCount(lostCount));
 }
 
 /** Sums up a drill. */
@@ -125,11 +126,11 @@ export function describeDrillOutcome(drill: DrillOutcome): Text {
   // Stored texts must not be nested any deeper than the sentences of a headline already are.
   const sentences = [
     text('{0}.', describeFault(drill)),
-    ...headlineSentences(programs, run),
+    ...programHeadlineSentences(programs, run),
     describeTestClientsOutcome(felt),
   ];
-  const withPrograms = isAboutPrograms(drill) && joinTexts(sentences, ' ');
-  if (withPrograms) return withPrograms;
+  const outcomeWithPrograms = isDrillAboutPrograms(drill) && joinTexts(sentences, ' ');
+  if (outcomeWithPrograms) return outcomeWithPrograms;
   if (hadSilentLoss(felt))
     return text('{0}: clients never had to wait, but {1}.', describeFault(drill), describeLoss(felt));
   const waitMs = longestWaitMs(felt);
@@ -141,7 +142,7 @@ export function describeDrillOutcome(drill: DrillOutcome): Text {
 }
 
 /** Sums up a drill's effect on clients, as a headline. */
-export function drillVerdict(impacts: readonly ClientImpact[]): Text {
+export function drillVerdict(impacts: readonly DrillClientImpact[]): Text {
   const waitMs = longestWaitMs(impacts);
   const loss = impacts.every(({ lost }) => lost === 0) ? text('nothing was lost') : describeLoss(impacts);
   if (hadSilentLoss(impacts)) return text('Clients never had to wait, but {0}', loss);
@@ -152,10 +153,10 @@ export function drillVerdict(impacts: readonly ClientImpact[]): Text {
     : text('Clients could not write for {0}, and {1}', formatDuration(waitMs), loss);
 }
 
-function describeLoss(impacts: readonly ClientImpact[]): Text {
-  const lost = impacts.reduce((sum, one) => sum + (one.lost ?? 0), 0);
-  if (lost === 1) return text('1 acknowledged write was lost');
-  if (lost > 0) return text('{0} acknowledged writes were lost', formatCount(lost));
+function describeLoss(impacts: readonly DrillClientImpact[]): Text {
+  const lostCount = impacts.reduce((sum, one) => sum + (one.lost ?? 0), 0);
+  if (lostCount === 1) return text('1 acknowledged write was lost');
+  if (lostCount > 0) return text('{0} acknowledged writes were lost', formatCount(lostCount));
   if (impacts.some((one) => one.lost === undefined)) return text('it is unknown whether data was lost');
   return text('no acknowledged write was lost');
 }
@@ -173,26 +174,26 @@ export function drillLessons(drill: DrillOutcome): Text[] {
       ),
     );
   } else if (hadToWait && rescue.kind === 'failover') {
-    const silence = formatDuration(rescue.silenceMs);
+    const detectionTime = formatDuration(rescue.silenceMs);
     lessonTexts.push(
       shape === 'cluster'
         ? text(
             'A master is considered down after {0} without a reply (cluster-node-timeout). A smaller value makes failovers faster, but also causes more unnecessary ones.',
-            silence,
+            detectionTime,
           )
         : text(
             'A master is considered down after {0} without a reply (down-after-milliseconds). A smaller value makes failovers faster, but also causes more unnecessary ones.',
-            silence,
+            detectionTime,
           ),
     );
   }
-  const { lesson, isTakenForDown } = FAULT_KINDS[fault];
+  const { lesson, triggersSentinelFailover } = FAULT_KINDS[fault];
   if (lesson) lessonTexts.push(lesson);
-  if (hadToWait && rescue.kind === 'none' && shape === 'replication' && isTakenForDown)
+  if (hadToWait && rescue.kind === 'none' && shape === 'replication' && triggersSentinelFailover)
     lessonTexts.push(
       text(
         'With sentinels, a replica would take over automatically: use {0}.',
-        userAction('convertToSentinel'),
+        userActionTitle('convertToSentinel'),
       ),
     );
   if (felt.slice(1).some(({ refusals }) => refusals.some(({ words }) => words.startsWith('CLUSTERDOWN'))))
@@ -201,13 +202,14 @@ export function drillLessons(drill: DrillOutcome): Text[] {
         'Clients of the other masters had to wait too: a cluster rejects all commands while some slots are not served (cluster-require-full-coverage).',
       ),
     );
-  const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(drill, masterAfter);
+  const reason =
+    (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyWritesWereLost(drill, masterAfter);
   if (reason) lessonTexts.push(reason);
   return lessonTexts;
 }
 
 /** Why the master that serves the data afterwards lacks acknowledged writes. Nobody knows all that a script has done. */
-function whyLost({ fault, shape, victim }: DrillOutcome, masterAfter: string): Text | undefined {
+function whyWritesWereLost({ fault, shape, victim }: DrillOutcome, masterAfter: string): Text | undefined {
   const wasReplaced = masterAfter !== victim.name;
   if (fault === 'none') return wasReplaced && shape === 'sentinel' ? SENTINEL_FAILOVER_LESSON : undefined;
   if (!wasReplaced)

@@ -1,28 +1,33 @@
-import { eventsSince, MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
+import { drillEventsSince, MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
 import type { Application } from '../../core/application';
 import type { ReportDocument } from '../../core/document';
 import { assertActionPossible } from '../../core/model/conditions';
 import { formatExactDuration } from '../../core/model/format';
-import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
+import type { DrillProgramRun, DrillReport } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, type TextArg, text } from '../../core/model/text';
 import { selectNode } from '../../core/select-node';
-import { waitForPortsOrNotify } from '../../topologies/create/published-ports';
+import { waitForPublishedPortsOrNotify } from '../../topologies/create/published-ports';
 import { sharedContainerWarnings } from '../../topologies/node-actions/node-consequences';
 import type { Proposal } from '../../topologies/proposal';
 import { runOperation } from '../../topologies/run-operation';
 import { faultNamed } from '../faults/fault-names';
-import { checkedHoldMs } from '../faults/fault-options';
+import { validateHoldMs } from '../faults/fault-options';
 import { faultTextsOf } from '../faults/faults';
 import { findBaselineDrill } from './compare-drills';
-import { comparisonDocument } from './drill-reports';
-import { describeDrillOutcome, describeScriptFailure, isAboutPrograms, longestWaitMs } from './drill-result';
+import { drillComparisonDocument } from './drill-reports';
+import {
+  describeDrillOutcome,
+  describeScriptFailure,
+  isDrillAboutPrograms,
+  longestWaitMs,
+} from './drill-result';
 import type { DrillPlan } from './plan-drill';
-import { planPossibleDrill } from './prepare-drill';
+import { planDrillOrThrow } from './prepare-drill';
 import { type DrillWork, executeDrill } from './run-drill';
 import type { Runbook } from './runbook';
 import { runningDrills, withDrillTracker } from './running-drills';
-import type { DrilledPrograms } from './with-programs/drill-observers';
+import type { DrillProgramSources } from './with-programs/drill-observers';
 import { programsGrade } from './with-programs/program-figures';
 
 /** The most events kept in a report. More add nothing: a cluster that does not recover keeps repeating itself. */
@@ -39,7 +44,7 @@ export type AddProgramRun = <
   T extends Pick<DrillReport, 'at' | 'programs' | 'demotedEarly'> & { readonly lastedMs?: number },
 >(
   result: T,
-) => Promise<T & { readonly run: ProgramRun }>;
+) => Promise<T & { readonly run: DrillProgramRun }>;
 
 /** Runs a drill and records it in the activity, which keeps the report. @throws Failure, Cancelled */
 export async function runDrill(
@@ -52,16 +57,16 @@ export async function runDrill(
   const { monitor, activity } = app;
   const { victim } = plan;
   const title = text('Failure drill on {0}', plan.fault === 'none' ? topology.name : victim.name);
-  const result = await runOperation(app, topology, { doing: title }, work, (lockedWork) =>
+  const result = await runOperation(app, topology, { progressTitle: title }, work, (lockedWork) =>
     runTrackedDrill(monitor, topology.id, plan, lockedWork),
   );
   await activity.whenIdle();
-  const observedEvents = eventsSince(activity.latest(topology.id, MAX_EVENTS), result.at);
+  const observedEvents = drillEventsSince(activity.latest(topology.id, MAX_EVENTS), result.at);
   const events = [...result.events, ...observedEvents]
     .sort((a, b) => a.afterMs - b.afterMs)
     .slice(0, MAX_EVENTS);
   const report: DrillReport = { ...(addProgramRun ? await addProgramRun(result) : result), events };
-  const hadImpact = isAboutPrograms(report)
+  const hadImpact = isDrillAboutPrograms(report)
     ? programsGrade(report) !== 'passed'
     : longestWaitMs(result.felt) > 0 || result.felt.some(({ lost }) => lost !== 0);
   activity.addEvent(topology.id, {
@@ -70,7 +75,7 @@ export async function runDrill(
     nodes: plan.fault === 'none' ? [] : [victim.id],
     drill: report,
   });
-  await waitForPortsOrNotify(app, topology.id, work);
+  await waitForPublishedPortsOrNotify(app, topology.id, work);
   return report;
 }
 
@@ -93,18 +98,18 @@ function runTrackedDrill(
 }
 
 /** Compares a drill that has just run with an earlier one on the same topology. */
-export function compareWithEarlier(
+export function compareWithEarlierDrill(
   { activity }: Application,
   { id, name }: TopologySnapshot,
   report: DrillReport,
 ): ReportDocument {
-  const earlier = findBaselineDrill(
+  const earlierDrill = findBaselineDrill(
     report,
     activity.latest(id, MAX_ACTIVITY_ENTRIES).flatMap(({ drill }) => drill ?? []),
   );
-  return earlier
-    ? comparisonDocument(name, earlier, report)
-    : { heading: name, lead: [text('There is no earlier drill to compare with.')], sections: [] };
+  return earlierDrill
+    ? drillComparisonDocument(name, earlierDrill, report)
+    : { heading: name, introduction: [text('There is no earlier drill to compare with.')], sections: [] };
 }
 
 export interface DrillProposalRequest {
@@ -121,7 +126,7 @@ export interface DrillProposalRequest {
 
 /**
  * Plans a failure drill.
- * @param through the forwarder or endpoint that the programs' connections pass, if any
+ * @param programSources the forwarder or endpoint that the programs' connections pass, if any
  * @param runbook not a part of the request, which assistants write
  * @throws Failure
  */
@@ -129,17 +134,17 @@ export async function proposeDrill(
   app: Application,
   topology: TopologySnapshot,
   { node, fault, holdMs, finish, victimName }: DrillProposalRequest,
-  through?: DrilledPrograms,
+  programSources?: DrillProgramSources,
   runbook?: Runbook,
 ): Promise<Proposal<DrillReport>> {
   assertActionPossible(topology, 'drill');
   const victim = selectNode(topology, node);
-  const plan = await planPossibleDrill(
+  const plan = await planDrillOrThrow(
     app.monitor,
     topology,
     victim,
     runbook && fault === undefined ? 'none' : faultNamed(fault ?? 'kill'),
-    checkedHoldMs(holdMs),
+    validateHoldMs(holdMs),
   );
   return {
     title: drillQuestion(plan, victimName),
@@ -151,13 +156,13 @@ export async function proposeDrill(
     ],
     lines: runbook ? stepsWithScript(runbook, plan) : plan.steps,
     run: (operation, report = operation.step) =>
-      runDrill(app, topology, plan, { ...operation, report, through, runbook }, finish),
+      runDrill(app, topology, plan, { ...operation, report, through: programSources, runbook }, finish),
   };
 }
 
 /** The script follows the step that begins the fault, or replaces it. */
-function stepsWithScript({ name, limitMs }: Runbook, { steps, fault }: DrillPlan): Text[] {
-  const scriptStep = text('Running {0}, for {1} at most', name, formatExactDuration(limitMs));
+function stepsWithScript({ name, timeoutMs }: Runbook, { steps, fault }: DrillPlan): Text[] {
+  const scriptStep = text('Running {0}, for {1} at most', name, formatExactDuration(timeoutMs));
   return fault === 'none' ? steps.with(1, scriptStep) : steps.toSpliced(2, 0, scriptStep);
 }
 

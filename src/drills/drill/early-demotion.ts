@@ -1,16 +1,16 @@
-import { isNodeAt } from '../../core/model/addresses/addresses';
+import { isNodeAtAddress } from '../../core/model/addresses/addresses';
 import { errorMessage } from '../../core/model/failure';
-import { isBeingDemoted } from '../../core/model/health/node-health';
+import { isBeingDemotedBySentinels } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
-import { commandCounts } from '../../core/model/parse/client-list';
+import { parseCommandCounts } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { masterChosenBySentinels, sentinelNodes } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import type { RedisReply } from '../../core/redis/reply';
-import { directClientNames } from '../programs/connected-programs';
+import { findNamesOfClientsBypassingForwarders } from '../programs/connected-programs';
 import type { TrafficLog } from '../programs/forwarded/traffic-log';
 import { parseProgramClients } from '../programs/sampled/unnamed-nodes';
 import { earlyDemotionRemark } from './drill-result';
@@ -25,7 +25,7 @@ const SHORT_SENTINEL_PERIODS = { 'INFO-PERIOD': '100', 'PUBLISH-PERIOD': '50' };
 const allSentinelsMonitor = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): boolean =>
   sentinels.every(({ answer }) => {
     const view = answer.kind === 'sentinel' && !answer.tilt ? answer.views[0] : undefined;
-    return view && !view.failoverState && isNodeAt(master, view.masterIp, view.masterPort);
+    return view && !view.failoverState && isNodeAtAddress(master, view.masterIp, view.masterPort);
   });
 
 /**
@@ -33,7 +33,7 @@ const allSentinelsMonitor = (master: NodeSnapshot, sentinels: readonly NodeSnaps
  * difference. A sentinel still has to demote it, and the drill still has to see it in sync. Only for a topology that
  * exists for this drill alone, and whose program knows nothing but an endpoint.
  */
-export class EarlyDemotion {
+export class EarlyMasterDemotion {
   #isPossible = false;
   #changedSentinel:
     | { readonly sentinel: NodeSnapshot; readonly originalPeriods: readonly string[] }
@@ -43,7 +43,7 @@ export class EarlyDemotion {
 
   /** @param traffic the traffic of the endpoint */
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     private readonly traffic: TrafficLog,
     private readonly victim: NodeRef,
   ) {}
@@ -52,19 +52,19 @@ export class EarlyDemotion {
   async prepare(topology: TopologySnapshot): Promise<void> {
     this.#isPossible =
       topology.shape === 'sentinel' &&
-      (await directClientNames(this.monitor, topology, this.traffic)).size === 0;
+      (await findNamesOfClientsBypassingForwarders(this.monitor, topology, this.traffic)).size === 0;
   }
 
   /** To be called with each snapshot after the fault, if all programs have moved. Never rejects. */
-  async attempt(topology: TopologySnapshot): Promise<void> {
+  async tryDemote(topology: TopologySnapshot): Promise<void> {
     const oldMaster = topology.nodes.find(({ id }) => id === this.victim.id);
     const master = masterChosenBySentinels(topology);
     const sentinels = sentinelNodes(topology);
     const [sentinel] = sentinels;
     if (!this.#isPossible || !oldMaster || !master || !sentinel) return;
-    if (!isBeingDemoted(oldMaster, topology) || !allSentinelsMonitor(master, sentinels)) return;
+    if (!isBeingDemotedBySentinels(oldMaster, topology) || !allSentinelsMonitor(master, sentinels)) return;
     try {
-      if (await this.#mattersToPrograms(oldMaster, master, topology)) return;
+      if (await this.#couldProgramsNotice(oldMaster, master, topology)) return;
       this.#isPossible = false;
       await this.#shortenPeriods(sentinel);
     } catch (error) {
@@ -86,7 +86,7 @@ export class EarlyDemotion {
     );
   }
 
-  async #mattersToPrograms(
+  async #couldProgramsNotice(
     oldMaster: NodeSnapshot,
     master: NodeSnapshot,
     { nodes }: TopologySnapshot,
@@ -100,7 +100,9 @@ export class EarlyDemotion {
     if (parseProgramClients(String(await this.#run(oldMaster, 'CLIENT', 'LIST')), nodes).length > 0)
       return true;
     // WAIT and WAITAOF count replicas, so their replies change when the old master becomes one.
-    const usedCommands = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
+    const usedCommands = parseCommandCounts(
+      parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))),
+    );
     return usedCommands.has('wait') || usedCommands.has('waitaof');
   }
 

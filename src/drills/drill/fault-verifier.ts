@@ -3,16 +3,16 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';
 import { ConnectionLost, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { settleAll } from '../../topologies/nodes/wait';
-import { FAULT_KINDS, faultDisconnects } from '../faults/faults';
-import { runScript } from '../faults/scripts';
-import { ClientConnections, WRITE_GAP_TOLERANCE_MS } from './drill-client';
+import { FAULT_KINDS, faultDisconnectsNode } from '../faults/faults';
+import { runBlockingScript } from '../faults/scripts';
+import { DrillClientConnections, WRITE_GAP_TOLERANCE_MS } from './drill-client';
 import type { DrillPlan } from './plan-drill';
-import { failBeforeFault } from './read-drill-settings';
+import { unresponsiveBeforeFaultHandler } from './read-drill-settings';
 
 /** A server that does not reply for this long is silent. A bad connection is only away for a second. */
 const SILENCE_TIMEOUT_MS = 500;
@@ -30,27 +30,27 @@ const PENDING_PING_TIMEOUT_MS = 3_600_000;
  * nothing.
  */
 export class FaultVerifier {
-  readonly #monitor: ServerAccess;
+  readonly #monitor: RedisServerAccess;
   readonly #plan: DrillPlan;
   readonly #nodes: readonly NodeSnapshot[];
-  readonly #connections: ClientConnections;
+  readonly #connections: DrillClientConnections;
   readonly #runIds = new Map<NodeSnapshot, string | undefined>();
   /** A node that replied after it had fallen silent. */
   #returnedNode: NodeSnapshot | undefined;
 
-  constructor(monitor: ServerAccess, { nodes }: TopologySnapshot, plan: DrillPlan) {
+  constructor(monitor: RedisServerAccess, { nodes }: TopologySnapshot, plan: DrillPlan) {
     this.#monitor = monitor;
     this.#plan = plan;
     this.#nodes = nodes.filter(
       (node) => node.id === plan.victim.id || (plan.neighbors.includes(node.id) && observedRole(node)),
     );
-    this.#connections = new ClientConnections(monitor, !faultDisconnects(plan.fault));
+    this.#connections = new DrillClientConnections(monitor, !faultDisconnectsNode(plan.fault));
   }
 
   /** Connects before the fault, so that silence can only be its effect. @throws Failure */
   async open(): Promise<void> {
     for (const node of this.#nodes) {
-      const info = await this.#info(node, 'server').catch(failBeforeFault(node.name));
+      const info = await this.#queryInfo(node, 'server').catch(unresponsiveBeforeFaultHandler(node.name));
       this.#runIds.set(node, info.get('run_id'));
     }
   }
@@ -75,7 +75,7 @@ export class FaultVerifier {
   }
 
   /** @throws Failure if somebody else has ended the fault, which makes the outage look shorter than it would be */
-  assertLasting(): void {
+  assertFaultStillActive(): void {
     if (this.#returnedNode && !FAULT_KINDS[this.#plan.fault].endsByItself)
       throw inconclusiveFailure(
         text(
@@ -91,16 +91,16 @@ export class FaultVerifier {
 
   #checkEffect(node: NodeSnapshot): Promise<true | string> {
     return FAULT_KINDS[this.#plan.fault].checkEffect({
-      hasExited: () => this.#hasExited(node),
-      isSilent: () => this.#isSilent(node),
-      isSlowedBy: (scriptMs) => this.#isSlow(node, scriptMs),
-      info: (section) => this.#info(node, section),
+      checkExited: () => this.#checkExited(node),
+      checkSilent: () => this.#checkSilent(node),
+      checkSlowedBy: (scriptMs) => this.#checkSlow(node, scriptMs),
+      info: (section) => this.#queryInfo(node, section),
     });
   }
 
-  async #hasExited(node: NodeSnapshot): Promise<true | string> {
+  async #checkExited(node: NodeSnapshot): Promise<true | string> {
     try {
-      const runId = (await this.#info(node, 'server', SILENCE_TIMEOUT_MS)).get('run_id');
+      const runId = (await this.#queryInfo(node, 'server', SILENCE_TIMEOUT_MS)).get('run_id');
       return runId !== this.#runIds.get(node) || 'the same server process still replies';
     } catch (error) {
       // A reply that is merely late does not show that the process is gone.
@@ -109,7 +109,7 @@ export class FaultVerifier {
     }
   }
 
-  async #isSilent(node: NodeSnapshot): Promise<true | string> {
+  async #checkSilent(node: NodeSnapshot): Promise<true | string> {
     const pingAnswered = this.#connections.run(node, ['PING'], PENDING_PING_TIMEOUT_MS).then(
       () => true,
       (error: unknown) => error instanceof ServerError && error.code !== 'BUSY',
@@ -122,7 +122,7 @@ export class FaultVerifier {
     return true;
   }
 
-  async #isSlow(node: NodeSnapshot, scriptMs: number): Promise<true | string> {
+  async #checkSlow(node: NodeSnapshot, scriptMs: number): Promise<true | string> {
     let isOver = false;
     let longestMs = 0;
     const measure = async (): Promise<void> => {
@@ -132,14 +132,14 @@ export class FaultVerifier {
         longestMs = Math.max(longestMs, performance.now() - sentAt);
       }
     };
-    const script = runScript(this.#monitor, this.#plan.victim, scriptMs).finally(() => {
+    const script = runBlockingScript(this.#monitor, this.#plan.victim, scriptMs).finally(() => {
       isOver = true;
     });
     await settleAll([script, measure()]);
     return longestMs >= WRITE_GAP_TOLERANCE_MS || `it replies within ${Math.ceil(longestMs)} ms`;
   }
 
-  async #info(
+  async #queryInfo(
     node: NodeSnapshot,
     section: string,
     timeoutMs = REPLY_TIMEOUT_MS,

@@ -6,58 +6,67 @@ import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { Provisioner } from '../../core/monitor/roles';
-import { failWith } from '../../topologies/nodes/server-errors';
+import type { NodeProvisioner } from '../../core/monitor/roles';
+import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
 import type { Work } from '../../topologies/nodes/task';
 import {
-  type NotedChanges,
-  noteChanges,
-  noteRestart,
   planSettingChanges,
+  recordSettingsBeforeRestart,
+  recordTemporaryChanges,
+  type TemporaryChangesHandle,
 } from '../../topologies/temporary-changes/note-changes';
-import { FAULT_KINDS, faultDisconnects } from '../faults/faults';
+import { FAULT_KINDS, faultDisconnectsNode } from '../faults/faults';
 import { createVictimControl } from '../faults/victim';
 import type { DrillPlan } from './plan-drill';
-import { failBeforeFault } from './read-drill-settings';
+import { unresponsiveBeforeFaultHandler } from './read-drill-settings';
 
 /** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
 export async function createDrillRecord(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   target: NodeSnapshot,
   { fault, persistence, neighbors, pausesInstead }: DrillPlan,
-  keys: readonly string[],
+  keyPrefixes: readonly string[],
 ): Promise<DrillRecord> {
   const node = target.id;
   const container = requireContainer(target).id;
   const attachedEntries =
-    faultDisconnects(fault) && !pausesInstead
+    faultDisconnectsNode(fault) && !pausesInstead
       ? [...(await readAttachedNetworks(await monitor.connect(), container))]
       : [];
   const networks = attachedEntries.map(([name, endpoint]) => ({ name, ...endpoint }));
-  const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead };
+  const record = {
+    node,
+    container,
+    neighbors,
+    fault,
+    persistence,
+    networks,
+    keys: keyPrefixes,
+    pausesInstead,
+  };
   if (!FAULT_KINDS[fault].limitsProcesses) return record;
   return { ...record, processLimit: await readProcessLimit(await monitor.connect(), container) };
 }
 
 /** Notes the settings that a fault will change, or make its node forget. @throws Failure */
-export async function noteSettings(
-  monitor: Provisioner,
+export async function recordSettingsBeforeFault(
+  monitor: NodeProvisioner,
   target: NodeSnapshot,
   { fault }: DrillPlan,
-): Promise<NotedChanges> {
+): Promise<TemporaryChangesHandle> {
   const { stopsServer, settings = {} } = FAULT_KINDS[fault];
   // Sentinels save their settings themselves.
   if (stopsServer && target.intended !== 'sentinel')
-    return noteRestart(monitor, target).catch(failBeforeFault(target.name));
+    return recordSettingsBeforeRestart(monitor, target).catch(unresponsiveBeforeFaultHandler(target.name));
   const server = { name: target.name, connection: await monitor.connectionTo(target.id) };
   // A value that the server does not report could not be set back.
   for (const name of Object.keys(settings))
     await server.connection
       .run(['CONFIG', 'GET', name])
-      .catch(failWith(text('The setting {0} of {1} could not be read', name, target.name)));
-  return noteChanges(
+      .catch(rethrowAsFailure(text('The setting {0} of {1} could not be read', name, target.name)));
+  return recordTemporaryChanges(
     monitor,
-    await planSettingChanges(target, server, settings).catch(failBeforeFault(target.name)),
+    await planSettingChanges(target, server, settings).catch(unresponsiveBeforeFaultHandler(target.name)),
   );
 }
 
@@ -67,7 +76,7 @@ export async function noteSettings(
  * @throws Failure
  */
 export async function beginFault(
-  work: Work<Provisioner>,
+  work: Work<NodeProvisioner>,
   record: DrillRecord,
   plan: DrillPlan,
   onEndedEarly?: (remark: Text) => void,
@@ -91,12 +100,12 @@ export async function beginFault(
  * @throws Failure, LockLost, NoRoute, NoReply, ServerError
  */
 export function continueFault(
-  work: Work<Provisioner>,
+  work: Work<NodeProvisioner>,
   record: DrillRecord,
-  { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
+  { beforeMs: previousLastedMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
 ): Promise<void> {
   const victim = createVictimControl(work, record);
-  return FAULT_KINDS[record.fault].sustain?.(victim, beforeMs, lastedMs) ?? victim.wait();
+  return FAULT_KINDS[record.fault].sustain?.(victim, previousLastedMs, lastedMs) ?? victim.wait();
 }
 
 /**
@@ -104,7 +113,7 @@ export function continueFault(
  * @returns a remark if a replica had to become master first
  * @throws Failure
  */
-export async function endFault(work: Work<Provisioner>, record: DrillRecord): Promise<readonly Text[]> {
+export async function endFault(work: Work<NodeProvisioner>, record: DrillRecord): Promise<readonly Text[]> {
   const remarks: Text[] = [];
   await FAULT_KINDS[record.fault].end?.(createVictimControl(work, record, remarks), record);
   return remarks;

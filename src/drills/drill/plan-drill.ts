@@ -1,5 +1,5 @@
 import { containerCapabilities } from '../../core/model/capabilities';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { formatDuration, formatExactDuration } from '../../core/model/format';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
@@ -8,20 +8,20 @@ import { type ExpectedRecovery, FAULTS, type Fault } from '../../core/model/obse
 import { isMajority } from '../../core/model/sizes';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Persistence, type Shape, sharesNetwork } from '../../core/model/spec';
+import { type Persistence, sharesNetworkNamespace, type TopologyShape } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { masterChosenBySentinels, observedRole, topologyStructure } from '../../core/model/topology';
-import { nodeRef } from '../../topologies/failover/failover-plan';
-import { successorIn } from '../../topologies/failover/plan-failover';
-import { shardFor } from '../../topologies/nodes/shard-roles';
+import { toNodeRef } from '../../topologies/failover/failover-plan';
+import { findBestSuccessor } from '../../topologies/failover/plan-failover';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
 import { failureDetectionMs } from '../../topologies/nodes/succession';
 import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
-import { FAULT_KINDS, faultDisconnects, faultTextsOf } from '../faults/faults';
-import { neighborsOf } from '../faults/requirements';
+import { FAULT_KINDS, faultDisconnectsNode, faultTextsOf } from '../faults/faults';
+import { runningNodesOnSameMachine } from '../faults/requirements';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly fault: Fault;
   readonly victim: NodeRef;
   /** Ids of the other nodes that the fault affects. */
@@ -79,7 +79,7 @@ export function planDrill(
   if (openSlots(snapshot).length > 0)
     return text('some slots are partly migrated: finish or undo the migration first');
   const isMaster = observedRole(node) === 'master';
-  const objection = faultKind.objection?.({
+  const objection = faultKind.whyHarmfulOrPointless?.({
     isMaster,
     persistence,
     hasOnlyCopy: hasTheOnlyCopy(snapshot, node),
@@ -87,7 +87,7 @@ export function planDrill(
   if (objection) return objection;
   const outage = whyClientsCannotWrite(snapshot);
   if (outage) return outage;
-  const neighbors = faultKind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
+  const neighbors = faultKind.hitsMachine ? runningNodesOnSameMachine(node, snapshot.nodes) : [];
   // Clients notice the loss of a master most.
   const mainVictim = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
   // A script may concern any master.
@@ -101,23 +101,25 @@ export function planDrill(
     mainVictim,
     nodeTimeoutMs,
   );
-  const recovery = faultKind.recovery?.(mainVictim, defaultRecovery, snapshot.shape) ?? defaultRecovery;
+  const recovery =
+    faultKind.expectedRecovery?.(mainVictim, defaultRecovery, snapshot.shape) ?? defaultRecovery;
   const { durationMs = BRIEF_FAULT_DURATION_MS } = faultKind;
   const maxFaultMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_TIMEOUT_MS : durationMs;
-  const pausesInstead = faultDisconnects(fault) && sharesNetwork(snapshot.spec);
+  const pausesInstead = faultDisconnectsNode(fault) && sharesNetworkNamespace(snapshot.spec);
   const remarks = [
     ...(pausesInstead ? [pausedInsteadRemark(node)] : []),
     ...mastersToWrite.flatMap(memoryLimitRemarks),
   ];
-  const expect = (remarks.length > 0 && joinTexts([recovery.expect, ...remarks], ' ')) || recovery.expect;
+  const expectation =
+    (remarks.length > 0 && joinTexts([recovery.expect, ...remarks], ' ')) || recovery.expect;
   const plan = {
     shape: snapshot.shape,
     fault,
-    victim: nodeRef(node),
+    victim: toNodeRef(node),
     neighbors: neighbors.map(({ id }) => id),
     persistence,
-    mastersToWrite: mastersToWrite.map(nodeRef),
-    rescue: { ...recovery, expect },
+    mastersToWrite: mastersToWrite.map(toNodeRef),
+    rescue: { ...recovery, expect: expectation },
     maxFaultMs,
     holdMs,
     pausesInstead,
@@ -158,7 +160,7 @@ const withNodesDown = (downNodes: readonly NodeSnapshot[], snapshot: TopologySna
 /** Whether a node is a master without a replica that has its data. */
 function hasTheOnlyCopy(snapshot: TopologySnapshot, node: NodeSnapshot): boolean {
   if (observedRole(node) !== 'master') return false;
-  return !shardFor(snapshot, node.id)?.replicas.some(
+  return !shardOfNode(snapshot, node.id)?.replicas.some(
     ({ answer }) =>
       answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up',
   );
@@ -175,14 +177,16 @@ export function whyClientsCannotWrite(snapshot: TopologySnapshot): Text | undefi
 
 function writableMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const masters = topologyStructure(snapshot).shards.flatMap(({ master }) => master ?? []);
-  return snapshot.shape === 'cluster' ? masters.filter((master) => ownSlots(master).length > 0) : masters;
+  return snapshot.shape === 'cluster'
+    ? masters.filter((master) => claimedSlotsOf(master).length > 0)
+    : masters;
 }
 
 function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeSnapshot[] {
   // Clients follow the sentinels, so they never reach another node that also calls itself master.
   const reportedMaster = snapshot.shape === 'sentinel' && masterChosenBySentinels(snapshot);
   if (reportedMaster) return [reportedMaster];
-  const shardMaster = shardFor(snapshot, node.id)?.master;
+  const shardMaster = shardOfNode(snapshot, node.id)?.master;
   return writableMasters(snapshot).sort((a, b) => Number(b === shardMaster) - Number(a === shardMaster));
 }
 
@@ -194,11 +198,11 @@ function describeSteps(plan: Omit<DrillPlan, 'steps'>): Text[] {
   const whenRecovered = FAULT_KINDS[fault].keepsServing
     ? text('as soon as a replica has taken over, after {0} at the latest', limit)
     : text('as soon as clients can write again, after {0} at the latest', limit);
-  const until = recovery.kind === 'failover' ? whenRecovered : text('after {0}', limit);
+  const endCondition = recovery.kind === 'failover' ? whenRecovered : text('after {0}', limit);
   return [
     text('Writing small keys to {0} continuously, as a program would', names),
     begin(victim.name),
-    ...(end ? [text('{0}: {1}', end(victim.name), until)] : []),
+    ...(end ? [text('{0}: {1}', end(victim.name), endCondition)] : []),
     ...(recovery.kind === 'failover' && holdMs > 0
       ? [
           text(
@@ -214,7 +218,7 @@ function describeSteps(plan: Omit<DrillPlan, 'steps'>): Text[] {
 /** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). */
 const DEFAULT_DETECTION_TIMEOUT_MS = { sentinel: 30_000, cluster: 15_000 };
 
-const noRecoveryNeeded = (expect: Text): ExpectedRecovery => ({ kind: 'unneeded', expect });
+const noRecoveryNeeded = (expectation: Text): ExpectedRecovery => ({ kind: 'unneeded', expect: expectation });
 
 /** Predicts what happens when a node is gone for more than a moment. */
 export function expectedRecoveryOf(
@@ -235,18 +239,18 @@ export function expectedRecoveryOf(
   if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
   const defaultMs = DEFAULT_DETECTION_TIMEOUT_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];
   const silenceMs = nodeTimeoutMs ?? failureDetectionMs(snapshot) ?? defaultMs;
-  const expect = text(
+  const expectation = text(
     'Once {0} has not responded for {1}, a replica should take over within a few seconds.',
     node.name,
     formatDuration(silenceMs),
   );
-  return { kind: 'failover', expect, silenceMs };
+  return { kind: 'failover', expect: expectation, silenceMs };
 }
 
 function whyNoTakeover(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   if (snapshot.shape === 'replication') return text('there are no sentinels, and this is not a cluster');
-  const shard = shardFor(snapshot, master.id);
-  if (!shard || !successorIn(shard, snapshot))
+  const shard = shardOfNode(snapshot, master.id);
+  if (!shard || !findBestSuccessor(shard, snapshot))
     return text('{0} has no replica that could take over', master.name);
   if (snapshot.shape === 'sentinel') {
     const { sentinels } = topologyStructure(snapshot);

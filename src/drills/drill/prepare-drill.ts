@@ -5,25 +5,25 @@ import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { readPersistence } from '../../topologies/nodes/persistence';
-import { checkPartition } from '../../topologies/partition/cut';
+import { assertPartitionPossible } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
 import { FAULT_KINDS } from '../faults/faults';
 import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
 import { readNodeSettings } from './read-drill-settings';
 
 /** Plans a drill, after asking the node how it keeps its data. @throws Failure saying why it is not possible; Cancelled */
-export async function planPossibleDrill(
-  monitor: NodeControl,
+export async function planDrillOrThrow(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   fault: Fault,
   holdMs?: number,
 ): Promise<DrillPlan> {
   if (fault === 'partition')
-    await checkPartition(
+    await assertPartitionPossible(
       { monitor, operation: { signal: NEVER_ABORTED, step() {} } },
       planPartition(topology, [node.id]),
     );
@@ -44,7 +44,8 @@ export async function planPossibleDrill(
 
 function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
   if (isSingleServer(topology)) return TRY_FAILOVER_ADVICE;
-  if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
+  if (whyClientsCannotWrite(topology))
+    return text('Use {0} to see what is wrong.', userActionTitle('showStatus'));
   return undefined;
 }
 
@@ -53,5 +54,5 @@ export const isSingleServer = ({ shape, nodes }: TopologySnapshot): boolean =>
 
 export const TRY_FAILOVER_ADVICE: Text = text(
   'To test a failover with a program that knows only one address, put an endpoint in front of a Sentinel topology: use {0}.',
-  userAction('openEndpoint'),
+  userActionTitle('openEndpoint'),
 );

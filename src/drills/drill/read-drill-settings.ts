@@ -7,23 +7,23 @@ import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { failWith } from '../../topologies/nodes/server-errors';
-import { readSettings } from '../../topologies/nodes/server-settings';
-import { shardFor } from '../../topologies/nodes/shard-roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import { rethrowAsFailure } from '../../topologies/nodes/server-errors';
+import { readServerSettings } from '../../topologies/nodes/server-settings';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
 
 type NamedNode = Pick<NodeRef, 'id' | 'name'>;
 
 /** Explains why a node could not be asked while a drill is being prepared. @throws Failure */
-export const failBeforeFault = (nodeName: string): ((error: unknown) => never) =>
-  failWith(text('{0} does not respond, even before the drill has caused a fault', nodeName));
+export const unresponsiveBeforeFaultHandler = (nodeName: string): ((error: unknown) => never) =>
+  rethrowAsFailure(text('{0} does not respond, even before the drill has caused a fault', nodeName));
 
 /** The settings and users that a data node has now. @throws Failure */
 export async function readNodeSettings(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { id, name }: NamedNode,
 ): Promise<ServerSettings> {
-  return readSettings(await monitor.connectionTo(id)).catch(failBeforeFault(name));
+  return readServerSettings(await monitor.connectionTo(id)).catch(unresponsiveBeforeFaultHandler(name));
 }
 
 const COMPARED_SENTINEL_SETTINGS = [
@@ -38,12 +38,12 @@ const COMPARED_SENTINEL_SETTINGS = [
  * those of the sentinels, and the topology's size. Where sentinels disagree, all their values are listed.
  * @throws Failure
  */
-export async function readComparedSettings(
-  monitor: ServerAccess,
+export async function readSettingsForDrillComparison(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   master: NamedNode,
 ): Promise<DrillSettings> {
-  const shard = shardFor(topology, master.id);
+  const shard = shardOfNode(topology, master.id);
   const answer = shard?.master?.answer;
   const sentinels = topology.nodes.filter((node) => observedRole(node) === 'sentinel');
   const views = await Promise.all(
@@ -51,7 +51,7 @@ export async function readComparedSettings(
       const connection = await monitor.connectionTo(id);
       const [reply] = await connection
         .batch([['SENTINEL', 'MASTER', monitoredMasterName(topology)]])
-        .catch(failBeforeFault(name));
+        .catch(unresponsiveBeforeFaultHandler(name));
       return flatReplyToMap(reply);
     }),
   );

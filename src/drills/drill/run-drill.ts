@@ -1,44 +1,56 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
-import { causedBy, Failure, ignoreErrors, isInstanceOf, throwIfCancelled } from '../../core/model/failure';
+import {
+  causeOptionsOf,
+  Failure,
+  ignoreErrors,
+  isInstanceOf,
+  throwIfCancelled,
+} from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
-import { allSentinelViews, isBeingDemoted } from '../../core/model/health/node-health';
+import { allSentinelViews, isBeingDemotedBySentinels } from '../../core/model/health/node-health';
 import { topologyHealth } from '../../core/model/health/topology-health';
-import type { DrillEvent, DrillReport, Fault, ScriptRun } from '../../core/model/observed/drill-report';
+import type { DrillEvent, DrillReport, DrillScriptRun, Fault } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { Provisioner } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
-import { shardFor } from '../../topologies/nodes/shard-roles';
-import type { NotedChanges } from '../../topologies/temporary-changes/note-changes';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
+import type { TemporaryChangesHandle } from '../../topologies/temporary-changes/note-changes';
 import {
   describeRefusedSettings,
   describeUndoProblems,
-  type UndoResult,
+  type NodeUndoResult,
 } from '../../topologies/temporary-changes/undo-changes';
 import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
 import { DrillClients } from './drill-clients';
-import { EarlyDemotion } from './early-demotion';
+import { EarlyMasterDemotion } from './early-demotion';
 import { FaultVerifier } from './fault-verifier';
-import { beginFault, continueFault, createDrillRecord, endFault, noteSettings } from './inject-fault';
+import {
+  beginFault,
+  continueFault,
+  createDrillRecord,
+  endFault,
+  recordSettingsBeforeFault,
+} from './inject-fault';
 import type { DrillPlan } from './plan-drill';
-import { isSingleServer, planPossibleDrill, TRY_FAILOVER_ADVICE } from './prepare-drill';
-import { readComparedSettings } from './read-drill-settings';
+import { isSingleServer, planDrillOrThrow, TRY_FAILOVER_ADVICE } from './prepare-drill';
+import { readSettingsForDrillComparison } from './read-drill-settings';
 import { type Runbook, runRunbook } from './runbook';
 import type { RunningDrill } from './running-drills';
-import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
-import type { DrillProgramWatcher, DrillTimes } from './with-programs/drill-programs';
+import { createDrillProgramWatcher, type DrillProgramSources } from './with-programs/drill-observers';
+import type { DrillProgramWatcher, DrillTimeOptions } from './with-programs/drill-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
-export interface DrillWork extends OperationContext, DrillTimes {
+export interface DrillWork extends OperationContext, DrillTimeOptions {
   report(line: Text): void;
   /** The forwarder or endpoint. Programs that pass through it are judged by their commands and replies. */
-  readonly through?: DrilledPrograms | undefined;
+  readonly through?: DrillProgramSources | undefined;
   /** Resolves when a program that is still starting works steadily. The drill prepares itself meanwhile. */
   readonly programStarted?: Promise<unknown>;
   /** Set if the topology was created for this drill, and has no other users. */
@@ -66,7 +78,7 @@ const RECOVERY_TIMEOUT_MS = 60_000;
  * @throws Failure, also if the fault had no effect; Cancelled
  */
 export async function executeDrill(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   topologyId: string,
   nodeId: string,
   fault: Fault,
@@ -76,21 +88,21 @@ export async function executeDrill(
   const topology = await monitor.queryNodes(topologyId);
   const node = topology?.nodes.find((n) => n.id === nodeId);
   if (!topology || !node) throw new Failure(text('This node no longer exists.'));
-  const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
+  const plan = await planDrillOrThrow(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
   const clients = new DrillClients(monitor, topology, plan, work.runbook !== undefined);
-  const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
+  const programWatcher = createDrillProgramWatcher(monitor, topology, plan, work.through, work);
   const verifier = new FaultVerifier(monitor, topology, plan);
   const { keepsServing = false } = FAULT_KINDS[fault];
   // A test client that is still on the old master would lose fewer writes than in real life.
   const demotion =
     !keepsServing && work.isDisposable && work.through && 'endpoint' in work.through
-      ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
+      ? new EarlyMasterDemotion(monitor, work.through.endpoint.traffic, plan.victim)
       : undefined;
-  const settings = await readComparedSettings(monitor, topology, plan.mastersToWrite[0] ?? node);
+  const settings = await readSettingsForDrillComparison(monitor, topology, plan.mastersToWrite[0] ?? node);
   const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverRemark(topology)] : [])];
   const record = await createDrillRecord(monitor, node, plan, clients.keyPrefixes);
-  await using notedChanges = await noteSettings(monitor, node, plan);
+  await using notedChanges = await recordSettingsBeforeFault(monitor, node, plan);
   // If this window crashes, another one finds the record on the engine and undoes the drill.
   const recordContainer = await startHelperContainer(engine, {
     image: requireContainer(node).image,
@@ -107,12 +119,12 @@ export async function executeDrill(
     plan,
     record,
     clients,
-    programs,
+    programs: programWatcher,
     verifier,
     work,
   };
   const positionsTimer = setInterval(
-    () => work.show?.({ programs: programs.positions() }),
+    () => work.show?.({ programs: programWatcher.positions() }),
     POSITIONS_INTERVAL_MS,
   );
   let isStillBroken = false;
@@ -120,20 +132,21 @@ export async function executeDrill(
     work.show?.({ stage: 'preparing' });
     await verifier.open();
     work.step(text('Writing to {0}', plan.mastersToWrite.map((ref) => ref.name).join(', ')));
-    await programs.start();
+    await programWatcher.start();
     await clients.start(work.signal);
     await work.programStarted;
-    await Promise.all([programs.waitUntilWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved, earlyEnd, script, restored } = await breakNode(context);
-    remarks.push(...restored.flatMap(describeLostSettings), ...describeUndoProblems(restored));
-    if (earlyEnd) remarks.push(earlyEnd);
+    await Promise.all([programWatcher.waitUntilWorking(work.signal), demotion?.prepare(topology)]);
+    const { at, from, lastedMs, events, haveProgramsMoved, earlyEndRemark, script, undoResults } =
+      await breakNode(context);
+    remarks.push(...undoResults.flatMap(describeLostSettings), ...describeUndoProblems(undoResults));
+    if (earlyEndRemark) remarks.push(earlyEndRemark);
     work.show?.({ stage: 'recovery' });
     work.step(text('Waiting for {0} to recover', topology.name));
-    const mustSettle = keepsServing || script !== undefined;
-    const recovery = waitForRecovery(context, haveMoved ? demotion : undefined, mustSettle);
+    const needsStablePeriod = keepsServing || script !== undefined;
+    const recovery = waitForRecovery(context, haveProgramsMoved ? demotion : undefined, needsStablePeriod);
     const { trouble, health } = await recovery.finally(() => demotion?.restorePeriods());
     if (demotion?.remark) remarks.push(demotion.remark);
-    const impactsFor = await programs.waitUntilSettled(at, work);
+    const impactsFor = await programWatcher.waitForProgramsAndJudge(at, work);
     work.show?.({ stage: 'checking' });
     work.step(text('Checking the written keys'));
     const { shape, victim, rescue, pausesInstead } = plan;
@@ -170,21 +183,21 @@ export async function executeDrill(
   } finally {
     clearInterval(positionsTimer);
     verifier.close();
-    programs.stop();
+    programWatcher.stop();
     await clients.dispose();
     monitor.setViewing(watcherId, undefined);
     // An abandoned record makes the next process that sees it try again.
-    if (isStillBroken) recordContainer.abandon();
+    if (isStillBroken) recordContainer.disconnect();
     else await recordContainer.release();
   }
 }
 
 /** The objects that the phases of a drill share. */
 interface DrillContext {
-  readonly monitor: Provisioner;
+  readonly monitor: NodeProvisioner;
   /** The topology as it was before the fault. */
   readonly topology: TopologySnapshot;
-  readonly notedChanges: NotedChanges;
+  readonly notedChanges: TemporaryChangesHandle;
   readonly plan: DrillPlan;
   readonly record: DrillRecord;
   readonly clients: DrillClients;
@@ -195,7 +208,7 @@ interface DrillContext {
 
 /** Whether a node that was a replica of the victim is a master now. */
 async function isVictimReplaced({ monitor, topology: before, plan }: DrillContext): Promise<boolean> {
-  const replicaIds = shardFor(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
+  const replicaIds = shardOfNode(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
   const { nodes } = await monitor.query(before.id);
   return nodes.some((node) => replicaIds.includes(node.id) && observedRole(node) === 'master');
 }
@@ -213,18 +226,18 @@ async function breakNode(context: DrillContext) {
     const afterMs = Math.round(performance.now() - startedAt);
     events.push(...remarks.map((what) => ({ afterMs, what })));
   };
-  let undoResults: UndoResult[] = [];
+  let undoResults: NodeUndoResult[] = [];
   let haveProgramsMoved = false;
   let earlyEndRemark: Text | undefined;
-  let script: ScriptRun | undefined;
+  let script: DrillScriptRun | undefined;
   let isEnding = false;
-  const noteEarlyEnd = (remark: Text): void => {
+  const onFaultEndedEarly = (remark: Text): void => {
     if (!isEnding && plan.rescue.kind === 'failover') earlyEndRemark = remark;
   };
   try {
-    await work.proveLock?.();
+    await work.assertLockHeld?.();
     work.step(begin(plan.victim.name));
-    addEvents(await beginFault({ monitor, operation: work }, record, plan, noteEarlyEnd));
+    addEvents(await beginFault({ monitor, operation: work }, record, plan, onFaultEndedEarly));
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
     const faultEffectiveAt = endsByItself === 'atOnce' ? startedAt : performance.now();
     await verifier.confirm(work.signal);
@@ -244,7 +257,7 @@ async function breakNode(context: DrillContext) {
     while (!(script && work.signal.aborted)) {
       throwIfCancelled(work.signal);
       // To end the fault may be the script's very purpose.
-      if (!script) verifier.assertLasting();
+      if (!script) verifier.assertFaultStillActive();
       const lastedMs = performance.now() - faultEffectiveAt;
       if (writesCountFrom === undefined && (await isVictimReplaced(context)))
         writesCountFrom = performance.now();
@@ -261,7 +274,7 @@ async function breakNode(context: DrillContext) {
       const waitingStatus =
         recoveredAt === undefined
           ? describeClientState(clients)
-          : programs.describePending(at, performance.now() - recoveredAt);
+          : programs.describePendingPrograms(at, performance.now() - recoveredAt);
       haveProgramsMoved =
         !waitingStatus && recoveredAt !== undefined && performance.now() - recoveredAt < plan.holdMs;
       if (isOverdue || !waitingStatus) break;
@@ -272,28 +285,28 @@ async function breakNode(context: DrillContext) {
     throw wrapServerError(begin(plan.victim.name), error);
   } finally {
     isEnding = true;
-    programs.beforeUndoing();
+    programs.beforeUndoingFault();
     if (end) work.step(end(plan.victim.name));
     const restoration = await restoreNode(context);
     addEvents(restoration.remarks);
-    undoResults = restoration.restored;
+    undoResults = restoration.undoResults;
   }
   return {
     at,
     from: startedAt,
     lastedMs: Math.round(performance.now() - startedAt),
     events,
-    haveMoved: haveProgramsMoved,
-    earlyEnd: earlyEndRemark,
+    haveProgramsMoved,
+    earlyEndRemark,
     script,
-    restored: undoResults,
+    undoResults,
   };
 }
 
 /** Ends the fault, and gives the node its settings back. @throws StillBrokenFailure */
 async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillContext): Promise<{
   readonly remarks: readonly Text[];
-  readonly restored: UndoResult[];
+  readonly undoResults: NodeUndoResult[];
 }> {
   const { name } = plan.victim;
   try {
@@ -303,25 +316,25 @@ async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillC
     if (problem)
       throw new StillBrokenFailure(describeStillBroken(name), { next: problem, remedies: ['showLog'] });
     // If this process stood still, the node may be another operation's by now, which then restores its settings.
-    const hasLock = await Promise.resolve(work.proveLock?.()).then(
+    const hasLock = await Promise.resolve(work.assertLockHeld?.()).then(
       () => true,
       ignoreErrors(isInstanceOf(Failure)),
     );
     if (!hasLock) await notedChanges.abandon();
-    return { remarks, restored: await notedChanges.undo() };
+    return { remarks, undoResults: await notedChanges.undo() };
   } catch (error) {
     await notedChanges.abandon();
     if (error instanceof StillBrokenFailure) throw error;
     const next = restoreAdvice(record);
     throw new StillBrokenFailure(describeStillBroken(name), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next,
       remedies: ['showLog'],
     });
   }
 }
 
-function describeLostSettings(result: UndoResult): Text[] {
+function describeLostSettings(result: NodeUndoResult): Text[] {
   const names = result.restart?.restored.join(', ');
   const lostSettingsRemark = text(
     'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
@@ -338,8 +351,8 @@ const describeStillBroken = (nodeName: string): Text =>
 
 /** Advice for the user, if the drill cannot undo its fault. */
 function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
-  const { howToEnd } = FAULT_KINDS[fault];
-  if (howToEnd) return howToEnd;
+  const { manualEndAdvice } = FAULT_KINDS[fault];
+  if (manualEndAdvice) return manualEndAdvice;
   if (processLimit !== undefined)
     return text(
       'Run {0}, then BGSAVE.',
@@ -347,30 +360,30 @@ function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
     );
   return text(
     'Use {0} or {1}, or reconnect its container to its network.',
-    userAction('startNode'),
-    userAction('unpauseNode'),
+    userActionTitle('startNode'),
+    userActionTitle('unpauseNode'),
   );
 }
 
 /**
  * Waits until the topology is as healthy as before. Cancelling ends the wait and keeps the result so far.
- * @param mustSettle whether clients may be on a replaced master without noticing, or a failover may only be beginning
+ * @param needsStablePeriod whether clients may be on a replaced master without noticing, or a failover may only be beginning
  * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(
   { monitor, topology: before, clients, work }: DrillContext,
-  demotion: EarlyDemotion | undefined,
-  mustSettle: boolean,
+  demotion: EarlyMasterDemotion | undefined,
+  needsStablePeriod: boolean,
 ): Promise<{ readonly health: Text; readonly trouble?: Text }> {
   const levelBefore = topologyHealth(before).level;
   const waitStartedAt = performance.now();
-  for (let unsettledAt = waitStartedAt; ;) {
+  for (let lastUnstableAt = waitStartedAt; ;) {
     const latest = await monitor.query(before.id);
     const { level, sentence } = topologyHealth(latest);
     const isHealthy = level === 'ok' || level === levelBefore;
-    if (!isHealthy || isFailingOver(latest)) unsettledAt = performance.now();
-    const isSettled = !mustSettle || performance.now() - unsettledAt >= STABLE_DURATION_MS;
-    if (isHealthy && isSettled && clients.uninterruptedMs >= STABLE_DURATION_MS) return { health: sentence };
+    if (!isHealthy || isFailingOver(latest)) lastUnstableAt = performance.now();
+    const isStable = !needsStablePeriod || performance.now() - lastUnstableAt >= STABLE_DURATION_MS;
+    if (isHealthy && isStable && clients.uninterruptedMs >= STABLE_DURATION_MS) return { health: sentence };
     const waitedMs = performance.now() - waitStartedAt;
     if (waitedMs >= RECOVERY_TIMEOUT_MS) return { health: sentence, trouble: sentence };
     if (work.signal.aborted)
@@ -385,7 +398,7 @@ async function waitForRecovery(
     work.report(
       clients.waitingMs > 0 ? describeClientState(clients) : text('Waiting for recovery: {0}', sentence),
     );
-    await demotion?.attempt(latest);
+    await demotion?.tryDemote(latest);
     await sleep(250);
   }
 }
@@ -393,7 +406,7 @@ async function waitForRecovery(
 /** The health of a topology that had a warning before the drill does not show this. */
 const isFailingOver = (topology: TopologySnapshot): boolean =>
   allSentinelViews(topology).some(({ view }) => view.failoverState !== undefined) ||
-  topology.nodes.some((node) => isBeingDemoted(node, topology));
+  topology.nodes.some((node) => isBeingDemotedBySentinels(node, topology));
 
 function describeClientState({ waitingMs }: DrillClients): Text {
   return waitingMs > 0

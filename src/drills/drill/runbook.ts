@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
 import { basename, delimiter, extname, isAbsolute, join, resolve } from 'node:path';
 import { errorMessage, Failure } from '../../core/model/failure';
-import type { ScriptRun } from '../../core/model/observed/drill-report';
+import type { DrillScriptRun } from '../../core/model/observed/drill-report';
 import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { type BackgroundProgram, isWindows } from '../programs/child-program';
@@ -15,7 +15,7 @@ export interface Runbook {
   /** The name of its file. */
   readonly name: string;
   /** The script is stopped after this time. */
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** Starts the script with the variables of the topology. @throws Failure */
   start(): Promise<BackgroundProgram>;
 }
@@ -28,18 +28,18 @@ export interface Runbook {
  * @throws Failure; what `sustainFault` throws
  */
 export function runRunbook(
-  { name, limitMs, start }: Runbook,
+  { name, timeoutMs, start }: Runbook,
   since: number,
-  { signal, step, withoutLock = (act) => act() }: OperationContext,
+  { signal, step, withLockReleased = (act) => act() }: OperationContext,
   sustainFault: () => Promise<void>,
-): Promise<ScriptRun> {
+): Promise<DrillScriptRun> {
   step(text('Running {0}', name));
-  return withoutLock(async (): Promise<ScriptRun> => {
+  return withLockReleased(async (): Promise<DrillScriptRun> => {
     const startedAt = performance.now();
     const { exited, stop } = await start();
     const elapsedMs = (): number => Math.round(performance.now() - startedAt);
     try {
-      while (!exited.aborted && !signal.aborted && elapsedMs() < limitMs) await sustainFault();
+      while (!exited.aborted && !signal.aborted && elapsedMs() < timeoutMs) await sustainFault();
       const run = { name, fromMs: Math.round(startedAt - since), tookMs: elapsedMs() };
       if (exited.aborted) return { ...run, ending: 'exited', exitCode: Number(exited.reason) };
       return { ...run, ending: signal.aborted ? 'canceled' : 'timedOut' };
@@ -81,7 +81,7 @@ const cannotRunFailure = (file: string, why: Text, next?: Text): Failure =>
  * drill has broken anything.
  * @throws Failure that names the cause
  */
-export async function scriptCommand(file: string): Promise<[string, ...string[]]> {
+export async function resolveScriptCommand(file: string): Promise<[string, ...string[]]> {
   const path = resolve(file);
   const bytes = await readScript(file);
   const extension = extname(file).toLowerCase();
@@ -92,9 +92,9 @@ export async function scriptCommand(file: string): Promise<[string, ...string[]]
   const source = new TextDecoder().decode(bytes);
   if (source.trim() === '') throw cannotRunFailure(file, text('it is empty'));
   const isUtf16 = /^(?:fffe|feff)/.test(bytes.toString('hex', 0, 2));
-  const saveAsUtf8 = text('Save it as UTF-8 without a byte order mark (BOM).');
+  const saveAsUtf8Advice = text('Save it as UTF-8 without a byte order mark (BOM).');
   if (isUtf16 && extension !== '.ps1')
-    throw cannotRunFailure(file, text('it is encoded as UTF-16'), saveAsUtf8);
+    throw cannotRunFailure(file, text('it is encoded as UTF-16'), saveAsUtf8Advice);
   if (!isUtf16 && bytes.includes(0)) {
     if (!isWindows && (await isExecutable(path))) return [path];
     throw cannotRunFailure(file, text('it is neither text nor an executable program'));
@@ -118,7 +118,7 @@ export async function scriptCommand(file: string): Promise<[string, ...string[]]
     throw cannotRunFailure(
       file,
       text('it begins with a byte order mark, which shells cannot read'),
-      saveAsUtf8,
+      saveAsUtf8Advice,
     );
   for (const name of names) {
     const program = await findProgram(name);

@@ -4,7 +4,7 @@ import { isText, type Text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { Emitter } from '../../core/model/util/emitter';
 import { guardForFields, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
-import type { ProgramPosition } from '../programs/forwarded/program-positions';
+import type { ProgramNodeUsage } from '../programs/forwarded/program-positions';
 
 /** `starting`: a program was started for the drill, and does not work yet. `fault`: the fault has taken effect. */
 export const DRILL_STAGES = ['starting', 'preparing', 'fault', 'recovery', 'checking'] as const;
@@ -26,10 +26,10 @@ export interface RunningDrill {
   /** What the drill is doing or waiting for. */
   readonly activity?: Text;
   readonly isCanceling?: boolean;
-  readonly programs?: readonly ProgramPosition[];
+  readonly programs?: readonly ProgramNodeUsage[];
 }
 
-const isPosition = objectWith({
+const isProgramPosition = objectWith({
   ...guardForFields(isString, 'name', 'library', 'host'),
   nodes: listOf(isString),
 });
@@ -39,7 +39,7 @@ export const isRunningDrill = objectWith<RunningDrill>({
   fault: oneOf(STORED_FAULTS),
   stage: optional(oneOf(DRILL_STAGES)),
   activity: optional(isText),
-  programs: optional(listOf(isPosition)),
+  programs: optional(listOf(isProgramPosition)),
 });
 
 interface RunningDrillEntry {
@@ -50,7 +50,7 @@ interface RunningDrillEntry {
 /** The handle through which a drill reports its state. */
 export interface DrillTracker {
   /** Aborted by {@link RunningDrills.cancel}. */
-  readonly canceled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   update(changes: Partial<RunningDrill>): void;
 }
 
@@ -90,7 +90,7 @@ class RunningDrills {
     this.#changed.emit(topologyId);
     try {
       return await run({
-        canceled: entry.cancellation.signal,
+        cancelSignal: entry.cancellation.signal,
         update: (changes) => this.#update(topologyId, changes),
       });
     } finally {
@@ -111,11 +111,11 @@ export const runningDrills = new RunningDrills();
 
 /** An operation that the tracker can cancel, and whose steps it shows. */
 export const withDrillTracker = <O extends OperationContext>(
-  { canceled, update }: DrillTracker,
+  { cancelSignal, update }: DrillTracker,
   operation: O,
 ): O => ({
   ...operation,
-  signal: AbortSignal.any([operation.signal, canceled]),
+  signal: AbortSignal.any([operation.signal, cancelSignal]),
   step(activity: Text) {
     update({ activity });
     operation.step(activity);

@@ -1,27 +1,27 @@
 import type { Application } from '../../core/application';
 import { takeOverHelperContainer } from '../../core/docker/containers/helper-container';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { hasProcess, isPaused, isPausedOrCutOff } from '../../core/model/node-presence';
+import { isPaused, isPausedOrCutOff, isRunningOrPaused } from '../../core/model/node-presence';
 import type { InterruptedDrill } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import { interruptedDrillsOf } from '../../topologies/find-topologies';
 import type { Remark } from '../../topologies/nodes/remark';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import type { Task, Work } from '../../topologies/nodes/task';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
-import { runHeal } from '../../topologies/partition/run-heal';
+import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
+import { runPartitionHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
-import { describeUndoProblems, undoChanges } from '../../topologies/temporary-changes/undo-changes';
+import { describeUndoProblems, undoTemporaryChanges } from '../../topologies/temporary-changes/undo-changes';
 import {
   describeUndoneSettings,
   undoLeftoverChanges,
 } from '../../topologies/temporary-changes/undo-leftover-changes';
 import { FAULT_KINDS } from '../faults/faults';
-import { ClientConnections, removeDrillKeys } from './drill-client';
+import { DrillClientConnections, removeDrillKeys } from './drill-client';
 import { endFault } from './inject-fault';
 
 /** Clusters and sentinels that have lost a master need this long to agree on a new one. */
@@ -33,13 +33,13 @@ const NEW_MASTER_TIMEOUT_MS = 60_000;
  * @returns undefined when another process is already doing it
  * @throws Failure, Cancelled
  */
-export async function undoDrill(
-  work: Work<Provisioner>,
+export async function restoreAfterInterruptedDrill(
+  work: Work<NodeProvisioner>,
   drill: InterruptedDrill,
 ): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
   const { monitor, operation } = work;
-  const record = await takeOverHelperContainer(await monitor.connect(), drill.id);
-  if (!record) return undefined;
+  const recordContainer = await takeOverHelperContainer(await monitor.connect(), drill.id);
+  if (!recordContainer) return undefined;
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
   const remarks: Text[] = [];
   // Whoever removed or recreated the container has undone the fault.
@@ -49,7 +49,7 @@ export async function undoDrill(
     try {
       remarks.push(...(await restoreWithSettings({ ...work, topology }, drill, node)));
     } catch (error) {
-      record.abandon();
+      recordContainer.disconnect();
       throw wrapServerError(title, error);
     }
   }
@@ -59,21 +59,21 @@ export async function undoDrill(
       keysDeleted: topology !== undefined && (await deleteKeys(work, topology.id, drill)),
     };
   } finally {
-    await record.release();
+    await recordContainer.release();
     await monitor.relistAfterOperation();
   }
 }
 
 async function restoreWithSettings(
-  task: Task<Provisioner>,
+  task: Task<NodeProvisioner>,
   drill: InterruptedDrill,
   node: NodeSnapshot,
 ): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const { changes = [], saved } = drill.unnoted ?? {};
   const undoSettings = async (startedNodeIds: readonly string[]): Promise<Text[]> => {
-    const results = await undoChanges(monitor, changes, 0, {
-      isLeftover: true,
+    const results = await undoTemporaryChanges(monitor, changes, 0, {
+      hasOperationEnded: true,
       saved,
       started: startedNodeIds,
     });
@@ -94,14 +94,14 @@ async function restoreWithSettings(
   // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
   const remarks =
     drill.fault === 'partition'
-      ? (await runHeal({ monitor, operation }, topology.id)).remarks
+      ? (await runPartitionHeal({ monitor, operation }, topology.id)).remarks
       : (await restoreNode(task, drill, node)).map(({ what }) => what);
-  return [...settingRemarks, ...remarks, ...(await undoSettings(hasProcess(node) ? [] : [node.id]))];
+  return [...settingRemarks, ...remarks, ...(await undoSettings(isRunningOrPaused(node) ? [] : [node.id]))];
 }
 
 /** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
 async function restoreNode(
-  work: Work<Provisioner>,
+  work: Work<NodeProvisioner>,
   drill: InterruptedDrill,
   node: NodeSnapshot,
 ): Promise<readonly Remark[]> {
@@ -109,10 +109,13 @@ async function restoreNode(
   const endDrillFault = () => endFault(work, drill);
   if (isPausedOrCutOff(node) && !isPaused(node))
     return reconnectNode(monitor, node, operation, endDrillFault);
-  const unsaved = drill.persistence === 'none' ? [node.id] : [];
+  const unsavedNodeIds = drill.persistence === 'none' ? [node.id] : [];
   const remarks = isPaused(node)
     ? await unpauseNodes(monitor, [node.id], operation)
-    : await startNodes(monitor, hasProcess(node) ? [] : [node.id], operation, { comesBack: true, unsaved });
+    : await startNodes(monitor, isRunningOrPaused(node) ? [] : [node.id], operation, {
+        isPartOfRestart: true,
+        unsavedNodeIds,
+      });
   await endDrillFault();
   return remarks;
 }
@@ -126,10 +129,10 @@ async function deleteKeys(work: Work, topologyId: string, { keys }: InterruptedD
     return false;
   try {
     for (const prefix of keys) {
-      using connections = new ClientConnections(monitor, true);
+      using connections = new DrillClientConnections(monitor, true);
       const tryRemoveKeys = async () =>
         removeDrillKeys(await monitor.query(topologyId), prefix, connections).catch(
-          (error: unknown) => new NotYet(errorMessage(error)),
+          (error: unknown) => new ConditionNotMet(errorMessage(error)),
         );
       const waitOptions = { signal, timeoutMs: NEW_MASTER_TIMEOUT_MS, everyMs: 500 };
       await waitUntil(text('Deleting the keys of the drill'), tryRemoveKeys, waitOptions);
@@ -181,9 +184,10 @@ export async function undoInterruptedDrill(
   const result = await runOperation(
     app,
     topology,
-    { doing: title, leavesNothing: true },
+    { progressTitle: title, leavesNoUserChanges: true },
     operation,
-    (lockedOperation) => undoDrill({ monitor: app.monitor, operation: lockedOperation }, drill),
+    (lockedOperation) =>
+      restoreAfterInterruptedDrill({ monitor: app.monitor, operation: lockedOperation }, drill),
   );
   if (!result) return undefined;
   const summary =

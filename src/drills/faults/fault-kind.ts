@@ -1,8 +1,8 @@
-import type { TemporaryValues } from '../../core/model/observed/change-note';
+import type { TemporarySettingValues } from '../../core/model/observed/change-note';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Persistence, Shape } from '../../core/model/spec';
+import type { Persistence, TopologyShape } from '../../core/model/spec';
 import type { Text, TextArg } from '../../core/model/text';
 
 /** Everything that is special about one fault. */
@@ -17,7 +17,7 @@ export interface FaultKind {
   /** The lesson that a drill with this fault teaches. */
   readonly lesson?: Text;
   /** How the user ends the fault if the drill cannot, unless the drill's record says that. */
-  readonly howToEnd?: Text;
+  readonly manualEndAdvice?: Text;
 
   /** Whether the server's process ends, which then forgets the settings that are only in its memory. */
   readonly stopsServer?: true;
@@ -27,7 +27,7 @@ export interface FaultKind {
   /** Whether a master goes on serving its clients, who then cannot tell that it has been replaced. */
   readonly keepsServing?: true;
   /** Whether sentinels would replace a master that has this fault. */
-  readonly isTakenForDown?: true;
+  readonly triggersSentinelFailover?: true;
   /** Whether the fault hits all nodes on the same machine of a Swarm. */
   readonly hitsMachine?: true;
   /** When the fault ends if the drill does not end it. By default, never. */
@@ -38,16 +38,16 @@ export interface FaultKind {
   /** Returns why a running node cannot have this fault. */
   whyImpossible?(node: NodeSnapshot, topology: TopologySnapshot): Text | undefined;
   /** Returns why the fault would be harmful or pointless now. */
-  objection?(facts: NodeDataFacts): Text | undefined;
+  whyHarmfulOrPointless?(facts: NodeDataSafetyFacts): Text | undefined;
   /** The recovery that restores service, if it differs from `defaultRecovery`, which holds for a node that is gone. */
-  recovery?(
+  expectedRecovery?(
     node: NodeSnapshot,
     defaultRecovery: ExpectedRecovery,
-    shape: Shape,
+    shape: TopologyShape,
   ): ExpectedRecovery | undefined;
 
   /** The settings that the node has while the fault lasts. They are set before `begin`, and set back before `end`. */
-  readonly settings?: TemporaryValues;
+  readonly settings?: TemporarySettingValues;
   /** Whether the fault limits the processes of the container, so that the record needs the previous limit. */
   readonly limitsProcesses?: true;
   begin?(victim: VictimControl, record: DrillRecord, context: FaultStartContext): Promise<void>;
@@ -83,7 +83,7 @@ export interface FaultTexts {
   readonly done: (node: string) => Text;
 }
 
-export interface NodeDataFacts {
+export interface NodeDataSafetyFacts {
   readonly isMaster: boolean;
   readonly persistence: Persistence;
   /** Whether the node is a master without a replica that has its data. */
@@ -107,7 +107,7 @@ export interface VictimControl {
   partition(): Promise<void>;
   /** Leaves the rest to the servers: a replaced master discards its writes. */
   heal(): Promise<void>;
-  configure(settings: TemporaryValues): Promise<void>;
+  configure(settings: TemporarySettingValues): Promise<void>;
   /** Resolves when a script that does nothing has begun. */
   startScript(forMs: number, onKilled: () => void): Promise<void>;
   /** Resolves when the script has ended. */
@@ -120,15 +120,15 @@ export interface VictimControl {
   /** Waits until a snapshot has succeeded. */
   saveSnapshot(): Promise<void>;
   /** Throws if this process stood still, and another may have undone the drill. */
-  proveLock(): Promise<void>;
+  assertLockHeld(): Promise<void>;
   wait(): Promise<void>;
 }
 
 /** Checks a node that should have a fault. Each check gives true, or what it saw instead. */
 export interface FaultProbe {
-  hasExited(): Promise<true | string>;
-  isSilent(): Promise<true | string>;
+  checkExited(): Promise<true | string>;
+  checkSilent(): Promise<true | string>;
   /** Whether commands have to wait while a script runs for this time. */
-  isSlowedBy(scriptMs: number): Promise<true | string>;
+  checkSlowedBy(scriptMs: number): Promise<true | string>;
   info(section: string): Promise<ReadonlyMap<string, string>>;
 }

@@ -3,14 +3,14 @@ import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { text } from '../../core/model/text';
 import { FAULT_KINDS } from './faults';
 
-const ALIASES: ReadonlyMap<string, Fault> = new Map(
+const FAULT_BY_ALIAS: ReadonlyMap<string, Fault> = new Map(
   FAULTS.flatMap((fault) => {
     const { alias } = FAULT_KINDS[fault];
     return alias ? [[alias, fault]] : [];
   }),
 );
 
-export const FAULT_NAMES: readonly string[] = [...FAULTS, ...ALIASES.keys()];
+export const FAULT_NAMES: readonly string[] = [...FAULTS, ...FAULT_BY_ALIAS.keys()];
 
 /** One name for each fault. */
 export const PREFERRED_FAULT_NAMES: readonly string[] = FAULTS.map(
@@ -19,7 +19,7 @@ export const PREFERRED_FAULT_NAMES: readonly string[] = FAULTS.map(
 
 /** @throws Failure that lists the names */
 export function faultNamed(name: string): Fault {
-  const fault = ALIASES.get(name) ?? FAULTS.find((one) => one === name);
+  const fault = FAULT_BY_ALIAS.get(name) ?? FAULTS.find((one) => one === name);
   if (!fault) throw new Failure(text('“{0}” is not one of {1}', name, PREFERRED_FAULT_NAMES.join(', ')));
   return fault;
 }

@@ -12,7 +12,7 @@ export const DEFAULT_HOLD_DURATION_MS = 20_000;
 export const MAX_HOLD_DURATION_MS = 600_000;
 
 /** @throws Failure if it is not a time for which a fault can be held */
-export function checkedHoldMs(ms: unknown = DEFAULT_HOLD_DURATION_MS): number {
+export function validateHoldMs(ms: unknown = DEFAULT_HOLD_DURATION_MS): number {
   if (typeof ms === 'number' && ms >= 0 && ms <= MAX_HOLD_DURATION_MS) return Math.round(ms);
   throw new Failure(
     text('The time to hold a fault must be between 0 and {0}', formatExactDuration(MAX_HOLD_DURATION_MS)),
@@ -20,5 +20,5 @@ export function checkedHoldMs(ms: unknown = DEFAULT_HOLD_DURATION_MS): number {
 }
 
 /** A slow job that runs at the end of the watch gets the whole hold to move. ms */
-export const holdMsAfterWatching = (holdMs: number, watchMs: number): number =>
+export const holdMsIncludingWatch = (holdMs: number, watchMs: number): number =>
   Math.min(holdMs + watchMs, MAX_HOLD_DURATION_MS);

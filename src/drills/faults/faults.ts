@@ -17,7 +17,7 @@ const noFault: FaultKind = {
   },
   description: 'nothing is broken.',
   durationMs: 0,
-  recovery: () => ({
+  expectedRecovery: () => ({
     kind: 'unneeded',
     expect: text('The drill does not undo what the script does.'),
   }),
@@ -39,9 +39,9 @@ export const FAULT_KINDS: Readonly<Record<Fault, FaultKind>> = {
   none: noFault,
 };
 
-export const faultDisconnects = (fault: Fault): boolean => FAULT_KINDS[fault].disconnects ?? false;
+export const faultDisconnectsNode = (fault: Fault): boolean => FAULT_KINDS[fault].disconnects ?? false;
 
-export const faultSilences = (fault: Fault): boolean => FAULT_KINDS[fault].silences ?? false;
+export const faultSilencesNode = (fault: Fault): boolean => FAULT_KINDS[fault].silences ?? false;
 
 /** Describes what a drill really does: a node that shares its network is paused instead of disconnected. */
 export function faultTextsOf(drill: { readonly fault: Fault; readonly pausesInstead?: boolean }): FaultTexts {

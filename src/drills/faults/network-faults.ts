@@ -3,10 +3,10 @@
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { planPartition } from '../../topologies/partition/plan-partition';
 import type { FaultKind } from './fault-kind';
-import { isOnBuiltInEngine, needsFixedAddress, neighborsOf } from './requirements';
+import { checkHasFixedAddress, isOnBuiltInEngine, runningNodesOnSameMachine } from './requirements';
 
 /** The processes are suspended while their connections stay open. */
 export const freezeFault: FaultKind = {
@@ -20,9 +20,9 @@ export const freezeFault: FaultKind = {
   },
   description: 'it hangs, with its connections open.',
   silences: true,
-  isTakenForDown: true,
+  triggersSentinelFailover: true,
   begin: (victim) => victim.pause(),
-  checkEffect: (probe) => probe.isSilent(),
+  checkEffect: (probe) => probe.checkSilent(),
   end: (victim) => victim.unpause(),
 };
 
@@ -43,7 +43,7 @@ export const machineFault: FaultKind = {
   description: 'like freeze, for all nodes on the same machine of a Docker Swarm.',
   hitsMachine: true,
   whyImpossible: (node, { nodes }) =>
-    neighborsOf(node, nodes).length > 0 ? undefined : text('no other node runs on its machine'),
+    runningNodesOnSameMachine(node, nodes).length > 0 ? undefined : text('no other node runs on its machine'),
 };
 
 export const cutOffFault: FaultKind = {
@@ -60,10 +60,10 @@ export const cutOffFault: FaultKind = {
   textsIfPaused: freezeFault.words,
   disconnects: true,
   silences: true,
-  isTakenForDown: true,
-  whyImpossible: needsFixedAddress,
+  triggersSentinelFailover: true,
+  whyImpossible: checkHasFixedAddress,
   begin: (victim) => victim.disconnect(),
-  checkEffect: (probe) => probe.isSilent(),
+  checkEffect: (probe) => probe.checkSilent(),
   end: (victim) => victim.reconnect(),
 };
 
@@ -90,8 +90,8 @@ export const flakyFault: FaultKind = {
   endsByItself: 'repeatedly',
   // This is long enough for three disconnections.
   durationMs: 9000,
-  whyImpossible: needsFixedAddress,
-  recovery: (node) =>
+  whyImpossible: checkHasFixedAddress,
+  expectedRecovery: (node) =>
     observedRole(node) === 'master'
       ? {
           kind: 'none',
@@ -101,10 +101,10 @@ export const flakyFault: FaultKind = {
         }
       : undefined,
   begin: (victim) => victim.disconnect(),
-  checkEffect: (probe) => probe.isSilent(),
+  checkEffect: (probe) => probe.checkSilent(),
   async sustain(victim, beforeMs, lastedMs) {
     if (isDisconnectedAt(lastedMs) && !isDisconnectedAt(beforeMs)) {
-      await victim.proveLock();
+      await victim.assertLockHeld();
       await victim.disconnect();
     } else if (isDisconnectedAt(beforeMs) && !isDisconnectedAt(lastedMs)) {
       await victim.reconnect();
@@ -129,7 +129,7 @@ export const partitionFault: FaultKind = {
   },
   description:
     'clients still reach it, but the other nodes do not; a master that is replaced then loses writes (split brain).',
-  howToEnd: text('Use {0}.', userAction('heal')),
+  manualEndAdvice: text('Use {0}.', userActionTitle('heal')),
   keepsServing: true,
   whyImpossible(node, topology) {
     if (isOnBuiltInEngine(node)) return text('the built-in engine cannot partition nodes');
@@ -141,7 +141,7 @@ export const partitionFault: FaultKind = {
       return error.what;
     }
   },
-  recovery: (node, defaultRecovery) =>
+  expectedRecovery: (node, defaultRecovery) =>
     defaultRecovery.kind === 'failover'
       ? {
           ...defaultRecovery,

@@ -3,23 +3,23 @@ import { containerCapabilities } from '../../core/model/capabilities';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { NodeDataFacts } from './fault-kind';
+import type { NodeDataSafetyFacts } from './fault-kind';
 
 // Why a node cannot have a fault, for the reasons that several faults share.
 /** Containers of the built-in engine are ordinary processes that use the machine's own network. */
 export const isOnBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
   isLoopback(container?.sharedNetwork?.ip ?? container?.ip ?? '');
 
-export const needsMaster = (node: NodeSnapshot): Text | undefined =>
+export const checkIsMaster = (node: NodeSnapshot): Text | undefined =>
   observedRole(node) === 'master' ? undefined : text('this fault can only be applied to a master');
 
-export const needsScripts = (node: NodeSnapshot): Text | undefined =>
+export const checkCanRunScripts = (node: NodeSnapshot): Text | undefined =>
   observedRole(node) === 'master' || observedRole(node) === 'replica'
     ? undefined
     : text('this fault needs a script, and sentinels cannot run scripts');
 
 /** Only the containers created here have a fixed address. Others might come back with one that no other node knows. */
-export function needsFixedAddress(
+export function checkHasFixedAddress(
   node: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
 ): Text | undefined {
@@ -31,13 +31,16 @@ export function needsFixedAddress(
       );
 }
 
-export const needsSecondCopy = ({ persistence, hasOnlyCopy }: NodeDataFacts): Text | undefined =>
+export const checkDataHasSecondCopy = ({
+  persistence,
+  hasOnlyCopy,
+}: NodeDataSafetyFacts): Text | undefined =>
   persistence !== 'aof' && hasOnlyCopy
     ? text('no connected replica has a copy of the node’s data, so any unsaved data would be lost')
     : undefined;
 
 /** The other nodes on the same machine of a Swarm that are running. */
-export function neighborsOf(
+export function runningNodesOnSameMachine(
   { id, container: nodeContainer }: NodeSnapshot,
   nodes: readonly NodeSnapshot[],
 ): NodeSnapshot[] {

@@ -2,7 +2,7 @@
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { FaultKind } from './fault-kind';
-import { needsScripts } from './requirements';
+import { checkCanRunScripts } from './requirements';
 
 const scriptKilledRemark = (node: string): Text =>
   text(
@@ -22,14 +22,14 @@ export const busyFault: FaultKind = {
     done: (node) => text('{0} was busy', node),
   },
   description: 'a long script runs, and everyone else waits.',
-  howToEnd: text('The script that blocks the node ends by itself within about a minute.'),
+  manualEndAdvice: text('The script that blocks the node ends by itself within about a minute.'),
   silences: true,
-  isTakenForDown: true,
+  triggersSentinelFailover: true,
   endsByItself: 'afterPlannedTime',
-  whyImpossible: needsScripts,
+  whyImpossible: checkCanRunScripts,
   begin: (victim, _, { maxFaultMs, onEndedEarly }) =>
     victim.startScript(maxFaultMs, () => onEndedEarly(scriptKilledRemark)),
-  checkEffect: (probe) => probe.isSilent(),
+  checkEffect: (probe) => probe.checkSilent(),
   async end(victim) {
     if (!victim.hasStopped) await victim.endScript();
   },
@@ -54,8 +54,8 @@ export const slowFault: FaultKind = {
   },
   description: 'every command has to wait, for up to half a second.',
   endsByItself: 'repeatedly',
-  whyImpossible: needsScripts,
-  recovery: (node) =>
+  whyImpossible: checkCanRunScripts,
+  expectedRecovery: (node) =>
     observedRole(node) === 'master'
       ? {
           kind: 'none',
@@ -65,6 +65,6 @@ export const slowFault: FaultKind = {
           ),
         }
       : undefined,
-  checkEffect: (probe) => probe.isSlowedBy(SLOW_SCRIPT_DURATION_MS),
+  checkEffect: (probe) => probe.checkSlowedBy(SLOW_SCRIPT_DURATION_MS),
   sustain: (victim) => victim.runScript(SLOW_SCRIPT_DURATION_MS),
 };

@@ -1,7 +1,7 @@
 // Scripts that keep a server from doing anything else.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { openDedicatedConnection } from '../../topologies/nodes/node-handle';
 
@@ -27,8 +27,8 @@ const REFUSAL_TIMEOUT_MS = 100;
 const SCRIPT_KILL_TIMEOUT_MS = 15_000;
 
 /** Runs a long script on a connection of its own. @throws Failure if the node is gone; ServerError if it is refused */
-export async function startScript(
-  monitor: ServerAccess,
+export async function startBlockingScript(
+  monitor: RedisServerAccess,
   victim: NamedNode,
   forMs: number,
   onKilled?: () => void,
@@ -39,18 +39,18 @@ export async function startScript(
     connection.close();
     throw error;
   });
-  const running = connection
+  const scriptPromise = connection
     .run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], forMs + SCRIPT_KILL_TIMEOUT_MS)
     .finally(() => connection.close());
-  running.catch((error: unknown) => {
+  scriptPromise.catch((error: unknown) => {
     // A refusal is thrown below, and the loss of the node shows in the drill.
     if (error instanceof ServerError && error.message.includes('Script killed')) onKilled?.();
   });
-  await Promise.race([running, sleep(REFUSAL_TIMEOUT_MS)]);
+  await Promise.race([scriptPromise, sleep(REFUSAL_TIMEOUT_MS)]);
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-export async function endScript(monitor: ServerAccess, nodeId: string): Promise<void> {
+export async function killBlockingScript(monitor: RedisServerAccess, nodeId: string): Promise<void> {
   const connection = await monitor.connectionTo(nodeId);
   await connection.run(['SCRIPT', 'KILL'], SCRIPT_KILL_TIMEOUT_MS).catch((error: unknown) => {
     // The script has ended by itself, or a sentinel has ended it.
@@ -59,7 +59,11 @@ export async function endScript(monitor: ServerAccess, nodeId: string): Promise<
 }
 
 /** Runs a short script to its end. @throws NoRoute, NoReply, ServerError */
-export async function runScript(monitor: ServerAccess, victim: NamedNode, forMs: number): Promise<void> {
+export async function runBlockingScript(
+  monitor: RedisServerAccess,
+  victim: NamedNode,
+  forMs: number,
+): Promise<void> {
   // The script gets a connection of its own, because any other caller that gets no reply in time closes a shared one.
   using connection = openDedicatedConnection(monitor, victim);
   await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], SCRIPT_KILL_TIMEOUT_MS);

@@ -1,7 +1,7 @@
 // The faults that end a server’s process.
 import { text } from '../../core/model/text';
 import type { FaultKind } from './fault-kind';
-import { needsSecondCopy } from './requirements';
+import { checkDataHasSecondCopy } from './requirements';
 
 export const killFault: FaultKind = {
   words: {
@@ -14,10 +14,10 @@ export const killFault: FaultKind = {
   },
   description: 'its process ends at once, as in a crash.',
   stopsServer: true,
-  isTakenForDown: true,
-  objection: needsSecondCopy,
+  triggersSentinelFailover: true,
+  whyHarmfulOrPointless: checkDataHasSecondCopy,
   begin: (victim) => victim.kill(),
-  checkEffect: (probe) => probe.hasExited(),
+  checkEffect: (probe) => probe.checkExited(),
   end: (victim) => victim.start(),
 };
 
@@ -32,18 +32,18 @@ export const restartFault: FaultKind = {
   description: 'as for maintenance.',
   stopsServer: true,
   endsByItself: 'atOnce',
-  objection: ({ isMaster, persistence }) =>
+  whyHarmfulOrPointless: ({ isMaster, persistence }) =>
     isMaster && persistence === 'none'
       ? text(
           'the node keeps no data on disk, so it would restart empty, and its replicas would then lose their data too',
         )
       : undefined,
-  recovery: ({ name }) => ({
+  expectedRecovery: ({ name }) => ({
     kind: 'none',
     expect: text('Clients should only have to wait until {0} has restarted.', name),
   }),
   begin: (victim) => victim.restart(),
-  checkEffect: (probe) => probe.hasExited(),
+  checkEffect: (probe) => probe.checkExited(),
   // The restart may have been cut short.
   end: (victim) => victim.start(),
 };

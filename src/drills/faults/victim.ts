@@ -7,75 +7,80 @@ import {
 } from '../../core/docker/containers/containers';
 import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
 import { startServerContainer } from '../../core/docker/servers/start-server';
-import { Failure, requireExisting } from '../../core/model/failure';
+import { Failure, requireTopologyExists } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import {
   lastSaveSucceeded,
   readDumpFileLocation,
-  removeUnwantedSnapshot,
+  removeDumpUnlessSavePoints,
   retryFailedSave,
-  trySaving,
+  tryStartSnapshot,
   waitUntilNotSaving,
 } from '../../topologies/data-files/consistent-save';
 import type { Work } from '../../topologies/nodes/task';
 import { settleAll } from '../../topologies/nodes/wait';
 import { cutOffNodes, removePartition } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import { bringNodesBack } from '../../topologies/start-stop/bring-back';
+import { startNodesSafely } from '../../topologies/start-stop/bring-back';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
-import { confirmStarted } from '../../topologies/verify/node-states';
+import { confirmNodesStarted } from '../../topologies/verify/node-states';
 import type { VictimControl } from './fault-kind';
-import { endScript, runScript, startScript } from './scripts';
+import { killBlockingScript, runBlockingScript, startBlockingScript } from './scripts';
 
 /**
  * Controls the node of a drill's record. The methods throw Failure, NoRoute, NoReply and ServerError.
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
 export function createVictimControl(
-  work: Work<Provisioner>,
+  work: Work<NodeProvisioner>,
   record: DrillRecord,
   remarks: Text[] = [],
 ): VictimControl {
   const { monitor, operation } = work;
   const { node: id, container, neighbors = [], pausesInstead } = record;
-  const { node: knownNode, topology } = monitor.store.findNode(id) ?? {};
-  const name = knownNode?.name ?? id;
+  const { node: listedNode, topology } = monitor.store.findNode(id) ?? {};
+  const name = listedNode?.name ?? id;
   const affectedContainers = () =>
     [id, ...neighbors].flatMap((one) => monitor.store.findNode(one)?.node.container ?? []);
   const endpoints = new Map(record.networks.map(({ name, ...endpoint }) => [name, endpoint]));
   const connectToServer = async () => ({ name, connection: await monitor.connectionTo(id) });
-  const limit = async (processes: number): Promise<void> =>
+  const limitProcesses = async (processes: number): Promise<void> =>
     setProcessLimit(await monitor.connect(), container, processes);
   const unpause = async (): Promise<void> => {
     const engine = await monitor.connect();
     await monitor.relist();
     // The user may have unpaused some by hand.
-    const paused = affectedContainers().filter(({ state }) => state === 'paused');
-    await settleAll(paused.map((one) => unpauseContainer(engine, one.id)));
+    const pausedContainers = affectedContainers().filter(({ state }) => state === 'paused');
+    await settleAll(pausedContainers.map((one) => unpauseContainer(engine, one.id)));
   };
   return {
-    hasStopped: knownNode?.container?.state === 'exited',
+    hasStopped: listedNode?.container?.state === 'exited',
     kill: async () => killContainer(await monitor.connect(), container, 'SIGKILL'),
     async restart() {
-      const restartRemarks = await restartNodes(monitor, [id], operation, { isFault: true });
+      const restartRemarks = await restartNodes(monitor, [id], operation, { isDrillFault: true });
       remarks.push(...restartRemarks.map(({ what }) => what));
     },
     async start() {
       const engine = await monitor.connect();
       // Not cancelable: the node must be restored even if the drill was canceled.
-      const uncancelable = { ...operation, signal: NEVER_ABORTED };
+      const uncancelableOperation = { ...operation, signal: NEVER_ABORTED };
       await monitor.relist();
       const start = async (): Promise<void> => {
         await startServerContainer(engine, container);
         await monitor.relist();
       };
-      const unsaved = record.persistence === 'none' ? [id] : [];
-      const options = { comesBack: true, isFault: true, unsaved };
-      const startRemarks = await bringNodesBack({ monitor, operation: uncancelable }, [id], start, options);
-      const confirmationRemarks = await confirmStarted(monitor, [id], uncancelable);
+      const unsavedNodeIds = record.persistence === 'none' ? [id] : [];
+      const options = { isPartOfRestart: true, isDrillFault: true, unsavedNodeIds };
+      const startRemarks = await startNodesSafely(
+        { monitor, operation: uncancelableOperation },
+        [id],
+        start,
+        options,
+      );
+      const confirmationRemarks = await confirmNodesStarted(monitor, [id], uncancelableOperation);
       remarks.push(...[...startRemarks, ...confirmationRemarks].map(({ what }) => what));
     },
     async pause() {
@@ -92,26 +97,26 @@ export function createVictimControl(
     reconnect: async () =>
       pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
     async partition() {
-      await cutOffNodes(work, planPartition(await monitor.query(requireExisting(topology).id), [id]));
+      await cutOffNodes(work, planPartition(await monitor.query(requireTopologyExists(topology).id), [id]));
     },
-    heal: () => removePartition(monitor, requireExisting(topology).id, operation),
+    heal: () => removePartition(monitor, requireTopologyExists(topology).id, operation),
     async configure(settings) {
       const connection = await monitor.connectionTo(id);
       for (const setting of Object.entries(settings)) await connection.run(['CONFIG', 'SET', ...setting]);
     },
-    startScript: (forMs, onKilled) => startScript(monitor, { id, name }, forMs, onKilled),
-    runScript: (forMs) => runScript(monitor, { id, name }, forMs),
-    endScript: () => endScript(monitor, id),
-    limitProcesses: limit,
+    startScript: (forMs, onKilled) => startBlockingScript(monitor, { id, name }, forMs, onKilled),
+    runScript: (forMs) => runBlockingScript(monitor, { id, name }, forMs),
+    endScript: () => killBlockingScript(monitor, id),
+    limitProcesses,
     async failSnapshot(limitAfter) {
       const master = await connectToServer();
       await waitUntilNotSaving(master, operation.signal);
-      await limit(1);
+      await limitProcesses(1);
       try {
-        await trySaving(master);
+        await tryStartSnapshot(master);
       } finally {
         // The limit is lifted at once, because no command can be run in the container until then.
-        await limit(limitAfter);
+        await limitProcesses(limitAfter);
       }
       if (await lastSaveSucceeded(master))
         throw new Failure(text('The drill could not make the snapshot of {0} fail', name), {
@@ -122,7 +127,7 @@ export function createVictimControl(
       const master = await connectToServer();
       // A server without save points has an append-only file, and no use for the snapshot.
       if (await retryFailedSave(master))
-        await removeUnwantedSnapshot(
+        await removeDumpUnlessSavePoints(
           await monitor.connect(),
           container,
           master,
@@ -130,7 +135,7 @@ export function createVictimControl(
           monitor.log,
         );
     },
-    proveLock: async () => operation.proveLock?.(),
+    assertLockHeld: async () => operation.assertLockHeld?.(),
     wait: () => sleep(100),
   };
 }

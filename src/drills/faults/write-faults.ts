@@ -6,7 +6,7 @@ import { NEVER_DUE_SAVE_POINTS } from '../../core/model/observed/interrupted-dri
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { FaultKind } from './fault-kind';
-import { isOnBuiltInEngine, needsMaster, needsSecondCopy } from './requirements';
+import { checkDataHasSecondCopy, checkIsMaster, isOnBuiltInEngine } from './requirements';
 
 const failingWritesRecovery = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   kind: 'none',
@@ -33,8 +33,8 @@ export const fullMemoryFault: FaultKind = {
     'Programs must be prepared for writes to fail (OOM). A cache should evict keys instead (maxmemory-policy); for other data, watch used_memory and raise maxmemory in time.',
   ),
   // A replica takes what its master sends, whatever its own limit.
-  whyImpossible: needsMaster,
-  recovery: failingWritesRecovery,
+  whyImpossible: checkIsMaster,
+  expectedRecovery: failingWritesRecovery,
   // In this order: with a policy that evicts, a limit of one byte would delete the user's data.
   settings: { 'maxmemory-policy': 'noeviction', maxmemory: '1' },
   async checkEffect(probe) {
@@ -63,22 +63,22 @@ export const cannotSaveFault: FaultKind = {
   lesson: text(
     'Programs must be prepared for writes to fail (MISCONF). Watch rdb_last_bgsave_status, and the free space on the disk.',
   ),
-  isTakenForDown: true,
+  triggersSentinelFailover: true,
   whyImpossible: (node) =>
-    needsMaster(node) ??
+    checkIsMaster(node) ??
     (isOnBuiltInEngine(node) ? text('the built-in engine cannot make a snapshot fail') : undefined),
-  objection: (facts) =>
+  whyHarmfulOrPointless: (facts) =>
     facts.persistence === 'none'
       ? text('the node keeps no data on disk, so a failure to save would have no effect')
-      : needsSecondCopy(facts),
-  recovery(node, defaultRecovery, shape) {
+      : checkDataHasSecondCopy(facts),
+  expectedRecovery(node, defaultRecovery, shape) {
     if (shape !== 'sentinel' || defaultRecovery.kind !== 'failover') return failingWritesRecovery(node);
-    const expect = text(
+    const expectation = text(
       '{0} should refuse writes and even PING, so the sentinels should consider it down after {1} and promote a replica.',
       node.name,
       formatDuration(defaultRecovery.silenceMs),
     );
-    return { ...defaultRecovery, expect };
+    return { ...defaultRecovery, expect: expectation };
   },
   settings: { save: NEVER_DUE_SAVE_POINTS },
   limitsProcesses: true,

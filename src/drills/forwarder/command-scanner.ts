@@ -1,4 +1,4 @@
-import { ProtocolError, parseInteger, RespTokenizer } from '../../core/redis/tokenizer';
+import { ProtocolError, parseRespInteger, RespTokenizer } from '../../core/redis/tokenizer';
 import { CommandSummary } from './command-summary';
 
 const [ARRAY_BYTE, BULK_BYTE] = Buffer.from('*$');
@@ -13,7 +13,7 @@ export interface CommandBoundsListener {
 
 /** Finds the commands in what a client sends: arrays of bulk strings, or inline commands. */
 export class CommandScanner extends RespTokenizer {
-  bounds: CommandBoundsListener | undefined;
+  boundsListener: CommandBoundsListener | undefined;
   /** The number of words of the current command; 0 between commands. */
   #argumentCount = 0;
   #argumentIndex = 0;
@@ -29,25 +29,25 @@ export class CommandScanner extends RespTokenizer {
 
   protected onLine(bytes: Buffer, start: number, end: number): void {
     if (this.#argumentCount > 0) {
-      const length = bytes[start] === BULK_BYTE ? parseInteger(bytes, start + 1, end) : -1;
+      const length = bytes[start] === BULK_BYTE ? parseRespInteger(bytes, start + 1, end) : -1;
       if (length < 0) throw new ProtocolError('an argument is not a bulk string');
       this.expectBulk(length, this.#command?.needsArgument(this.#argumentIndex) ?? true);
     } else if (bytes[start] === ARRAY_BYTE)
-      this.#argumentCount = Math.max(0, parseInteger(bytes, start + 1, end));
+      this.#argumentCount = Math.max(0, parseRespInteger(bytes, start + 1, end));
     else this.#readInline(bytes.toString('latin1', start, end));
   }
 
   protected onBulk(arg: string | undefined): void {
     if (!this.#command) {
       this.#command = new CommandSummary(arg ?? '', this.#argumentCount - 1);
-      this.bounds?.onNameEnd(this.position, this.#command.name);
+      this.boundsListener?.onNameEnd(this.position, this.#command.name);
     } else if (arg !== undefined) this.#command.takeArgument(arg);
     if (++this.#argumentIndex < this.#argumentCount) return;
     const command = this.#command;
     this.#command = undefined;
     this.#argumentCount = 0;
     this.#argumentIndex = 0;
-    this.bounds?.onCommandEnd(this.position);
+    this.boundsListener?.onCommandEnd(this.position);
     this.onCommand(command);
   }
 

@@ -24,7 +24,7 @@ const layoutEntries = (layout: ArgumentLayout, names: string): [string, Argument
   names.split(' ').map((name) => [name, layout]);
 
 /** All other commands, including those of modules, begin with their key. */
-const LAYOUTS: ReadonlyMap<string, ArgumentLayout> = new Map([
+const ARGUMENT_LAYOUTS: ReadonlyMap<string, ArgumentLayout> = new Map([
   ...layoutEntries('none', 'acl asking auth bgrewriteaof bgsave command commandlog config dbsize debug'),
   ...layoutEntries('none', 'discard echo exec failover flushall flushdb function info keys lastsave latency'),
   ...layoutEntries('none', 'lolwut migrate module monitor multi ping psync pubsub quit randomkey readonly'),
@@ -71,7 +71,7 @@ function createCommandType(rawName: string): CommandType {
   const type = {
     name,
     blocks: KNOWN_BLOCKING_COMMANDS.has(name) && !blocksOnlyWithOption(name),
-    layout: LAYOUTS.get(name) ?? 1,
+    layout: ARGUMENT_LAYOUTS.get(name) ?? 1,
   };
   if (commandTypes.size < MAX_COMMAND_TYPES) commandTypes.set(rawName, type);
   return type;

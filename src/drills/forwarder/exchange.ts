@@ -49,7 +49,7 @@ export interface ForwardedReply {
 }
 
 /** Listens to the commands and replies on one connection. */
-export interface ExchangeListener {
+export interface CommandReplyListener {
   onCommand(command: ForwardedCommand): void;
   /** The commands since the last call have arrived together, and no further one has begun. */
   onBatchEnd?(): void;
@@ -58,11 +58,11 @@ export interface ExchangeListener {
   /** @param channel the message's channel, or the pattern that it matched */
   onMessage?(channel: string, at: number): void;
   /** The stream cannot be followed any further. Its bytes are still forwarded. */
-  onUnknown(why: string): void;
+  onUnparsableStream(why: string): void;
 }
 
 /** Also listens to how the connection ends. */
-export interface ConnectionListener extends ExchangeListener {
+export interface ForwardedConnectionListener extends CommandReplyListener {
   /** The client has closed at least its own direction. It may still read replies. */
   onClientEnd(at: number): void;
   /** The server has closed the connection, or the forwarder has cut it off, while the client was still there. */
@@ -71,10 +71,10 @@ export interface ConnectionListener extends ExchangeListener {
   onPause?(isPaused: boolean): void;
 }
 
-export interface NewConnection {
+export interface ForwardedConnectionInfo {
   readonly node: string;
   /** The client's address. */
   readonly host: string;
   /** The commands that wait for a reply, the oldest first. */
-  unanswered(): readonly ForwardedCommand[];
+  getUnansweredCommands(): readonly ForwardedCommand[];
 }

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import type { ConnectionListener, ForwardedCommand } from './exchange';
+import type { ForwardedCommand, ForwardedConnectionListener } from './exchange';
 import { ReplyMatcher } from './reply-matcher';
 import type { AddressTranslation } from './translate-addresses';
 import { CommandTranslator, ReplyTranslator } from './translators';
@@ -20,7 +20,7 @@ function releaseCallbackFor({ buffer, length }: Buffer): (() => void) | undefine
  * a translation.
  */
 export class ForwardedConnection {
-  readonly #listener: ConnectionListener;
+  readonly #listener: ForwardedConnectionListener;
   readonly #matcher: ReplyMatcher;
   #isSilent = false;
   #hasClientEnded = false;
@@ -33,11 +33,11 @@ export class ForwardedConnection {
   constructor(
     private readonly client: Duplex,
     private readonly server: Duplex,
-    createListener: (unanswered: () => readonly ForwardedCommand[]) => ConnectionListener,
+    createListener: (getUnansweredCommands: () => readonly ForwardedCommand[]) => ForwardedConnectionListener,
     hidesServerEnd: () => boolean = () => false,
     translation?: AddressTranslation,
   ) {
-    this.#listener = createListener(() => this.#matcher.unanswered);
+    this.#listener = createListener(() => this.#matcher.unansweredCommands);
     this.#matcher = new ReplyMatcher(this.#listener);
     const replyTranslator = translation && new ReplyTranslator(this.#matcher, translation);
     const commandTranslator = translation && new CommandTranslator(this.#matcher, translation);

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import type { ConnectionListener, NewConnection } from './exchange';
+import type { ForwardedConnectionInfo, ForwardedConnectionListener } from './exchange';
 import { ForwardedConnection } from './forwarded-connection';
 import type { AddressTranslation } from './translate-addresses';
 
 /** An open connection to the server that a client is to use. */
-export interface Upstream {
+export interface UpstreamConnection {
   /** The server's name. */
   readonly node: string;
   readonly stream: Duplex;
@@ -17,12 +17,12 @@ export interface ForwarderOptions {
   /** If given, clients must use TLS. In PEM. */
   readonly tls?: { readonly certificate: string; readonly key: string } | undefined;
   /** Called for each client. If it rejects, the client's connection is closed. */
-  connect(): Promise<Upstream>;
-  onConnection(connection: NewConnection): ConnectionListener;
+  connect(): Promise<UpstreamConnection>;
+  onConnection(connection: ForwardedConnectionInfo): ForwardedConnectionListener;
   /** A client could not be accepted, or not be connected to a server. */
   onError(error: unknown): void;
   /** Whether a connection that this node closes now should go silent instead. */
-  hidesEndOf?(node: string): boolean;
+  shouldHideServerClose?(node: string): boolean;
   /** If given, the addresses of nodes in replies and commands are replaced. */
   readonly translation?: AddressTranslation | undefined;
 }
@@ -34,7 +34,7 @@ export class Forwarder {
   /** The clients' sockets, including those that have no link yet. */
   readonly #sockets = new Set<Socket>();
   /** The forwarded connections, with the names of their nodes. */
-  readonly #links = new Map<ForwardedConnection, string>();
+  readonly #nodeByConnection = new Map<ForwardedConnection, string>();
 
   constructor(private readonly options: ForwarderOptions) {
     const { tls } = options;
@@ -58,14 +58,16 @@ export class Forwarder {
     this.#server.close();
   }
 
-  linksTo(node: string): ForwardedConnection[] {
-    return [...this.#links].flatMap(([link, linkedNode]) => (linkedNode === node ? [link] : []));
+  connectionsTo(node: string): ForwardedConnection[] {
+    return [...this.#nodeByConnection].flatMap(([forwardedConnection, linkedNode]) =>
+      linkedNode === node ? [forwardedConnection] : [],
+    );
   }
 
   /** Stops listening and closes all connections. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve));
-    for (const link of this.#links.keys()) link.close();
+    for (const forwardedConnection of this.#nodeByConnection.keys()) forwardedConnection.close();
     for (const socket of this.#sockets) socket.destroy();
     await closed;
   }
@@ -74,7 +76,7 @@ export class Forwarder {
     const { options } = this;
     const host = socket.remoteAddress ?? '';
     socket.on('error', () => socket.destroy());
-    let upstream: Upstream;
+    let upstream: UpstreamConnection;
     try {
       upstream = await options.connect();
     } catch (error) {
@@ -96,14 +98,14 @@ export class Forwarder {
           options.onError(error),
         )
       : socket;
-    const link = new ForwardedConnection(
+    const forwardedConnection = new ForwardedConnection(
       client,
       stream,
-      (unanswered) => options.onConnection({ node, host, unanswered }),
-      () => options.hidesEndOf?.(node) ?? false,
+      (getUnansweredCommands) => options.onConnection({ node, host, getUnansweredCommands }),
+      () => options.shouldHideServerClose?.(node) ?? false,
       options.translation,
     );
-    this.#links.set(link, node);
-    client.once('close', () => this.#links.delete(link));
+    this.#nodeByConnection.set(forwardedConnection, node);
+    client.once('close', () => this.#nodeByConnection.delete(forwardedConnection));
   }
 }

@@ -1,7 +1,7 @@
 import { ProtocolError, type RespTokenizer } from '../../core/redis/tokenizer';
 import { type CommandBoundsListener, CommandScanner } from './command-scanner';
 import type { CommandSummary } from './command-summary';
-import type { ExchangeListener, ForwardedCommand, ForwardedReply } from './exchange';
+import type { CommandReplyListener, ForwardedCommand, ForwardedReply } from './exchange';
 import { ReplyScanner, type RespFrame } from './scanners';
 
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
@@ -33,7 +33,8 @@ type FrameEndListener = (end: number, answeredCommand: CommandSummary | undefine
 export class ReplyMatcher {
   readonly #commandScanner = new CommandScanner((command) => this.#onCommand(command));
   readonly #replyScanner = new ReplyScanner({
-    expectsPushes: () => !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestName)),
+    expectsPushes: () =>
+      !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestCommandName)),
     expectsCount: () => this.oldestCommand?.replicas !== undefined,
     onFrameStart: (type) => this.#onFrameStart(type),
     onFrame: (frame) => this.#onFrame(frame),
@@ -52,10 +53,10 @@ export class ReplyMatcher {
   #isStopped = false;
   #onFrameEnd: FrameEndListener | undefined;
 
-  constructor(private readonly listener: ExchangeListener) {}
+  constructor(private readonly listener: CommandReplyListener) {}
 
   /** The commands that wait for a reply, the oldest first. */
-  get unanswered(): readonly ForwardedCommand[] {
+  get unansweredCommands(): readonly ForwardedCommand[] {
     return this.#pendingCommands.slice(this.#head);
   }
 
@@ -71,7 +72,7 @@ export class ReplyMatcher {
 
   /** @param at ms since 1970 */
   onClientData(chunk: Buffer, at: number, bounds?: CommandBoundsListener): void {
-    this.#commandScanner.bounds = bounds;
+    this.#commandScanner.boundsListener = bounds;
     this.#scan(this.#commandScanner, chunk, at);
     if (this.#commandScanner.isBetweenCommands) this.listener.onBatchEnd?.();
   }
@@ -82,7 +83,7 @@ export class ReplyMatcher {
     this.#scan(this.#replyScanner, chunk, at);
   }
 
-  get #oldestName(): string {
+  get #oldestCommandName(): string {
     return this.oldestCommand?.name ?? '';
   }
 
@@ -99,7 +100,7 @@ export class ReplyMatcher {
       if (!(error instanceof ProtocolError)) throw error;
       if (this.#isStopped) return;
       this.#stop();
-      this.listener.onUnknown(error.message);
+      this.listener.onUnparsableStream(error.message);
     }
   }
 
@@ -123,13 +124,13 @@ export class ReplyMatcher {
       throw new ProtocolError(`${name.toUpperCase()} was sent while replies were off`);
     if (name === 'multi') this.#isInTransaction = true;
     else if (name === 'exec' || name === 'discard' || name === 'reset') this.#isInTransaction = false;
-    if (!this.#getsReply(command)) this.#report(command, 'none');
+    if (!this.#updateReplyModeAndExpectReply(command)) this.#reportReply(command, 'none');
     else if (this.#pendingCommands.push(command) - this.#head > MAX_UNANSWERED_COMMANDS)
       throw new ProtocolError(`more than ${MAX_UNANSWERED_COMMANDS} commands wait for a reply`);
   }
 
   /** Also applies CLIENT REPLY. */
-  #getsReply({ name, replyMode }: CommandSummary): boolean {
+  #updateReplyModeAndExpectReply({ name, replyMode }: CommandSummary): boolean {
     const previousMode = this.#replyMode;
     if (replyMode === 'on' || (name === 'reset' && previousMode === 'off')) {
       this.#replyMode = 'on';
@@ -145,7 +146,7 @@ export class ReplyMatcher {
 
   /** Once a master accepts a replica, it sends a snapshot and its own commands, and replies to nothing. */
   #onFrameStart(type: string): void {
-    const name = this.#oldestName;
+    const name = this.#oldestCommandName;
     if ((name !== 'psync' && name !== 'sync') || type === '-') return;
     this.#answerOldest('value');
     this.#stop();
@@ -161,24 +162,24 @@ export class ReplyMatcher {
   }
 
   #takeReply(frame: Readonly<RespFrame>): void {
-    const { type, code, word, isNull } = frame;
+    const { type, code, leadingText, isNull } = frame;
     if (type === '-' || type === '!') this.#answerOldest('error', { code });
-    else if (word === 'QUEUED' && type === '+') this.#answerOldest('queued');
+    else if (leadingText === 'QUEUED' && type === '+') this.#answerOldest('queued');
     else {
-      this.#applyState(this.#oldestName, type);
+      this.#updateConnectionState(this.#oldestCommandName, type);
       this.#answerOldest(isNull ? 'null' : 'value', frame);
     }
   }
 
   /** @returns whether the frame is a push, a confirmation or a line of MONITOR */
-  #takeUnsolicited({ type, word = '', count }: Readonly<RespFrame>): boolean {
-    if (type === '+') return this.#isMonitoring && MONITOR_LINE_PATTERN.test(word);
-    const kind = SUBSCRIPTION_KINDS.get(word);
-    if (kind) this.#confirm(word, kind, count);
-    return kind !== undefined || type === '>' || MESSAGE_PATTERN.test(word);
+  #takeUnsolicited({ type, leadingText = '', count }: Readonly<RespFrame>): boolean {
+    if (type === '+') return this.#isMonitoring && MONITOR_LINE_PATTERN.test(leadingText);
+    const kind = SUBSCRIPTION_KINDS.get(leadingText);
+    if (kind) this.#onSubscriptionConfirmed(leadingText, kind, count);
+    return kind !== undefined || type === '>' || MESSAGE_PATTERN.test(leadingText);
   }
 
-  #confirm(name: string, kind: SubscriptionKind, count: number): void {
+  #onSubscriptionConfirmed(name: string, kind: SubscriptionKind, count: number): void {
     const subscriptions = this.#subscriptions;
     // Channels and patterns are counted together.
     const otherKindCount = { channels: subscriptions.patterns, patterns: subscriptions.channels, shards: 0 }[
@@ -194,7 +195,7 @@ export class ReplyMatcher {
       this.#answerOldest('value');
   }
 
-  #applyState(name: string, replyType: string): void {
+  #updateConnectionState(name: string, replyType: string): void {
     if (name === 'hello') this.#isResp3 = replyType === '%';
     else if (name === 'monitor') this.#isMonitoring = true;
     else if (name === 'reset') {
@@ -212,10 +213,10 @@ export class ReplyMatcher {
       this.#pendingCommands = this.#pendingCommands.slice(this.#head);
       this.#head = 0;
     }
-    this.#report(command, kind, frame);
+    this.#reportReply(command, kind, frame);
   }
 
-  #report(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
+  #reportReply(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
     this.listener.onReply(command, {
       kind,
       code: frame?.code,

@@ -1,4 +1,4 @@
-import { ProtocolError, parseInteger, RespTokenizer } from '../../core/redis/tokenizer';
+import { ProtocolError, parseRespInteger, RespTokenizer } from '../../core/redis/tokenizer';
 import type { ForwardedReply } from './exchange';
 
 /** The outline of a reply or a push. The scanner reuses it for the next one. */
@@ -10,14 +10,14 @@ export interface RespFrame {
   /** The error code, of the frame itself or of its first element that is an error. */
   code: string | undefined;
   /** The beginning of a status, or the first element if it may name a kind of push. */
-  word: string | undefined;
+  leadingText: string | undefined;
   /** The channel of a message, or the pattern that it matched. */
   channel?: string | undefined;
   /** The last integer among the elements of a push or of the reply to WAIT: the number of subscriptions or replicas. */
   count: number;
 }
 
-export interface FrameHandler {
+export interface RespFrameHandler {
   /** Whether the first element of an array has to be read, because the array may be a push of RESP2. */
   expectsPushes(): boolean;
   /** Whether the frame will be the reply to WAIT or WAITAOF. */
@@ -44,7 +44,7 @@ export class ReplyScanner extends RespTokenizer {
     isNull: false,
     scalar: undefined,
     code: undefined,
-    word: undefined,
+    leadingText: undefined,
     count: 0,
   };
   /** The aggregates that are open, with the number of elements that each still lacks. */
@@ -52,7 +52,7 @@ export class ReplyScanner extends RespTokenizer {
   #decodesNextBulk = false;
   #isBulkError = false;
 
-  constructor(private readonly handler: FrameHandler) {
+  constructor(private readonly handler: RespFrameHandler) {
     super();
   }
 
@@ -67,16 +67,16 @@ export class ReplyScanner extends RespTokenizer {
     if (depth === 0) this.#beginFrame(type);
     switch (type) {
       case '+':
-        if (depth === 0) frame.word = statusOf(bytes, start, end);
-        if (depth === 0 && frame.word === 'OK') frame.scalar = 'one';
+        if (depth === 0) frame.leadingText = statusOf(bytes, start, end);
+        if (depth === 0 && frame.leadingText === 'OK') frame.scalar = 'one';
         break;
       case '-':
         if (depth <= 1) frame.code ??= errorCode(statusOf(bytes, start, end));
         break;
       case ':':
         if (depth === 0) frame.scalar = scalarOf(bytes, start, end);
-        if ((depth === 1 && frame.word?.endsWith('subscribe')) || this.handler.expectsCount())
-          frame.count = parseInteger(bytes, start + 1, end);
+        if ((depth === 1 && frame.leadingText?.endsWith('subscribe')) || this.handler.expectsCount())
+          frame.count = parseRespInteger(bytes, start + 1, end);
         break;
       case '_':
         frame.isNull = depth === 0;
@@ -88,16 +88,16 @@ export class ReplyScanner extends RespTokenizer {
       case '(':
         break;
       default:
-        if (this.#openSized(type, bytes, start, end, decodesBulk)) return;
+        if (this.#beginStringOrAggregate(type, bytes, start, end, decodesBulk)) return;
     }
     this.#endElement();
   }
 
   protected onBulk(content: string | undefined): void {
     if (content !== undefined && this.#isBulkError) this.#frame.code ??= errorCode(content);
-    else if (content !== undefined && this.#frame.word !== undefined) this.#frame.channel = content;
+    else if (content !== undefined && this.#frame.leadingText !== undefined) this.#frame.channel = content;
     else if (content !== undefined) {
-      this.#frame.word = content;
+      this.#frame.leadingText = content;
       this.#decodesNextBulk = content.endsWith('message') && (this.#openAggregates[0]?.remaining ?? 0) > 1;
     }
     this.#endElement();
@@ -109,17 +109,23 @@ export class ReplyScanner extends RespTokenizer {
     frame.isNull = false;
     frame.scalar = undefined;
     frame.code = undefined;
-    frame.word = undefined;
+    frame.leadingText = undefined;
     frame.channel = undefined;
     frame.count = 0;
     this.handler.onFrameStart(type);
   }
 
   /** Begins a string or an aggregate. @returns whether more of it follows */
-  #openSized(type: string, bytes: Buffer, start: number, end: number, decodesBulk: boolean): boolean {
+  #beginStringOrAggregate(
+    type: string,
+    bytes: Buffer,
+    start: number,
+    end: number,
+    decodesBulk: boolean,
+  ): boolean {
     if (!'$=!*>~%|'.includes(type)) throw new ProtocolError('the server does not speak RESP');
     const depth = this.#openAggregates.length;
-    const length = parseInteger(bytes, start + 1, end);
+    const length = parseRespInteger(bytes, start + 1, end);
     if (length < 0) {
       this.#frame.isNull = depth === 0;
       return false;

@@ -7,9 +7,9 @@ export const FORWARDER_HOST = '127.0.0.1';
 /** How to lead a client to the forwarders of other nodes. */
 export interface AddressTranslation {
   /** The port of the forwarder for the node with this port, if there is one. Ports are unique in a topology. */
-  portFor(port: number): number | undefined;
+  forwarderPortFor(port: number): number | undefined;
   /** How other nodes reach the node whose forwarder has this port, if there is one. */
-  nodeBehind(port: number): { readonly host: string; readonly port: number } | undefined;
+  nodeAddressBehind(port: number): { readonly host: string; readonly port: number } | undefined;
   /** A sentinel has no user data, so addresses are translated in all that it sends. */
   readonly isSentinel: boolean;
 }
@@ -36,23 +36,23 @@ const ADDRESS_PATTERN = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaste
 const PORT_FIELD_PATTERN = /^(?:tls-|master-)?port$/;
 
 /** Whether the reply of a data node to this command may list nodes. */
-export const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
+export const replyMayListNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
   command?.name === 'cluster' || command?.name === 'role' || command?.name === 'info';
 
 /**
  * Replaces the addresses of nodes in one complete frame with those of their forwarders. User data is left alone.
  * @param command the one that the frame answers; undefined for a message
  */
-export function translateFrame(
+export function translateFrameAddresses(
   frame: Buffer,
   command: Pick<ForwardedCommand, 'name' | 'subcommand'> | undefined,
-  { isSentinel, portFor }: AddressTranslation,
+  { isSentinel, forwarderPortFor }: AddressTranslation,
 ): Buffer {
   const source = frame.toString('latin1');
-  const hasUserData = !listsNodes(command) || command?.subcommand === 'getkeysinslot';
+  const hasUserData = !replyMayListNodes(command) || command?.subcommand === 'getkeysinslot';
   if (!isSentinel && hasUserData && !REDIRECTION_PATTERN.test(source)) return frame;
   const values = parseResp(source);
-  for (const value of values) translateValue(value, portFor, false);
+  for (const value of values) translateValue(value, forwarderPortFor, false);
   return Buffer.from(values.map(serializeResp).join(''), 'latin1');
 }
 
@@ -61,18 +61,18 @@ const COMMANDS_WITH_ADDRESS: ReadonlySet<string> = new Set(
 );
 
 /** Whether this command may tell a server to connect to another one. */
-export const takesAddress = (name: string): boolean => COMMANDS_WITH_ADDRESS.has(name);
+export const commandTakesAddress = (name: string): boolean => COMMANDS_WITH_ADDRESS.has(name);
 
 /**
  * Replaces the address of a forwarder, which servers cannot reach, with that of its node.
- * @param bytes the complete arguments of a command that {@link takesAddress}
+ * @param bytes the complete arguments of a command that {@link commandTakesAddress}
  */
-export function translateArguments(bytes: Buffer, { nodeBehind }: AddressTranslation): Buffer {
+export function translateArgumentAddresses(bytes: Buffer, { nodeAddressBehind }: AddressTranslation): Buffer {
   const args = parseResp(bytes.toString('latin1'));
   const hostIndex = args.findIndex(({ text }) => text === FORWARDER_HOST || text === 'localhost');
   const host = args[hostIndex];
   const port = args[hostIndex + 1];
-  const node = host && port && nodeBehind(Number(port.text));
+  const node = host && port && nodeAddressBehind(Number(port.text));
   if (!node) return bytes;
   host.text = node.host;
   port.text = String(node.port);
@@ -82,7 +82,7 @@ export function translateArguments(bytes: Buffer, { nodeBehind }: AddressTransla
 /** @param describesNode whether the value is part of the description of a node that has a forwarder */
 function translateValue(
   value: RespValue,
-  portFor: AddressTranslation['portFor'],
+  portFor: AddressTranslation['forwarderPortFor'],
   describesNode: boolean,
 ): void {
   const { items, text } = value;

@@ -1,10 +1,10 @@
 import type { ReplyMatcher } from './reply-matcher';
 import {
   type AddressTranslation,
-  listsNodes,
-  takesAddress,
-  translateArguments,
-  translateFrame,
+  commandTakesAddress,
+  replyMayListNodes,
+  translateArgumentAddresses,
+  translateFrameAddresses,
 } from './translate-addresses';
 
 const ERROR_BYTE = '-'.charCodeAt(0);
@@ -17,9 +17,9 @@ interface ChunkPartMarker {
 }
 
 /** Holds back what may have addresses until it is complete, and translates it. All else passes as it comes. */
-abstract class Translator {
+abstract class AddressTranslator {
   /** The beginning of the part that is being held back. */
-  #heldChunks: Buffer[] | undefined;
+  #bufferedChunks: Buffer[] | undefined;
 
   constructor(
     protected readonly matcher: ReplyMatcher,
@@ -38,20 +38,20 @@ abstract class Translator {
     this.scan(chunk, at, {
       begin: (start) => {
         output.push(consumeUpTo(start));
-        this.#heldChunks = [];
+        this.#bufferedChunks = [];
       },
       end: (end, translate) => {
-        const heldChunks = this.#heldChunks;
-        this.#heldChunks = undefined;
-        if (heldChunks) output.push(translate(Buffer.concat([...heldChunks, consumeUpTo(end)])));
+        const bufferedChunks = this.#bufferedChunks;
+        this.#bufferedChunks = undefined;
+        if (bufferedChunks) output.push(translate(Buffer.concat([...bufferedChunks, consumeUpTo(end)])));
       },
     });
-    if (this.matcher.isStopped && this.#heldChunks) {
-      output.push(...this.#heldChunks);
-      this.#heldChunks = undefined;
+    if (this.matcher.isStopped && this.#bufferedChunks) {
+      output.push(...this.#bufferedChunks);
+      this.#bufferedChunks = undefined;
     }
-    if (output.length === 0 && !this.#heldChunks) return chunk;
-    (this.#heldChunks ?? output).push(consumeUpTo(chunk.length));
+    if (output.length === 0 && !this.#bufferedChunks) return chunk;
+    (this.#bufferedChunks ?? output).push(consumeUpTo(chunk.length));
     return Buffer.concat(output);
   }
 
@@ -59,19 +59,19 @@ abstract class Translator {
 }
 
 /** Translates the arguments of each command that may name a node. */
-export class CommandTranslator extends Translator {
+export class CommandTranslator extends AddressTranslator {
   protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
     this.matcher.onClientData(chunk, at, {
       onNameEnd: (end, name) => {
-        if (takesAddress(name)) marker.begin(end);
+        if (commandTakesAddress(name)) marker.begin(end);
       },
-      onCommandEnd: (end) => marker.end(end, (bytes) => translateArguments(bytes, this.translation)),
+      onCommandEnd: (end) => marker.end(end, (bytes) => translateArgumentAddresses(bytes, this.translation)),
     });
   }
 }
 
 /** Translates each frame of a server that may have addresses. */
-export class ReplyTranslator extends Translator {
+export class ReplyTranslator extends AddressTranslator {
   #isBetweenFrames = true;
 
   protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
@@ -79,12 +79,12 @@ export class ReplyTranslator extends Translator {
     const beginFrame = (start: number): void => {
       this.#isBetweenFrames = start === chunk.length;
       if (this.#isBetweenFrames) return;
-      if (translation.isSentinel || chunk[start] === ERROR_BYTE || listsNodes(matcher.oldestCommand))
+      if (translation.isSentinel || chunk[start] === ERROR_BYTE || replyMayListNodes(matcher.oldestCommand))
         marker.begin(start);
     };
     if (this.#isBetweenFrames) beginFrame(0);
     matcher.onServerData(chunk, at, (end, answeredCommand) => {
-      marker.end(end, (frame) => translateFrame(frame, answeredCommand, translation));
+      marker.end(end, (frame) => translateFrameAddresses(frame, answeredCommand, translation));
       beginFrame(end);
     });
   }

@@ -8,15 +8,19 @@ const PLAUSIBLE_QUEUE_NAME = /^[\w .{}/@#-]+$/;
 interface BullQueue {
   readonly queue: string;
   /** The prefix that the names of all the queue's connections share. */
-  readonly stem: string;
+  readonly connectionNamePrefix: string;
 }
 
 export function bullQueueOf(clientName: string): BullQueue | undefined {
-  const [stem, prefix = '', encoded] = CONNECTION_NAME_PATTERN.exec(clientName) ?? [];
-  if (stem === undefined || encoded === undefined) return undefined;
-  const queue = new TextDecoder().decode(Uint8Array.from(atob(encoded), (char) => char.charCodeAt(0)));
-  const isCertain = prefix === 'bull' || encoded.endsWith('=') || stem !== clientName;
+  const [connectionNamePrefix, prefix = '', encodedQueueName] =
+    CONNECTION_NAME_PATTERN.exec(clientName) ?? [];
+  if (connectionNamePrefix === undefined || encodedQueueName === undefined) return undefined;
+  const queue = new TextDecoder().decode(
+    Uint8Array.from(atob(encodedQueueName), (char) => char.charCodeAt(0)),
+  );
+  const isCertain =
+    prefix === 'bull' || encodedQueueName.endsWith('=') || connectionNamePrefix !== clientName;
   return (isCertain ? !/[\p{Cc}\uFFFD]/u.test(queue) : PLAUSIBLE_QUEUE_NAME.test(queue))
-    ? { queue, stem }
+    ? { queue, connectionNamePrefix }
     : undefined;
 }

@@ -40,7 +40,7 @@ export const killTreeOnWindows = (child: ChildProcess, warn: (what: Text) => voi
     ),
   );
 
-export const notStartedFailure = (program: string, error: unknown): Failure =>
+export const programNotStartedFailure = (program: string, error: unknown): Failure =>
   new Failure(text('{0} could not be started', program), {
     why: errorMessage(error),
     ...(/[ =]/.test(program) && {
@@ -56,7 +56,7 @@ export function startProcess(program: string, args: readonly string[], options: 
     return spawn(program, args, options);
   } catch (error) {
     // What cannot be escaped for cmd.exe is refused at once, such as a path with % or an argument with a line break.
-    throw notStartedFailure(program, error);
+    throw programNotStartedFailure(program, error);
   }
 }
 
@@ -67,7 +67,7 @@ export const shellExitCodeOf = (code: number | null, signal: NodeJS.Signals | nu
 const isPlainWord = (word: string): boolean => /^[\w.][\w./-]*$/.test(word);
 
 /** Whether the name of an npm script, such as `start:dev`, needs no quotes in any shell. */
-export const isScriptName = (word: string): boolean => /^\w[\w.:-]*$/.test(word);
+export const isSafeNpmScriptName = (word: string): boolean => /^\w[\w.:-]*$/.test(word);
 
 /** Programs whose first argument is the script, task or subcommand that they run. */
 const RUNNER_PATTERN =
@@ -89,23 +89,25 @@ export function programNameArgsOf([program = '', ...args]: readonly string[]): s
   const isPath = (word: string): boolean => /^(?:[a-z]:)?[\w./\\][\w./\\-]*$/i.test(word);
   if (!isPath(first) || !(RUNNER_PATTERN.test(name) || SCRIPT_FILE_PATTERN.test(first))) return [program];
   const hasScript =
-    SCRIPT_SUBCOMMAND_PATTERN.test(`${name} ${first}`) && (isPath(second) || isScriptName(second));
+    SCRIPT_SUBCOMMAND_PATTERN.test(`${name} ${first}`) && (isPath(second) || isSafeNpmScriptName(second));
   return hasScript ? [program, first, second] : [program, first];
 }
 
 /** The label of a program. Absolute paths are left out, because CI systems follow a test by its name. */
-export function commandLabel(argv: readonly string[]): string {
+export function programLabelOf(argv: readonly string[]): string {
   const [program = '', ...script] = programNameArgsOf(argv);
-  return [basename(program), ...script.filter((word) => isPlainWord(word) || isScriptName(word))].join(' ');
+  return [basename(program), ...script.filter((word) => isPlainWord(word) || isSafeNpmScriptName(word))].join(
+    ' ',
+  );
 }
 
 /** The label for a line of a shell, without the variables that the line sets first: they may hold secrets too. */
-export function shellCommandLabel(line: string): string {
+export function programLabelOfShellLine(line: string): string {
   const argv = line
     .trim()
     .replace(/^(?:\w+=(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|[^\s"'\\$`])*\s+)+/, '')
     .split(/\s+/);
-  return /^[\w./\\:-]+$/.test(argv[0] ?? '') ? commandLabel(argv) : 'program';
+  return /^[\w./\\:-]+$/.test(argv[0] ?? '') ? programLabelOf(argv) : 'program';
 }
 
 /** A program that runs until it is stopped. */
@@ -125,11 +127,11 @@ export async function superviseProgram(
   program: string,
   warn: (what: Text) => void,
 ): Promise<BackgroundProgram> {
-  const exited = new AbortController();
-  child.once('exit', (code, signal) => exited.abort(shellExitCodeOf(code, signal)));
-  child.on('error', () => exited.abort(1));
+  const exitController = new AbortController();
+  child.once('exit', (code, signal) => exitController.abort(shellExitCodeOf(code, signal)));
+  child.on('error', () => exitController.abort(1));
   await once(child, 'spawn').catch((error: unknown) => {
-    throw notStartedFailure(program, error);
+    throw programNotStartedFailure(program, error);
   });
   /** @returns whether any process of its group was left */
   const signalGroup = (signal: NodeJS.Signals | 0): boolean => {
@@ -143,17 +145,17 @@ export async function superviseProgram(
   const kill = (): void => {
     if (!isWindows) signalGroup('SIGKILL');
     // Windows would end a taskkill that is still running together with this process.
-    else if (!exited.signal.aborted)
+    else if (!exitController.signal.aborted)
       spawnSync('taskkill', taskkillTreeArgs(child), { timeout: PROGRAM_EXIT_GRACE_MS, windowsHide: true });
   };
   process.once('exit', kill);
   const stop = async (): Promise<void> => {
-    if (isWindows && !exited.signal.aborted) await killTreeOnWindows(child, warn);
+    if (isWindows && !exitController.signal.aborted) await killTreeOnWindows(child, warn);
     if (!isWindows) signalGroup('SIGTERM');
-    const isStillRunning = (): boolean => (isWindows ? !exited.signal.aborted : signalGroup(0));
+    const isStillRunning = (): boolean => (isWindows ? !exitController.signal.aborted : signalGroup(0));
     await waitWhile(isStillRunning, { timeoutMs: PROGRAM_EXIT_GRACE_MS, everyMs: 50 });
     if (!isWindows) signalGroup('SIGKILL');
     process.off('exit', kill);
   };
-  return { exited: exited.signal, stop };
+  return { exited: exitController.signal, stop };
 }

@@ -1,7 +1,7 @@
 import type { ClientBehavior } from '../../core/model/observed/program-impact';
-import { plainClientName } from '../../core/model/parse/client-list';
+import { withoutIoredisClusterPrefix } from '../../core/model/parse/client-list';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ConnectionListener, ForwardedCommand } from '../forwarder/exchange';
+import type { ForwardedCommand, ForwardedConnectionListener } from '../forwarder/exchange';
 import { ArrivalTimes } from './work/arrival-times';
 
 /** Some clients give each connection a name of its own. */
@@ -16,38 +16,43 @@ const REFRESH_INTERVAL_MS = { min: 1000, max: 6000 };
 interface SlotRefreshes {
   readonly arrivals: ArrivalTimes;
   /** When a request for the slots first followed another at such an interval, ms since 1970. */
-  periodicAt?: number;
+  periodicSince?: number;
 }
 
 /** Notices how clients follow a topology, by client name. They do that on connections that carry no work. */
 export class ClientBehaviorTracker {
-  readonly #refreshes = new Map<string, SlotRefreshes>();
+  readonly #slotRefreshesByClient = new Map<string, SlotRefreshes>();
   readonly #sentinelSubscribers = new Set<string>();
 
   add(clientName: string, { subcommand, sentAt }: ForwardedCommand): void {
-    if (!subcommand || !/^(?:slots|nodes|shards)$/.test(subcommand) || this.#refreshes.size >= MAX_NAMES)
+    if (
+      !subcommand ||
+      !/^(?:slots|nodes|shards)$/.test(subcommand) ||
+      this.#slotRefreshesByClient.size >= MAX_NAMES
+    )
       return;
     const refreshes = getOrCreate(
-      this.#refreshes,
+      this.#slotRefreshesByClient,
       clientName,
       (): SlotRefreshes => ({ arrivals: new ArrivalTimes() }),
     );
     const gapMs = sentAt - refreshes.arrivals.lastAt;
-    if (gapMs >= REFRESH_INTERVAL_MS.min && gapMs <= REFRESH_INTERVAL_MS.max) refreshes.periodicAt ??= sentAt;
+    if (gapMs >= REFRESH_INTERVAL_MS.min && gapMs <= REFRESH_INTERVAL_MS.max)
+      refreshes.periodicSince ??= sentAt;
     refreshes.arrivals.add(sentAt);
   }
 
   /** Returns the listener for a connection to a sentinel. */
-  createSentinelListener(): ConnectionListener {
+  createSentinelListener(): ForwardedConnectionListener {
     let clientName = '';
     return {
       onCommand: (command) => {
-        clientName = plainClientName(command.clientName ?? clientName);
+        clientName = withoutIoredisClusterPrefix(command.clientName ?? clientName);
         if (/^p?subscribe$/.test(command.name) && this.#sentinelSubscribers.size < MAX_NAMES)
           this.#sentinelSubscribers.add(clientName);
       },
       onReply() {},
-      onUnknown() {},
+      onUnparsableStream() {},
       onClientEnd() {},
       onServerEnd() {},
     };
@@ -56,11 +61,11 @@ export class ClientBehaviorTracker {
   /** @param clientName undefined if all connections are those of one program */
   behaviorOf(clientName: string | undefined, faultAt: number, now: number): ClientBehavior {
     const isThisClient = (name: string): boolean => clientName === undefined || name === clientName;
-    const refreshesSlots = [...this.#refreshes].some(
+    const refreshesSlots = [...this.#slotRefreshesByClient].some(
       // Lettuce's refresh stalls on a frozen master, so it may only show before the fault.
-      ([name, { arrivals, periodicAt = now }]) =>
+      ([name, { arrivals, periodicSince = now }]) =>
         isThisClient(name) &&
-        (periodicAt < faultAt ||
+        (periodicSince < faultAt ||
           (arrivals.isOngoing(now) && arrivals.longestGapMs <= REFRESH_INTERVAL_MS.max)),
     );
     return {

@@ -1,8 +1,12 @@
 import type { Duplex } from 'node:stream';
-import type { ListedClient } from '../../core/model/parse/client-list';
-import { type MonitoredCommand, type SentCommand, withoutArguments } from '../../core/model/parse/monitor';
+import type { ClientListEntry } from '../../core/model/parse/client-list';
+import {
+  type CommandWithoutArguments,
+  type MonitorFeedCommand,
+  withoutArguments,
+} from '../../core/model/parse/monitor';
 import type { ServerTarget } from '../../core/redis/dial';
-import { openClient } from '../../core/redis/open-client';
+import { openRedisClient } from '../../core/redis/open-client';
 import { ConnectionLost, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { MonitorParser } from './monitor-parser';
@@ -12,9 +16,9 @@ export interface CommandFeedListener {
    * @param command the command, with its time by our clock
    * @param rawCommand the start of its line, which must not be kept
    */
-  onCommand(command: MonitoredCommand, rawCommand: SentCommand): void;
-  /** The server's clients: before the first command, and after each {@link CommandFeed.listClients}. */
-  onClients(clients: readonly ListedClient[]): void;
+  onCommand(command: CommandWithoutArguments, rawCommand: MonitorFeedCommand): void;
+  /** The server's clients: before the first command, and after each {@link MonitorCommandFeed.listClients}. */
+  onClients(clients: readonly ClientListEntry[]): void;
 }
 
 /** Enough for a command's name and first key. */
@@ -24,18 +28,18 @@ const MAX_COMMAND_BYTES = 512;
  * The commands that a server executes (MONITOR). Only the start of each line is looked at, so values are never parsed or
  * kept. It more than doubles the server's work for each command: keep it short, or use it on a server that nobody needs.
  */
-export class CommandFeed {
+export class MonitorCommandFeed {
   readonly #parser = new MonitorParser(MAX_COMMAND_BYTES);
 
   private constructor(private readonly stream: Duplex) {}
 
   /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
-  static async open(target: ServerTarget, listener: CommandFeedListener): Promise<CommandFeed> {
-    const { redis, stream } = await openClient(target, timeLimits.reply);
+  static async open(target: ServerTarget, listener: CommandFeedListener): Promise<MonitorCommandFeed> {
+    const { redis, stream } = await openRedisClient(target, timeLimits.reply);
     try {
       const [seconds, micros] = await withReplyTimeout(timeLimits.reply, redis.time());
       const clockOffsetMs = Number(seconds) * 1000 + Number(micros) / 1000 - Date.now();
-      const feed = new CommandFeed(stream);
+      const feed = new MonitorCommandFeed(stream);
       await withReplyTimeout(timeLimits.reply, feed.#start(listener, clockOffsetMs));
       return feed;
     } catch (error) {

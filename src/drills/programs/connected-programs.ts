@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ActivityEntry, sortTimeOf } from '../../core/model/activity-entry';
+import { type ActivityEntry, activitySortTimeOf } from '../../core/model/activity-entry';
 import { debugOnError, warnOnError } from '../../core/model/failure';
-import type { ListedClient } from '../../core/model/parse/client-list';
+import type { ClientListEntry } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { ServerAccess, TopologySource } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologySource } from '../../core/monitor/roles';
 import type { TrafficLog } from './forwarded/traffic-log';
 import {
   type ConnectedProgram,
   groupByProgram,
   mayBeSameProgram,
+  programIdentityKey,
   programIdentityOf,
-  programKey,
 } from './program-identity';
 import { parseProgramClients } from './sampled/unnamed-nodes';
 
@@ -50,7 +50,7 @@ const wasStoppedByDrill = (program: ConnectedProgram, entry: ActivityEntry): boo
   program.goneAt !== undefined &&
   entry.drill !== undefined &&
   program.goneAt >= entry.drill.at &&
-  program.goneAt <= sortTimeOf(entry) + MAX_FAILURE_AGE_MS &&
+  program.goneAt <= activitySortTimeOf(entry) + MAX_FAILURE_AGE_MS &&
   // Servers see the proxy's address in place of the program's.
   (entry.drill.programs ?? []).some(
     (drilledProgram) =>
@@ -59,20 +59,20 @@ const wasStoppedByDrill = (program: ConnectedProgram, entry: ActivityEntry): boo
   );
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
-async function listPrograms(
-  monitor: Pick<ServerAccess, 'connectionTo'>,
+async function listProgramClients(
+  monitor: Pick<RedisServerAccess, 'connectionTo'>,
   id: string,
   nodes: readonly NodeSnapshot[],
-): Promise<ListedClient[]> {
+): Promise<ClientListEntry[]> {
   const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
   return parseProgramClients(String(reply), nodes);
 }
 
 /** Undefined if the node does not list them. Polling reports one that does not respond, and a user may lack the permission. */
-const tryListPrograms = (monitor: ProgramMonitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
-  listPrograms(monitor, node.id, nodes).catch(debugOnError(monitor.log, `programs on ${node.name}`));
+const tryListProgramClients = (monitor: ProgramMonitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
+  listProgramClients(monitor, node.id, nodes).catch(debugOnError(monitor.log, `programs on ${node.name}`));
 
-export const connectionCount = ({ connections }: ConnectedProgram): number =>
+export const programConnectionCount = ({ connections }: ConnectedProgram): number =>
   Object.values(connections).reduce((sum, one) => sum + one, 0);
 
 /** The programs that are connected to some nodes now. Nodes that do not respond have none. */
@@ -83,7 +83,11 @@ export async function listConnectedPrograms(
   const listings = nodes.map(async (node) => ({
     node: node.name,
     clients:
-      (await tryListPrograms(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
+      (await tryListProgramClients(
+        monitor,
+        node,
+        monitor.store.findNode(node.id)?.topology.nodes ?? nodes,
+      )) ?? [],
   }));
   return groupByProgram(await Promise.all(listings));
 }
@@ -95,39 +99,41 @@ const CLOSE_NOTICE_DELAY_MS = 200;
  * The names of the programs that have connections to the nodes themselves, past our forwarders. Behind a published port,
  * servers do not see where a connection comes from, so the connections that last are counted on both sides.
  */
-export async function directClientNames(
-  monitor: ServerAccess,
+export async function findNamesOfClientsBypassingForwarders(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   traffic: TrafficLog,
 ): Promise<Set<string>> {
-  const responding = dataNodes(topology).filter(observedRole);
-  const names = await Promise.all(responding.map((node) => directClientNamesOn(monitor, node, traffic)));
+  const respondingNodes = dataNodes(topology).filter(observedRole);
+  const names = await Promise.all(respondingNodes.map((node) => directClientNamesOn(monitor, node, traffic)));
   return new Set(names.flat());
 }
 
 async function directClientNamesOn(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   node: NodeSnapshot,
   traffic: TrafficLog,
 ): Promise<string[]> {
   const earlierIds = new Set((await clientsOf(monitor, node)).map(({ id }) => id));
   const openConnections = [...traffic.connections].filter((one) => one.node === node.name);
   await sleep(CLOSE_NOTICE_DELAY_MS);
-  const forwarded = openConnections.filter((one) => traffic.connections.has(one) && !one.isCutOff);
+  const forwardedConnections = openConnections.filter(
+    (one) => traffic.connections.has(one) && !one.isServerGone,
+  );
   await sleep(CLOSE_NOTICE_DELAY_MS);
   const lastingClients = (await clientsOf(monitor, node)).filter(({ id }) => earlierIds.has(id));
   const countNamed = (clients: readonly { readonly name: string }[], name: string): number =>
     clients.filter((one) => one.name === name).length;
   return lastingClients
-    .filter(({ name }) => countNamed(lastingClients, name) > countNamed(forwarded, name))
+    .filter(({ name }) => countNamed(lastingClients, name) > countNamed(forwardedConnections, name))
     .map((client) => programIdentityOf(client).name);
 }
 
-async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<ListedClient[]> {
+async function clientsOf(monitor: RedisServerAccess, { id, name }: NodeSnapshot): Promise<ClientListEntry[]> {
   // A node that does not list them cannot be sampled either.
   const warnNotListed = warnOnError(monitor.log, `the clients of ${name} could not be listed`);
   const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
-  return (await listPrograms(monitor, id, nodes).catch(warnNotListed)) ?? [];
+  return (await listProgramClients(monitor, id, nodes).catch(warnNotListed)) ?? [];
 }
 
 /** The known clients of a responding data node. */
@@ -135,7 +141,7 @@ interface ClientListing {
   readonly node: string;
   /** The server process and its role. If either changes, its clients are affected. */
   readonly runIdAndRole: string;
-  clients: readonly ListedClient[];
+  clients: readonly ClientListEntry[];
   /** The number of connections that the node reported before it was last asked. */
   count?: number;
   /** Whether that number was the same the time before. A new connection is not counted until it has introduced itself. */
@@ -145,7 +151,7 @@ interface ClientListing {
 }
 
 /** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
-export class ProgramList {
+export class ConnectedProgramList {
   /** By node id. */
   #listings = new Map<string, ClientListing>();
   /** When a node last failed, restarted or changed its role. */
@@ -159,12 +165,12 @@ export class ProgramList {
 
   /**
    * @param onListed called when a node has listed its clients, so that {@link update} has something new
-   * @param activity the latest entries of the topology, which include the drills of other processes
+   * @param getActivity the latest entries of the topology, which include the drills of other processes
    */
   constructor(
     private readonly monitor: ProgramMonitor,
     private onListed: (() => void) | undefined,
-    private readonly activity: () => readonly ActivityEntry[] = () => [],
+    private readonly getActivity: () => readonly ActivityEntry[] = () => [],
   ) {}
 
   /** The programs as of the last {@link update}; the same array until they change. */
@@ -195,11 +201,11 @@ export class ProgramList {
     );
     if (now - this.#failedAt > MAX_FAILURE_AGE_MS) this.#affectedKeys.clear();
     if (failedListings.length > 0) this.#failedAt = now;
-    for (const program of groupByProgram(failedListings)) this.#affectedKeys.add(programKey(program));
+    for (const program of groupByProgram(failedListings)) this.#affectedKeys.add(programIdentityKey(program));
     if (
       failedListings.length > 0 ||
       this.#isStale ||
-      this.#programs.some((one) => this.#isForgotten(one, now))
+      this.#programs.some((one) => this.#shouldForget(one, now))
     )
       this.#regroup(now);
   }
@@ -221,7 +227,7 @@ export class ProgramList {
       isCountUnchanged && listing.steady ? LISTING_INTERVAL_MS.steady : LISTING_INTERVAL_MS.changing;
     if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < intervalMs)) return;
     Object.assign(listing, { count, steady: isCountUnchanged, askedAt: now, asking: true });
-    const clients = count > MAX_CLIENTS ? [] : await tryListPrograms(this.monitor, node, nodes);
+    const clients = count > MAX_CLIENTS ? [] : await tryListProgramClients(this.monitor, node, nodes);
     listing.asking = false;
     if (!clients) return;
     listing.clients = clients;
@@ -229,9 +235,9 @@ export class ProgramList {
     this.onListed?.();
   }
 
-  #isForgotten(program: ConnectedProgram, now: number): boolean {
+  #shouldForget(program: ConnectedProgram, now: number): boolean {
     if (program.goneAt === undefined) return false;
-    return hasExpired(program, now) || this.activity().some((entry) => wasStoppedByDrill(program, entry));
+    return hasExpired(program, now) || this.getActivity().some((entry) => wasStoppedByDrill(program, entry));
   }
 
   #regroup(now: number): void {
@@ -239,15 +245,20 @@ export class ProgramList {
     const byKey = new Map<string, ConnectedProgram>();
     for (const program of this.#programs) {
       const goneAt = program.goneAt ?? (now - this.#failedAt <= MAX_FAILURE_AGE_MS ? now : undefined);
-      if (goneAt === undefined || this.#isForgotten({ ...program, goneAt }, now)) continue;
-      const hasQuit = program.goneAt === undefined && !this.#affectedKeys.has(programKey(program));
-      byKey.set(programKey(program), { ...program, connections: {}, goneAt, ...(hasQuit && { hasQuit }) });
+      if (goneAt === undefined || this.#shouldForget({ ...program, goneAt }, now)) continue;
+      const hasQuit = program.goneAt === undefined && !this.#affectedKeys.has(programIdentityKey(program));
+      byKey.set(programIdentityKey(program), {
+        ...program,
+        connections: {},
+        goneAt,
+        ...(hasQuit && { hasQuit }),
+      });
     }
     const earlierConnections = new Map(
-      this.#programs.map((program) => [programKey(program), program.connections]),
+      this.#programs.map((program) => [programIdentityKey(program), program.connections]),
     );
     for (const program of groupByProgram(this.#listings.values())) {
-      const key = programKey(program);
+      const key = programIdentityKey(program);
       if (Object.keys(program.connections).some((node) => !earlierConnections.get(key)?.[node])) {
         this.#affectedKeys.delete(key);
         this.#joinedAt.set(key, now);
@@ -255,8 +266,8 @@ export class ProgramList {
       byKey.set(key, program);
     }
     for (const program of [...byKey.values()])
-      for (const former of this.#formerIdentities(program, [...byKey.values()]))
-        byKey.delete(programKey(former));
+      for (const formerIdentity of this.#formerIdentities(program, [...byKey.values()]))
+        byKey.delete(programIdentityKey(formerIdentity));
     this.#joinedAt = new Map([...this.#joinedAt].filter(([key]) => byKey.has(key)));
     const sortedPrograms = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
     if (!deepEqual(sortedPrograms, this.#programs)) this.#programs = sortedPrograms;
@@ -264,8 +275,8 @@ export class ProgramList {
 
   /** The missing programs that have come back as this one, on a node that differs in whether it lists libraries. */
   #formerIdentities(program: ConnectedProgram, programs: readonly ConnectedProgram[]): ConnectedProgram[] {
-    const joinedAt = (one: ConnectedProgram): number => this.#joinedAt.get(programKey(one)) ?? 0;
-    const former = programs.filter(
+    const joinedAt = (one: ConnectedProgram): number => this.#joinedAt.get(programIdentityKey(one)) ?? 0;
+    const formerIdentities = programs.filter(
       (candidate) =>
         candidate.goneAt !== undefined &&
         (candidate.isLibraryUnknown || program.isLibraryUnknown) &&
@@ -273,6 +284,6 @@ export class ProgramList {
         joinedAt(program) > Math.max(joinedAt(candidate), candidate.goneAt - MAX_FAILURE_AGE_MS),
     );
     // Say two programs are missing, and this one has a single connection. It cannot be both, so both stay missing.
-    return connectionCount(program) >= former.length ? former : [];
+    return programConnectionCount(program) >= formerIdentities.length ? formerIdentities : [];
   }
 }

@@ -2,12 +2,12 @@
 // 1970.
 
 import type {
-  ChangedWork,
+  DegradedProgramWork,
   ProgramIdentity,
   ProgramImpact,
+  ProgramWorkKind,
+  StalledProgramWork,
   StuckLock,
-  WaitedWork,
-  WorkKind,
 } from '../../core/model/observed/program-impact';
 
 /** An error that a piece of work did not get before the fault. */
@@ -25,7 +25,7 @@ export interface NewWorkError {
 export interface WorkEvidence {
   /** Such as `RPUSH orders`. Undefined if the observer only sees that connections are used. */
   readonly label: string | undefined;
-  readonly kind: WorkKind;
+  readonly kind: ProgramWorkKind;
   readonly shard: number | undefined;
   /**
    * False if the observer cannot be sure that the work is this program's, or that it is still needed. Such work fails
@@ -33,7 +33,7 @@ export interface WorkEvidence {
    */
   readonly isCertain: boolean;
   /** Undefined if the work was not regular before the fault. */
-  readonly baseline: Pick<Baseline, 'perSecond' | 'overdueMs'> | undefined;
+  readonly baseline: Pick<WorkBaseline, 'perSecond' | 'overdueMs'> | undefined;
   /**
    * How the work has been served since the recovery. A client may resend, once, what a task had queued before it died.
    */
@@ -43,10 +43,10 @@ export interface WorkEvidence {
   /** When the work was first missed, if it is missing. */
   readonly missedSince: number;
   /** Whether the work has met an error or a broken connection since it was last served. */
-  readonly isInTrouble: boolean;
+  readonly hasFailedSinceServed: boolean;
   readonly error?: NewWorkError | undefined;
   /** Set if the work is served, but not as before. */
-  readonly change?: ChangedWork['change'] | undefined;
+  readonly change?: DegradedProgramWork['change'] | undefined;
   /** Whether the client that carried the work has reached the new master, if only with other work. */
   readonly hasClientMoved: boolean;
   /** Its longest interruption that is over. */
@@ -57,7 +57,7 @@ export interface WorkEvidence {
 }
 
 /** A command or subscription that waits for a master that was replaced, or for unusually long on another node. */
-export interface WaitingCommand extends WaitedWork {
+export interface WaitingCommand extends StalledProgramWork {
   readonly since: number;
   /** Whether the same work goes on over other connections. */
   readonly goesOnElsewhere: boolean;
@@ -74,7 +74,7 @@ export interface LockEvidence {
 }
 
 /** How a program is doing at one moment. */
-export interface ProgramState {
+export interface ProgramWorkState {
   readonly work: readonly WorkEvidence[];
   readonly waits: readonly WaitingCommand[];
   /** Undefined if the observer sees no replies. */
@@ -83,7 +83,7 @@ export interface ProgramState {
   readonly silentWork?: string | undefined;
 }
 
-export interface ProgramEvidence extends ProgramState {
+export interface ProgramEvidence extends ProgramWorkState {
   /**
    * The facts that are measured rather than judged, and the reasons for which the observer may have missed something.
    */
@@ -97,7 +97,7 @@ export interface ProgramEvidence extends ProgramState {
   /** The labels of the work that it has only done regularly since the fault. */
   readonly newWork: readonly string[];
   /** The program's state when the fault was undone, if it had had all its time to move by then. */
-  readonly atRelease: ProgramState | undefined;
+  readonly stateAtFaultEnd: ProgramWorkState | undefined;
   /** The longest time without work in which an interruption may hide, ms. */
   readonly pauseMs: number;
   /** Whether work that it is missing may go on under another identity. */
@@ -110,7 +110,7 @@ export interface ProgramEvidence extends ProgramState {
 }
 
 /** The rate and timing of regular work before a fault, with which it is compared afterwards. */
-export interface Baseline {
+export interface WorkBaseline {
   readonly perSecond: number;
   /** After a longer silence, the work counts as stopped. */
   readonly overdueMs: number;

@@ -1,22 +1,22 @@
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { SentCommand } from '../../core/model/parse/monitor';
+import type { MonitorFeedCommand } from '../../core/model/parse/monitor';
 import type { ServerTarget } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';
 import { CommandSummary } from '../forwarder/command-summary';
-import { CommandFeed } from './command-feed';
+import { MonitorCommandFeed } from './command-feed';
 import type { ExecutedCommand } from './work/node-sample';
 
 /** MONITOR costs a server about as much as its output is long. This allows some 4,000 small commands a second. */
 const MONITOR_OUTPUT_BUDGET = { burstBytes: 1024 * 1024, bytesPerMs: 512 };
 
 /** A node may fail just as MONITOR is sent to it. */
-const MAX_ATTEMPTS = 3;
+const MAX_MONITOR_ATTEMPTS = 3;
 
 interface MonitoredNode {
   readonly commands: ExecutedCommand[];
   /** Undefined while the MONITOR connection opens. */
-  feed?: CommandFeed;
+  feed?: MonitorCommandFeed;
 }
 
 /** Records the commands of the nodes that programs use, until a node refuses MONITOR or is too busy for it. */
@@ -31,12 +31,13 @@ export class CommandRecorder {
    * @param isUsed whether a program is connected to the node
    * @returns the commands that the node has executed since the last call; undefined once recording has stopped
    */
-  take(node: string, target: ServerTarget, isUsed: boolean): ExecutedCommand[] | undefined {
+  takeCommands(node: string, target: ServerTarget, isUsed: boolean): ExecutedCommand[] | undefined {
     if (this.#isClosed) return undefined;
-    const monitored = this.#nodes.get(node);
+    const monitoredNode = this.#nodes.get(node);
     // Sentinels close all connections of a node whose role they change.
-    if (isUsed && (!monitored || monitored.feed?.isOpen === false)) void this.#monitorNode(node, target);
-    return monitored?.commands.splice(0) ?? [];
+    if (isUsed && (!monitoredNode || monitoredNode.feed?.isOpen === false))
+      void this.#monitorNode(node, target);
+    return monitoredNode?.commands.splice(0) ?? [];
   }
 
   /** A connection to a node that has not responded may have died unnoticed. */
@@ -52,28 +53,28 @@ export class CommandRecorder {
 
   /** Never rejects. */
   async #monitorNode(node: string, target: ServerTarget): Promise<void> {
-    const monitored: MonitoredNode = { commands: [] };
+    const monitoredNode: MonitoredNode = { commands: [] };
     const startedAt = Date.now();
-    this.#nodes.set(node, monitored);
+    this.#nodes.set(node, monitoredNode);
     try {
-      monitored.feed = await CommandFeed.open(target, {
+      monitoredNode.feed = await MonitorCommandFeed.open(target, {
         onClients() {},
         onCommand: ({ at }, command) => {
-          if (command.source !== 'lua') monitored.commands.push(summarizeCommand(command, at));
+          if (command.source !== 'lua') monitoredNode.commands.push(summarizeCommand(command, at));
           const allowedBytes =
             MONITOR_OUTPUT_BUDGET.burstBytes + MONITOR_OUTPUT_BUDGET.bytesPerMs * (Date.now() - startedAt);
-          if ((monitored.feed?.bytes ?? 0) > allowedBytes) this.#giveUp(`${node} is too busy`);
+          if ((monitoredNode.feed?.bytes ?? 0) > allowedBytes) this.#giveUp(`${node} is too busy`);
         },
       });
       this.#failureCounts.delete(node);
-      if (this.#nodes.get(node) !== monitored) monitored.feed.close();
+      if (this.#nodes.get(node) !== monitoredNode) monitoredNode.feed.close();
     } catch (error) {
-      if (this.#nodes.get(node) !== monitored) return;
+      if (this.#nodes.get(node) !== monitoredNode) return;
       this.#nodes.delete(node);
       const failureCount = (this.#failureCounts.get(node) ?? 0) + 1;
       this.#failureCounts.set(node, failureCount);
       const isRefused = error instanceof ServerError && !['BUSY', 'LOADING'].includes(error.code);
-      if (isRefused || failureCount >= MAX_ATTEMPTS) this.#giveUp(`${node}: ${errorMessage(error)}`);
+      if (isRefused || failureCount >= MAX_MONITOR_ATTEMPTS) this.#giveUp(`${node}: ${errorMessage(error)}`);
     }
   }
 
@@ -85,13 +86,13 @@ export class CommandRecorder {
 }
 
 function summarizeCommand(
-  { name, length, word, source, database }: SentCommand,
+  { name, length, argAt, source, database }: MonitorFeedCommand,
   at: number,
 ): ExecutedCommand {
   const command = new CommandSummary(name, length - 1);
   command.sentAt = at;
   // Lines are clipped, so the key behind the text of a script would only show by chance.
   for (let i = 1; i < length && name !== 'EVAL'; i++)
-    if (command.needsArgument(i)) command.takeArgument(word(i));
+    if (command.needsArgument(i)) command.takeArgument(argAt(i));
   return { command, source, database };
 }

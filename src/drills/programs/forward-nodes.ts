@@ -2,23 +2,23 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { clientEnvironmentOf, NAT_MAP_VARIABLE } from '../../core/model/client-environment';
 import { type Address, type ConnectionInfo, natMapOf } from '../../core/model/connection-info';
-import { errorMessage, Failure, requireExisting, warnOnError } from '../../core/model/failure';
+import { errorMessage, Failure, requireTopologyExists, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, mastersOf } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
-import type { ProgramAccess } from '../../topologies/connection-code/program-access';
-import { loadIssuer } from '../../topologies/tls/topology-certificates';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { ProgramConnectionSettings } from '../../topologies/connection-code/program-access';
+import { loadCertificateIssuer } from '../../topologies/tls/topology-certificates';
 import { LATE_REPLY_TOLERANCE_MS } from '../forwarder/exchange';
-import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
+import { Forwarder, type ForwarderOptions, type UpstreamConnection } from '../forwarder/forwarder';
 import { type AddressTranslation, FORWARDER_HOST } from '../forwarder/translate-addresses';
-import { ConnectionLog } from './forwarded/connection-log';
+import { ConnectionTrafficRecorder } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
-import { dialForClient, MASTER_CHECK_INTERVAL_MS, MasterTracker, openTrafficLog } from './forwarding';
+import { dialForClient, MASTER_CHECK_INTERVAL_MS, MasterChangeTracker, openTrafficLog } from './forwarding';
 
 /** Access to a topology in which the forwarders' addresses replace those of the nodes. */
-export interface ForwardedAccess extends ProgramAccess {
+export interface ForwardedAccess extends ProgramConnectionSettings {
   readonly forwarders: NodeForwarders;
 }
 
@@ -31,15 +31,15 @@ export const isPublishedOnlyOnLoopback = ({ monitor }: Application, id: string):
  * @param command what to call a program that has no client name
  * @throws Failure, Cancelled
  */
-export async function forwardNodes(
+export async function openNodeForwarders(
   { monitor }: Application,
-  { id, access }: { readonly id: string; readonly access: ProgramAccess },
+  { id, access }: { readonly id: string; readonly access: ProgramConnectionSettings },
   command: string | undefined,
   { signal }: OperationContext,
 ): Promise<ForwardedAccess> {
   const { info, password, variables } = access;
   const topology = await monitor.query(id);
-  const issuer = info.tls ? await loadIssuer(monitor, topology, signal) : undefined;
+  const issuer = info.tls ? await loadCertificateIssuer(monitor, topology, signal) : undefined;
   const issueCertificate = ({ name, container }: ForwardedNode) =>
     issuer?.issue({ container: container?.name ?? name, name, address: FORWARDER_HOST, index: -1 });
   const [master] = mastersOf(topology);
@@ -55,7 +55,7 @@ export async function forwardNodes(
   });
   const toForwarderAddress = ({ port }: Address): Address => ({
     host: FORWARDER_HOST,
-    port: requireExisting(forwarders.portFor(port)),
+    port: requireTopologyExists(forwarders.portFor(port)),
   });
   // Replies need no map, but a program may still look up an address that it has from elsewhere.
   const toForwardedNatMap = (natMap: ConnectionInfo['natMap']): ConnectionInfo['natMap'] =>
@@ -65,8 +65,8 @@ export async function forwardNodes(
     nodes: info.nodes.map(toForwarderAddress),
     sentinels: info.sentinels.map(toForwarderAddress),
     natMap: toForwardedNatMap(info.natMap),
-    sentinelMap: toForwardedNatMap(info.sentinelMap),
-    containerMap: toForwardedNatMap(info.containerMap),
+    sentinelNatMap: toForwardedNatMap(info.sentinelNatMap),
+    containerNatMap: toForwardedNatMap(info.containerNatMap),
   };
   return {
     forwarders,
@@ -96,7 +96,7 @@ type ForwardedNode = Omit<NodeSnapshot, 'answer'>;
  * read the traffic.
  */
 class NodeForwarders {
-  readonly #masterTracker: MasterTracker;
+  readonly #masterTracker: MasterChangeTracker;
   readonly #watcherId: string;
   /** By the name of the node. A forwarder outlives its node's container, so that a killed node keeps its address. */
   readonly #forwarders = new Map<string, Forwarder>();
@@ -113,12 +113,12 @@ class NodeForwarders {
 
   /** @param issueCertificate issues the certificate of a node's forwarder, if clients use TLS */
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     topologyId: string,
     readonly traffic: TrafficLog,
     private readonly issueCertificate: (node: ForwardedNode) => ForwarderOptions['tls'],
   ) {
-    this.#masterTracker = new MasterTracker(traffic);
+    this.#masterTracker = new MasterChangeTracker(traffic);
     this.#watcherId = `forwarders:${topologyId}`;
     monitor.setViewing(this.#watcherId, topologyId);
     // A program may connect as soon as the start of a node has been reported.
@@ -157,9 +157,9 @@ class NodeForwarders {
       ({ name }) => !this.#forwarders.has(name),
     );
     if (addedNodes.length === 0) return;
-    const opening = addedNodes.map((node) => this.#openForwarder(node));
-    this.#pendingListenChanges = Promise.allSettled([this.#pendingListenChanges, ...opening]);
-    await Promise.all(opening);
+    const openPromises = addedNodes.map((node) => this.#openForwarder(node));
+    this.#pendingListenChanges = Promise.allSettled([this.#pendingListenChanges, ...openPromises]);
+    await Promise.all(openPromises);
   }
 
   async #openForwarder(node: ForwardedNode): Promise<void> {
@@ -169,17 +169,19 @@ class NodeForwarders {
       tls: this.issueCertificate(node),
       translation: {
         isSentinel,
-        portFor: (port) => this.portFor(port),
-        nodeBehind: (port) => this.#nodeAddressForPort(port),
+        forwarderPortFor: (port) => this.portFor(port),
+        nodeAddressBehind: (port) => this.#nodeAddressForPort(port),
       },
       connect: () => this.#connect(node),
       onConnection: (connection) =>
-        isSentinel ? traffic.clientOptions.createSentinelListener() : new ConnectionLog(traffic, connection),
+        isSentinel
+          ? traffic.behaviorTracker.createSentinelListener()
+          : new ConnectionTrafficRecorder(traffic, connection),
       onError: (error) => this.monitor.log.debug(`forwarder of ${node.name}: ${errorMessage(error)}`),
       // An engine closes the connections to a published port when it disconnects the container.
-      hidesEndOf: (name) => {
-        if (traffic.isDisconnected(name)) this.#partitionedNodes.add(name);
-        return traffic.isDisconnected(name);
+      shouldHideServerClose: (name) => {
+        if (traffic.isCutOffByFault(name)) this.#partitionedNodes.add(name);
+        return traffic.isCutOffByFault(name);
       },
     });
     this.#forwarders.set(node.name, forwarder);
@@ -213,7 +215,7 @@ class NodeForwarders {
     }
   }
 
-  #nodeAddressForPort(port: number): ReturnType<AddressTranslation['nodeBehind']> {
+  #nodeAddressForPort(port: number): ReturnType<AddressTranslation['nodeAddressBehind']> {
     const { nodes = [], joining = [] } = this.#lastSnapshot ?? {};
     const node = [...nodes, ...joining].find((one) => this.portFor(one.port) === port);
     const host = node && hostOf(node);
@@ -223,13 +225,14 @@ class NodeForwarders {
   /** A node that is back resets the connections that it no longer knows. */
   #closeSilentLinksOfHealedNodes(): void {
     for (const name of this.#partitionedNodes) {
-      if (this.traffic.isDisconnected(name)) continue;
+      if (this.traffic.isCutOffByFault(name)) continue;
       this.#partitionedNodes.delete(name);
-      for (const link of this.#forwarders.get(name)?.linksTo(name) ?? []) if (link.isSilent) link.close();
+      for (const link of this.#forwarders.get(name)?.connectionsTo(name) ?? [])
+        if (link.isSilent) link.close();
     }
   }
 
-  async #connect(node: ForwardedNode): Promise<Upstream> {
+  async #connect(node: ForwardedNode): Promise<UpstreamConnection> {
     const { name } = node;
     const startedAt = Date.now();
     const overdueTimer = setTimeout(
@@ -240,7 +243,7 @@ class NodeForwarders {
       return { node: name, stream: await dialForClient(this.monitor, node, HANDSHAKE_TIMEOUT_MS) };
     } catch (error) {
       this.traffic.noteConnectFailure(name);
-      if (this.traffic.isDisconnected(name))
+      if (this.traffic.isCutOffByFault(name))
         await sleep(Math.max(0, startedAt + NO_ROUTE_DELAY_MS - Date.now()), undefined, { ref: false });
       throw error;
     } finally {

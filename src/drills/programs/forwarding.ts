@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { configEpochOf, ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, configEpochOf } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import { parseBlockingCommands, parseWriteCommands } from '../../core/model/parse/command-flags';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -7,23 +7,23 @@ import {
   authoritativeMaster,
   masterChosenBySentinels,
   observedRole,
-  votingMasters,
+  slotOwningMasters,
 } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import { dialTcp, directRoutes } from '../../core/redis/dial';
+import { dialTcp, directRoutesTo } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';
 import { startTls } from '../../core/redis/tls';
 import type { ProgramNaming } from './forwarded/program-traffic';
 import { TrafficLog } from './forwarded/traffic-log';
-import type { KeyLocation, KeyState } from './locks/watched-lock';
+import type { KeyLocation, KeyTypeAndTtl } from './locks/watched-lock';
 
 /** How often the monitor's latest snapshot is checked for another master. */
 export const MASTER_CHECK_INTERVAL_MS = 100;
 
 /** Asks a master which commands write, and which wait for data. @throws NoRoute, NoReply, ServerError */
 export async function openTrafficLog(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { id, name }: NodeSnapshot,
   naming: ProgramNaming,
 ): Promise<TrafficLog> {
@@ -38,12 +38,12 @@ export async function openTrafficLog(
  * @throws Error
  */
 export async function dialForClient(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
   handshakeTimeoutMs: number,
 ): Promise<Duplex> {
   const target = monitor.targetTo(id);
-  const address = target && (directRoutes(target).find(({ isProven }) => isProven) ?? target.published);
+  const address = target && (directRoutesTo(target).find(({ isProven }) => isProven) ?? target.published);
   if (!target || !address) throw new Error(`no route to ${name}`);
   const tlsIdentity = await target.tls?.();
   const socket = await dialTcp(address.host, address.port);
@@ -51,14 +51,14 @@ export async function dialForClient(
 }
 
 /** A replaced master that comes back claims its role for a while, so only the sentinels are believed if there are any. */
-export const currentMaster = (topology: TopologySnapshot): NodeSnapshot | undefined =>
+export const trustedCurrentMaster = (topology: TopologySnapshot): NodeSnapshot | undefined =>
   topology.shape === 'sentinel' ? masterChosenBySentinels(topology) : authoritativeMaster(topology);
 
 /** Identifies a master's shard by its first slot, which a promoted replica will have too. */
-const firstSlotOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;
+const firstSlotOf = (node: NodeSnapshot): number => claimedSlotsOf(node)[0]?.[0] ?? 0;
 
 /** Tells a traffic log when the master of any shard is replaced, and when the old master has learned that it was. */
-export class MasterTracker {
+export class MasterChangeTracker {
   /** The last known master of each shard. */
   #masters = new Map<number, NodeSnapshot>();
 
@@ -68,7 +68,7 @@ export class MasterTracker {
   update(topology: TopologySnapshot, at: number): void {
     const previousMasters = this.#masters;
     const claimingMasters =
-      topology.shape === 'cluster' ? votingMasters(topology) : (currentMaster(topology) ?? []);
+      topology.shape === 'cluster' ? slotOwningMasters(topology) : (trustedCurrentMaster(topology) ?? []);
     // Of two masters that claim the same slots, the one with the higher epoch is right, even while it does not respond.
     const currentMasters = new Map(
       [claimingMasters]
@@ -83,22 +83,22 @@ export class MasterTracker {
     const formerMasters = new Map([...previousMasters].filter(([, { name }]) => !masterNames.has(name)));
     for (const [shard, master] of currentMasters) {
       const oldMaster = formerMasters.get(shard);
-      this.traffic.workKinds.assignSlots(ownSlots(master));
+      this.traffic.commandClassifier.assignSlots(claimedSlotsOf(master));
       if (oldMaster) this.traffic.changeMaster(master.name, at, oldMaster.name);
     }
     for (const node of topology.nodes)
       if (masterNames.has(node.name) || observedRole(node) === 'replica')
-        this.traffic.noteRoleKnown(node.name, at);
+        this.traffic.noteBecameReplica(node.name, at);
     this.#masters = new Map([...formerMasters, ...currentMasters]);
   }
 }
 
 /** Asks a node for the type and expiry of a key. Undefined if it does not tell. */
 export async function readKeyState(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topologyId: string,
   { node, database, key }: KeyLocation,
-): Promise<KeyState | undefined> {
+): Promise<KeyTypeAndTtl | undefined> {
   const id = monitor.store.get(topologyId)?.nodes.find(({ name }) => name === node)?.id;
   const target = id === undefined ? undefined : monitor.targetTo(id);
   if (!target) return undefined;

@@ -1,10 +1,10 @@
-import type { ProgramEvidence, ProgramState, WorkEvidence } from './evidence';
+import type { ProgramEvidence, ProgramWorkState, WorkEvidence } from './evidence';
 
 /** Marks work as having come back and since finished, which the report lists as not judged. */
-const FINISHED_WORK = {
+const FINISHED_WORK_FIELDS = {
   servedAgain: 'regularly',
   quietMs: Number.POSITIVE_INFINITY,
-  isInTrouble: false,
+  hasFailedSinceServed: false,
 } as const;
 
 const keysInLabel = (label: string): string => label.replace(/^\S+ /, '');
@@ -13,7 +13,7 @@ const keysInLabel = (label: string): string => label.replace(/^\S+ /, '');
  * Peers that elect a leader may swap roles in a failover. Work that another program has taken up is not missing, as long as
  * the client that carried it works too.
  */
-export const excuseHandedOverWork = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
+export const excuseWorkTakenOverByPeers = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
   programs.map((program) => {
     const workTakenOverByOthers = new Set(
       programs.flatMap((otherProgram) => (otherProgram === program ? [] : otherProgram.newWork)),
@@ -35,16 +35,16 @@ export const excuseHandedOverWork = (programs: readonly ProgramEvidence[]): Prog
       !error &&
       (hasClientMoved || program.newWork.length > 0);
     if (!program.work.some((one) => isHandedOver(one) && one.servedAgain !== 'regularly')) return program;
-    const excuseWork = ({ work }: ProgramState): WorkEvidence[] =>
+    const excuseWork = ({ work }: ProgramWorkState): WorkEvidence[] =>
       work.map((item) => {
-        if (isHandedOver(item)) return { ...item, ...FINISHED_WORK };
+        if (isHandedOver(item)) return { ...item, ...FINISHED_WORK_FIELDS };
         // The program no longer gets the lock.
         return item.change === 'empty' ? { ...item, change: undefined } : item;
       });
-    const { atRelease } = program;
+    const { stateAtFaultEnd } = program;
     return {
       ...program,
       work: excuseWork(program),
-      atRelease: atRelease && { ...atRelease, work: excuseWork(atRelease) },
+      stateAtFaultEnd: stateAtFaultEnd && { ...stateAtFaultEnd, work: excuseWork(stateAtFaultEnd) },
     };
   });

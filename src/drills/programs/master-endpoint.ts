@@ -2,31 +2,31 @@ import { isIPv4 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/containers/port-holders';
-import { assertOnlyListener } from '../../core/docker/networks/ports';
+import { assertPortFreeOnLocalhost } from '../../core/docker/networks/ports';
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { clientEnvironmentOf } from '../../core/model/client-environment';
 import type { Address } from '../../core/model/connection-info';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, observedRole } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
-import type { ProgramAccess } from '../../topologies/connection-code/program-access';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import type { ProgramConnectionSettings } from '../../topologies/connection-code/program-access';
 import { findExternalHosts } from '../../topologies/tls/authority';
-import { loadIssuer } from '../../topologies/tls/topology-certificates';
-import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
-import { ConnectionLog } from './forwarded/connection-log';
+import { loadCertificateIssuer } from '../../topologies/tls/topology-certificates';
+import { Forwarder, type ForwarderOptions, type UpstreamConnection } from '../forwarder/forwarder';
+import { ConnectionTrafficRecorder } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
 import {
-  currentMaster,
   dialForClient,
   MASTER_CHECK_INTERVAL_MS,
   openTrafficLog,
   readKeyState,
+  trustedCurrentMaster,
 } from './forwarding';
-import type { KeyLocation, KeyState } from './locks/watched-lock';
+import type { KeyLocation, KeyTypeAndTtl } from './locks/watched-lock';
 import type { OldConnectionsMode } from './old-connections';
 
 const LOOPBACK = '127.0.0.1';
@@ -36,9 +36,9 @@ const ALL_INTERFACES = '0.0.0.0';
 const CONTAINER_HOST = 'host.docker.internal';
 
 /** Variables that would lead a program past the endpoint. A provider shows no sentinels either. */
-const BYPASSING_VARIABLES = ['REDIS_SENTINELS', 'REDIS_SENTINEL_MASTER', 'REDIS_NAT_MAP'];
+const ENDPOINT_BYPASSING_ENV_VARS = ['REDIS_SENTINELS', 'REDIS_SENTINEL_MASTER', 'REDIS_NAT_MAP'];
 
-export interface EndpointRequest {
+export interface MasterEndpointOptions {
   /** The address to listen on; loopback if omitted. */
   readonly host?: string | undefined;
   /** Any free one if omitted. */
@@ -47,7 +47,7 @@ export interface EndpointRequest {
   readonly program?: string | undefined;
 }
 
-export interface OpenEndpoint {
+export interface ListeningEndpoint {
   readonly endpoint: MasterEndpoint;
   readonly address: Address;
   /** Environment variables that lead programs to the endpoint. */
@@ -62,7 +62,10 @@ const cannotListenFailure = (host: string, port: number, why?: string): Failure 
   });
 
 /** To be called before a topology is created for an endpoint. @throws Failure */
-export function assertEndpointPossible(shape: Shape, { host = LOOPBACK, port = 0 }: EndpointRequest): void {
+export function assertValidEndpointOptions(
+  shape: TopologyShape,
+  { host = LOOPBACK, port = 0 }: MasterEndpointOptions,
+): void {
   if (shape === 'cluster')
     throw new Failure(
       text('An endpoint routes connections to one master, but a cluster has several masters'),
@@ -80,31 +83,31 @@ export function assertEndpointPossible(shape: Shape, { host = LOOPBACK, port = 0
 }
 
 /** Puts an address in front of a topology that leads to its current master, until it is closed. @throws Failure, Cancelled */
-export async function openEndpoint(
+export async function openMasterEndpoint(
   { monitor }: Application,
-  { id, access }: { readonly id: string; readonly access: ProgramAccess },
-  { host = LOOPBACK, port = 0, program }: EndpointRequest,
+  { id, access }: { readonly id: string; readonly access: ProgramConnectionSettings },
+  { host = LOOPBACK, port = 0, program }: MasterEndpointOptions,
   { signal }: OperationContext,
-): Promise<OpenEndpoint> {
+): Promise<ListeningEndpoint> {
   const { info, password } = access;
   const certificateNames = [
     CONTAINER_HOST,
-    ...findExternalHosts({ local: true, portHosts: [] }, { publishOn: host }),
+    ...findExternalHosts({ local: true, publishedPortHosts: [] }, { publishOn: host }),
   ];
   const issuer = info.tls
-    ? await loadIssuer(monitor, await monitor.query(id), signal, certificateNames)
+    ? await loadCertificateIssuer(monitor, await monitor.query(id), signal, certificateNames)
     : undefined;
   const tls = issuer?.issue({ container: 'endpoint', name: 'endpoint', address: LOOPBACK, index: -1 });
   const createEndpoint = async (): Promise<MasterEndpoint> => {
     const topology = await monitor.query(id);
-    const master = currentMaster(topology);
+    const master = trustedCurrentMaster(topology);
     if (!master)
       throw new Failure(
         text('{0} has no master that an endpoint could forward connections to', topology.name),
       );
-    const naming = { command: program, isOneProgram: program !== undefined };
-    const traffic = await openTrafficLog(monitor, master, naming);
-    const newEndpoint = new MasterEndpoint(monitor, id, master, traffic, tls);
+    const programNaming = { command: program, isOneProgram: program !== undefined };
+    const trafficLog = await openTrafficLog(monitor, master, programNaming);
+    const newEndpoint = new MasterEndpoint(monitor, id, master, trafficLog, tls);
     await newEndpoint.listen(host, port);
     return newEndpoint;
   };
@@ -130,7 +133,7 @@ export async function openEndpoint(
     endpoint,
     address,
     variables: Object.fromEntries(
-      Object.entries(allVariables).filter(([name]) => !BYPASSING_VARIABLES.includes(name)),
+      Object.entries(allVariables).filter(([name]) => !ENDPOINT_BYPASSING_ENV_VARS.includes(name)),
     ),
     warning:
       isLoopback(host) || password !== undefined
@@ -156,7 +159,7 @@ const successorOf = ({ id }: NodeSnapshot, topology: TopologySnapshot): NodeSnap
 
 /** One address that leads to the current master of a topology, like the primary endpoint of a provider. */
 export class MasterEndpoint {
-  oldConnections: OldConnectionsMode = 'keep';
+  oldConnectionsMode: OldConnectionsMode = 'keep';
   /** The node that a drill is breaking. */
   faultedNode: string | undefined;
   readonly #forwarder: Forwarder;
@@ -166,14 +169,14 @@ export class MasterEndpoint {
    * The last query of the nodes that a closed connection has caused, and how many connections the servers had closed
    * when it began.
    */
-  #roleQuery: { readonly closeCount: number; readonly done: Promise<unknown> } = {
+  #lastRoleQuery: { readonly closeCount: number; readonly done: Promise<unknown> } = {
     closeCount: 0,
     done: Promise.resolve(),
   };
-  #timer: NodeJS.Timeout | undefined;
+  #masterCheckTimer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     private readonly topologyId: string,
     master: NodeSnapshot,
     readonly traffic: TrafficLog,
@@ -187,9 +190,9 @@ export class MasterEndpoint {
           traffic.noteConnectFailure();
           throw error;
         }),
-      onConnection: (connection) => new ConnectionLog(traffic, connection),
+      onConnection: (connection) => new ConnectionTrafficRecorder(traffic, connection),
       onError: (error) => monitor.log.debug(`endpoint: ${errorMessage(error)}`),
-      hidesEndOf: (node) => this.oldConnections === 'silent' && node === this.faultedNode,
+      shouldHideServerClose: (node) => this.oldConnectionsMode === 'silent' && node === this.faultedNode,
     });
   }
 
@@ -198,53 +201,54 @@ export class MasterEndpoint {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    clearInterval(this.#masterCheckTimer);
     this.monitor.setViewing(`endpoint:${this.#port}`, undefined);
     await this.#forwarder.close();
   }
 
-  readKey(location: KeyLocation): Promise<KeyState | undefined> {
+  readKey(location: KeyLocation): Promise<KeyTypeAndTtl | undefined> {
     return readKeyState(this.monitor, this.topologyId, location);
   }
 
   /** @param port 0 for any free one @throws Failure */
   async listen(host: string, port: number): Promise<void> {
-    const listening = assertOnlyListener(host, port).then(() => this.#forwarder.listen(host, port));
+    const listening = assertPortFreeOnLocalhost(host, port).then(() => this.#forwarder.listen(host, port));
     this.#port = await listening.catch((error: unknown) => {
       throw cannotListenFailure(host, port, errorMessage(error));
     });
     this.monitor.setViewing(`endpoint:${this.#port}`, this.topologyId);
-    this.#timer = setInterval(() => this.#updateMaster(), MASTER_CHECK_INTERVAL_MS);
+    this.#masterCheckTimer = setInterval(() => this.#updateMaster(), MASTER_CHECK_INTERVAL_MS);
   }
 
   /** While no master is known, the last one stays, as a DNS record would. */
   #updateMaster(): void {
     const topology = this.monitor.store.get(this.topologyId);
     const oldMaster = this.#master;
-    this.#master = (topology && (currentMaster(topology) ?? successorOf(oldMaster, topology))) ?? oldMaster;
+    this.#master =
+      (topology && (trustedCurrentMaster(topology) ?? successorOf(oldMaster, topology))) ?? oldMaster;
     const now = Date.now();
     if (this.#master.name !== oldMaster.name) this.#onMasterReplaced(oldMaster.name, now);
     // This comes after the switch, so that a connection that has just been cut off does not count as served.
     for (const node of topology?.nodes ?? [])
-      if (observedRole(node) === 'replica') this.traffic.noteRoleKnown(node.name, now);
+      if (observedRole(node) === 'replica') this.traffic.noteBecameReplica(node.name, now);
   }
 
   #onMasterReplaced(oldMasterName: string, at: number): void {
     this.traffic.changeMaster(this.#master.name, at);
-    for (const link of this.#forwarder.linksTo(oldMasterName)) {
-      if (this.oldConnections === 'close') link.close();
-      if (this.oldConnections === 'silent') link.silence();
+    for (const link of this.#forwarder.connectionsTo(oldMasterName)) {
+      if (this.oldConnectionsMode === 'close') link.close();
+      if (this.oldConnectionsMode === 'silent') link.silence();
     }
   }
 
-  async #connect(): Promise<Upstream> {
+  async #connect(): Promise<UpstreamConnection> {
     // A master closes connections when it steps down, and their clients are back before the next round of polling.
     const closeCount = this.traffic.serverCloseCount;
-    if (closeCount !== this.#roleQuery.closeCount) {
+    if (closeCount !== this.#lastRoleQuery.closeCount) {
       const done = this.monitor.queryNodes(this.topologyId).catch(warnOnError(this.monitor.log, 'endpoint'));
-      this.#roleQuery = { closeCount, done };
+      this.#lastRoleQuery = { closeCount, done };
     }
-    await Promise.race([this.#roleQuery.done, sleep(ROLE_QUERY_TIMEOUT_MS, undefined, { ref: false })]);
+    await Promise.race([this.#lastRoleQuery.done, sleep(ROLE_QUERY_TIMEOUT_MS, undefined, { ref: false })]);
     this.#updateMaster();
     const { name } = this.#master;
     const stream = await dialForClient(this.monitor, this.#master, HANDSHAKE_TIMEOUT_MS);

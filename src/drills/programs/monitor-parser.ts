@@ -1,12 +1,12 @@
-import { type ListedClient, parseClientList } from '../../core/model/parse/client-list';
-import type { SentCommand } from '../../core/model/parse/monitor';
+import { type ClientListEntry, parseClientList } from '../../core/model/parse/client-list';
+import type { MonitorFeedCommand } from '../../core/model/parse/monitor';
 import { CONFIG_ESCAPES } from '../../core/model/quoting';
 import { ServerError } from '../../core/redis/reply';
 
 /** An event on a connection that has sent MONITOR, and may also send CLIENT LIST. */
 export type MonitorEvent =
-  | { readonly kind: 'command'; readonly command: SentCommand }
-  | { readonly kind: 'clients'; readonly clients: readonly ListedClient[] }
+  | { readonly kind: 'command'; readonly command: MonitorFeedCommand }
+  | { readonly kind: 'clients'; readonly clients: readonly ClientListEntry[] }
   | { readonly kind: 'reply'; readonly refusal?: ServerError }
   /** The line is not passed on: it may contain values. */
   | { readonly kind: 'unknown' };
@@ -56,9 +56,9 @@ export class MonitorParser {
     return events;
   }
 
-  #parseLine(bytes: Buffer, isClipped: boolean): MonitorEvent | undefined {
+  #parseLine(bytes: Buffer, isTruncated: boolean): MonitorEvent | undefined {
     const clientListLines = this.#clientListLines;
-    const command = clientListLines ? undefined : parseCommand(bytes, isClipped);
+    const command = clientListLines ? undefined : parseCommand(bytes, isTruncated);
     if (command) return { kind: 'command', command };
     const line = bytes.toString('latin1');
     if (clientListLines && line !== '\r') clientListLines.push(line);
@@ -73,27 +73,28 @@ export class MonitorParser {
 }
 
 /** Each word is a copy, so keeping a key does not keep the values beside it. */
-function parseCommand(line: Buffer, isClipped: boolean): SentCommand | undefined {
-  const quotes: number[] = [];
+function parseCommand(line: Buffer, isTruncated: boolean): MonitorFeedCommand | undefined {
+  const quoteOffsets: number[] = [];
   for (let i = 0; i < line.length; i++) {
     if (line[i] === BACKSLASH) i++;
-    else if (line[i] === QUOTE) quotes.push(i);
+    else if (line[i] === QUOTE) quoteOffsets.push(i);
   }
   const [, seconds, database, source] =
-    /^\+([\d.]+) \[(\d+) (.*)\] $/.exec(line.toString('latin1', 0, quotes[0] ?? 0)) ?? [];
-  if (isClipped && quotes.length % 2 !== 0) quotes.pop();
-  if (source === undefined || quotes.length % 2 !== 0) return undefined;
-  const word = (index: number): string => {
-    const opening = quotes[2 * index];
-    const quoted = opening === undefined ? '' : line.toString('latin1', opening + 1, quotes[2 * index + 1]);
+    /^\+([\d.]+) \[(\d+) (.*)\] $/.exec(line.toString('latin1', 0, quoteOffsets[0] ?? 0)) ?? [];
+  if (isTruncated && quoteOffsets.length % 2 !== 0) quoteOffsets.pop();
+  if (source === undefined || quoteOffsets.length % 2 !== 0) return undefined;
+  const argAt = (index: number): string => {
+    const opening = quoteOffsets[2 * index];
+    const quoted =
+      opening === undefined ? '' : line.toString('latin1', opening + 1, quoteOffsets[2 * index + 1]);
     return quoted.includes('\\') ? quoted.replace(/\\x([\da-f]{2})|\\(.)/g, decodeEscape) : quoted;
   };
   return {
     at: Number(seconds) * 1000,
     source,
     database: Number(database),
-    name: word(0).toUpperCase(),
-    length: quotes.length / 2,
-    word,
+    name: argAt(0).toUpperCase(),
+    length: quoteOffsets.length / 2,
+    argAt,
   };
 }

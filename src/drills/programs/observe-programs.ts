@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/model/failure';
 import type { ProgramIdentity, ProgramImpact } from '../../core/model/observed/program-impact';
 import {
-  commandCounts,
-  errorCounts,
   isProgramClient,
   parseClientList,
-  refusalCounts,
+  parseCommandCounts,
+  parseOtherErrorCounts,
+  parseRefusalCounts,
 } from '../../core/model/parse/client-list';
 import { KNOWN_BLOCKING_COMMANDS, parseBlockingCommands } from '../../core/model/parse/command-flags';
 import { parseInfo } from '../../core/model/parse/info';
@@ -14,20 +14,20 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { shardNodesOf, topologyStructure } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { type ServerTarget, withNetworkRoutesOnly } from '../../core/redis/dial';
 import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
 import type { ProgramEvidence } from './evidence';
 import { CommandRecorder } from './executed-commands';
-import { type ProgramPosition, sampledPositions } from './forwarded/program-positions';
+import { nodeUsageFromSamples, type ProgramNodeUsage } from './forwarded/program-positions';
 import { judgeProgram } from './judge';
-import { programKey } from './program-identity';
-import { compareImpactsWorstFirst, programName, wasObserved } from './program-impact';
+import { programIdentityKey } from './program-identity';
+import { compareImpactsWorstFirst, programDisplayName, wasProgramActive } from './program-impact';
 import { DroppedWriteCollector } from './replaced-masters';
-import { joinAcrossVersions } from './sampled/mixed-versions';
-import { ProgramLog } from './sampled/program-log';
-import { sampledEvidence, worksSteadily } from './sampled/sampled-evidence';
+import { joinRecordsAcrossServerVersions } from './sampled/mixed-versions';
+import { SampledProgramLog } from './sampled/program-log';
+import { evidenceFromSamples, isProgramServedSteadily } from './sampled/sampled-evidence';
 import type { ObservationPeriod } from './sampled/sampled-workloads';
 import { withoutNodeConnections } from './sampled/unnamed-nodes';
 import { MissingScriptDetector } from './script-callers';
@@ -75,7 +75,7 @@ async function sampleNode(
   connection: NodeConnection,
   node: string,
   nodes: readonly NodeSnapshot[],
-): Promise<{ sample: Omit<NodeSample, 'lackingScripts'>; tookMs: number }> {
+): Promise<{ sample: Omit<NodeSample, 'missingScriptCallers'>; tookMs: number }> {
   const askedAt = Date.now();
   const replies = await connection.runAll(SAMPLE_COMMANDS, REPLY_TIMEOUT_MS);
   const [clientList = '', commandStatsText = '', errorStatsText = '', replicationText = '', statsText = ''] =
@@ -86,15 +86,15 @@ async function sampleNode(
   return {
     sample: {
       node,
-      askedAt,
+      requestedAt: askedAt,
       at: Date.now(),
       isMaster: replicationInfo.get('role') === 'master',
       replicationId: replicationInfo.get('master_replid') ?? node,
       clients: withoutNodeConnections(parseClientList(clientList), nodes),
-      commands: commandCounts(commandStats),
-      refusals: refusalCounts(parseInfo(errorStatsText)),
-      misses: Number(parseInfo(statsText).get('keyspace_misses') ?? 0),
-      errors: errorCounts(parseInfo(errorStatsText)),
+      commands: parseCommandCounts(commandStats),
+      refusals: parseRefusalCounts(parseInfo(errorStatsText)),
+      keyspaceMisses: Number(parseInfo(statsText).get('keyspace_misses') ?? 0),
+      errors: parseOtherErrorCounts(parseInfo(errorStatsText)),
     },
     tookMs: Number(/usec_per_call=([\d.]+)/.exec(clientListStats)?.[1] ?? 0) / 1000,
   };
@@ -102,11 +102,11 @@ async function sampleNode(
 
 interface ProgramObserverOptions {
   /** Whether a drill disconnects a node. Its container's loopback address is not used then: programs cannot reach it. */
-  readonly isDisconnecting?: boolean;
+  readonly faultDisconnectsNode?: boolean;
   /** Whether to follow the commands and keys of each program, which costs the servers more. */
-  readonly followsCommands?: boolean;
+  readonly recordsCommands?: boolean;
   /** Whether slots move between shards, so that programs use other nodes than before. */
-  readonly slotsMove?: boolean;
+  readonly movesSlots?: boolean;
   /** The names of the programs to report on; all if omitted. The others still explain the errors that nodes count. */
   readonly names?: ReadonlySet<string> | undefined;
 }
@@ -117,29 +117,29 @@ interface ProgramObserverOptions {
  */
 export class ProgramObserver {
   readonly #connections = new ConnectionPool();
-  readonly #programLog: ProgramLog;
-  readonly #replacedMasterWrites: DroppedWriteCollector;
+  readonly #programLog: SampledProgramLog;
+  readonly #droppedWriteCollector: DroppedWriteCollector;
   readonly #commandRecorder: CommandRecorder | undefined;
   /** By node id. */
   readonly #scriptDetectors = new Map<string, MissingScriptDetector>();
-  #fault: Pick<ObservationPeriod, 'failed' | 'held' | 'workAtRelease'> = {};
+  #faultState: Pick<ObservationPeriod, 'faultedMasters' | 'held' | 'workAtFaultEnd'> = {};
   #isStopped = false;
   #blockingCommands: ReadonlySet<string> | undefined;
   /** By node id: the earliest time of the node's next sample (performance.now()). */
   readonly #nextSampleAt = new Map<string, number>();
-  #timer: NodeJS.Timeout | undefined;
+  #sampleTimer: NodeJS.Timeout | undefined;
   #shardByNode: ReadonlyMap<string, number> = new Map();
 
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     private readonly topologyId: string,
     private readonly options: ProgramObserverOptions = {},
   ) {
-    this.#commandRecorder = options.followsCommands ? new CommandRecorder(monitor.log) : undefined;
-    this.#programLog = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
+    this.#commandRecorder = options.recordsCommands ? new CommandRecorder(monitor.log) : undefined;
+    this.#programLog = new SampledProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
       this.#shardOf(node),
     );
-    this.#replacedMasterWrites = new DroppedWriteCollector(this.#programLog.succession, monitor.log);
+    this.#droppedWriteCollector = new DroppedWriteCollector(this.#programLog.succession, monitor.log);
   }
 
   /** Resolves after the first sample, which shows who is connected. Nodes that do not respond are not waited for. */
@@ -172,9 +172,9 @@ export class ProgramObserver {
    * @param goneAfterMs as in {@link ObservationPeriod}
    */
   evidenceSince(at: number, goneAfterMs?: number): ProgramEvidence[] {
-    const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
-    return sampledEvidence(this.#programLog, this.#replacedMasterWrites.dropped, period).filter(({ facts }) =>
-      this.#isReported(facts),
+    const period = { ...this.#periodSince(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
+    return evidenceFromSamples(this.#programLog, this.#droppedWriteCollector.dropped, period).filter(
+      ({ facts }) => this.#isReported(facts),
     );
   }
 
@@ -193,7 +193,7 @@ export class ProgramObserver {
    * @param failedMasters the masters that the fault affects
    */
   beginFault(failedMasters: readonly string[]): void {
-    this.#fault = { failed: failedMasters };
+    this.#faultState = { faultedMasters: failedMasters };
     this.#programLog.trackers.beginFault(Date.now());
   }
 
@@ -201,7 +201,7 @@ export class ProgramObserver {
    * To be called right before masters fall silent. When they continue, they first execute what has been waiting for them,
    * and only a connection that was following their commands before can see whose writes those are.
    */
-  async expectSilence(masters: readonly NodeSnapshot[]): Promise<void> {
+  async startWriteTaps(masters: readonly NodeSnapshot[]): Promise<void> {
     const usedMasters = masters.filter(({ name }) =>
       this.#programLog.records.some(({ connections }) => connections.has(name)),
     );
@@ -211,28 +211,28 @@ export class ProgramObserver {
         if (!target) return;
         // A connection over the network would not outlast its disconnection.
         const { address: _, published: __, ...targetWithoutNetwork } = target;
-        const route = this.options.isDisconnecting ? targetWithoutNetwork : target;
-        await this.#replacedMasterWrites.startTap(name, this.#connectionTo(id, target), route);
+        const route = this.options.faultDisconnectsNode ? targetWithoutNetwork : target;
+        await this.#droppedWriteCollector.startTap(name, this.#connectionTo(id, target), route);
       }),
     );
   }
 
   /** Whether any program works so steadily that a fault would show. */
   hasSteadyProgram(): boolean {
-    return this.#programLog.records.some(worksSteadily);
+    return this.#programLog.records.some(isProgramServedSteadily);
   }
 
   /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
-  positionsSince(at = Date.now()): ProgramPosition[] {
-    return sampledPositions(joinAcrossVersions(this.#programLog.records, this.#period(at))).filter((one) =>
-      this.#isReported(one),
-    );
+  nodeUsageSince(at = Date.now()): ProgramNodeUsage[] {
+    return nodeUsageFromSamples(
+      joinRecordsAcrossServerVersions(this.#programLog.records, this.#periodSince(at)),
+    ).filter((one) => this.#isReported(one));
   }
 
   /** The names of the nodes that have served programs, the one that did so for longest first. */
   nodesInUse(): string[] {
     const servedMsByNode = new Map<string, number>();
-    for (const { node, from, to } of this.#programLog.records.flatMap(({ served }) => served))
+    for (const { node, from, to } of this.#programLog.records.flatMap(({ servedSpans }) => servedSpans))
       servedMsByNode.set(node, (servedMsByNode.get(node) ?? 0) + to - from);
     return [...servedMsByNode].sort(([, a], [, b]) => b - a).map(([node]) => node);
   }
@@ -240,23 +240,23 @@ export class ProgramObserver {
   /**
    * To be called right before a fault is undone.
    * @param faultAt when the fault began, ms since 1970
-   * @param hadTimeToMove whether programs have had their time to move to the new master
+   * @param hadTimeToReconnect whether programs have had their time to move to the new master
    */
-  endFault(faultAt: number, hadTimeToMove: boolean): void {
-    this.#replacedMasterWrites.closeTapsOfCurrentMasters();
+  endFault(faultAt: number, hadTimeToReconnect: boolean): void {
+    this.#droppedWriteCollector.closeTapsOfCurrentMasters();
     const until = Date.now();
     const { trackers } = this.#programLog;
     trackers.recoveredAt = Math.min(trackers.recoveredAt, until);
-    if (!hadTimeToMove) return;
+    if (!hadTimeToReconnect) return;
     const workAtRelease = new Map(
       this.evidenceSince(faultAt).map(({ facts, work }) => [
-        programKey(facts),
+        programIdentityKey(facts),
         work.filter(({ label }) => label),
       ]),
     );
-    this.#fault = {
-      ...this.#fault,
-      workAtRelease,
+    this.#faultState = {
+      ...this.#faultState,
+      workAtFaultEnd: workAtRelease,
       held: this.#replacedMasters.map((node) => ({ node, until })),
     };
   }
@@ -275,13 +275,13 @@ export class ProgramObserver {
   ): Promise<ProgramImpact[]> {
     const startedAt = Date.now();
     let stableSince = startedAt;
-    const hasObservedProgram = this.impactsSince(at).some(wasObserved);
+    const hasObservedProgram = this.impactsSince(at).some(wasProgramActive);
     while (hasObservedProgram && Date.now() - startedAt < DEFAULT_HOLD_DURATION_MS && !signal.aborted) {
       await sleep(SAMPLE_INTERVAL_MS);
       const gonePrograms = this.impactsSince(at, PROGRAM_SILENCE_TOLERANCE_MS).filter(
         ({ outcome }) => outcome === 'gone',
       );
-      const names = joinTexts(gonePrograms.map(programName), ', ');
+      const names = joinTexts(gonePrograms.map(programDisplayName), ', ');
       if (names) {
         stableSince = Date.now();
         report(text('Waiting for your programs to come back: {0}', names));
@@ -296,16 +296,16 @@ export class ProgramObserver {
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#sampleTimer);
     this.#isStopped = true;
     this.#connections.closeAll();
-    this.#replacedMasterWrites.close();
+    this.#droppedWriteCollector.close();
     this.#commandRecorder?.close();
     for (const detector of this.#scriptDetectors.values()) detector.close();
   }
 
   get #replacedMasters(): string[] {
-    return (this.#fault.failed ?? []).filter(
+    return (this.#faultState.faultedMasters ?? []).filter(
       (node) => this.#programLog.succession.replacedAt(node) !== undefined,
     );
   }
@@ -320,19 +320,22 @@ export class ProgramObserver {
   }
 
   #shardOf(node: string): number {
-    return this.options.slotsMove ? 0 : (this.#shardByNode.get(node) ?? 0);
+    return this.options.movesSlots ? 0 : (this.#shardByNode.get(node) ?? 0);
   }
 
-  #period(at: number): ObservationPeriod {
-    return { at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#fault };
+  #periodSince(at: number): ObservationPeriod {
+    return { at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#faultState };
   }
 
   #connectionTo(id: string, target: ServerTarget): NodeConnection {
-    return this.#connections.to(id, this.options.isDisconnecting ? withNetworkRoutesOnly(target) : target);
+    return this.#connections.to(
+      id,
+      this.options.faultDisconnectsNode ? withNetworkRoutesOnly(target) : target,
+    );
   }
 
   async #sampleDueNodes(): Promise<void> {
-    this.#timer = setTimeout(() => void this.#sampleDueNodes(), SAMPLE_INTERVAL_MS);
+    this.#sampleTimer = setTimeout(() => void this.#sampleDueNodes(), SAMPLE_INTERVAL_MS);
     const now = performance.now();
     const nodes = this.monitor.store.get(this.topologyId)?.nodes ?? [];
     for (const { name, container } of nodes) if (container?.state !== 'running') this.#markUnreachable(name);
@@ -340,16 +343,16 @@ export class ProgramObserver {
       ({ id, intended, container }) =>
         intended !== 'sentinel' && container?.state === 'running' && (this.#nextSampleAt.get(id) ?? 0) <= now,
     );
-    await Promise.all(dueNodes.map((node) => this.#sample(node, nodes)));
+    await Promise.all(dueNodes.map((node) => this.#sampleAndRecord(node, nodes)));
   }
 
   /** Never rejects. */
-  async #sample({ id, name }: NodeSnapshot, nodes: readonly NodeSnapshot[]): Promise<void> {
+  async #sampleAndRecord({ id, name }: NodeSnapshot, nodes: readonly NodeSnapshot[]): Promise<void> {
     const target = this.monitor.targetTo(id);
     if (!target) return;
     // One sample at a time.
     this.#nextSampleAt.set(id, Number.POSITIVE_INFINITY);
-    let restMs = 0;
+    let nextSampleDelayMs = 0;
     try {
       const connection = this.#connectionTo(id, target);
       const { sample: nodeSample, tookMs } = await sampleNode(connection, name, nodes);
@@ -364,29 +367,34 @@ export class ProgramObserver {
         id,
         () => new MissingScriptDetector(this.monitor.log),
       );
-      const lackingScripts = await detector.findCallersOfMissingScripts(
+      const missingScriptCallers = await detector.findCallersOfMissingScripts(
         nodeSample.refusals.get('NOSCRIPT') ?? 0,
         connection,
         target,
       );
-      const isUsed =
+      const isUsedByPrograms =
         nodeSample.clients.some(isProgramClient) && !this.#programLog.succession.isStaleMaster(name);
-      const executed = this.#commandRecorder?.take(name, target, isUsed);
-      const sample = { ...nodeSample, executed, lackingScripts, waiting: this.#blockingCommands };
-      await this.#replacedMasterWrites.addSample(
+      const executedCommands = this.#commandRecorder?.takeCommands(name, target, isUsedByPrograms);
+      const sample = {
+        ...nodeSample,
+        monitoredCommands: executedCommands,
+        missingScriptCallers,
+        waiting: this.#blockingCommands,
+      };
+      await this.#droppedWriteCollector.addSample(
         sample,
         this.#programLog.addSample(sample),
         connection,
         target,
       );
-      restMs = tookMs / MAX_SAMPLING_TIME_SHARE;
+      nextSampleDelayMs = tookMs / MAX_SAMPLING_TIME_SHARE;
     } catch (error) {
       if (this.#isStopped) return;
       // Expected during a failure, and part of what is observed.
       this.#markUnreachable(name);
       this.monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);
     } finally {
-      this.#nextSampleAt.set(id, performance.now() + restMs);
+      this.#nextSampleAt.set(id, performance.now() + nextSampleDelayMs);
     }
   }
 }

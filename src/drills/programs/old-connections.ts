@@ -10,7 +10,7 @@ export const OLD_CONNECTIONS_MODES = ['keep', 'close', 'silent'] as const;
 export type OldConnectionsMode = (typeof OLD_CONNECTIONS_MODES)[number];
 
 /** @throws Failure that lists the choices */
-export function parseOldConnections(value: unknown = 'keep'): OldConnectionsMode {
+export function parseOldConnectionsMode(value: unknown = 'keep'): OldConnectionsMode {
   const mode = OLD_CONNECTIONS_MODES.find((one) => one === value);
   if (!mode)
     throw new Failure(text('“{0}” is not one of {1}', String(value), OLD_CONNECTIONS_MODES.join(', ')));

@@ -1,5 +1,5 @@
 import type { ProgramIdentity } from '../../core/model/observed/program-impact';
-import type { ListedClient } from '../../core/model/parse/client-list';
+import type { ClientListEntry } from '../../core/model/parse/client-list';
 import {
   type Guard,
   isNumber,
@@ -8,7 +8,7 @@ import {
   optional,
   recordWithValues,
 } from '../../core/model/util/guards';
-import { IDENTITY_GUARDS } from '../../core/stored/program-reports';
+import { PROGRAM_IDENTITY_GUARDS } from '../../core/stored/program-reports';
 import { bullQueueOf } from './bullmq';
 
 /** A program that is connected now, or was until a failure. */
@@ -25,25 +25,25 @@ export interface ConnectedProgram extends ProgramIdentity {
 
 /** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
 export const programIdentityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
-  name: bullQueueOf(name)?.stem ?? name,
+  name: bullQueueOf(name)?.connectionNamePrefix ?? name,
   library,
   user,
   host,
 });
 
 /** Equal for the connections of one program. */
-export const programKey = ({ name, library, user, host }: ProgramIdentity): string =>
+export const programIdentityKey = ({ name, library, user, host }: ProgramIdentity): string =>
   JSON.stringify([name, library, user, host]);
 
 /** Turns the connections of each node into programs. */
 export function groupByProgram(
-  nodes: Iterable<{ readonly node: string; readonly clients: readonly ListedClient[] }>,
+  nodes: Iterable<{ readonly node: string; readonly clients: readonly ClientListEntry[] }>,
 ): ConnectedProgram[] {
   const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
   for (const { node, clients } of nodes)
     for (const client of clients) {
       const identity = programIdentityOf(client);
-      const key = programKey(identity);
+      const key = programIdentityKey(identity);
       const program = programs.get(key) ?? { ...identity, connections: {} };
       program.connections[node] = (program.connections[node] ?? 0) + 1;
       programs.set(key, client.isLibraryUnknown ? { ...program, isLibraryUnknown: true } : program);
@@ -53,7 +53,7 @@ export function groupByProgram(
 
 /** Equal for programs that an old server cannot tell apart. */
 export const programKeyWithoutLibrary = (program: ProgramIdentity): string =>
-  programKey({ ...program, library: '' });
+  programIdentityKey({ ...program, library: '' });
 
 /** Whether two identities are equal, or differ only in that one of them has no library. */
 export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolean =>
@@ -61,9 +61,9 @@ export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolea
   (a.library === b.library || a.library === '' || b.library === '');
 
 /** Whether a value read from a message is a list of connected programs. */
-export const areConnectedPrograms: Guard = listOf(
+export const isConnectedProgramList: Guard = listOf(
   objectWith<ConnectedProgram>({
-    ...IDENTITY_GUARDS,
+    ...PROGRAM_IDENTITY_GUARDS,
     goneAt: optional(isNumber),
     connections: recordWithValues(isNumber),
   }),

@@ -1,10 +1,10 @@
 import { formatCount, formatDuration } from '../../core/model/format';
 import {
-  type ChangedWork,
+  type DegradedProgramWork,
   PROGRAM_OUTCOMES,
   type ProgramIdentity,
   type ProgramImpact,
-  type StoppedWork,
+  type StoppedProgramWork,
   type StuckLock,
 } from '../../core/model/observed/program-impact';
 import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
@@ -15,7 +15,7 @@ import { bullQueueOf } from './bullmq';
 export const MIN_NOTICEABLE_OUTAGE_MS = 700;
 
 /** Whether a program has had its time to recover, and still asks in vain for a lock. */
-export const isLockedOut = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
+export const isBlockedByStuckLock = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
   !cutShort && stuckLocks.some(({ state }) => state !== 'held');
 
 /** Whether a program got through an event: `survived` only if it was seen to work again, and nothing speaks against it. */
@@ -25,10 +25,10 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
     (outcome === 'gone' && !program.cutShort && !program.isAmbiguous) ||
     hung ||
     lostWrites ||
-    isLockedOut(program)
+    isBlockedByStuckLock(program)
   )
     return 'failed';
-  const isDoubtful =
+  const isInconclusive =
     outcome === 'idle' ||
     program.cutShort ||
     program.isAmbiguous ||
@@ -43,26 +43,26 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
     // Say 3 of 5 connections are back. With a client name, that may be a pool that has shrunk.
     // Without one, the other two may be separate programs that have failed.
     (missingConnections && name === '');
-  return isDoubtful ? 'unknown' : 'survived';
+  return isInconclusive ? 'unknown' : 'survived';
 }
 
-const rankOf = (program: ProgramImpact): number =>
+const severityRankOf = (program: ProgramImpact): number =>
   PROGRAM_OUTCOMES.indexOf(program.outcome) +
   (programVerdict(program) === 'failed' ? 0 : PROGRAM_OUTCOMES.length);
 
 /** Sorts programs by how they fared. */
 export const compareImpactsWorstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
-  rankOf(a) - rankOf(b) || b.silentMs - a.silentMs;
+  severityRankOf(a) - severityRankOf(b) || b.silentMs - a.silentMs;
 
 /** Whether anything is known about a program, beyond that it was connected. */
-export function wasObserved(program: ProgramImpact): boolean {
+export function wasProgramActive(program: ProgramImpact): boolean {
   const { outcome, lostWrites, possiblyLostWrites, stuckLocks } = program;
   return outcome !== 'idle' || Boolean(lostWrites || possiblyLostWrites || stuckLocks);
 }
 
 /** Whether a program that was working did not survive, or may not have. */
-export const hasTroubledProgram = (programs: readonly ProgramImpact[]): boolean =>
-  programs.some((one) => wasObserved(one) && programVerdict(one) !== 'survived');
+export const hasFailedOrUncertainProgram = (programs: readonly ProgramImpact[]): boolean =>
+  programs.some((one) => wasProgramActive(one) && programVerdict(one) !== 'survived');
 
 /** Whether a program has neither a client name nor a command to be called by. */
 export const isUnnamedProgram = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
@@ -73,7 +73,7 @@ const withoutGoVersion = (library: string): string => library.replace(/\(,go[^)]
 const libraryName = (library: string): string => withoutGoVersion(library).split(' ', 1)[0] ?? '';
 
 /** The name that a program gave itself, or the best there is. */
-export function programName({ name, command, library, host }: ProgramIdentity): Text | string {
+export function programDisplayName({ name, command, library, host }: ProgramIdentity): Text | string {
   const queue = bullQueueOf(name)?.queue;
   if (queue !== undefined) return text('BullMQ queue {0}', queue);
   if (name === TERMINAL_CLIENT_NAME) return text('your terminal');
@@ -93,7 +93,10 @@ export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): bo
   name === '' && command.split(' ').every((word) => LAUNCHER_PATTERN.test(word));
 
 /** `programName` for the start of a sentence. A program without a name needs its address only if others look like it. */
-export function programTitle(program: ProgramIdentity, programs: readonly ProgramIdentity[]): Text | string {
+export function programSentenceSubject(
+  program: ProgramIdentity,
+  programs: readonly ProgramIdentity[],
+): Text | string {
   if (hasOnlyLauncherName(program)) {
     if (program.builtWith) return text('Your {0} program', program.builtWith);
     if (programs.length === 1) return text('Your program');
@@ -103,23 +106,35 @@ export function programTitle(program: ProgramIdentity, programs: readonly Progra
   const similarPrograms = programs.filter(
     (one) => library === '' || (isUnnamedProgram(one) && libraryOf(one) === library),
   );
-  if (!isUnnamedProgram(program) || similarPrograms.length > 1) return programName(program);
+  if (!isUnnamedProgram(program) || similarPrograms.length > 1) return programDisplayName(program);
   return library === '' ? text('Your program') : text('Your {0} program', library);
 }
 
 /** The most work items that a sentence names. */
-const MAX_LISTED_WORK = 3;
+const MAX_LISTED_WORK_ITEMS = 3;
 
 export const formatWorkList = (labels: readonly string[]): Text | string =>
-  labels.length > MAX_LISTED_WORK
-    ? text('{0} and {1} more', labels.slice(0, MAX_LISTED_WORK).join(', '), labels.length - MAX_LISTED_WORK)
+  labels.length > MAX_LISTED_WORK_ITEMS
+    ? text(
+        '{0} and {1} more',
+        labels.slice(0, MAX_LISTED_WORK_ITEMS).join(', '),
+        labels.length - MAX_LISTED_WORK_ITEMS,
+      )
     : labels.join(', ');
 
 /** Which work keeps a program from having survived, if that is known. */
 export function describeWorkProblems(program: ProgramImpact): Text[] {
-  const { ending, node, refusals, stoppedWork = [], changedWork = [], missingWork: [worst] = [] } = program;
+  const {
+    ending,
+    node,
+    refusals,
+    stoppedWork = [],
+    changedWork = [],
+    missingWork: [firstMissingWork] = [],
+  } = program;
   const code = refusals.findLast((refusal) => refusal.node === node)?.code;
-  if (ending === 'refused') return worst && code ? [text('{0} now gets {1}', worst, code)] : [];
+  if (ending === 'refused')
+    return firstMissingWork && code ? [text('{0} now gets {1}', firstMissingWork, code)] : [];
   if (program.limitedWork)
     return [
       text(
@@ -127,11 +142,11 @@ export function describeWorkProblems(program: ProgramImpact): Text[] {
         formatWorkList(program.limitedWork),
       ),
     ];
-  const problems = program.stuckLocks?.map(describeLock) ?? [
-    ...stoppedWork.map(describeStopped),
-    ...changedWork.map(describeChanged),
+  const problems = program.stuckLocks?.map(describeStuckLock) ?? [
+    ...stoppedWork.map(describeStoppedWork),
+    ...changedWork.map(describeChangedWork),
   ];
-  return problems.slice(0, MAX_LISTED_WORK);
+  return problems.slice(0, MAX_LISTED_WORK_ITEMS);
 }
 
 /** What happened to a program, in a few words. */
@@ -145,7 +160,7 @@ function describeOutcome(program: ProgramImpact): Text {
       'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
     );
   if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
-  if (outcome === 'gone') return describeNotBack(program, missingWork, problems);
+  if (outcome === 'gone') return describeUnrecoveredProgram(program, missingWork, problems);
   if (hung) return text('hung until the fault was undone');
   if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
   if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
@@ -160,7 +175,7 @@ function describeOutcome(program: ProgramImpact): Text {
     : text('not interrupted');
 }
 
-function describeNotBack(
+function describeUnrecoveredProgram(
   program: ProgramImpact,
   missingWork: Text | string,
   problems: Text | undefined,
@@ -186,7 +201,7 @@ function describeNotBack(
   return program.missingWork?.[0] ? text('{0}, such as {1}', message, program.missingWork[0]) : message;
 }
 
-function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
+function lostWritesCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
   return lostWrites === undefined ? text('unknown') : formatCountRange(lostWrites, possiblyLostWrites);
 }
 
@@ -197,7 +212,7 @@ export function formatCountRange(certain: number, possible: number): Text | stri
   return text('{0} to {1}', formatCount(certain), formatCount(certain + possible));
 }
 
-function describeLoss({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+function describeLostWrites({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
   if (lostWrites && possiblyLostWrites)
     return text(
       'lost {0} to {1} acknowledged writes',
@@ -211,17 +226,17 @@ function describeLoss({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
 }
 
 /** What happened to a program, on one line that follows its name. */
-export function programSummary(program: ProgramImpact): Text {
+export function summarizeProgramImpact(program: ProgramImpact): Text {
   const { outcome, silentMs } = program;
-  if (!wasObserved(program)) return describeOutcome(program);
+  if (!wasProgramActive(program)) return describeOutcome(program);
   return outcome === 'back' && !program.isAmbiguous
     ? text(
         '{0}; interrupted for {1}; {2}',
         describeOutcome(program),
         formatDuration(silentMs),
-        describeLoss(program),
+        describeLostWrites(program),
       )
-    : text('{0}; {1}', describeOutcome(program), describeLoss(program));
+    : text('{0}; {1}', describeOutcome(program), describeLostWrites(program));
 }
 
 const PROGRAM_COLUMNS = [
@@ -247,7 +262,7 @@ const describeConnections = (count: number, program: ProgramIdentity): Text | st
   joinTexts([`${count}`, ...describeProgramIdentity(program)], ' · ') ?? '';
 
 /** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
-export function programRow(
+export function programImpactRow(
   program: ProgramImpact,
   programs: readonly ProgramImpact[] = [program],
 ): (Text | string)[] {
@@ -255,11 +270,11 @@ export function programRow(
   const interruption =
     silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
   return [
-    hasOnlyLauncherName(program) ? programTitle(program, programs) : programName(program),
+    hasOnlyLauncherName(program) ? programSentenceSubject(program, programs) : programDisplayName(program),
     describeConnections(connections, program),
     perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', formatRate(perSecond)),
     outcome === 'idle' || program.isAmbiguous ? '' : interruption,
-    wasObserved(program) ? lossCell(program) : '',
+    wasProgramActive(program) ? lostWritesCell(program) : '',
     describeOutcome(program),
     joinTexts(
       refusals.map(({ node, code, times, doubtful }) =>
@@ -287,13 +302,16 @@ function unjudgedCell(program: ProgramImpact): Text | string {
 }
 
 /** The table of a report, without the columns that would be empty. */
-export function programTable(programs: readonly ProgramImpact[]): {
+export function programImpactTable(programs: readonly ProgramImpact[]): {
   readonly head: readonly Text[];
   readonly rows: readonly (readonly (Text | string)[])[];
 } {
-  const rows = programs.map((program) => programRow(program, programs));
-  const isUsed = (_: unknown, column: number): boolean => rows.some((row) => row[column] !== '');
-  return { head: PROGRAM_COLUMNS.filter(isUsed), rows: rows.map((row) => row.filter(isUsed)) };
+  const rows = programs.map((program) => programImpactRow(program, programs));
+  const isColumnFilled = (_: unknown, column: number): boolean => rows.some((row) => row[column] !== '');
+  return {
+    head: PROGRAM_COLUMNS.filter(isColumnFilled),
+    rows: rows.map((row) => row.filter(isColumnFilled)),
+  };
 }
 
 function formatRate(rate: number): string {
@@ -330,19 +348,19 @@ function describeExpiry({ expiresInMs, state }: StuckLock): Text {
     : text('it expires in {0} unless it is renewed', timeLeft);
 }
 
-const describeLock = (lock: StuckLock): Text =>
+const describeStuckLock = (lock: StuckLock): Text =>
   lock.state === 'blocked'
     ? text('{0} has stayed locked since the fault, and {1}', lock.key, describeExpiry(lock))
     : text('{0} stays locked by one client, and {1}', lock.key, describeExpiry(lock));
 
 /** Such as "RPUSH orders ran 10 times a second, and never again". */
-function describeStopped({ work, perSecond }: StoppedWork): Text {
+function describeStoppedWork({ work, perSecond }: StoppedProgramWork): Text {
   return perSecond >= 1.5
     ? text('{0} ran {1} times a second, and never again', work, formatCount(Math.round(perSecond)))
     : text('{0} ran every {1}, and never again', work, formatDuration(Math.round(1000 / perSecond)));
 }
 
-function describeChanged({ work, change }: ChangedWork): Text {
+function describeChangedWork({ work, change }: DegradedProgramWork): Text {
   if (change === 'slower') return text('{0} runs far less often than before', work);
   if (change === 'silent') return text('{0} no longer gets messages', work);
   return change === 'empty'

@@ -7,10 +7,10 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { listConnectedPrograms } from './connected-programs';
 import { ProgramObserver } from './observe-programs';
-import { hasTroubledProgram, programName, wasObserved } from './program-impact';
+import { hasFailedOrUncertainProgram, programDisplayName, wasProgramActive } from './program-impact';
 import { summarizePrograms } from './programs-outcome';
 
 /**
@@ -22,30 +22,30 @@ export async function runWhileObservingPrograms<T>(
   app: Application,
   topology: TopologySnapshot,
   cause: Text,
-  { onPrograms, signal, step }: OperationContext,
+  { onProgramImpacts, signal, step }: OperationContext,
   action: () => Promise<T>,
   { slotsMove = false } = {},
 ): Promise<T> {
-  const observer = new ProgramObserver(app.monitor, topology.id, { slotsMove });
+  const observer = new ProgramObserver(app.monitor, topology.id, { movesSlots: slotsMove });
   await observer.start();
-  const at = Date.now();
+  const startedAt = Date.now();
   const recordImpacts = (programs: ProgramsReport['programs']) =>
-    addReportToActivity(app, topology, { at, cause, shape: topology.shape, programs });
-  if (!onPrograms)
+    addReportToActivity(app, topology, { at: startedAt, cause, shape: topology.shape, programs });
+  if (!onProgramImpacts)
     return action().finally(() => {
       observer
-        .waitForRecovery(at, NEVER_ABORTED)
+        .waitForRecovery(startedAt, NEVER_ABORTED)
         .then(recordImpacts)
         .catch(warnOnError(app.log, `programs of ${topology.name}`))
         .finally(() => observer.stop());
     });
   try {
     const result = await action();
-    const programs = await observer.waitForRecovery(at, signal, step);
+    const programs = await observer.waitForRecovery(startedAt, signal, step);
     // If the wait was canceled, programs that are about to come back would count as gone.
     if (signal.aborted) return result;
     recordImpacts(programs);
-    onPrograms(programs);
+    onProgramImpacts(programs);
     return result;
   } finally {
     observer.stop();
@@ -59,9 +59,9 @@ function addReportToActivity(
   report: ProgramsReport,
 ): void {
   const { programs, cause } = report;
-  if (!programs.some(wasObserved)) return;
+  if (!programs.some(wasProgramActive)) return;
   activity.addEvent(id, {
-    severity: hasTroubledProgram(programs) ? 'warning' : 'good',
+    severity: hasFailedOrUncertainProgram(programs) ? 'warning' : 'good',
     what: text('{0}: {1}', cause, summarizePrograms(programs)),
     nodes: [],
     programs: report,
@@ -83,7 +83,7 @@ const RECOVERY_TIMEOUT_MS = 120_000;
  * @returns the report
  * @throws Cancelled; Failure if the topology is removed
  */
-export async function watchPrograms(
+export async function watchProgramsUntilNextFailure(
   app: Application,
   topology: TopologySnapshot,
   signal: AbortSignal,
@@ -113,19 +113,21 @@ export async function watchPrograms(
         const promoted = mastersOf(latestSnapshot()).flatMap(({ name }) =>
           initialMasters.includes(name) ? [] : name,
         );
-        return promoted.length === 0 ? new NotYet('') : text('{0} became master', promoted.join(', '));
+        return promoted.length === 0
+          ? new ConditionNotMet('')
+          : text('{0} became master', promoted.join(', '));
       },
       { signal, timeoutMs: Number.POSITIVE_INFINITY, everyMs: 250 },
     );
-    const at = Date.now() - MAX_DETECTION_DELAY_MS;
+    const failureAt = Date.now() - MAX_DETECTION_DELAY_MS;
     const deadline = Date.now() + RECOVERY_TIMEOUT_MS;
     await waitUntil(
       text('Waiting for recovery: {0}', cause),
-      async () => (outageOf(latestSnapshot()) && Date.now() < deadline ? new NotYet('') : true),
+      async () => (outageOf(latestSnapshot()) && Date.now() < deadline ? new ConditionNotMet('') : true),
       { signal, timeoutMs: Number.POSITIVE_INFINITY, everyMs: 250 },
     );
-    const programs = await observer.waitForRecovery(at, signal);
-    const report = { at, cause, shape: topology.shape, programs };
+    const programs = await observer.waitForRecovery(failureAt, signal);
+    const report = { at: failureAt, cause, shape: topology.shape, programs };
     addReportToActivity(app, topology, report);
     return report;
   } finally {
@@ -134,7 +136,7 @@ export async function watchPrograms(
   }
 }
 
-export const listProgramNames = async (
+export const listConnectedProgramNames = async (
   monitor: EngineMonitor,
   nodes: readonly NodeSnapshot[],
-): Promise<(Text | string)[]> => (await listConnectedPrograms(monitor, nodes)).map(programName);
+): Promise<(Text | string)[]> => (await listConnectedPrograms(monitor, nodes)).map(programDisplayName);

@@ -4,16 +4,16 @@ import { parseWriteCommands } from '../../core/model/parse/command-flags';
 import { isSentinelHello } from '../../core/model/parse/monitor';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
-import { CommandFeed } from './command-feed';
+import { MonitorCommandFeed } from './command-feed';
 import type { StaleMasterWork } from './sampled/program-log';
 import type { MasterSuccession } from './succession';
-import { CLOSE_DETECTION_DELAY_MS, type DroppedWrites, WriteTally } from './work/dropped-writes';
+import { CLOSE_DETECTION_DELAY_MS, DroppedWriteCounter, type DroppedWrites } from './work/dropped-writes';
 import type { NodeSample } from './work/node-sample';
 
 /** Collects the writes that masters accept after they have been replaced. */
 export class DroppedWriteCollector {
-  readonly #tapByNode = new Map<string, WriteTap>();
-  readonly #taps: WriteTap[] = [];
+  readonly #tapByNode = new Map<string, MonitorWriteTap>();
+  readonly #taps: MonitorWriteTap[] = [];
   /** Writes that no tap has seen, and that are known only from the node's own counters. */
   readonly #untappedWrites: DroppedWrites[] = [];
   readonly #lastSampleAt = new Map<string, number>();
@@ -38,7 +38,7 @@ export class DroppedWriteCollector {
   async startTap(node: string, connection: NodeConnection, target: ServerTarget): Promise<void> {
     const writeCommands = await this.#loadWriteCommands(node, connection);
     if (!writeCommands || this.#isClosed) return;
-    const tap = new WriteTap(node, writeCommands, () => this.succession.replacedAt(node));
+    const tap = new MonitorWriteTap(node, writeCommands, () => this.succession.replacedAt(node));
     this.#tapByNode.get(node)?.close();
     this.#tapByNode.set(node, tap);
     this.#taps.push(tap);
@@ -50,7 +50,7 @@ export class DroppedWriteCollector {
   /** Takes in a sample of a node, with the work that the node did after it was replaced, if any. */
   async addSample(
     sample: NodeSample,
-    lateWork: StaleMasterWork | undefined,
+    staleMasterWork: StaleMasterWork | undefined,
     connection: NodeConnection,
     target: ServerTarget,
   ): Promise<void> {
@@ -66,14 +66,14 @@ export class DroppedWriteCollector {
       this.#tapByNode.delete(node);
       setTimeout(() => tap.close(), CLOSE_DETECTION_DELAY_MS * 3).unref();
     }
-    if (!lateWork || isCoveredByTap || lateWork.programs.length === 0) return;
+    if (!staleMasterWork || isCoveredByTap || staleMasterWork.programs.length === 0) return;
     const writeCommands = await this.#loadWriteCommands(node, connection);
-    const writes = [...lateWork.commands].reduce(
+    const writes = [...staleMasterWork.commands].reduce(
       (sum, [name, { done }]) => sum + (writeCommands?.has(name) === false ? 0 : done),
       0,
     );
     if (writes > 0)
-      for (const program of lateWork.programs)
+      for (const program of staleMasterWork.programs)
         this.#untappedWrites.push({ program, node, at, writes, acknowledgment: 'unknown' });
     // A node that has refused once is not asked again.
     if (isMaster && (!tap || (tap.openedAt !== undefined && !tap.isOpen)))
@@ -109,12 +109,12 @@ export class DroppedWriteCollector {
 }
 
 /** Counts the writes that a master executes after it has been replaced, with MONITOR. */
-class WriteTap extends WriteTally {
+class MonitorWriteTap extends DroppedWriteCounter {
   /** ms since 1970 */
   openedAt: number | undefined;
   readonly #replacedAt: () => number | undefined;
-  #feed: CommandFeed | undefined;
-  #isListing = false;
+  #feed: MonitorCommandFeed | undefined;
+  #isListingClients = false;
   /** Whether a connection has begun to write since the clients were last listed. */
   #needsClientList = false;
   #relistTimer: NodeJS.Timeout | undefined;
@@ -128,18 +128,19 @@ class WriteTap extends WriteTally {
 
   /** @throws NoRoute, NoReply, ServerError */
   async open(target: ServerTarget): Promise<void> {
-    this.#feed = await CommandFeed.open(target, {
-      onCommand: (command, sent) => {
+    this.#feed = await MonitorCommandFeed.open(target, {
+      onCommand: (command, rawCommand) => {
         const replacedAt = this.#replacedAt();
-        if (replacedAt === undefined || isSentinelHello(sent)) return;
+        if (replacedAt === undefined || isSentinelHello(rawCommand)) return;
         // A server that is frozen in the middle of a command sends its reply, and this line, when it continues.
         const isInFlight = command.at < replacedAt;
-        if (this.add(isInFlight ? { ...command, at: Date.now() } : command, isInFlight)) this.#checkWriters();
+        if (this.add(isInFlight ? { ...command, at: Date.now() } : command, isInFlight))
+          this.#requestClientList();
       },
       onClients: (clients) => {
         this.addClientList(clients, Date.now());
-        this.#isListing = false;
-        if (this.#needsClientList) this.#checkWriters();
+        this.#isListingClients = false;
+        if (this.#needsClientList) this.#requestClientList();
       },
     });
     this.openedAt = Date.now();
@@ -157,10 +158,10 @@ class WriteTap extends WriteTally {
   }
 
   /** Asks who is still connected: at once, because a client that is redirected soon leaves, and a moment later. */
-  #checkWriters(): void {
-    this.#needsClientList = this.#isListing;
-    if (this.#isListing || this.#isClosed) return;
-    this.#isListing = true;
+  #requestClientList(): void {
+    this.#needsClientList = this.#isListingClients;
+    if (this.#isListingClients || this.#isClosed) return;
+    this.#isListingClients = true;
     this.#feed?.listClients();
     clearTimeout(this.#relistTimer);
     this.#relistTimer = setTimeout(() => this.#feed?.listClients(), CLOSE_DETECTION_DELAY_MS * 1.25);

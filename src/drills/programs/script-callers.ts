@@ -5,7 +5,7 @@ import type { Log } from '../../core/model/log';
 import type { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';
-import { CommandFeed } from './command-feed';
+import { MonitorCommandFeed } from './command-feed';
 
 /** A sample ends after this time or this much output, which costs a server a few milliseconds. */
 const SAMPLE_LIMITS = { ms: 1500, bytes: 128 * 1024 };
@@ -24,7 +24,7 @@ export class MissingScriptDetector {
   #noScriptIncreases = 0;
   #nextSampleAt = 0;
   #isMonitorRefused = false;
-  #feed: CommandFeed | undefined;
+  #feed: MonitorCommandFeed | undefined;
   #isClosed = false;
 
   constructor(private readonly log: Log) {}
@@ -39,11 +39,12 @@ export class MissingScriptDetector {
     connection: NodeConnection,
     target: ServerTarget,
   ): Promise<ReadonlySet<string> | undefined> {
-    const hasGrown = noScriptCount > (this.#noScriptCount ?? noScriptCount);
+    const hasNewNoScriptErrors = noScriptCount > (this.#noScriptCount ?? noScriptCount);
     this.#noScriptCount = noScriptCount;
     if (this.#isMonitorRefused) return undefined;
-    if (!hasGrown) return new Set();
-    if (++this.#noScriptIncreases > 1 && Date.now() >= this.#nextSampleAt) void this.#sample(target);
+    if (!hasNewNoScriptErrors) return new Set();
+    if (++this.#noScriptIncreases > 1 && Date.now() >= this.#nextSampleAt)
+      void this.#sampleScriptCalls(target);
     const digests = [
       ...new Set([...this.#digestsByAddress.values()].flatMap((calledDigests) => [...calledDigests])),
     ];
@@ -64,11 +65,11 @@ export class MissingScriptDetector {
   }
 
   /** Never rejects. */
-  async #sample(target: ServerTarget): Promise<void> {
+  async #sampleScriptCalls(target: ServerTarget): Promise<void> {
     this.#nextSampleAt = Number.POSITIVE_INFINITY;
-    const sampleFull = new AbortController();
+    const byteLimitAbort = new AbortController();
     try {
-      this.#feed = await CommandFeed.open(target, {
+      this.#feed = await MonitorCommandFeed.open(target, {
         onClients() {},
         onCommand: ({ source, script }) => {
           if (script)
@@ -76,13 +77,13 @@ export class MissingScriptDetector {
               source,
               (this.#digestsByAddress.get(source) ?? new Set<string>()).add(script),
             );
-          if ((this.#feed?.bytes ?? 0) > SAMPLE_LIMITS.bytes) sampleFull.abort();
+          if ((this.#feed?.bytes ?? 0) > SAMPLE_LIMITS.bytes) byteLimitAbort.abort();
         },
       });
-      if (!this.#isClosed && !sampleFull.signal.aborted)
+      if (!this.#isClosed && !byteLimitAbort.signal.aborted)
         await Promise.race([
           sleep(SAMPLE_LIMITS.ms, undefined, { ref: false }),
-          once(sampleFull.signal, 'abort'),
+          once(byteLimitAbort.signal, 'abort'),
         ]);
     } catch (error) {
       this.#isMonitorRefused = error instanceof ServerError;

@@ -36,12 +36,13 @@ export class MasterSuccession {
     return this.replacedAt(node) !== undefined && !this.#replacements.get(node)?.hasSteppedDown;
   }
 
-  addSample({ node, at, askedAt, isMaster, replicationId }: NodeSample): void {
+  addSample({ node, at, requestedAt, isMaster, replicationId }: NodeSample): void {
     const previous = this.#lastRoles.get(node);
     this.#lastRoles.set(node, { isMaster, replicationId });
     this.#unreachableNodes.delete(node);
     const replacement = this.#replacements.get(node);
-    if (replacement && !replacement.isCertain && askedAt >= replacement.at) this.#replacements.delete(node);
+    if (replacement && !replacement.isCertain && requestedAt >= replacement.at)
+      this.#replacements.delete(node);
     else if (replacement) replacement.hasSteppedDown ||= !isMaster;
     if (!previous || previous.isMaster === isMaster) return;
     if (isMaster) {

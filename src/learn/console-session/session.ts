@@ -8,7 +8,7 @@ import {
   throwIfCancelled,
 } from '../../core/model/failure';
 import { hidesFindings } from '../../core/model/manual-mode';
-import { MASK } from '../../core/model/mask';
+import { SECRET_MASK } from '../../core/model/mask';
 import type { OperationContext } from '../../core/model/operation-context';
 import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -17,38 +17,38 @@ import { dataNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerTarget } from '../../core/redis/dial';
 import { ConnectionLost } from '../../core/redis/reply';
-import { findConsequences } from '../../topologies/node-actions/node-consequences';
+import { findNodeActionConsequences } from '../../topologies/node-actions/node-consequences';
 import { runOperation } from '../../topologies/run-operation';
 import { type ConsoleRedirection, parseConsoleRedirection } from '../console/addresses';
 import {
   type ClusterToolCall,
-  describeLineDataLoss,
+  describeConsoleLineDataLoss,
   isReadOnlyClusterAction,
-  nodesOfCall,
+  nodesAtCallAddresses,
   parseClusterToolLine,
   whyClusterToolCannotRun,
 } from '../console/cluster-tool-command';
-import { splitCommandLine, type TypedCommand } from '../console/command-line';
-import { findCommand, type ListedCommand } from '../console/command-list';
+import { type EnteredCommand, splitCommandLine } from '../console/command-line';
+import { findServerCommandInfo, type ServerCommandInfo } from '../console/command-list';
 import { ConsoleConnection } from '../console/console-connection';
 import {
   type ConsoleEntry,
   type ConsoleNote,
   infoNote,
-  type KeyPathStop,
+  type KeyRouteStop,
   warningNote,
 } from '../console/entry';
 import { explainCommandError } from '../console/explain-error';
-import { type MaskedLine, maskLine, maskReply } from '../console/hide-passwords';
+import { type MaskedCommandLine, maskPasswordsInLine, maskPasswordsInReply } from '../console/hide-passwords';
 import { CommandInspector } from '../console/observer';
 import { commandMayWrite, needsTopologyLock, whyNeedsTerminal } from '../console/precautions';
-import { formatReply } from '../console/print-reply';
-import { noteOnReply, seemsClusterWide } from '../console/reply-note';
+import { formatReplyLikeRedisCli } from '../console/print-reply';
+import { explainSuccessfulReply, isKeyListingInCluster } from '../console/reply-note';
 import type { ParsedReply } from '../console/reply-reader';
 import { ConsoleStream, isStreamingCommand, STREAM_LIMITS } from '../console/stream';
 import { type ConsoleTranscript, transcriptOf } from '../console/transcript';
-import { decodeUtf8, isCommand } from '../console/typed-command';
-import { collectExerciseEvidence } from '../exercises/runner/exercise-evidence';
+import { decodeUtf8, matchesCommandName } from '../console/typed-command';
+import { recordEvidenceForExerciseReport } from '../exercises/runner/exercise-evidence';
 import { runClusterTool } from './cluster-tool';
 
 /** Asks the user. @throws Cancelled if the answer is no */
@@ -61,9 +61,9 @@ const MAX_REDIRECTIONS = 5;
 const OUTPUT_UPDATE_INTERVAL_MS = 300;
 
 /** A command that is being sent. */
-interface CommandAttempt extends TypedCommand {
+interface CommandAttempt extends EnteredCommand {
   readonly command: readonly Uint8Array[];
-  readonly masked: MaskedLine;
+  readonly maskedLine: MaskedCommandLine;
   readonly signal: AbortSignal;
   readonly redirections: (ConsoleRedirection & { readonly from: NodeSnapshot })[];
   /** Pasted commands follow each other without a pause, so each waits until its effect is known. */
@@ -104,7 +104,7 @@ export class ConsoleSession {
   }
 
   /** @throws Failure */
-  listCommands(nodeId: string): Promise<readonly ListedCommand[]> {
+  listCommands(nodeId: string): Promise<readonly ServerCommandInfo[]> {
     return this.#inspector.listCommands(this.#findNode(nodeId).node);
   }
 
@@ -113,13 +113,13 @@ export class ConsoleSession {
    * @returns what was in that page's input, without passwords
    * @throws Failure
    */
-  async replay(): Promise<string> {
+  async resendEntriesAndGetInput(): Promise<string> {
     // The input is read first: while the entries load, the new page may replace it with its own.
     const unsentInput = this.#unsentInput;
-    await this.#transcript.replay();
+    await this.#transcript.emitAllEntries();
     return unsentInput
       .split('\n')
-      .map((line) => maskLine(line, this.#passwords).line)
+      .map((line) => maskPasswordsInLine(line, this.#passwords).line)
       .join('\n');
   }
 
@@ -142,7 +142,7 @@ export class ConsoleSession {
       // A connection may have been opening when the console was closed.
       if (this.#isClosed) this.close();
       else
-        this.#transcript.setModes(
+        this.#transcript.setPromptSuffixes(
           Object.fromEntries([...this.#connections].map(([name, { state }]) => [name, state])),
         );
     }
@@ -162,7 +162,7 @@ export class ConsoleSession {
     this.#inspector.close();
     for (const connection of [...this.#connections.values(), ...this.#redirectConnections.values()])
       connection.close();
-    this.#transcript.setModes({});
+    this.#transcript.setPromptSuffixes({});
   }
 
   async #run(
@@ -181,24 +181,24 @@ export class ConsoleSession {
       lastSnapshot.exercise ||
       needsTopologyLock(args) ||
       parseClusterToolLine(args) ||
-      isCommand(args, 'SHUTDOWN', 'DEBUG', 'CONFIG SET') ||
-      seemsClusterWide({ args, topology: lastSnapshot })
+      matchesCommandName(args, 'SHUTDOWN', 'DEBUG', 'CONFIG SET') ||
+      isKeyListingInCluster({ args, topology: lastSnapshot })
     )
       await monitor.queryNodes(this.#topologyId);
-    await collectExerciseEvidence(monitor, this.#topologyId);
+    await recordEvidenceForExerciseReport(monitor, this.#topologyId);
     if (isPasted) await this.#inspector.waitForGossip({ args, ...this.#findNode(nodeId) }, signal);
     const { node, topology } = this.#findNode(nodeId);
     const login = await monitor.targetTo(nodeId)?.login?.();
     if (login) this.#passwords.add(login.password);
-    const masked = maskLine(line, this.#passwords);
+    const maskedLine = maskPasswordsInLine(line, this.#passwords);
     const { promptSuffix } = this.#connectionTo(node);
-    const step = topology.exercise?.done;
+    const exerciseStepIndex = topology.exercise?.done;
     const entry = this.#transcript.add({
       by: 'user',
-      step,
+      step: exerciseStepIndex,
       node: node.name,
       mode: promptSuffix,
-      line: masked.line,
+      line: maskedLine.line,
       state: 'running',
       reply: [],
     });
@@ -207,41 +207,43 @@ export class ConsoleSession {
       node,
       topology,
       command,
-      masked,
+      maskedLine,
       signal,
       redirections: [],
       isPasted,
       isSent: false,
     };
-    const refusal = findReasonNotToSend(attempt);
-    if (refusal) return this.#transcript.update(entry, { state: 'failed', note: refusal });
+    const notSentNote = findReasonNotToSend(attempt);
+    if (notSentNote) return this.#transcript.update(entry, { state: 'failed', note: notSentNote });
     try {
       await this.#confirmIfRisky(attempt);
       const call = parseClusterToolLine(args);
-      if (call) return await this.#runTool(entry, attempt, call);
+      if (call) return await this.#runClusterTool(entry, attempt, call);
       if (isStreamingCommand(args)) return await this.#startStream(entry, attempt, controller);
-      const exclusive = this.#connectionTo(node).executedBy(args).some(needsTopologyLock);
-      const leavesNothing =
+      const needsLock = this.#connectionTo(node).commandsExecutedBy(args).some(needsTopologyLock);
+      const isReadOnlyOnTemporaryTopology =
         topology.temporary !== undefined && !commandMayWrite(args, await this.#inspector.listCommands(node));
-      const response = await this.#runAsOperation(attempt, { exclusive, leavesNothing }, (operation) =>
-        this.#send(attempt, operation),
+      const response = await this.#runAsOperation(
+        attempt,
+        { exclusive: needsLock, leavesNoUserChanges: isReadOnlyOnTemporaryTopology },
+        (operation) => this.#sendFollowingRedirections(attempt, operation),
       );
       return await this.#showReply(entry, attempt, response);
     } catch (error) {
-      return this.#transcript.update(entry, resultWithoutReply(attempt, error));
+      return this.#transcript.update(entry, entryChangeForError(attempt, error));
     }
   }
 
-  async #runTool(
+  async #runClusterTool(
     initialEntry: ConsoleEntry,
     attempt: CommandAttempt,
     call: ClusterToolCall,
   ): Promise<ConsoleEntry> {
     const { node, topology } = attempt;
     this.#requireTarget(node);
-    const exclusive =
+    const needsLock =
       call.action === 'call' ? needsTopologyLock(call.operands) : !isReadOnlyClusterAction(call);
-    const effects = { exclusive, leavesNothing: isReadOnlyClusterAction(call) };
+    const effects = { exclusive: needsLock, leavesNoUserChanges: isReadOnlyClusterAction(call) };
     let entry = initialEntry;
     let output: Partial<ConsoleEntry> = {};
     let lastUpdateAt = 0;
@@ -253,7 +255,7 @@ export class ConsoleSession {
     };
     try {
       const exitCode = await this.#runAsOperation(attempt, effects, async (operation) => {
-        await operation.proveLock?.();
+        await operation.assertLockHeld?.();
         attempt.isSent = true;
         const toolRun = {
           call,
@@ -271,7 +273,7 @@ export class ConsoleSession {
       return this.#transcript.update(entry, { ...output, state: exitCode === 0 ? 'done' : 'failed', note });
     } catch (error) {
       if (!(error instanceof Cancelled && attempt.isSent))
-        return this.#transcript.update(entry, { ...resultWithoutReply(attempt, error), ...output });
+        return this.#transcript.update(entry, { ...entryChangeForError(attempt, error), ...output });
       const note = warningNote(
         text('Canceled. redis-cli may have done a part of its work, and left a slot open.'),
       );
@@ -281,10 +283,14 @@ export class ConsoleSession {
 
   #runAsOperation<T>(
     { topology, signal }: CommandAttempt,
-    effects: { readonly exclusive: boolean; readonly leavesNothing: boolean },
+    effects: { readonly exclusive: boolean; readonly leavesNoUserChanges: boolean },
     action: (operation: OperationContext) => Promise<T>,
   ): Promise<T> {
-    const options = { doing: text('A command in the console'), duringPartition: true, ...effects };
+    const options = {
+      progressTitle: text('A command in the console'),
+      isAllowedDuringPartition: true,
+      ...effects,
+    };
     const run = () => runOperation(this.#app, topology, options, { signal, step: () => {} }, action);
     return effects.exclusive ? this.#queueForLock(run, signal) : run();
   }
@@ -292,8 +298,10 @@ export class ConsoleSession {
   /** A command on another node may still hold the lock, which would refuse this one. */
   #queueForLock<T>(send: () => Promise<T>, signal: AbortSignal): Promise<T> {
     const previousCommands = this.#lockingCommandsDone;
-    const turn = signal.aborted ? Promise.resolve() : Promise.race([previousCommands, once(signal, 'abort')]);
-    const result = turn.then(() => {
+    const previousCommandsEnded = signal.aborted
+      ? Promise.resolve()
+      : Promise.race([previousCommands, once(signal, 'abort')]);
+    const result = previousCommandsEnded.then(() => {
       throwIfCancelled(signal);
       return send();
     });
@@ -303,18 +311,18 @@ export class ConsoleSession {
   }
 
   async #confirmIfRisky(attempt: CommandAttempt): Promise<void> {
-    const { args, node, topology, masked } = attempt;
-    const loss = describeLineDataLoss(attempt);
+    const { args, node, topology, maskedLine } = attempt;
+    const dataLossWarning = describeConsoleLineDataLoss(attempt);
     const call = parseClusterToolLine(args);
-    const stopConsequences = isCommand(call?.operands ?? args, 'SHUTDOWN')
-      ? await findConsequences(this.#app.monitor, 'stop', call ? dataNodes(topology) : [node])
+    const stopConsequences = matchesCommandName(call?.operands ?? args, 'SHUTDOWN')
+      ? await findNodeActionConsequences(this.#app.monitor, 'stop', call ? dataNodes(topology) : [node])
       : undefined;
     const isFirstWrite =
       topology.origin !== 'created' &&
       !this.#areWritesConfirmed &&
       !(call && isReadOnlyClusterAction(call)) &&
       commandMayWrite(args, await this.#inspector.listCommands(node));
-    const remarks = [...(loss ? [loss] : []), ...(stopConsequences?.warnings ?? [])];
+    const remarks = [...(dataLossWarning ? [dataLossWarning] : []), ...(stopConsequences?.warnings ?? [])];
     if (isFirstWrite)
       remarks.push(
         text(
@@ -323,7 +331,7 @@ export class ConsoleSession {
         ),
       );
     if (remarks.length === 0) return;
-    const shortLine = masked.line.length > 60 ? `${masked.line.slice(0, 60)}…` : masked.line;
+    const shortLine = maskedLine.line.length > 60 ? `${maskedLine.line.slice(0, 60)}…` : maskedLine.line;
     await this.#confirm(text('Run “{0}” on {1}?', shortLine, node.name), remarks);
     this.#areWritesConfirmed ||= isFirstWrite;
   }
@@ -332,7 +340,7 @@ export class ConsoleSession {
   async #startStream(
     entry: ConsoleEntry,
     attempt: CommandAttempt,
-    stop: AbortController,
+    stopController: AbortController,
   ): Promise<ConsoleEntry> {
     const { node, args, signal } = attempt;
     if (this.#streams.size >= STREAM_LIMITS.atOnce)
@@ -341,15 +349,17 @@ export class ConsoleSession {
       );
     const connection = new ConsoleConnection();
     try {
-      if (!(await connection.openLike(this.#connectionTo(node), this.#requireTarget(node), signal)))
+      if (!(await connection.openWithSessionOf(this.#connectionTo(node), this.#requireTarget(node), signal)))
         throw new Failure(text('{0} no longer accepts the login that you entered with AUTH', node.name));
-      const pollers = isCommand(args, 'MONITOR') ? await this.#inspector.listPollerAddresses(node) : [];
+      const pollerAddresses = matchesCommandName(args, 'MONITOR')
+        ? await this.#inspector.listPollerAddresses(node)
+        : [];
       throwIfCancelled(signal);
-      this.#streams.set(entry.id, stop);
+      this.#streams.set(entry.id, stopController);
       signal.addEventListener('abort', () => this.#streams.delete(entry.id));
       attempt.isSent = true;
-      const source = { ...attempt, connection, pollers, passwords: this.#passwords };
-      const entryOrRefusal = await new ConsoleStream(source, this.#transcript, entry).start(stop);
+      const source = { ...attempt, connection, pollerAddresses, passwords: this.#passwords };
+      const entryOrRefusal = await new ConsoleStream(source, this.#transcript, entry).start(stopController);
       return 'id' in entryOrRefusal ? entryOrRefusal : await this.#showReply(entry, attempt, entryOrRefusal);
     } catch (error) {
       connection.close();
@@ -358,13 +368,16 @@ export class ConsoleSession {
   }
 
   /** Follows redirections as `redis-cli -c` does, but only to the topology's own nodes. */
-  async #send(attempt: CommandAttempt, { proveLock }: OperationContext): Promise<ParsedReply> {
+  async #sendFollowingRedirections(
+    attempt: CommandAttempt,
+    { assertLockHeld }: OperationContext,
+  ): Promise<ParsedReply> {
     const { command, args, topology, redirections, signal } = attempt;
-    const typedOnConnection = this.#connectionTo(attempt.node);
-    await typedOnConnection.open(this.#requireTarget(attempt.node));
-    for (let { node } = attempt, connection = typedOnConnection; ;) {
+    const originalConnection = this.#connectionTo(attempt.node);
+    await originalConnection.open(this.#requireTarget(attempt.node));
+    for (let { node } = attempt, connection = originalConnection; ;) {
       if (redirections.at(-1)?.kind === 'ASK') await connection.send([Buffer.from('ASKING')], signal);
-      await proveLock?.();
+      await assertLockHeld?.();
       throwIfCancelled(signal);
       attempt.isSent = true;
       const response = await connection.send(command, signal);
@@ -373,7 +386,7 @@ export class ConsoleSession {
           ? parseConsoleRedirection(response.reply.value, node, topology)
           : undefined;
       if (!redirection?.to || redirections.length === MAX_REDIRECTIONS) return response;
-      if (typedOnConnection.isInTransaction || isCommand(args, 'WATCH', 'EXEC')) {
+      if (originalConnection.isInTransaction || matchesCommandName(args, 'WATCH', 'EXEC')) {
         attempt.whyNotRedirected = text(
           'The redirection was not followed, because a transaction must stay on one node.',
         );
@@ -384,7 +397,7 @@ export class ConsoleSession {
       node = redirection.to;
       const redirectKey = `${attempt.node.name} ${node.name}`;
       connection = getOrCreate(this.#redirectConnections, redirectKey, () => new ConsoleConnection());
-      if (await connection.openLike(typedOnConnection, this.#requireTarget(node), signal)) continue;
+      if (await connection.openWithSessionOf(originalConnection, this.#requireTarget(node), signal)) continue;
       redirections.pop();
       attempt.whyNotRedirected = text('{0} does not accept the login that you typed here.', node.name);
       return response;
@@ -396,10 +409,10 @@ export class ConsoleSession {
     attempt: CommandAttempt,
     response: ParsedReply,
   ): Promise<ConsoleEntry> {
-    const { args, masked, redirections, command } = attempt;
-    const reply = maskReply(response.reply, masked, this.#passwords);
+    const { args, maskedLine, redirections, command } = attempt;
+    const reply = maskPasswordsInReply(response.reply, maskedLine, this.#passwords);
     const node = redirections.at(-1)?.to ?? attempt.node;
-    const lines = [...redirections.map(redirectionLine), ...formatReply(reply, args)];
+    const lines = [...redirections.map(redirectionLine), ...formatReplyLikeRedisCli(reply, args)];
     const isQueued = this.#connectionTo(attempt.node).promptSuffix.endsWith('(TX)');
     const state = reply.kind === 'error' ? 'failed' : isQueued ? 'done' : 'checking';
     const entry = this.#transcript.update(initialEntry, { state, reply: lines, isCut: response.isTruncated });
@@ -407,20 +420,20 @@ export class ConsoleSession {
     const keys = await this.#inspector.findKeys(node, command);
     const commandList = await this.#inspector.listCommands(node);
     if (reply.kind === 'error') {
-      const unmaskedKeys = keys.map(decodeUtf8).filter((key) => masked.args.includes(key));
+      const unmaskedKeys = keys.map(decodeUtf8).filter((key) => maskedLine.args.includes(key));
       const { topology, whyNotRedirected } = attempt;
       const dataNode =
         node.intended === 'sentinel'
           ? topology.nodes.find(({ answer }) => answer.kind === 'data')
           : undefined;
       const note = explainCommandError({
-        ...masked,
+        ...maskedLine,
         node,
         topology,
         error: reply.value,
         keys: unmaskedKeys,
         commandList,
-        dataCommands: dataNode && (await this.#inspector.listCommands(dataNode)),
+        dataNodeCommandList: dataNode && (await this.#inspector.listCommands(dataNode)),
       });
       return this.#transcript.update(entry, {
         note:
@@ -428,39 +441,44 @@ export class ConsoleSession {
       });
     }
     const [key] = keys;
-    const note = noteOnReply({ ...attempt, ...masked }, lines) ?? redirectionNote(attempt);
+    const note = explainSuccessfulReply({ ...attempt, ...maskedLine }, lines) ?? askRedirectionNote(attempt);
     if (key) {
       // Only a write has a path to the replicas to show. It is awaited, because the next command may change the key.
-      const path = findCommand(commandList, args)?.isReadOnly
+      const path = findServerCommandInfo(commandList, args)?.isReadOnly
         ? undefined
         : await this.#traceKeyPath(attempt, node, key);
       return this.#transcript.update(entry, { state: 'done', note, path });
     }
-    const effectChecked = this.#inspector
+    const entryWithEffect = this.#inspector
       .waitForEffect(attempt)
       .catch((error: unknown) => warningNote(text('The effect was not checked: {0}', describeCause(error))))
       .then((effect) => this.#transcript.update(entry, { state: 'done', note: effect ?? note }));
     if (!attempt.isPasted || attempt.signal.aborted) return entry;
-    return Promise.race([effectChecked, once(attempt.signal, 'abort').then(() => entry)]);
+    return Promise.race([entryWithEffect, once(attempt.signal, 'abort').then(() => entry)]);
   }
 
   async #traceKeyPath(
-    { topology, redirections, masked, node: typedOn }: CommandAttempt,
+    { topology, redirections, maskedLine, node: originalNode }: CommandAttempt,
     node: NodeSnapshot,
     key: Buffer,
   ): Promise<ConsoleEntry['path']> {
-    const name = masked.args.includes(decodeUtf8(key)) ? decodeUtf8(key) : MASK;
+    const name = maskedLine.args.includes(decodeUtf8(key)) ? decodeUtf8(key) : SECRET_MASK;
     return {
       key: name.length > 40 ? `${name.slice(0, 40)}…` : name,
       slot: topology.shape === 'cluster' ? keySlotOfBytes(key) : undefined,
       stops: [
-        ...redirections.map(({ from }): KeyPathStop => ({ node: from.name, seen: 'redirected' })),
-        ...(await this.#inspector.locateKey(topology, node, this.#connectionTo(typedOn).database, key)),
+        ...redirections.map(({ from }): KeyRouteStop => ({ node: from.name, seen: 'redirected' })),
+        ...(await this.#inspector.traceKeyToReplicas(
+          topology,
+          node,
+          this.#connectionTo(originalNode).database,
+          key,
+        )),
       ],
     };
   }
 
-  #findNode(nodeId: string): Omit<TypedCommand, 'args'> {
+  #findNode(nodeId: string): Omit<EnteredCommand, 'args'> {
     const match = this.#app.monitor.store.findNode(nodeId);
     if (match?.topology.id !== this.#topologyId) throw new Failure(text('This node no longer exists.'));
     return match;
@@ -480,9 +498,9 @@ export class ConsoleSession {
 function findReasonNotToSend({ args, topology }: CommandAttempt): ConsoleNote | undefined {
   if (args.length === 0)
     return warningNote(text('Not sent: a quote must be closed, and followed by a space.'));
-  if (args.some((word) => word.includes(MASK)))
+  if (args.some((word) => word.includes(SECRET_MASK)))
     return {
-      ...warningNote(text('Not sent: type the password in place of {0}.', MASK)),
+      ...warningNote(text('Not sent: type the password in place of {0}.', SECRET_MASK)),
       needsPassword: topology.spec !== undefined && topology.spec.auth !== 'none',
     };
   if (/^[ps]?unsubscribe$/i.test(args[0] ?? ''))
@@ -491,11 +509,11 @@ function findReasonNotToSend({ args, topology }: CommandAttempt): ConsoleNote | 
     );
   const call = parseClusterToolLine(args);
   if (call) {
-    const unknownAddress = call.addresses[nodesOfCall(call, topology).indexOf(undefined)];
-    const obstacle =
+    const unknownAddress = call.addresses[nodesAtCallAddresses(call, topology).indexOf(undefined)];
+    const whyNotRunnable =
       whyClusterToolCannotRun(call, topology) ??
       (unknownAddress && text('no node of this topology has the address {0}', unknownAddress));
-    return obstacle ? warningNote(text('Not sent: {0}', obstacle)) : undefined;
+    return whyNotRunnable ? warningNote(text('Not sent: {0}', whyNotRunnable)) : undefined;
   }
   const why = whyNeedsTerminal(args);
   return why && { ...infoNote(why), needsTerminal: true };
@@ -505,7 +523,7 @@ const redirectionLine = ({ slot, address }: ConsoleRedirection): string =>
   `-> Redirected to slot [${slot}] located at ${address}`;
 
 /** The reply itself tells of a MOVED, but not that a redirection was only for this once. */
-function redirectionNote({ redirections, topology }: CommandAttempt): ConsoleNote | undefined {
+function askRedirectionNote({ redirections, topology }: CommandAttempt): ConsoleNote | undefined {
   const last = redirections.at(-1);
   return last?.to && last.kind === 'ASK' && !hidesFindings(topology)
     ? infoNote(
@@ -514,11 +532,11 @@ function redirectionNote({ redirections, topology }: CommandAttempt): ConsoleNot
     : undefined;
 }
 
-function resultWithoutReply(
+function entryChangeForError(
   { args, node, isSent, redirections }: CommandAttempt,
   error: unknown,
 ): Partial<ConsoleEntry> {
-  if (isSent && error instanceof ConnectionLost && isCommand(args, 'SHUTDOWN')) {
+  if (isSent && error instanceof ConnectionLost && matchesCommandName(args, 'SHUTDOWN')) {
     const message = text('{0} closed the connection, as a server does when it shuts down.', node.name);
     return { state: 'done', note: infoNote(message) };
   }

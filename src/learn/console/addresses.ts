@@ -1,32 +1,35 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
-import { peersOf, selfPeer } from '../../core/model/cluster-facts';
+import { clusterPeersOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, findNodeAt, hostOf } from '../../core/model/topology';
 import { onlyItem } from '../../core/model/util/collections';
-import { subcommandNames } from './command-line';
-import { toAscii } from './full-width';
-import { isCommand } from './typed-command';
+import { fullSubcommandNames } from './command-line';
+import { fullWidthToAscii } from './full-width';
+import { matchesCommandName } from './typed-command';
 
 /** A node's address in the form that commands take. */
-export const addressArgsOf = (node: NodeSnapshot): string => `${hostOf(node) ?? node.name} ${node.port}`;
+export const formatHostPortArgs = (node: NodeSnapshot): string => `${hostOf(node) ?? node.name} ${node.port}`;
 
-export const clusterIdOf = (node: NodeSnapshot): string | undefined => selfPeer(node)?.id;
+export const clusterNodeIdOf = (node: NodeSnapshot): string | undefined => myselfEntryOf(node)?.id;
 
 /** The index of the argument in which a command takes another node's host, which its port follows. */
 export function hostArgIndex(args: readonly string[]): number | undefined {
-  if (isCommand(args, 'REPLICAOF', 'SLAVEOF', 'MIGRATE')) return 1;
-  if (isCommand(args, 'CLUSTER MEET', 'FAILOVER TO')) return 2;
-  return isCommand(args, 'SENTINEL MONITOR') ? 3 : undefined;
+  if (matchesCommandName(args, 'REPLICAOF', 'SLAVEOF', 'MIGRATE')) return 1;
+  if (matchesCommandName(args, 'CLUSTER MEET', 'FAILOVER TO')) return 2;
+  return matchesCommandName(args, 'SENTINEL MONITOR') ? 3 : undefined;
 }
 
 /** The index of the argument in which a command takes a node's id. */
 export function nodeIdArgIndex(args: readonly string[]): number | undefined {
   if (
-    isCommand(args, ...subcommandNames('CLUSTER', 'REPLICATE FORGET REPLICAS SLAVES COUNT-FAILURE-REPORTS'))
+    matchesCommandName(
+      args,
+      ...fullSubcommandNames('CLUSTER', 'REPLICATE FORGET REPLICAS SLAVES COUNT-FAILURE-REPORTS'),
+    )
   )
     return /^no$/i.test(args[2] ?? '') ? undefined : 2;
-  return isCommand(args, 'CLUSTER SETSLOT') && !/^stable$/i.test(args[3] ?? '') ? 4 : undefined;
+  return matchesCommandName(args, 'CLUSTER SETSLOT') && !/^stable$/i.test(args[3] ?? '') ? 4 : undefined;
 }
 
 export interface NodeCompletion {
@@ -38,7 +41,7 @@ export interface NodeCompletion {
 /** Completes a line that ends in the beginning of an id or an address, in a part of a node's name, or in a space. */
 export function nodeCompletions(
   line: string,
-  from: NodeSnapshot,
+  consoleNode: NodeSnapshot,
   topology: TopologySnapshot,
 ): NodeCompletion[] {
   const args = line.trimStart().split(/ +/);
@@ -46,12 +49,12 @@ export function nodeCompletions(
   const prefix = args.at(-1) ?? '';
   const isId = nodeIdArgIndex(args) === lastIndex;
   if (line.includes('\n') || (!isId && hostArgIndex(args) !== lastIndex)) return [];
-  const mayBeItself = isCommand(args, 'CLUSTER SETSLOT', 'CLUSTER REPLICAS', 'CLUSTER SLAVES');
+  const allowsConsoleNode = matchesCommandName(args, 'CLUSTER SETSLOT', 'CLUSTER REPLICAS', 'CLUSTER SLAVES');
   return dataNodes(topology).flatMap((node) => {
-    const value = isId ? clusterIdOf(node) : addressArgsOf(node);
+    const value = isId ? clusterNodeIdOf(node) : formatHostPortArgs(node);
     const matches =
       value?.startsWith(prefix) || node.name.startsWith(prefix) || `${node.port}`.startsWith(prefix);
-    return value && matches && (mayBeItself || node.id !== from.id)
+    return value && matches && (allowsConsoleNode || node.id !== consoleNode.id)
       ? { name: node.name, line: line.slice(0, line.length - prefix.length) + value }
       : [];
   });
@@ -61,10 +64,10 @@ export const findNodeByClusterId = (
   { nodes }: TopologySnapshot,
   id: string | undefined,
 ): NodeSnapshot | undefined =>
-  id === undefined ? undefined : nodes.find((node) => selfPeer(node)?.id === id);
+  id === undefined ? undefined : nodes.find((node) => myselfEntryOf(node)?.id === id);
 
 /** The node that a name, a host, a port or `host:port` most likely stands for. */
-export function guessNode(
+export function guessNodeByNameOrAddress(
   { nodes }: TopologySnapshot,
   nameOrAddress: string,
   port?: number,
@@ -83,25 +86,25 @@ export function guessNode(
 /** Why an address does not lead from one node to another; undefined if it is that of another node. */
 export function explainWrongAddress(
   topology: TopologySnapshot,
-  from: NodeSnapshot,
+  consoleNode: NodeSnapshot,
   host: string,
   port: number,
-): { readonly why: Text; readonly meant?: NodeSnapshot | undefined } | undefined {
+): { readonly why: Text; readonly intendedNode?: NodeSnapshot | undefined } | undefined {
   const nodeAtAddress = findNodeAt(topology, host, port);
   if (nodeAtAddress)
-    return nodeAtAddress.id === from.id ? { why: text('that is the node’s own address') } : undefined;
-  const guessedNode = guessNode(topology, toAscii(host), port);
-  const intendedNode = guessedNode?.id === from.id ? undefined : guessedNode;
-  if (toAscii(host) !== host)
-    return { why: text('the address has full-width characters'), meant: intendedNode };
+    return nodeAtAddress.id === consoleNode.id ? { why: text('that is the node’s own address') } : undefined;
+  const guessedNode = guessNodeByNameOrAddress(topology, fullWidthToAscii(host), port);
+  const intendedNode = guessedNode?.id === consoleNode.id ? undefined : guessedNode;
+  if (fullWidthToAscii(host) !== host)
+    return { why: text('the address has full-width characters'), intendedNode };
   if (guessedNode && [hostOf(guessedNode), guessedNode.name].includes(host))
     return {
       why: text('{0} listens on port {1}, not {2}', guessedNode.name, guessedNode.port, port),
-      meant: intendedNode,
+      intendedNode,
     };
   if (isLocalhost(host))
-    return { why: text('in a container, {0} is the container itself', host), meant: intendedNode };
-  return { why: text('no node of this topology has that address'), meant: intendedNode };
+    return { why: text('in a container, {0} is the container itself', host), intendedNode };
+  return { why: text('no node of this topology has that address'), intendedNode };
 }
 
 export interface ConsoleRedirection {
@@ -115,29 +118,33 @@ export interface ConsoleRedirection {
 /** Reads a MOVED or ASK error. Its host is what the cluster announces to clients, and may be empty. */
 export function parseConsoleRedirection(
   error: string,
-  from: NodeSnapshot,
+  repliedNode: NodeSnapshot,
   topology: TopologySnapshot,
 ): ConsoleRedirection | undefined {
   const [, kind, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error) ?? [];
   if (kind !== 'MOVED' && kind !== 'ASK') return undefined;
-  const peers = peersOf(from);
+  const peers = clusterPeersOf(repliedNode);
   const peer = onlyItem(
     peers.filter((one) => one.port === Number(port) && ['', '?', one.ip, one.hostname].includes(host)),
   );
-  const to = findNodeByClusterId(topology, peer?.id) ?? findNodeAt(topology, host, Number(port));
-  return { kind, slot: Number(slot), address: `${host}:${port}`, to };
+  const targetNode = findNodeByClusterId(topology, peer?.id) ?? findNodeAt(topology, host, Number(port));
+  return { kind, slot: Number(slot), address: `${host}:${port}`, to: targetNode };
 }
 
-export const describeNotConnected = ({ name }: NodeSnapshot, host: string, port: number, why: Text): Text =>
-  text('Despite the OK, {0} has not connected to {1}: {2}.', name, `${host}:${port}`, why);
+export const describeFailedConnectAfterOk = (
+  { name }: NodeSnapshot,
+  host: string,
+  port: number,
+  why: Text,
+): Text => text('Despite the OK, {0} has not connected to {1}: {2}.', name, `${host}:${port}`, why);
 
 /** The CLUSTER MEETs that lead nowhere. A node lists such an address only until its handshake times out. */
 export const findFailedMeets = (
   snapshot: TopologySnapshot,
 ): { readonly address: string; readonly what: Text }[] =>
   snapshot.nodes.flatMap((node) =>
-    peersOf(node).flatMap(({ flags, ip, port }) => {
+    clusterPeersOf(node).flatMap(({ flags, ip, port }) => {
       const why = ip && flags.includes('handshake') && explainWrongAddress(snapshot, node, ip, port)?.why;
-      return why ? { address: `${ip} ${port}`, what: describeNotConnected(node, ip, port, why) } : [];
+      return why ? { address: `${ip} ${port}`, what: describeFailedConnectAfterOk(node, ip, port, why) } : [];
     }),
   );

@@ -1,24 +1,24 @@
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, nodeAddressOf, runIdOf } from '../../core/model/topology';
-import { clusterIdOf } from './addresses';
+import { clusterNodeIdOf } from './addresses';
 import { splitCommandLine } from './command-line';
 import { decodeUtf8 } from './typed-command';
 
 /**
  * A piece of a reply, and the node name or decoded text to show after it. The pieces together are the printed reply.
  */
-export interface ReplyPart {
+export interface AnnotatedReplyPart {
   readonly text: string;
   readonly node?: string;
-  readonly reading?: string;
+  readonly decodedText?: string;
 }
 
 /** Node names by cluster id, sentinel id, run id and address. */
 export function nodeNamesById(topology: TopologySnapshot): [string, string][] {
   const { nodes } = topology;
   const names = nodes.flatMap((node) => {
-    const ids = [clusterIdOf(node), runIdOf(node), 'myId' in node.answer && node.answer.myId];
+    const ids = [clusterNodeIdOf(node), runIdOf(node), 'myId' in node.answer && node.answer.myId];
     return [...ids, nodeAddressOf(node)].flatMap((id): [string, string][] => (id ? [[id, node.name]] : []));
   });
   // A node that is down cannot tell its id, but the others remember it.
@@ -26,23 +26,24 @@ export function nodeNamesById(topology: TopologySnapshot): [string, string][] {
   const view = nodes.map(clusterViewOf).find(Boolean);
   for (const { id, ip, port } of view?.peers ?? []) {
     const node = knownIds.has(id) ? undefined : findNodeAt(topology, ip, port);
-    if (node && !clusterIdOf(node)) names.push([id, node.name]);
+    if (node && !clusterNodeIdOf(node)) names.push([id, node.name]);
   }
   return names;
 }
 
-const ANNOTATED_PATTERN = /"(?:[^"\\\n]|\\.)*"|\b[\da-f]{40}\b|(?<=^-> Redirected .* at )\S+/gm;
+const ANNOTATABLE_TOKEN_PATTERN = /"(?:[^"\\\n]|\\.)*"|\b[\da-f]{40}\b|(?<=^-> Redirected .* at )\S+/gm;
 
 /** Finds the ids of nodes, and strings beyond ASCII, that are shown as bytes, as by MONITOR. */
-export function annotateReply(reply: string, names: ReadonlyMap<string, string>): ReplyPart[] {
-  const parts: ReplyPart[] = [];
+export function annotateReply(reply: string, names: ReadonlyMap<string, string>): AnnotatedReplyPart[] {
+  const parts: AnnotatedReplyPart[] = [];
   let offset = 0;
-  for (const { 0: match, index } of reply.matchAll(ANNOTATED_PATTERN)) {
-    const node = names.get(match.replaceAll('"', '')) ?? names.get(/^"([\da-f]{40}) /.exec(match)?.[1] ?? '');
-    const reading = node ? undefined : decodeQuotedText(match);
-    if (!node && !reading) continue;
+  for (const { 0: match, index } of reply.matchAll(ANNOTATABLE_TOKEN_PATTERN)) {
+    const nodeName =
+      names.get(match.replaceAll('"', '')) ?? names.get(/^"([\da-f]{40}) /.exec(match)?.[1] ?? '');
+    const decodedText = nodeName ? undefined : decodeQuotedText(match);
+    if (!nodeName && !decodedText) continue;
     const text = reply.slice(offset, index + match.length);
-    parts.push(node ? { text, node } : { text, reading: reading ?? '' });
+    parts.push(nodeName ? { text, node: nodeName } : { text, decodedText: decodedText ?? '' });
     offset = index + match.length;
   }
   return [...parts, { text: reply.slice(offset) }];
@@ -58,9 +59,9 @@ function decodeQuotedText(quoted: string): string | undefined {
 }
 
 /** The strings beyond ASCII in a reply, for a report or a screen reader; undefined if there are none, or too many. */
-export function readableText(reply: readonly string[]): string | undefined {
+export function decodedStringsInReply(reply: readonly string[]): string | undefined {
   const joined = annotateReply(reply.join('\n'), new Map())
-    .flatMap(({ reading }) => reading ?? [])
+    .flatMap(({ decodedText }) => decodedText ?? [])
     .join(', ');
   return joined === '' || joined.length > 300 ? undefined : joined;
 }

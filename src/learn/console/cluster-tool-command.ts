@@ -3,8 +3,8 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, findNodeAt } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { TypedCommand } from './command-line';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { EnteredCommand } from './command-line';
 import { describeCommandDataLoss, whyNeedsTerminal } from './precautions';
 
 /** How many of each action's first operands are addresses. `import` and `backup` reach beyond the topology. */
@@ -70,7 +70,7 @@ export function parseClusterToolArgs(args: readonly string[]): ClusterToolCall |
   };
 }
 
-export const clusterToolArgs = ({ action, addresses, operands, options }: ClusterToolCall): string[] => [
+export const toClusterToolArgs = ({ action, addresses, operands, options }: ClusterToolCall): string[] => [
   'redis-cli',
   '--cluster',
   action,
@@ -86,12 +86,17 @@ export const parseClusterToolLine = (args: readonly string[]): ClusterToolCall |
 export const isSupportedClusterAction = ({ action }: ClusterToolCall): boolean =>
   Object.hasOwn(ADDRESS_COUNT_BY_ACTION, action);
 
-export function splitAddress(address: string): { readonly host: string; readonly port: number } | undefined {
+export function parseHostAndPort(
+  address: string,
+): { readonly host: string; readonly port: number } | undefined {
   const [, host, port] = /^(.*):(\d+)(?:@\d+)?$/.exec(address) ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }
 
-export function replaceNodeIds(call: ClusterToolCall, replace: (id: string) => string): ClusterToolCall {
+export function replaceNodeIdsInCall(
+  call: ClusterToolCall,
+  replace: (id: string) => string,
+): ClusterToolCall {
   const replaceInList = (ids: string): string => (ids === 'all' ? ids : ids.split(',').map(replace).join());
   const replaceInOption = (name: string, value: string): string => {
     if (OPTIONS_WITH_NODE_IDS.test(name)) return replaceInList(value);
@@ -129,29 +134,31 @@ export function whyClusterToolCannotRun(
   )
     return text(
       'it needs --cluster-from, --cluster-to and --cluster-slots; or use {0}',
-      userAction('reshard'),
+      userActionTitle('reshard'),
     );
   return call.action === 'call' ? whyNeedsTerminal(call.operands) : undefined;
 }
 
 /** The node at each address of a call. The topology's login must go to no other server. */
-export const nodesOfCall = (
+export const nodesAtCallAddresses = (
   { addresses }: ClusterToolCall,
   topology: TopologySnapshot,
 ): (NodeSnapshot | undefined)[] =>
-  addresses.map(splitAddress).map((address) => address && findNodeAt(topology, address.host, address.port));
+  addresses
+    .map(parseHostAndPort)
+    .map((address) => address && findNodeAt(topology, address.host, address.port));
 
 /** Describes what a line of the console may destroy beyond the keys that it names; undefined if nothing. */
-export function describeLineDataLoss(typed: TypedCommand): Text | undefined {
-  const call = parseClusterToolLine(typed.args);
-  if (!call) return describeCommandDataLoss(typed);
+export function describeConsoleLineDataLoss(enteredCommand: EnteredCommand): Text | undefined {
+  const call = parseClusterToolLine(enteredCommand.args);
+  if (!call) return describeCommandDataLoss(enteredCommand);
   if (call.action === 'del-node')
     return text('The node forgets its cluster. If it is a replica, it also deletes its keys.');
   if (call.action === 'fix' || hasOption(call, '--cluster-replace'))
     return text('This command can delete keys that are not listed in its arguments.');
   const losesData = (node: NodeSnapshot): boolean =>
-    describeCommandDataLoss({ ...typed, args: call.operands, node }) !== undefined;
-  return call.action === 'call' && dataNodes(typed.topology).some(losesData)
+    describeCommandDataLoss({ ...enteredCommand, args: call.operands, node }) !== undefined;
+  return call.action === 'call' && dataNodes(enteredCommand.topology).some(losesData)
     ? text('It runs on every node, and can delete their data.')
     : undefined;
 }

@@ -1,8 +1,8 @@
-import { configString, splitWords } from '../../core/model/quoting';
+import { quoteConfigString, splitConfigWords } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 
 /** A command, and where it was typed. */
-export interface TypedCommand {
+export interface EnteredCommand {
   readonly args: readonly string[];
   readonly node: NodeSnapshot;
   readonly topology: TopologySnapshot;
@@ -11,7 +11,7 @@ export interface TypedCommand {
 /** Splits a line as redis-cli does, keeping bytes that are not text; undefined if its quotes do not match. */
 export function splitCommandLine(line: string): Uint8Array[] | undefined {
   const args: Uint8Array[] = [];
-  for (const { pieces, isMalformed } of splitWords(line.trim())) {
+  for (const { pieces, isMalformed } of splitConfigWords(line.trim())) {
     if (isMalformed) return undefined;
     const bytes = pieces.flatMap(({ value }) => [
       ...(typeof value === 'string' ? new TextEncoder().encode(value) : value),
@@ -23,8 +23,8 @@ export function splitCommandLine(line: string): Uint8Array[] | undefined {
 
 /** A line that redis-cli splits into these arguments. */
 export const joinCommandLine = (args: readonly string[]): string =>
-  args.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : configString(word))).join(' ');
+  args.map((word) => (/^[^\s"'\p{Cc}]+$/u.test(word) ? word : quoteConfigString(word))).join(' ');
 
 /** The full names of some subcommands, which are separated by spaces. */
-export const subcommandNames = (command: string, names: string): string[] =>
+export const fullSubcommandNames = (command: string, names: string): string[] =>
   names.split(' ').map((name) => `${command} ${name}`);

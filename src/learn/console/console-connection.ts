@@ -1,20 +1,20 @@
 import type { Duplex } from 'node:stream';
 import { Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
-import { OWN_CLIENT_NAME } from '../../core/model/parse/client-list';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { text } from '../../core/model/text';
 import type { ServerTarget } from '../../core/redis/dial';
-import { openClient } from '../../core/redis/open-client';
-import { ConnectionLost, isReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import { openRedisClient } from '../../core/redis/open-client';
+import { ConnectionLost, isIoredisReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { type ParsedReply, ReplyReader } from './reply-reader';
-import { decodeUtf8, hasOption, isCommand, type TypedReply } from './typed-command';
+import { type ParsedReply, TruncatingReplyReader } from './reply-reader';
+import { decodeUtf8, hasCommandOption, matchesCommandName, type RespReply } from './typed-command';
 
 /** A connection for a user's own commands, which may take any time and may change the connection's state. */
 export class ConsoleConnection {
   #stream: Duplex | undefined;
   #database = 0;
   /** The commands since MULTI. */
-  #queued: (readonly string[])[] | undefined;
+  #queuedCommands: (readonly string[])[] | undefined;
   #isWatching = false;
   /** The user's own AUTH or HELLO. */
   #loginCommand: readonly string[] | undefined;
@@ -25,23 +25,23 @@ export class ConsoleConnection {
 
   /** The suffix that redis-cli adds to its prompt. */
   get promptSuffix(): string {
-    return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
+    return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queuedCommands ? '(TX)' : ''}`;
   }
 
   /** The prompt suffix, and whatever else sets this connection apart from a new one. */
   get state(): string {
-    return `${this.promptSuffix}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
+    return `${this.promptSuffix}${this.#isWatching && !this.#queuedCommands ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
   }
 
   /** The commands that take effect if this command is sent: in a transaction, none until EXEC, and then all. */
-  executedBy(args: readonly string[]): readonly (readonly string[])[] {
-    if (!this.#queued) return [args];
-    return isCommand(args, 'EXEC') ? this.#queued : [];
+  commandsExecutedBy(args: readonly string[]): readonly (readonly string[])[] {
+    if (!this.#queuedCommands) return [args];
+    return matchesCommandName(args, 'EXEC') ? this.#queuedCommands : [];
   }
 
   /** Whether a MULTI or WATCH ties the next command to this connection. */
   get isInTransaction(): boolean {
-    return this.#queued !== undefined || this.#isWatching;
+    return this.#queuedCommands !== undefined || this.#isWatching;
   }
 
   get #isOpen(): boolean {
@@ -64,11 +64,11 @@ export class ConsoleConnection {
         ),
       );
     }
-    const namedTarget = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
-    const { redis, stream } = await openClient(namedTarget, timeLimits.reply).catch((error: unknown) => {
+    const namedTarget = { ...target, clientName: `${TOPOLOGY_LAB_CLIENT_NAME}:console` };
+    const { redis, stream } = await openRedisClient(namedTarget, timeLimits.reply).catch((error: unknown) => {
       // The user may know the password that we do not.
       if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
-      return openClient({ ...namedTarget, login: async () => undefined }, timeLimits.reply);
+      return openRedisClient({ ...namedTarget, login: async () => undefined }, timeLimits.reply);
     });
     try {
       // After this reply, none is outstanding. A server that refuses PING will tell the user why.
@@ -77,8 +77,8 @@ export class ConsoleConnection {
         this.#database === 0 ? redis.ping() : redis.select(this.#database),
       );
     } catch (error) {
-      if (!isReplyError(error) || this.#database !== 0) {
-        if (isReplyError(error)) this.#database = 0;
+      if (!isIoredisReplyError(error) || this.#database !== 0) {
+        if (isIoredisReplyError(error)) this.#database = 0;
         stream.destroy();
         throw error;
       }
@@ -93,7 +93,11 @@ export class ConsoleConnection {
    * @returns whether the server accepted the login
    * @throws as `open` and `send`
    */
-  async openLike(other: ConsoleConnection, target: ServerTarget, signal: AbortSignal): Promise<boolean> {
+  async openWithSessionOf(
+    other: ConsoleConnection,
+    target: ServerTarget,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const login = other.#loginCommand;
     if (this.#isOpen && this.#loginCommand === login && this.#database === other.#database) return true;
     this.close();
@@ -114,7 +118,7 @@ export class ConsoleConnection {
    * Sends a command, and passes on its replies until `onReply` returns true. The connection is closed afterwards.
    * @throws ConnectionLost, NotRedis, Cancelled
    */
-  async listen(
+  async sendAndStreamReplies(
     command: readonly Uint8Array[],
     signal: AbortSignal,
     onReply: (result: ParsedReply) => boolean,
@@ -152,30 +156,31 @@ export class ConsoleConnection {
   }
 
   #reset(): void {
-    this.#queued = undefined;
+    this.#queuedCommands = undefined;
     this.#isWatching = false;
     this.#loginCommand = undefined;
   }
 
-  #updateState(args: readonly string[], reply: TypedReply | undefined): void {
-    const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);
-    const queued = this.#queued;
-    if (queued && (isOneOf('EXEC') || (isOneOf('DISCARD') && reply?.kind !== 'error'))) {
-      this.#queued = undefined;
+  #updateState(args: readonly string[], reply: RespReply | undefined): void {
+    const isOneOf = (...names: string[]): boolean => matchesCommandName(args, ...names);
+    const queuedCommands = this.#queuedCommands;
+    if (queuedCommands && (isOneOf('EXEC') || (isOneOf('DISCARD') && reply?.kind !== 'error'))) {
+      this.#queuedCommands = undefined;
       this.#isWatching = false;
       if (reply?.kind === 'array')
-        for (const [i, command] of queued.entries()) this.#updateState(command, reply.items[i]);
+        for (const [i, command] of queuedCommands.entries()) this.#updateState(command, reply.items[i]);
     } else if (reply?.kind === 'error') return;
     else if (isOneOf('RESET', 'QUIT')) {
       this.#reset();
       this.#database = 0;
       // RESET also takes away our login and the connection's name.
       this.close();
-    } else if (queued) queued.push(args);
-    else if (isOneOf('MULTI')) this.#queued = [];
+    } else if (queuedCommands) queuedCommands.push(args);
+    else if (isOneOf('MULTI')) this.#queuedCommands = [];
     else if (isOneOf('SELECT')) this.#database = Number(args[1]);
     else if (isOneOf('WATCH', 'UNWATCH')) this.#isWatching = isOneOf('WATCH');
-    else if (isOneOf('AUTH') || (isOneOf('HELLO') && hasOption(args, 'AUTH'))) this.#loginCommand = args;
+    else if (isOneOf('AUTH') || (isOneOf('HELLO') && hasCommandOption(args, 'AUTH')))
+      this.#loginCommand = args;
   }
 }
 
@@ -183,20 +188,20 @@ function sendAndRead(
   stream: Duplex,
   command: readonly Uint8Array[],
   signal: AbortSignal,
-  isLast: (result: ParsedReply) => boolean,
+  isLastReply: (result: ParsedReply) => boolean,
 ): Promise<ParsedReply> {
   let stopListening = (): void => {};
   return new Promise<ParsedReply>((resolve, reject) => {
-    let reader = new ReplyReader();
+    let reader = new TruncatingReplyReader();
     const onData = (chunk: Buffer): void => {
       try {
         for (let rest = chunk, result = reader.read(rest); result; result = reader.read(rest)) {
-          if (isLast(result)) {
+          if (isLastReply(result)) {
             stopListening();
             resolve(result);
             return;
           }
-          reader = new ReplyReader();
+          reader = new TruncatingReplyReader();
           rest = rest.subarray(result.end);
         }
       } catch (error) {

@@ -1,5 +1,5 @@
 import { isText, type Text } from '../../core/model/text';
-import type { EvidenceMark } from '../goals/evidence';
+import type { EvidenceTag } from '../goals/evidence';
 
 /** A command and its result. It contains no passwords. Nodes are given by name. */
 export interface ConsoleEntry {
@@ -31,9 +31,9 @@ export interface ConsoleEntry {
    */
   readonly stream?: { readonly dropped: number } | undefined;
   readonly note?: ConsoleNote | undefined;
-  readonly path?: KeyPath | undefined;
+  readonly path?: KeyRoute | undefined;
   /** The evidence that a check gives for an exercise's report. */
-  readonly evidence?: EvidenceMark;
+  readonly evidence?: EvidenceTag;
   /** In the first entry of a check: the nodes at that time. Read it with `isLayout`. */
   readonly layout?: unknown;
 }
@@ -53,15 +53,15 @@ export interface ConsoleNote {
 }
 
 /** The route that the first key of a write command took through the nodes. */
-export interface KeyPath {
+export interface KeyRoute {
   readonly key: string;
   /** Only in a cluster. */
   readonly slot?: number | undefined;
   /** The nodes that redirected the command, the one that executed it, and then its replicas. */
-  readonly stops: readonly KeyPathStop[];
+  readonly stops: readonly KeyRouteStop[];
 }
 
-export interface KeyPathStop {
+export interface KeyRouteStop {
   readonly node: string;
   /** `copied`: a replica has caught up with the command and has the key. `behind`: it has not caught up. */
   readonly seen: 'redirected' | 'stored' | 'copied' | 'absent' | 'behind' | 'unknown';
@@ -91,7 +91,8 @@ export const warningNote = (message: Text, node?: { readonly name: string }, lin
 export const hasEntrySucceeded = ({ state, note }: ConsoleEntry): boolean =>
   state !== 'failed' && note?.tone !== 'warning';
 
-export const promptOf = ({ node, mode = '' }: ConsoleEntry): string => (node ? `${node}${mode}>` : '$');
+export const consolePromptOf = ({ node, mode = '' }: ConsoleEntry): string =>
+  node ? `${node}${mode}>` : '$';
 
 /** The newest revision of each entry, oldest entry first. */
 export function mergeConsoleEntries(
@@ -108,10 +109,10 @@ export function mergeConsoleEntries(
 export function isConsoleEntry(value: unknown): value is ConsoleEntry {
   const { id, revision, at, by, node, line, state, reply, note, path } = (value ??
     {}) as Partial<ConsoleEntry>;
-  const insteadParts = note?.instead ? [note.instead.node, note.instead.line] : [];
+  const suggestionParts = note?.instead ? [note.instead.node, note.instead.line] : [];
   return (
     Array.isArray(reply) &&
-    [id, by, node, line, state, ...reply, ...insteadParts].every((part) => typeof part === 'string') &&
+    [id, by, node, line, state, ...reply, ...suggestionParts].every((part) => typeof part === 'string') &&
     Number.isFinite(revision) &&
     Number.isFinite(at) &&
     (!note || isText(note.what)) &&

@@ -1,6 +1,11 @@
 import { containerCapabilities } from '../../core/model/capabilities';
-import { knowsPeer, ownSlots, peersOf, selfPeer } from '../../core/model/cluster-facts';
-import { isBeingDemoted } from '../../core/model/health/node-health';
+import {
+  claimedSlotsOf,
+  clusterPeersOf,
+  hasMetClusterPeer,
+  myselfEntryOf,
+} from '../../core/model/cluster-facts';
+import { isBeingDemotedBySentinels } from '../../core/model/health/node-health';
 import {
   countSlots,
   includesSlot,
@@ -14,20 +19,20 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
   authoritativeMaster,
   dataNodes,
-  isNodeAt,
+  isNodeAtAddress,
   keyCountOf,
   masterOf,
   mastersOf,
   observedRole,
   sentinelNodes,
   sentinelViewsOf,
-  votingMasters,
+  slotOwningMasters,
 } from '../../core/model/topology';
-import type { BuiltInStepId } from '../../core/stored/built-in-steps';
-import { nodeRef, replicaOfCommand } from '../../topologies/failover/failover-plan';
+import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
+import { replicaOfCommand, toNodeRef } from '../../topologies/failover/failover-plan';
 import type { RedisCommand } from '../../topologies/nodes/commands';
-import { allotSlots } from '../../topologies/server-config/cluster-config';
-import { mastersWithoutOwnKey } from '../goals/copied-keys';
+import { splitSlotsEvenly } from '../../topologies/server-config/cluster-config';
+import { mastersWithOnlyReplicatedKeys } from '../goals/copied-keys';
 import { EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import {
   directReplicasOf,
@@ -35,41 +40,48 @@ import {
   EXERCISE_SENTINEL_SETTINGS,
   MIN_SLOTS_PER_MASTER,
 } from '../goals/nodes';
-import { isStepReached } from '../goals/progress';
+import { isStepGoalMet } from '../goals/progress';
 import { findFailedMaster, hasShortDownAfter } from '../goals/sentinel-goals';
 
 /** Something to do on a node: start it, or type a command into its terminal. */
-export type StepAction =
+export type ExerciseStepAction =
   | { readonly kind: 'start'; readonly node: NodeSnapshot }
   | {
       readonly kind: 'command';
       readonly node: NodeSnapshot;
       readonly command: RedisCommand;
       /** The master whose data replaces the node's own. */
-      readonly copies?: NodeSnapshot;
+      readonly syncsFrom?: NodeSnapshot;
     };
 
-type StagePlanner = (snapshot: TopologySnapshot) => StepAction[];
+type StagePlanner = (snapshot: TopologySnapshot) => ExerciseStepAction[];
 
-const commandAction = (node: NodeSnapshot, ...args: (string | number)[]): StepAction => ({
+const commandAction = (node: NodeSnapshot, ...args: (string | number)[]): ExerciseStepAction => ({
   kind: 'command',
   node,
   command: args.map(String),
 });
 
-const startActions = (nodes: readonly NodeSnapshot[]): StepAction[] =>
+const startActions = (nodes: readonly NodeSnapshot[]): ExerciseStepAction[] =>
   nodes
     .filter((node) => containerCapabilities(node).includes('startable'))
     .map((node) => ({ kind: 'start', node }));
 
 /** Keeps the master that the learner has chosen, or else the one with the most keys. */
 const attachReplicas: StagePlanner = (snapshot) => {
-  const byKeys = dataNodes(snapshot).sort((a, b) => keyCountOf(b) - keyCountOf(a));
-  const master = authoritativeMaster(snapshot) ?? byKeys.find((node) => observedRole(node) === 'master');
-  if (!master) return byKeys.slice(0, 1).map((node) => commandAction(node, 'REPLICAOF', 'NO', 'ONE'));
+  const nodesByKeyCount = dataNodes(snapshot).sort((a, b) => keyCountOf(b) - keyCountOf(a));
+  const master =
+    authoritativeMaster(snapshot) ?? nodesByKeyCount.find((node) => observedRole(node) === 'master');
+  if (!master)
+    return nodesByKeyCount.slice(0, 1).map((node) => commandAction(node, 'REPLICAOF', 'NO', 'ONE'));
   return dataNodes(snapshot)
     .filter((node) => node !== master && masterOf(node, snapshot) !== master)
-    .map((node) => ({ kind: 'command', node, command: replicaOfCommand(nodeRef(master)), copies: master }));
+    .map((node) => ({
+      kind: 'command',
+      node,
+      command: replicaOfCommand(toNodeRef(master)),
+      syncsFrom: master,
+    }));
 };
 
 /** Corrects the node that the learner has tried, before it touches another. */
@@ -80,7 +92,7 @@ const attachFirstReplica: StagePlanner = (snapshot) => {
 };
 
 const writeKey: StagePlanner = (snapshot) =>
-  mastersWithoutOwnKey(snapshot).map((node) =>
+  mastersWithOnlyReplicatedKeys(snapshot).map((node) =>
     commandAction(
       node,
       'SET',
@@ -90,7 +102,7 @@ const writeKey: StagePlanner = (snapshot) =>
   );
 
 const writeNewKey: StagePlanner = (snapshot) =>
-  mastersWithoutOwnKey(snapshot).map((node) =>
+  mastersWithOnlyReplicatedKeys(snapshot).map((node) =>
     commandAction(node, 'SET', `greeting:${keyCountOf(node) + 1}`, 'hello'),
   );
 
@@ -100,7 +112,8 @@ const monitorMaster: StagePlanner = (snapshot) => {
   const { quorum } = EXERCISE_SENTINEL_SETTINGS;
   return sentinelNodes(snapshot).flatMap((node) => {
     const correctView = sentinelViewsOf(node).find(
-      (view) => view.masterName === EXERCISE_MASTER_NAME && isNodeAt(master, view.masterIp, view.masterPort),
+      (view) =>
+        view.masterName === EXERCISE_MASTER_NAME && isNodeAtAddress(master, view.masterIp, view.masterPort),
     );
     const actions = sentinelViewsOf(node)
       .filter((view) => view !== correctView)
@@ -112,7 +125,7 @@ const monitorMaster: StagePlanner = (snapshot) => {
           'SENTINEL',
           'MONITOR',
           EXERCISE_MASTER_NAME,
-          nodeRef(master).ip,
+          toNodeRef(master).ip,
           master.port,
           quorum,
         ),
@@ -135,7 +148,7 @@ const shortenTimeouts: StagePlanner = (snapshot) => {
 };
 
 const stopMaster: StagePlanner = (snapshot) =>
-  isStepReached('monitor', snapshot)
+  isStepGoalMet('monitor', snapshot)
     ? mastersOf(snapshot).map((node) => commandAction(node, 'SHUTDOWN'))
     : [];
 
@@ -143,27 +156,27 @@ const stopMaster: StagePlanner = (snapshot) =>
 const meetNodes: StagePlanner = ({ nodes: [first, ...others] }) =>
   first
     ? others
-        .filter((node) => !knowsPeer(first, node) || !knowsPeer(node, first))
-        .map((node) => commandAction(first, 'CLUSTER', 'MEET', nodeRef(node).ip, node.port))
+        .filter((node) => !hasMetClusterPeer(first, node) || !hasMetClusterPeer(node, first))
+        .map((node) => commandAction(first, 'CLUSTER', 'MEET', toNodeRef(node).ip, node.port))
     : [];
 
 /** Keys would stay behind, out of reach, on a master that gives up their slots. */
-const flushActions = (master: NodeSnapshot): StepAction[] =>
+const flushActions = (master: NodeSnapshot): ExerciseStepAction[] =>
   keyCountOf(master) > 0 ? [commandAction(master, 'FLUSHALL')] : [];
 
 /** Three nodes stay masters: first those that the learner gave slots or replicas. */
 const pairReplicas: StagePlanner = (snapshot) => {
   const hasReplica = (master: NodeSnapshot): boolean => directReplicasOf(master, snapshot).length > 0;
   const allMasters = mastersOf(snapshot);
-  const mastersWithSlots = votingMasters(snapshot);
-  const ranked = new Set([
+  const mastersWithSlots = slotOwningMasters(snapshot);
+  const rankedMasters = new Set([
     ...mastersWithSlots.filter(hasReplica),
     ...mastersWithSlots,
     ...allMasters.filter(hasReplica),
     ...allMasters.filter(({ intended }) => intended === 'master'),
     ...allMasters,
   ]);
-  const masters = [...ranked].slice(0, EXERCISE_MASTER_COUNT);
+  const masters = [...rankedMasters].slice(0, EXERCISE_MASTER_COUNT);
   const pairedNodes = masters.flatMap((master) => [master, directReplicasOf(master, snapshot)[0]]);
   const spareNodes = snapshot.nodes.filter((node) => !pairedNodes.includes(node));
   // Only a reset turns a replica into a master without replacing its own master.
@@ -177,10 +190,10 @@ const pairReplicas: StagePlanner = (snapshot) => {
     ]);
   const unpairedMasterIds = masters
     .filter((master) => !hasReplica(master))
-    .map((master) => selfPeer(master)?.id);
+    .map((master) => myselfEntryOf(master)?.id);
   return spareNodes.flatMap((node, i) => {
     // A node refuses CLUSTER REPLICATE until it has heard that the other node is a master.
-    const master = peersOf(node).find(
+    const master = clusterPeersOf(node).find(
       ({ id, flags }) => id === unpairedMasterIds[i] && flags.includes('master'),
     );
     return master ? [commandAction(node, 'CLUSTER', 'REPLICATE', master.id)] : [];
@@ -196,10 +209,10 @@ function slotSharesOf(
 ): { readonly node: NodeSnapshot; readonly share: SlotRange }[] {
   const masters = mastersOf(snapshot);
   if (masters.length !== EXERCISE_MASTER_COUNT) return [];
-  const shares = allotSlots(masters.length);
+  const shares = splitSlotsEvenly(masters.length);
   const owners = shares.map((share) =>
     masters.find((node) =>
-      intersectSlots(ownSlots(node), [share]).some(([first]) => first === ownSlots(node)[0]?.[0]),
+      intersectSlots(claimedSlotsOf(node), [share]).some(([first]) => first === claimedSlotsOf(node)[0]?.[0]),
     ),
   );
   const mastersWithoutShare = masters.filter((node) => !owners.includes(node));
@@ -209,20 +222,21 @@ function slotSharesOf(
   });
 }
 
-const releaseSlotActions = (node: NodeSnapshot, slots: readonly SlotRange[]): StepAction[] =>
+const releaseSlotActions = (node: NodeSnapshot, slots: readonly SlotRange[]): ExerciseStepAction[] =>
   slots.length > 0 ? [commandAction(node, 'CLUSTER', 'DELSLOTSRANGE', ...slots.flat())] : [];
 
 /** If a master could not get enough slots otherwise, all give up those outside their thirds. */
 const releaseSurplusSlots: StagePlanner = (snapshot) => {
   const { unserved } = slotOwners(snapshot);
   const shares = slotSharesOf(snapshot);
-  const isFair = shares.every(
+  const canAllGetEnoughSlots = shares.every(
     ({ node, share }) =>
-      countSlots(ownSlots(node)) + countSlots(intersectSlots(unserved, [share])) >= MIN_SLOTS_PER_MASTER,
+      countSlots(claimedSlotsOf(node)) + countSlots(intersectSlots(unserved, [share])) >=
+      MIN_SLOTS_PER_MASTER,
   );
-  if (isFair) return [];
+  if (canAllGetEnoughSlots) return [];
   return shares.flatMap(({ node, share }) => {
-    const actions = releaseSlotActions(node, subtractSlots(ownSlots(node), [share]));
+    const actions = releaseSlotActions(node, subtractSlots(claimedSlotsOf(node), [share]));
     return actions.length > 0 ? [...flushActions(node), ...actions] : [];
   });
 };
@@ -230,9 +244,9 @@ const releaseSurplusSlots: StagePlanner = (snapshot) => {
 /** A node does not tell the others that it has released slots, and they refuse to take what they think is still owned. */
 const forgetReleasedSlots: StagePlanner = (snapshot) => {
   const { unserved } = slotOwners(snapshot);
-  const releasedFor = (node: NodeSnapshot): SlotRange[] =>
-    peersOf(node).flatMap(({ slots }) => intersectSlots(slots, unserved));
-  return snapshot.nodes.flatMap((node) => releaseSlotActions(node, releasedFor(node)));
+  const staleSlotsKnownTo = (node: NodeSnapshot): SlotRange[] =>
+    clusterPeersOf(node).flatMap(({ slots }) => intersectSlots(slots, unserved));
+  return snapshot.nodes.flatMap((node) => releaseSlotActions(node, staleSlotsKnownTo(node)));
 };
 
 const assignSlots: StagePlanner = (snapshot) =>
@@ -249,14 +263,14 @@ function findKeyInSlots(ranges: readonly SlotRange[]): string {
 }
 
 const writeKeyToEachMaster: StagePlanner = (snapshot) =>
-  !isStepReached('slots', snapshot)
+  !isStepGoalMet('slots', snapshot)
     ? []
-    : votingMasters(snapshot)
+    : slotOwningMasters(snapshot)
         .filter((node) => keyCountOf(node) === 0)
-        .map((node) => commandAction(node, 'SET', findKeyInSlots(ownSlots(node)), 'hello'));
+        .map((node) => commandAction(node, 'SET', findKeyInSlots(claimedSlotsOf(node)), 'hello'));
 
 /** Each step's own stage comes last. The others restore what it builds on, in case the learner has undone that. */
-const STAGES: Readonly<Record<BuiltInStepId, readonly StagePlanner[]>> = {
+const STAGES_BY_STEP: Readonly<Record<BuiltInExerciseStepId, readonly StagePlanner[]>> = {
   firstReplica: [attachFirstReplica],
   secondReplica: [attachReplicas],
   write: [attachReplicas, writeKey],
@@ -281,9 +295,12 @@ const STAGES: Readonly<Record<BuiltInStepId, readonly StagePlanner[]>> = {
 };
 
 /** Plans the next actions of a step, given what the learner has done. There are none while it is up to the servers. */
-export function planExerciseStep(step: BuiltInStepId, snapshot: TopologySnapshot): readonly StepAction[] {
-  const failed = step === 'failover' && findFailedMaster(snapshot);
-  if (failed) return startActions(snapshot.nodes.filter((node) => node !== failed));
+export function planExerciseStep(
+  step: BuiltInExerciseStepId,
+  snapshot: TopologySnapshot,
+): readonly ExerciseStepAction[] {
+  const failedMaster = step === 'failover' && findFailedMaster(snapshot);
+  if (failedMaster) return startActions(snapshot.nodes.filter((node) => node !== failedMaster));
   // A silent node may be the master, or own slots.
   if (!snapshot.nodes.every(observedRole)) return startActions(snapshot.nodes);
   if (
@@ -292,6 +309,6 @@ export function planExerciseStep(step: BuiltInStepId, snapshot: TopologySnapshot
       .some(({ failoverState, masterRunId }) => failoverState && masterRunId)
   )
     return [];
-  if (snapshot.nodes.some((node) => isBeingDemoted(node, snapshot))) return [];
-  return STAGES[step].map((stage) => stage(snapshot)).find((actions) => actions.length > 0) ?? [];
+  if (snapshot.nodes.some((node) => isBeingDemotedBySentinels(node, snapshot))) return [];
+  return STAGES_BY_STEP[step].map((stage) => stage(snapshot)).find((actions) => actions.length > 0) ?? [];
 }

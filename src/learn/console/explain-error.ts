@@ -1,4 +1,4 @@
-import { clusterViewOf, knowsPeer, ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, clusterViewOf, hasMetClusterPeer } from '../../core/model/cluster-facts';
 import { hidesFindings } from '../../core/model/manual-mode';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
@@ -15,34 +15,34 @@ import {
   sentinelNodes,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { closestWord } from '../../core/model/util/closest-word';
 import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
-import { monitorsAsExerciseAsks } from '../goals/sentinel-goals';
+import { monitorsExerciseMasterCorrectly } from '../goals/sentinel-goals';
 import {
-  addressArgsOf,
-  clusterIdOf,
+  clusterNodeIdOf,
   findNodeByClusterId,
-  guessNode,
+  formatHostPortArgs,
+  guessNodeByNameOrAddress,
   hostArgIndex,
   parseConsoleRedirection,
 } from './addresses';
-import { joinCommandLine, type TypedCommand } from './command-line';
-import { findCommand, type ListedCommand } from './command-list';
+import { type EnteredCommand, joinCommandLine } from './command-line';
+import { findServerCommandInfo, type ServerCommandInfo } from './command-list';
 import { type ConsoleNote, warningNote } from './entry';
-import { toAscii } from './full-width';
-import { asSentinelSet, parseSlotRangeCommand } from './rewrite';
-import { isMistakenCommand, withoutMistakenSuggestion } from './suggestions';
-import { isCommand } from './typed-command';
+import { fullWidthToAscii } from './full-width';
+import { configLineToSentinelSet, parseSlotRangeCommand } from './rewrite';
+import { withoutFailingSuggestion, wouldCommandFailOrWarn } from './suggestions';
+import { matchesCommandName } from './typed-command';
 
 /** A command that a server has rejected, without its passwords. */
-export interface RejectedCommand extends TypedCommand {
+export interface RejectedCommand extends EnteredCommand {
   readonly line: string;
   readonly error: string;
   readonly keys: readonly string[];
-  readonly commandList: readonly ListedCommand[];
+  readonly commandList: readonly ServerCommandInfo[];
   /** The commands of a data node, if a sentinel has rejected the command. */
-  readonly dataCommands?: readonly ListedCommand[] | undefined;
+  readonly dataNodeCommandList?: readonly ServerCommandInfo[] | undefined;
 }
 
 type ErrorExplainer = (rejected: RejectedCommand) => ConsoleNote | undefined;
@@ -53,8 +53,8 @@ export function explainCommandError(rejected: RejectedCommand): ConsoleNote | un
   const lineOnlyExplainers = [
     explainMigrateAuth,
     explainDebugDisabled,
-    explainPunctuation,
-    explainNonCommand,
+    explainWrongPunctuation,
+    explainHelpOrConfigLine,
     explainWrongKindOfNode,
     explainMisspelling,
   ];
@@ -62,8 +62,8 @@ export function explainCommandError(rejected: RejectedCommand): ConsoleNote | un
     explainErrorCode,
     explainMigrateAuth,
     explainDebugDisabled,
-    explainPunctuation,
-    explainNonCommand,
+    explainWrongPunctuation,
+    explainHelpOrConfigLine,
     explainSlotError,
     explainReplicateError,
     explainAddressError,
@@ -73,13 +73,13 @@ export function explainCommandError(rejected: RejectedCommand): ConsoleNote | un
   ];
   for (const explain of hidesFindings(rejected.topology) ? lineOnlyExplainers : allExplainers) {
     const note = explain(rejected);
-    if (note) return withoutMistakenSuggestion(note, rejected.topology, rejected.commandList);
+    if (note) return withoutFailingSuggestion(note, rejected.topology, rejected.commandList);
   }
   return undefined;
 }
 
 const explainDebugDisabled: ErrorExplainer = ({ args, error }) =>
-  isCommand(args, 'DEBUG SLEEP', 'DEBUG SEGFAULT') && error.includes('not allowed')
+  matchesCommandName(args, 'DEBUG SLEEP', 'DEBUG SEGFAULT') && error.includes('not allowed')
     ? warningNote(
         text(
           'This server does not allow DEBUG. To freeze or crash it, right-click the node, and choose Pause Node or Kill Node.',
@@ -107,8 +107,9 @@ const explainErrorCode: ErrorExplainer = (rejected) => {
   if (code === 'CROSSSLOT') return explainCrossSlot(rejected);
   if (code === 'CLUSTERDOWN') return explainClusterDown(rejected);
   if (code === 'READONLY') return explainReadOnly(rejected);
-  const [explanationText, instead] = new Map(Object.entries(adviceByErrorCode(rejected))).get(code) ?? [];
-  return explanationText && warningNote(explanationText, node, instead);
+  const [explanationText, suggestedLine] =
+    new Map(Object.entries(adviceByErrorCode(rejected))).get(code) ?? [];
+  return explanationText && warningNote(explanationText, node, suggestedLine);
 };
 
 /** For each error code that has a single cause: the explanation, and the command to type on the same node. */
@@ -171,14 +172,14 @@ function explainCrossSlot({ keys, args, node }: RejectedCommand): ConsoleNote {
     );
   const taggedArgs = args.map((word, i) => (i > 0 && keys.includes(word) ? `{tag}${word}` : word));
   // If a value equals a key, we cannot tell which of the two to change.
-  const isCertain = taggedArgs.filter((word, i) => word !== args[i]).length === keys.length;
+  const canTagUnambiguously = taggedArgs.filter((word, i) => word !== args[i]).length === keys.length;
   return warningNote(
     text(
       'These keys are in different slots ({0}). Use one command for each key, or put the same {tag} in all key names, so that only the tag determines the slot.',
       [...keySlots.slice(0, 4), ...(keySlots.length > 4 ? ['…'] : [])].join(', '),
     ),
     node,
-    isCertain ? joinCommandLine(taggedArgs) : undefined,
+    canTagUnambiguously ? joinCommandLine(taggedArgs) : undefined,
   );
 }
 
@@ -186,7 +187,7 @@ function explainClusterDown({ node, topology }: RejectedCommand): ConsoleNote {
   const assignedCount = clusterViewOf(node)?.slotsAssigned;
   if (assignedCount !== undefined && assignedCount < SLOT_COUNT)
     return warningNote(
-      topology.nodes.every((other) => other.id === node.id || knowsPeer(node, other))
+      topology.nodes.every((other) => other.id === node.id || hasMetClusterPeer(node, other))
         ? text(
             '{0} sees only {1} of 16384 slots assigned. Assign the rest with CLUSTER ADDSLOTSRANGE.',
             node.name,
@@ -221,17 +222,17 @@ const explainMigrateAuth: ErrorExplainer = ({ error }) => {
     ? warningNote(
         text(
           'The target node needs its own password. Get it with {0}, and repeat MIGRATE with AUTH and that password.',
-          userAction('getPassword'),
+          userActionTitle('getPassword'),
         ),
       )
     : undefined;
 };
 
 /** Explains errors that come from habits of other languages, or from a Chinese input method. */
-const explainPunctuation: ErrorExplainer = ({ args, line, error, node }) => {
+const explainWrongPunctuation: ErrorExplainer = ({ args, line, error, node }) => {
   if (line.endsWith(';') && /unknown|invalid|not an integer|syntax/i.test(error))
     return warningNote(text('Commands end without a semicolon.'), node, line.replace(/[; ]+$/, ''));
-  const asciiLine = toAscii(line);
+  const asciiLine = fullWidthToAscii(line);
   if (asciiLine !== line && /unknown (sub)?command|invalid|not an integer|syntax|wrong number/i.test(error))
     return warningNote(
       text(
@@ -246,10 +247,10 @@ const explainPunctuation: ErrorExplainer = ({ args, line, error, node }) => {
   return warningNote(message, node, joinCommandLine(args.slice(0, commentIndex)));
 };
 
-const explainNonCommand: ErrorExplainer = ({ args, line, error, node, commandList }) => {
+const explainHelpOrConfigLine: ErrorExplainer = ({ args, line, error, node, commandList }) => {
   if (!/unknown command/i.test(error)) return undefined;
-  if (isCommand(args, 'HELP')) {
-    const command = findCommand(commandList, args.slice(1));
+  if (matchesCommandName(args, 'HELP')) {
+    const command = findServerCommandInfo(commandList, args.slice(1));
     return warningNote(
       command?.syntax
         ? text('Usage: {0}', `${command.name} ${command.syntax}`)
@@ -266,9 +267,9 @@ const explainNonCommand: ErrorExplainer = ({ args, line, error, node, commandLis
 
 const explainSlotError: ErrorExplainer = ({ args, error, node, topology, commandList }) => {
   if (!/^(?:cluster )?(add|del)slots/i.test(args.join(' ')) || topology.shape !== 'cluster') return undefined;
-  const ranges = parseSlotRangeCommand(args);
-  if (ranges) {
-    const { name, pairs } = ranges;
+  const slotRangeCommand = parseSlotRangeCommand(args);
+  if (slotRangeCommand) {
+    const { name, pairs } = slotRangeCommand;
     const braceRanges = args.filter((word) => word.includes('{')).join(' ');
     if (commandList.length > 0 && !commandList.some((command) => command.name === name))
       return warningNote(
@@ -300,29 +301,31 @@ const explainSlotError: ErrorExplainer = ({ args, error, node, topology, command
 
 /** Undefined unless the node is known, and has told its id. */
 function replicateCommandFor(master: NodeSnapshot | undefined): string | undefined {
-  const id = master && clusterIdOf(master);
+  const id = master && clusterNodeIdOf(master);
   return id ? `CLUSTER REPLICATE ${id}` : undefined;
 }
 
 const explainReplicateError: ErrorExplainer = ({ args, error, node, topology }) => {
-  if (/not allowed in cluster mode/.test(error) && isCommand(args, 'REPLICAOF', 'SLAVEOF')) {
+  if (/not allowed in cluster mode/.test(error) && matchesCommandName(args, 'REPLICAOF', 'SLAVEOF')) {
     const message = text(
       'In a cluster, use CLUSTER REPLICATE with the master’s node id to make a node a replica.',
     );
     return warningNote(
       message,
       node,
-      replicateCommandFor(guessNode(topology, args[1] ?? '', Number(args[2]))),
+      replicateCommandFor(guessNodeByNameOrAddress(topology, args[1] ?? '', Number(args[2]))),
     );
   }
   const [, , masterId, port] = args;
-  if (!isCommand(args, 'CLUSTER REPLICATE') || !masterId || topology.shape !== 'cluster') return undefined;
+  if (!matchesCommandName(args, 'CLUSTER REPLICATE') || !masterId || topology.shape !== 'cluster')
+    return undefined;
   const master = findNodeByClusterId(topology, masterId);
   if (!master)
     return warningNote(
       text('No responding node has that id. Run CLUSTER MYID on the master to see its 40-character id.'),
       node,
-      replicateCommandFor(guessNode(topology, masterId, port ? Number(port) : undefined)) ?? 'CLUSTER NODES',
+      replicateCommandFor(guessNodeByNameOrAddress(topology, masterId, port ? Number(port) : undefined)) ??
+        'CLUSTER NODES',
     );
   if (/Unknown node/.test(error))
     return warningNote(
@@ -332,7 +335,7 @@ const explainReplicateError: ErrorExplainer = ({ args, error, node, topology }) 
         master.name,
       ),
       node,
-      `CLUSTER MEET ${addressArgsOf(master)}`,
+      `CLUSTER MEET ${formatHostPortArgs(master)}`,
     );
   if (/myself/.test(error))
     return warningNote(text('That is the id of {0} itself: type this on the future replica.', node.name));
@@ -342,7 +345,7 @@ const explainReplicateError: ErrorExplainer = ({ args, error, node, topology }) 
       node,
       replicateCommandFor(masterOf(master, topology)),
     );
-  if (!/must be empty/.test(error) || ownSlots(node).length === 0) return undefined;
+  if (!/must be empty/.test(error) || claimedSlotsOf(node).length === 0) return undefined;
   return warningNote(
     text('{0} has slots, so it must stay a master. Choose a node without slots as the replica.', node.name),
   );
@@ -352,8 +355,8 @@ const explainAddressError: ErrorExplainer = ({ args, error, node, topology }) =>
   const hostIndex = hostArgIndex(args) ?? -1;
   const host = args[hostIndex];
   if (!host || !/wrong number|invalid.*(address|port)|resolve/i.test(error)) return undefined;
-  const intendedNode = guessNode(topology, host, Number(args[hostIndex + 1]));
-  if (!intendedNode || args.slice(hostIndex, hostIndex + 2).join(' ') === addressArgsOf(intendedNode))
+  const intendedNode = guessNodeByNameOrAddress(topology, host, Number(args[hostIndex + 1]));
+  if (!intendedNode || args.slice(hostIndex, hostIndex + 2).join(' ') === formatHostPortArgs(intendedNode))
     return undefined;
   const rest = args.slice(hostIndex + (host.includes(':') ? 1 : 2));
   return warningNote(
@@ -362,15 +365,19 @@ const explainAddressError: ErrorExplainer = ({ args, error, node, topology }) =>
       intendedNode.name,
     ),
     node,
-    joinCommandLine([...args.slice(0, hostIndex), ...addressArgsOf(intendedNode).split(' '), ...rest]),
+    joinCommandLine([...args.slice(0, hostIndex), ...formatHostPortArgs(intendedNode).split(' '), ...rest]),
   );
 };
 
 /** The data node for a command that was typed on a sentinel. */
-function dataNodeFor({ args, topology, dataCommands = [] }: RejectedCommand): NodeSnapshot | undefined {
-  if (dataCommands.length > 0 && !findCommand(dataCommands, args)) return undefined;
+function findDataNodeForCommand({
+  args,
+  topology,
+  dataNodeCommandList = [],
+}: RejectedCommand): NodeSnapshot | undefined {
+  if (dataNodeCommandList.length > 0 && !findServerCommandInfo(dataNodeCommandList, args)) return undefined;
   const master = authoritativeMaster(topology);
-  if (!isCommand(args, 'REPLICAOF', 'SLAVEOF'))
+  if (!matchesCommandName(args, 'REPLICAOF', 'SLAVEOF'))
     return master ?? dataNodes(topology).find((node) => observedRole(node) === 'master');
   const source = findNodeAt(topology, args[1] ?? '', Number(args[2]));
   return dataNodes(topology).find(
@@ -378,7 +385,7 @@ function dataNodeFor({ args, topology, dataCommands = [] }: RejectedCommand): No
       observedRole(node) &&
       node !== master &&
       masterOf(node, topology) !== source &&
-      !isMistakenCommand({ args, node, topology }),
+      !wouldCommandFailOrWarn({ args, node, topology }),
   );
 }
 
@@ -391,22 +398,24 @@ const explainWrongKindOfNode: ErrorExplainer = (rejected) => {
     return warningNote(text('{0} is not a cluster node, so it has no CLUSTER commands.', node.name));
   if (/SELECT is not allowed/.test(error)) return warningNote(text('This cluster has only database 0.'));
   if (!/unknown command/i.test(error)) return undefined;
-  if (isCommand(args, 'SENTINEL'))
+  if (matchesCommandName(args, 'SENTINEL'))
     return warningNote(
       text('Only sentinels have SENTINEL commands.'),
       sentinelNodes(topology).find(
-        (one) => observedRole(one) && !isMistakenCommand({ args, node: one, topology }),
+        (one) => observedRole(one) && !wouldCommandFailOrWarn({ args, node: one, topology }),
       ),
       line,
     );
   if (node.intended !== 'sentinel' || closestWord(args[0] ?? '', ['SENTINEL'])) return undefined;
   // SET and CONFIG exist with and without SENTINEL, but only data nodes have keys, and settings such as maxmemory.
-  const isForData =
-    isCommand(args, 'SET') || (isCommand(args, 'CONFIG') && !SENTINEL_CONFIG_PATTERN.test(args[2] ?? ''));
-  if (!isForData && findCommand(commandList, ['SENTINEL', ...args])?.name.includes(' ')) return undefined;
+  const isDataNodeCommand =
+    matchesCommandName(args, 'SET') ||
+    (matchesCommandName(args, 'CONFIG') && !SENTINEL_CONFIG_PATTERN.test(args[2] ?? ''));
+  if (!isDataNodeCommand && findServerCommandInfo(commandList, ['SENTINEL', ...args])?.name.includes(' '))
+    return undefined;
   return warningNote(
     text('{0} is a sentinel, which stores no keys and supports only a few commands.', node.name),
-    dataNodeFor(rejected),
+    findDataNodeForCommand(rejected),
     line,
   );
 };
@@ -417,7 +426,7 @@ const explainSentinelError: ErrorExplainer = ({ args, error, node, topology }) =
     isDuplicate &&
     args[2] === EXERCISE_MASTER_NAME &&
     currentBuiltInStep(topology) &&
-    monitorsAsExerciseAsks(node, topology)
+    monitorsExerciseMasterCorrectly(node, topology)
   )
     return warningNote(
       text('{0} already monitors the master as this exercise asks. Leave it as it is.', node.name),
@@ -431,7 +440,7 @@ const explainSentinelError: ErrorExplainer = ({ args, error, node, topology }) =
       node,
       joinCommandLine(['SENTINEL', 'REMOVE', ...args.slice(2, 3)]),
     );
-  const sentinelSetArgs = /unknown.*subcommand/i.test(error) && asSentinelSet(args);
+  const sentinelSetArgs = /unknown.*subcommand/i.test(error) && configLineToSentinelSet(args);
   if (sentinelSetArgs)
     return warningNote(
       text('That is a line for sentinel.conf. On a running sentinel, use SENTINEL SET.'),
@@ -442,7 +451,7 @@ const explainSentinelError: ErrorExplainer = ({ args, error, node, topology }) =
 };
 
 /** For a SENTINEL command with a name that the sentinel does not monitor. */
-export function explainUnknownMasterName({ args, node }: Omit<TypedCommand, 'topology'>): ConsoleNote {
+export function explainUnknownMasterName({ args, node }: Omit<EnteredCommand, 'topology'>): ConsoleNote {
   const name = sentinelViewsOf(node)[0]?.masterName;
   return name === undefined
     ? warningNote(text('{0} monitors nothing yet: begin with SENTINEL MONITOR.', node.name))
@@ -454,27 +463,31 @@ export function explainUnknownMasterName({ args, node }: Omit<TypedCommand, 'top
 }
 
 const explainMisspelling: ErrorExplainer = ({ args, error, node, commandList }) => {
-  const command = findCommand(commandList, args);
+  const command = findServerCommandInfo(commandList, args);
   if (/wrong number of arguments|syntax error/.test(error) && command?.syntax)
     return warningNote(text('Usage: {0}', `${command.name} ${command.syntax}`));
   if (!/unknown (sub)?command/i.test(error)) return undefined;
   const names = commandList.map(({ name }) => name);
-  const nameLength = command ? 2 : 1;
-  const typedName = args.slice(0, nameLength).join(' ').toUpperCase();
-  const joinedName = names.find((name) => name === typedName + args[nameLength]?.toUpperCase());
+  const nameWordCount = command ? 2 : 1;
+  const typedName = args.slice(0, nameWordCount).join(' ').toUpperCase();
+  const joinedName = names.find((name) => name === typedName + args[nameWordCount]?.toUpperCase());
   if (joinedName)
     return warningNote(
       text('Write {0} as one word, without a space.', joinedName.split(' ').at(-1) ?? ''),
       node,
-      joinCommandLine([...joinedName.split(' '), ...args.slice(nameLength + 1)]),
+      joinCommandLine([...joinedName.split(' '), ...args.slice(nameWordCount + 1)]),
     );
   const closestName =
     names.find((name) => [`CLUSTER ${typedName}`, `SENTINEL ${typedName}`].includes(name)) ??
     closestWord(
       typedName,
-      names.filter((name) => name.split(' ').length === nameLength),
+      names.filter((name) => name.split(' ').length === nameWordCount),
     );
   if (!closestName) return undefined;
   const message = text('{0} has no such command. The most similar command is {1}.', node.name, closestName);
-  return warningNote(message, node, joinCommandLine([...closestName.split(' '), ...args.slice(nameLength)]));
+  return warningNote(
+    message,
+    node,
+    joinCommandLine([...closestName.split(' '), ...args.slice(nameWordCount)]),
+  );
 };

@@ -1,9 +1,9 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
 import {
+  claimedSlotsOf,
+  clusterPeersOf,
   clusterViewOf,
-  knowsPeer,
-  ownSlots,
-  peersOf,
+  hasMetClusterPeer,
   reportsClusterDown,
 } from '../../core/model/cluster-facts';
 import { isInReplicationLoop } from '../../core/model/health/replica-chains';
@@ -25,114 +25,133 @@ import {
 } from '../../core/model/topology';
 import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../goals/exercise-steps';
 import { EXERCISE_SENTINEL_SETTINGS } from '../goals/nodes';
-import { addressArgsOf, describeNotConnected, explainWrongAddress, findNodeByClusterId } from './addresses';
-import { joinCommandLine, type TypedCommand } from './command-line';
+import {
+  describeFailedConnectAfterOk,
+  explainWrongAddress,
+  findNodeByClusterId,
+  formatHostPortArgs,
+} from './addresses';
+import { type EnteredCommand, joinCommandLine } from './command-line';
 import { type ConsoleNote, infoNote, warningNote } from './entry';
-import { withoutMistakenSuggestion } from './suggestions';
-import { hasOption, isCommand } from './typed-command';
+import { withoutFailingSuggestion } from './suggestions';
+import { hasCommandOption, matchesCommandName } from './typed-command';
 
 /** The effect that a command has had so far. */
 export interface CommandEffect {
   readonly note: ConsoleNote;
   /** How long after the command to wait for a better effect before the note is shown. */
-  readonly graceMs: number;
+  readonly waitBeforeShowingMs: number;
 }
 
 /** @param nodeBefore the node as it was when the command was sent */
-type EffectCheck = (command: TypedCommand, nodeBefore: NodeSnapshot) => CommandEffect;
+type EffectCheck = (command: EnteredCommand, nodeBefore: NodeSnapshot) => CommandEffect;
 
 const EFFECT_TIMEOUT_MS = 12_000;
 
 /** An address that looks wrong gets a chance too: it may lead somewhere that we do not know. */
-const DOUBTFUL_EFFECT_GRACE_MS = 2000;
+const LIKELY_FINAL_EFFECT_GRACE_MS = 2000;
 
-const finalEffect = (note: ConsoleNote): CommandEffect => ({ note, graceMs: 0 });
-const pendingEffect = (note: ConsoleNote): CommandEffect => ({ note, graceMs: EFFECT_TIMEOUT_MS });
-const doubtfulEffect = (note: ConsoleNote): CommandEffect => ({ note, graceMs: DOUBTFUL_EFFECT_GRACE_MS });
+const finalEffect = (note: ConsoleNote): CommandEffect => ({ note, waitBeforeShowingMs: 0 });
+const pendingEffect = (note: ConsoleNote): CommandEffect => ({
+  note,
+  waitBeforeShowingMs: EFFECT_TIMEOUT_MS,
+});
+const likelyFinalEffect = (note: ConsoleNote): CommandEffect => ({
+  note,
+  waitBeforeShowingMs: LIKELY_FINAL_EFFECT_GRACE_MS,
+});
 
 /** How to tell the effect of a command whose OK only means that the server will try; undefined for other commands. */
-export function effectCheckFor(typed: TypedCommand): EffectCheck | undefined {
-  const check = effectCheckByCommand(typed);
-  if (!check || hidesFindings(typed.topology)) return undefined;
+export function effectCheckFor(enteredCommand: EnteredCommand): EffectCheck | undefined {
+  const check = effectCheckByCommand(enteredCommand);
+  if (!check || hidesFindings(enteredCommand.topology)) return undefined;
   return (command, nodeBefore) => {
     const effect = check(command, nodeBefore);
-    return { ...effect, note: withoutMistakenSuggestion(effect.note, command.topology) };
+    return { ...effect, note: withoutFailingSuggestion(effect.note, command.topology) };
   };
 }
 
-function effectCheckByCommand({ args, node }: TypedCommand): EffectCheck | undefined {
-  const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);
-  if (isOneOf('CLUSTER MEET')) return checkMeet;
+function effectCheckByCommand({ args, node }: EnteredCommand): EffectCheck | undefined {
+  const isOneOf = (...names: string[]): boolean => matchesCommandName(args, ...names);
+  if (isOneOf('CLUSTER MEET')) return checkClusterMeet;
   if (isOneOf('REPLICAOF', 'SLAVEOF', 'CLUSTER REPLICATE'))
-    return hasOption(args, 'ONE') ? checkPromotion : checkReplicationLink;
-  if (isOneOf('SENTINEL MONITOR') || (isOneOf('SENTINEL SET') && hasOption(args, 'QUORUM')))
+    return hasCommandOption(args, 'ONE') ? checkPromotion : checkReplicationLink;
+  if (isOneOf('SENTINEL MONITOR') || (isOneOf('SENTINEL SET') && hasCommandOption(args, 'QUORUM')))
     return checkSentinelMonitor;
   if (isOneOf('CLUSTER FAILOVER')) return checkPromotion;
-  if (isOneOf('FAILOVER') && !hasOption(args, 'ABORT')) return checkReplicationLink;
+  if (isOneOf('FAILOVER') && !hasCommandOption(args, 'ABORT')) return checkReplicationLink;
   if (isOneOf('SENTINEL FAILOVER')) return checkSentinelFailover;
   if (isOneOf('CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE') && observedRole(node) === 'replica')
     return checkSlotsOnReplica;
   if (isOneOf('CLUSTER ADDSLOTS') && args.length === 4 && Number(args[3]) - Number(args[2]) > 100)
-    return checkTwoSlots;
+    return warnOfTwoSlotsInsteadOfRange;
   return undefined;
 }
 
 /** Whether a command would fail only because the nodes have not yet told each other what the commands before it did. */
-export function needsGossipFirst({ args, node, topology }: TypedCommand): boolean {
+export function mustWaitForClusterGossip({ args, node, topology }: EnteredCommand): boolean {
   if (!clusterViewOf(node) || !topology.nodes.every(observedRole)) return false;
-  if (isCommand(args, 'CLUSTER REPLICATE')) {
+  if (matchesCommandName(args, 'CLUSTER REPLICATE')) {
     const master = findNodeByClusterId(topology, args[2]);
-    const isIntroduced = (one: NodeSnapshot): boolean =>
-      topology.nodes.some((other) => other !== one && knowsPeer(other, one));
-    return master !== undefined && !knowsPeer(node, master) && isIntroduced(node) && isIntroduced(master);
+    const isKnownToAnyPeer = (one: NodeSnapshot): boolean =>
+      topology.nodes.some((other) => other !== one && hasMetClusterPeer(other, one));
+    return (
+      master !== undefined &&
+      !hasMetClusterPeer(node, master) &&
+      isKnownToAnyPeer(node) &&
+      isKnownToAnyPeer(master)
+    );
   }
   return (
-    countSlots(mastersOf(topology).flatMap(ownSlots)) === SLOT_COUNT &&
-    !isCommand(args, 'CLUSTER MEET') &&
-    topology.nodes.some((one) => reportsClusterDown(one) && peersOf(one).length > 1)
+    countSlots(mastersOf(topology).flatMap(claimedSlotsOf)) === SLOT_COUNT &&
+    !matchesCommandName(args, 'CLUSTER MEET') &&
+    topology.nodes.some((one) => reportsClusterDown(one) && clusterPeersOf(one).length > 1)
   );
 }
 
 /** @param commands `correct` is suggested if another node was meant, and `inspect` otherwise */
-function unreachedAddressEffect(
-  { node, topology }: TypedCommand,
+function failedConnectionEffect(
+  { node, topology }: EnteredCommand,
   host: string,
   port: number,
-  commands: { readonly correct: (address: string) => string; readonly inspect: string },
+  commands: { readonly forAddress: (address: string) => string; readonly inspect: string },
 ): CommandEffect {
   const wrongAddressInfo = explainWrongAddress(topology, node, host, port);
   const target = findNodeAt(topology, host, port);
   const silentReason =
     target && !observedRole(target) ? text('{0} is not responding', target.name) : undefined;
-  const isUnlinked = target && observedRole(target) === 'replica' && !rootMaster(target, topology);
-  const noMasterReason = isUnlinked ? text('{0} is a replica that has no master', target.name) : undefined;
+  const isReplicaWithoutMaster =
+    target && observedRole(target) === 'replica' && !rootMaster(target, topology);
+  const noMasterReason = isReplicaWithoutMaster
+    ? text('{0} is a replica that has no master', target.name)
+    : undefined;
   const why: Text =
     wrongAddressInfo?.why ??
     silentReason ??
     noMasterReason ??
     text('the cause is not known yet; the suggested command gives more details');
-  const suggestedLine = wrongAddressInfo?.meant
-    ? commands.correct(addressArgsOf(wrongAddressInfo.meant))
+  const suggestedLine = wrongAddressInfo?.intendedNode
+    ? commands.forAddress(formatHostPortArgs(wrongAddressInfo.intendedNode))
     : commands.inspect;
-  return (wrongAddressInfo ? doubtfulEffect : pendingEffect)(
-    warningNote(describeNotConnected(node, host, port, why), node, suggestedLine),
+  return (wrongAddressInfo ? likelyFinalEffect : pendingEffect)(
+    warningNote(describeFailedConnectAfterOk(node, host, port, why), node, suggestedLine),
   );
 }
 
-const checkMeet: EffectCheck = (command) => {
+const checkClusterMeet: EffectCheck = (command) => {
   const { args, node, topology } = command;
   const host = args[2] ?? '';
   const port = Number(args[3]);
   const target = findNodeAt(topology, host, port);
-  const peers = peersOf(node);
+  const peers = clusterPeersOf(node);
   const isListed = peers.some(
     (peer) =>
       peer.ip === host && peer.port === port && !peer.flags.some((flag) => /^(handshake|myself)$/.test(flag)),
   );
-  if (isListed || (target && target !== node && knowsPeer(node, target)))
+  if (isListed || (target && target !== node && hasMetClusterPeer(node, target)))
     return finalEffect(infoNote(text('{0} now knows {1}.', node.name, target?.name ?? `${host}:${port}`)));
-  return unreachedAddressEffect(command, host, port, {
-    correct: (address) => `CLUSTER MEET ${address}`,
+  return failedConnectionEffect(command, host, port, {
+    forAddress: (address) => `CLUSTER MEET ${address}`,
     inspect: 'CLUSTER NODES',
   });
 };
@@ -147,20 +166,20 @@ const checkReplicationLink: EffectCheck = (command) => {
   const { masterHost, masterPort } = replication;
   const master = masterOf(node, topology);
   const masterAddress = `${masterHost}:${masterPort}`;
-  const name = master?.name ?? masterAddress;
-  const correct = (address: string): string =>
+  const masterName = master?.name ?? masterAddress;
+  const replicaOfLine = (address: string): string =>
     topology.shape === 'cluster' ? 'CLUSTER NODES' : `REPLICAOF ${address}`;
   // A later command must not make this one look right.
   if (
-    isCommand(args, 'REPLICAOF', 'SLAVEOF') &&
+    matchesCommandName(args, 'REPLICAOF', 'SLAVEOF') &&
     (args[1]?.toLowerCase() !== masterHost.toLowerCase() || Number(args[2]) !== masterPort)
   )
-    return doubtfulEffect(
+    return likelyFinalEffect(
       infoNote(text('{0} has been assigned a different master in the meantime.', node.name)),
     );
   // Sentinels would undo a promotion.
   const electedMaster = masterChosenBySentinels(topology);
-  const undoLine = electedMaster ? correct(addressArgsOf(electedMaster)) : 'REPLICAOF NO ONE';
+  const undoLine = electedMaster ? replicaOfLine(formatHostPortArgs(electedMaster)) : 'REPLICAOF NO ONE';
   if (master === node || (masterPort === node.port && isLocalhost(masterHost))) {
     const message = text(
       'Despite the OK, {0} cannot replicate itself: undo this, then type your command on another node.',
@@ -173,33 +192,36 @@ const checkReplicationLink: EffectCheck = (command) => {
       '{0} is in a loop of replicas that replicate each other, so there is no master to accept writes.',
       node.name,
     );
-    return doubtfulEffect(warningNote(message, node, undoLine));
+    return likelyFinalEffect(warningNote(message, node, undoLine));
   }
   if (replication.syncInProgress)
-    return pendingEffect(infoNote(text('{0} has begun to copy the data of {1}.', node.name, name)));
+    return pendingEffect(infoNote(text('{0} has begun to copy the data of {1}.', node.name, masterName)));
   if (master && masterOf(master, topology) === master) {
     const why = text('{0} is configured to replicate itself ({1})', master.name, masterAddress);
     return finalEffect(
-      warningNote(describeNotConnected(node, masterHost, masterPort, why), master, undoLine),
+      warningNote(describeFailedConnectAfterOk(node, masterHost, masterPort, why), master, undoLine),
     );
   }
   if (replication.link !== 'up')
-    return unreachedAddressEffect(command, masterHost, masterPort, { correct, inspect: 'INFO replication' });
+    return failedConnectionEffect(command, masterHost, masterPort, {
+      forAddress: replicaOfLine,
+      inspect: 'INFO replication',
+    });
   if (master && observedRole(master) === 'replica') {
     // A chain works, and tutorials teach it. It is a mistake only in an exercise, or where sentinels would undo it.
     if (topology.shape === 'replication' && !currentBuiltInStep(topology))
-      return doubtfulEffect(
-        infoNote(text('{0} now replicates {1}, which is itself a replica.', node.name, name)),
+      return likelyFinalEffect(
+        infoNote(text('{0} now replicates {1}, which is itself a replica.', node.name, masterName)),
       );
     const root = rootMaster(node, topology);
     const message = text(
       '{0} replicates {1}, which is itself a replica, instead of the master.',
       node.name,
-      name,
+      masterName,
     );
-    return doubtfulEffect(warningNote(message, node, root && correct(addressArgsOf(root))));
+    return likelyFinalEffect(warningNote(message, node, root && replicaOfLine(formatHostPortArgs(root))));
   }
-  return finalEffect(infoNote(text('{0} now replicates {1}.', node.name, name)));
+  return finalEffect(infoNote(text('{0} now replicates {1}.', node.name, masterName)));
 };
 
 const checkPromotion: EffectCheck = ({ node, topology }) => {
@@ -226,24 +248,28 @@ const checkSentinelMonitor: EffectCheck = (command) => {
   const view = sentinelViewsOf(node).find(({ masterName }) => masterName === name);
   if (
     !view ||
-    (isCommand(args, 'SENTINEL MONITOR') &&
+    (matchesCommandName(args, 'SENTINEL MONITOR') &&
       /^[\d.]+$/.test(args[3] ?? '') &&
       `${view.masterIp} ${view.masterPort}` !== args.slice(3, 5).join(' '))
   )
-    return doubtfulEffect(infoNote(text('{0} no longer monitors that address.', node.name)));
+    return likelyFinalEffect(infoNote(text('{0} no longer monitors that address.', node.name)));
   const removeLine = joinCommandLine(['SENTINEL', 'REMOVE', name]);
-  const wantedName = currentBuiltInStep(topology) ? EXERCISE_MASTER_NAME : name;
+  const expectedMasterName = currentBuiltInStep(topology) ? EXERCISE_MASTER_NAME : name;
   const sentinelCount = Math.max(sentinelNodes(topology).length, view.otherSentinels.length + 1);
   const reachableQuorum = view.quorum > sentinelCount ? majorityOf(sentinelCount) : view.quorum;
   const quorum = currentBuiltInStep(topology) ? EXERCISE_SENTINEL_SETTINGS.quorum : reachableQuorum;
-  const isSpare =
-    name !== wantedName && sentinelViewsOf(node).some(({ masterName }) => masterName === wantedName);
-  const correct = (address: string): string =>
-    isSpare
+  const isExtraMonitorEntry =
+    name !== expectedMasterName &&
+    sentinelViewsOf(node).some(({ masterName }) => masterName === expectedMasterName);
+  const correctionLines = (address: string): string =>
+    isExtraMonitorEntry
       ? removeLine
-      : `${removeLine}\n${joinCommandLine(['SENTINEL', 'MONITOR', wantedName])} ${address} ${quorum}`;
+      : `${removeLine}\n${joinCommandLine(['SENTINEL', 'MONITOR', expectedMasterName])} ${address} ${quorum}`;
   if (!view.masterRunId)
-    return unreachedAddressEffect(command, view.masterIp, view.masterPort, { correct, inspect: removeLine });
+    return failedConnectionEffect(command, view.masterIp, view.masterPort, {
+      forAddress: correctionLines,
+      inspect: removeLine,
+    });
   const master = findNodeAt(topology, view.masterIp, view.masterPort);
   if (master && observedRole(master) === 'replica') {
     const root = rootMaster(master, topology);
@@ -252,11 +278,16 @@ const checkSentinelMonitor: EffectCheck = (command) => {
       node.name,
       master.name,
     );
-    return finalEffect(warningNote(message, node, root ? correct(addressArgsOf(root)) : removeLine));
+    return finalEffect(
+      warningNote(message, node, root ? correctionLines(formatHostPortArgs(root)) : removeLine),
+    );
   }
-  if (name !== wantedName) {
-    const message = text('This exercise needs the master to be monitored under the name {0}.', wantedName);
-    return finalEffect(warningNote(message, node, correct(`${view.masterIp} ${view.masterPort}`)));
+  if (name !== expectedMasterName) {
+    const message = text(
+      'This exercise needs the master to be monitored under the name {0}.',
+      expectedMasterName,
+    );
+    return finalEffect(warningNote(message, node, correctionLines(`${view.masterIp} ${view.masterPort}`)));
   }
   if (view.quorum > sentinelCount) {
     const message = text(
@@ -269,7 +300,7 @@ const checkSentinelMonitor: EffectCheck = (command) => {
       warningNote(message, node, joinCommandLine(['SENTINEL', 'SET', name, 'quorum', `${quorum}`])),
     );
   }
-  if (isCommand(args, 'SENTINEL SET'))
+  if (matchesCommandName(args, 'SENTINEL SET'))
     return finalEffect(
       infoNote(text('Each sentinel has its own settings, so this changed only {0}.', node.name)),
     );
@@ -281,14 +312,14 @@ const checkSentinelFailover: EffectCheck = ({ args, node, topology }, nodeBefore
     sentinelViewsOf(one).find(({ masterName }) => masterName === args[2]),
   );
   const master = view && findNodeAt(topology, view.masterIp, view.masterPort);
-  const hasChanged =
+  const hasMasterChanged =
     previousView?.masterIp !== view?.masterIp || previousView?.masterPort !== view?.masterPort;
-  if (hasChanged && master && observedRole(master) === 'master')
+  if (hasMasterChanged && master && observedRole(master) === 'master')
     return finalEffect(infoNote(text('{0} is now a master.', master.name)));
   const note = warningNote(
     text('Despite the OK, the failover has not finished. Activity shows its progress.'),
   );
-  return { note, graceMs: 2 * EFFECT_TIMEOUT_MS };
+  return { note, waitBeforeShowingMs: 2 * EFFECT_TIMEOUT_MS };
 };
 
 /** The replica goes on claiming the slots. If its config epoch is the higher one, it even takes them from its master. */
@@ -297,13 +328,13 @@ const checkSlotsOnReplica: EffectCheck = ({ args, node }) => {
     'Despite the OK, these slots are not served: {0} is a replica, and only masters serve slots. Remove them from this node, and then assign them on a master.',
     node.name,
   );
-  const releaseSubcommand = isCommand(args, 'CLUSTER ADDSLOTS') ? 'DELSLOTS' : 'DELSLOTSRANGE';
+  const releaseSubcommand = matchesCommandName(args, 'CLUSTER ADDSLOTS') ? 'DELSLOTS' : 'DELSLOTSRANGE';
   return finalEffect(
     warningNote(message, node, joinCommandLine(['CLUSTER', releaseSubcommand, ...args.slice(2)])),
   );
 };
 
-const checkTwoSlots: EffectCheck = ({ args, node }) => {
+const warnOfTwoSlotsInsteadOfRange: EffectCheck = ({ args, node }) => {
   const first = Number(args[2]);
   const last = Number(args[3]);
   const message = text('This assigned only the two slots {0} and {1}, not those between them.', first, last);

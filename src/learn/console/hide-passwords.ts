@@ -1,10 +1,10 @@
 import { distance } from 'fastest-levenshtein';
-import { isSecretName, MASK, maskArguments, maskSecrets } from '../../core/model/mask';
+import { isSecretName, maskArguments, maskSecrets, SECRET_MASK } from '../../core/model/mask';
 import { joinCommandLine, splitCommandLine } from './command-line';
-import { decodeUtf8, isCommand, type TypedReply } from './typed-command';
+import { decodeUtf8, matchesCommandName, type RespReply } from './typed-command';
 
 /** A typed line as it may be shown and stored. */
-export interface MaskedLine {
+export interface MaskedCommandLine {
   readonly line: string;
   readonly args: readonly string[];
   /** The arguments that were masked. */
@@ -18,26 +18,29 @@ const isNearlyOneOf = (word: string, ...names: string[]): boolean =>
  * Hides what `mask.ts` calls secret. People also mistype the word before a password, and forget a quote.
  * @param knownPasswords passwords that are hidden wherever they are a whole argument
  */
-export function maskLine(line: string, knownPasswords: ReadonlySet<string>): MaskedLine {
+export function maskPasswordsInLine(line: string, knownPasswords: ReadonlySet<string>): MaskedCommandLine {
   // A Chinese input method types wide spaces, at which a server does not split.
   const parsedArgs = /^\S*(?: \S*){0,3}[^\S \t]/.test(line)
     ? undefined
     : splitCommandLine(line)?.map(decodeUtf8);
   const typedArgs = parsedArgs ?? line.split(/[\s"']+/).filter(Boolean);
   // A line from a tutorial may begin with the prompt.
-  const start = typedArgs[0]?.endsWith('>') ? 1 : 0;
-  const name = typedArgs[start] ?? '';
+  const commandIndex = typedArgs[0]?.endsWith('>') ? 1 : 0;
+  const name = typedArgs[commandIndex] ?? '';
   const isLogin = isNearlyOneOf(name, 'auth') && /^(a|u[at])/i.test(name);
-  const isSetting = isNearlyOneOf(name, 'config', 'sentinel') && !/^get$/i.test(typedArgs[1] ?? '');
-  const maskedArgs = isCommand(typedArgs, 'CONFIG GET') ? typedArgs : maskArguments(typedArgs);
+  const isConfigSet = isNearlyOneOf(name, 'config', 'sentinel') && !/^get$/i.test(typedArgs[1] ?? '');
+  const maskedArgs = matchesCommandName(typedArgs, 'CONFIG GET') ? typedArgs : maskArguments(typedArgs);
   let isAfterSecret = false;
   const args = typedArgs.map((word, i) => {
-    const isValue =
-      isSetting &&
+    const isPasswordValue =
+      isConfigSet &&
       isNearlyOneOf(typedArgs[i - 1] ?? '', 'requirepass', 'masterauth', 'primaryauth', 'auth-pass');
     const isSecret =
-      knownPasswords.has(word) || (isLogin && i > start) || isValue || (!parsedArgs && isAfterSecret);
-    const displayed = isSecret && word !== '' ? MASK : (maskedArgs[i] ?? word);
+      knownPasswords.has(word) ||
+      (isLogin && i > commandIndex) ||
+      isPasswordValue ||
+      (!parsedArgs && isAfterSecret);
+    const displayed = isSecret && word !== '' ? SECRET_MASK : (maskedArgs[i] ?? word);
     isAfterSecret ||= displayed !== word;
     return displayed;
   });
@@ -46,40 +49,41 @@ export function maskLine(line: string, knownPasswords: ReadonlySet<string>): Mas
 }
 
 /** Commands whose replies quote settings or other commands. All other replies are the user's data. */
-const QUOTING_COMMANDS = ['CONFIG', 'ACL', 'SENTINEL', 'SLOWLOG', 'COMMANDLOG', 'MODULE', 'EXEC'];
+const COMMANDS_THAT_ECHO_SECRETS = ['CONFIG', 'ACL', 'SENTINEL', 'SLOWLOG', 'COMMANDLOG', 'MODULE', 'EXEC'];
 
 /** A reply without passwords and their hashes. */
-export function maskReply(
-  reply: TypedReply,
-  command: MaskedLine,
+export function maskPasswordsInReply(
+  reply: RespReply,
+  command: MaskedCommandLine,
   knownPasswords: ReadonlySet<string>,
-): TypedReply {
-  const isQuoting = isCommand(command.args, ...QUOTING_COMMANDS);
-  const mask = (part: TypedReply, name = ''): TypedReply => {
-    if (part.kind === 'error') return { ...part, value: maskError(part.value, command) };
+): RespReply {
+  const mayEchoSecrets = matchesCommandName(command.args, ...COMMANDS_THAT_ECHO_SECRETS);
+  const mask = (part: RespReply, fieldName = ''): RespReply => {
+    if (part.kind === 'error') return { ...part, value: maskPasswordsInError(part.value, command) };
     if (part.kind === 'array') {
-      const nameOf = (previous?: TypedReply): string =>
+      const nameOf = (previous?: RespReply): string =>
         previous?.kind === 'string' ? decodeUtf8(previous.bytes) : '';
       const items = part.items.map((item, i) =>
-        mask(item, name === 'passwords' ? name : nameOf(part.items[i - 1])),
+        mask(item, fieldName === 'passwords' ? fieldName : nameOf(part.items[i - 1])),
       );
       return { ...part, items };
     }
     if (part.kind !== 'string' || part.bytes.length === 0) return part;
     const value = decodeUtf8(part.bytes);
-    const isSecret = knownPasswords.has(value) || (isQuoting && (isSecretName(name) || name === 'passwords'));
-    const displayed = isSecret ? MASK : isQuoting ? maskSecrets(value) : value;
+    const isSecret =
+      knownPasswords.has(value) || (mayEchoSecrets && (isSecretName(fieldName) || fieldName === 'passwords'));
+    const displayed = isSecret ? SECRET_MASK : mayEchoSecrets ? maskSecrets(value) : value;
     return displayed === value ? part : { kind: 'status', value: `"${displayed}"` };
   };
   return mask(reply);
 }
 
 /** Servers quote the arguments that they reject, and shorten long ones. */
-function maskError(message: string, { secrets }: MaskedLine): string {
+function maskPasswordsInError(message: string, { secrets }: MaskedCommandLine): string {
   const secretOffsets = secrets.flatMap((word) => {
     const quoteOffset = message.search(/['`]/);
     const offset = quoteOffset < 0 ? -1 : message.indexOf(word.slice(0, 4), quoteOffset);
     return offset < 0 ? [] : [offset];
   });
-  return secretOffsets.length === 0 ? message : message.slice(0, Math.min(...secretOffsets)) + MASK;
+  return secretOffsets.length === 0 ? message : message.slice(0, Math.min(...secretOffsets)) + SECRET_MASK;
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { requireExisting, warnOnError } from '../../core/model/failure';
-import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
+import { requireTopologyExists, warnOnError } from '../../core/model/failure';
+import { parseClientList, TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -8,10 +8,10 @@ import { observedRole, rootMaster } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import type { TypedCommand } from './command-line';
-import { findCommand, type ListedCommand, parseCommandList } from './command-list';
-import { type ConsoleNote, type KeyPathStop, warningNote } from './entry';
-import { effectCheckFor, needsGossipFirst } from './follow-up';
+import type { EnteredCommand } from './command-line';
+import { findServerCommandInfo, parseCommandList, type ServerCommandInfo } from './command-list';
+import { type ConsoleNote, type KeyRouteStop, warningNote } from './entry';
+import { effectCheckFor, mustWaitForClusterGossip } from './follow-up';
 import { decodeUtf8 } from './typed-command';
 
 /** How long a replica gets to catch up with a command. */
@@ -31,13 +31,13 @@ export class CommandInspector {
   /** By node id. The monitor's connections must stay in database 0. */
   readonly #connections = new ConnectionPool();
   /** By the server's run id. */
-  readonly #commandLists = new Map<string, readonly ListedCommand[]>();
+  readonly #commandLists = new Map<string, readonly ServerCommandInfo[]>();
   #isClosed = false;
 
   constructor(private readonly monitor: EngineMonitor) {}
 
   /** The commands that a node has; none if it does not tell, in which case the user's command will show why. */
-  async listCommands(node: NodeSnapshot): Promise<readonly ListedCommand[]> {
+  async listCommands(node: NodeSnapshot): Promise<readonly ServerCommandInfo[]> {
     if (!('server' in node.answer)) return [];
     const { runId } = node.answer.server;
     const cached = this.#commandLists.get(runId);
@@ -52,27 +52,28 @@ export class CommandInspector {
 
   /** The arguments of a command that are keys, according to the server. */
   async findKeys(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Buffer[]> {
-    if (!findCommand(await this.listCommands(node), command.slice(0, 2).map(decodeUtf8))?.hasKeys) return [];
+    if (!findServerCommandInfo(await this.listCommands(node), command.slice(0, 2).map(decodeUtf8))?.hasKeys)
+      return [];
     const getKeysCommand = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];
     const [keys] = (await this.#query(node, (connection) => connection.batchBytes([getKeysCommand]))) ?? [];
     return Array.isArray(keys) ? keys.filter((key) => Buffer.isBuffer(key)) : [];
   }
 
   /** Whether a node and its replicas have a key. A replica counts only once it has applied all that the node had. */
-  async locateKey(
+  async traceKeyToReplicas(
     topology: TopologySnapshot,
     node: NodeSnapshot,
     database: number,
     key: Buffer,
-  ): Promise<KeyPathStop[]> {
-    const stateOn = (target: NodeSnapshot): Promise<KeyReplicationState | undefined> =>
+  ): Promise<KeyRouteStop[]> {
+    const readKeyStateOn = (target: NodeSnapshot): Promise<KeyReplicationState | undefined> =>
       this.#readKeyState(target, topology.shape === 'cluster', database, key);
-    const sourceState = await stateOn(node);
+    const sourceState = await readKeyStateOn(node);
     if (!sourceState) return [{ node: node.name, seen: 'unknown' }];
     const deadline = this.monitor.now() + CATCH_UP_TIMEOUT_MS;
-    const waitForReplica = async (replica: NodeSnapshot): Promise<KeyPathStop['seen']> => {
+    const waitForReplica = async (replica: NodeSnapshot): Promise<KeyRouteStop['seen']> => {
       for (; ; await sleep(100)) {
-        const replicaState = await stateOn(replica);
+        const replicaState = await readKeyStateOn(replica);
         if (!replicaState) return 'unknown';
         if (
           replicaState.replicationId === sourceState.replicationId &&
@@ -98,36 +99,36 @@ export class CommandInspector {
   async listPollerAddresses(node: NodeSnapshot): Promise<string[]> {
     const [list] = (await this.#query(node, (connection) => connection.batch([['CLIENT', 'LIST']]))) ?? [];
     return parseClientList(typeof list === 'string' ? list : '')
-      .filter(({ name }) => name === OWN_CLIENT_NAME)
+      .filter(({ name }) => name === TOPOLOGY_LAB_CLIENT_NAME)
       .map(({ id }) => id.slice(id.indexOf(' ') + 1));
   }
 
   /** Takes the time that a person would take between two commands, where a cluster needs it. @throws Failure */
-  async waitForGossip(typed: TypedCommand, signal: AbortSignal): Promise<void> {
+  async waitForGossip(enteredCommand: EnteredCommand, signal: AbortSignal): Promise<void> {
     const deadline = this.monitor.now() + GOSSIP_TIMEOUT_MS;
     for (
-      let current = typed;
-      needsGossipFirst(current) && !signal.aborted && this.monitor.now() < deadline;
+      let refreshedCommand = enteredCommand;
+      mustWaitForClusterGossip(refreshedCommand) && !signal.aborted && this.monitor.now() < deadline;
     ) {
       await sleep(200);
-      const topology = await this.monitor.query(typed.topology.id);
-      current = {
-        ...typed,
+      const topology = await this.monitor.query(enteredCommand.topology.id);
+      refreshedCommand = {
+        ...enteredCommand,
         topology,
-        node: requireExisting(topology.nodes.find(({ id }) => id === typed.node.id)),
+        node: requireTopologyExists(topology.nodes.find(({ id }) => id === enteredCommand.node.id)),
       };
     }
   }
 
   /** Waits for the effect of a command whose OK is only a promise. @throws Failure */
-  async waitForEffect(typed: TypedCommand): Promise<ConsoleNote | undefined> {
-    const { args, node: nodeBefore } = typed;
-    const check = effectCheckFor(typed);
+  async waitForEffect(enteredCommand: EnteredCommand): Promise<ConsoleNote | undefined> {
+    const { args, node: nodeBefore } = enteredCommand;
+    const check = effectCheckFor(enteredCommand);
     for (const startedAt = this.monitor.now(); check && !this.#isClosed; await sleep(400)) {
-      const topology = await this.monitor.query(typed.topology.id);
-      const node = requireExisting(topology.nodes.find((one) => one.id === nodeBefore.id));
-      const { note, graceMs } = check({ args, node, topology }, nodeBefore);
-      if (this.monitor.now() - startedAt < graceMs) continue;
+      const topology = await this.monitor.query(enteredCommand.topology.id);
+      const node = requireTopologyExists(topology.nodes.find((one) => one.id === nodeBefore.id));
+      const { note, waitBeforeShowingMs } = check({ args, node, topology }, nodeBefore);
+      if (this.monitor.now() - startedAt < waitBeforeShowingMs) continue;
       return observedRole(node)
         ? note
         : warningNote(text('The effect was not checked: {0}', text('{0} is not responding', node.name)));

@@ -1,26 +1,26 @@
 import { stripControlChars } from '../../core/model/quoting';
-import { subcommandNames } from './command-line';
-import { decodeUtf8, isCommand, type TypedReply } from './typed-command';
+import { fullSubcommandNames } from './command-line';
+import { decodeUtf8, matchesCommandName, type RespReply } from './typed-command';
 
 /** Commands whose reply redis-cli prints without quotes or escapes. */
 const PLAIN_TEXT_COMMANDS = [
   'INFO',
   'LOLWUT',
-  ...subcommandNames('CLUSTER', 'NODES INFO'),
-  ...subcommandNames('CLIENT', 'LIST INFO'),
-  ...subcommandNames('MEMORY', 'DOCTOR MALLOC-STATS'),
-  ...subcommandNames('LATENCY', 'DOCTOR GRAPH'),
-  ...subcommandNames('DEBUG', 'HTSTATS HTSTATS-KEY CLIENT-EVICTION'),
+  ...fullSubcommandNames('CLUSTER', 'NODES INFO'),
+  ...fullSubcommandNames('CLIENT', 'LIST INFO'),
+  ...fullSubcommandNames('MEMORY', 'DOCTOR MALLOC-STATS'),
+  ...fullSubcommandNames('LATENCY', 'DOCTOR GRAPH'),
+  ...fullSubcommandNames('DEBUG', 'HTSTATS HTSTATS-KEY CLIENT-EVICTION'),
 ];
 
 /** The lines that redis-cli prints for the reply to a command. */
-export function formatReply(reply: TypedReply, args: readonly string[]): string[] {
-  return reply.kind === 'string' && isCommand(args, ...PLAIN_TEXT_COMMANDS)
+export function formatReplyLikeRedisCli(reply: RespReply, args: readonly string[]): string[] {
+  return reply.kind === 'string' && matchesCommandName(args, ...PLAIN_TEXT_COMMANDS)
     ? stripControlChars(decodeUtf8(reply.bytes)).trimEnd().split('\n')
-    : linesOf(reply);
+    : formatReplyLines(reply);
 }
 
-function linesOf(reply: TypedReply): string[] {
+function formatReplyLines(reply: RespReply): string[] {
   switch (reply.kind) {
     case 'status':
       return [stripControlChars(reply.value)];
@@ -35,7 +35,7 @@ function linesOf(reply: TypedReply): string[] {
       if (reply.length === 0) return ['(empty array)'];
       const width = `${reply.length}) `.length;
       return reply.items.flatMap((item, i) =>
-        linesOf(item).map((line, n) => (n === 0 ? `${i + 1}) ` : '').padStart(width) + line),
+        formatReplyLines(item).map((line, n) => (n === 0 ? `${i + 1}) ` : '').padStart(width) + line),
       );
     }
   }

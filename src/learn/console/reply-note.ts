@@ -1,30 +1,33 @@
 import { text } from '../../core/model/text';
 import { keyCountOf, observedRole, rootMaster } from '../../core/model/topology';
-import { readableText } from './annotate';
-import type { TypedCommand } from './command-line';
+import { decodedStringsInReply } from './annotate';
+import type { EnteredCommand } from './command-line';
 import { type ConsoleNote, infoNote } from './entry';
 import { explainUnknownMasterName } from './explain-error';
-import { isCommand } from './typed-command';
+import { matchesCommandName } from './typed-command';
 
 /** Returns a note with what a successful reply leaves unsaid; undefined if nothing. */
-export function noteOnReply(typed: TypedCommand, reply: readonly string[]): ConsoleNote | undefined {
-  const { args } = typed;
-  const asksForMaster = isCommand(
+export function explainSuccessfulReply(
+  enteredCommand: EnteredCommand,
+  reply: readonly string[],
+): ConsoleNote | undefined {
+  const { args } = enteredCommand;
+  const asksForMaster = matchesCommandName(
     args,
     'SENTINEL GET-MASTER-ADDR-BY-NAME',
     'SENTINEL GET-PRIMARY-ADDR-BY-NAME',
   );
-  if (asksForMaster && reply[0] === '(nil)') return explainUnknownMasterName(typed);
-  if (seemsClusterWide(typed)) return noteOnKeysElsewhere(typed);
-  const readable = readableText(reply);
-  return readable ? { ...infoNote(text('As text: {0}', readable)), isReading: true } : undefined;
+  if (asksForMaster && reply[0] === '(nil)') return explainUnknownMasterName(enteredCommand);
+  if (isKeyListingInCluster(enteredCommand)) return explainKeysOnOtherMasters(enteredCommand);
+  const decodedStrings = decodedStringsInReply(reply);
+  return decodedStrings ? { ...infoNote(text('As text: {0}', decodedStrings)), isReading: true } : undefined;
 }
 
 /** Whether a command looks as if it were about all keys of a cluster. */
-export const seemsClusterWide = ({ args, topology }: Omit<TypedCommand, 'node'>): boolean =>
-  topology.shape === 'cluster' && isCommand(args, 'KEYS', 'SCAN', 'DBSIZE');
+export const isKeyListingInCluster = ({ args, topology }: Omit<EnteredCommand, 'node'>): boolean =>
+  topology.shape === 'cluster' && matchesCommandName(args, 'KEYS', 'SCAN', 'DBSIZE');
 
-function noteOnKeysElsewhere({ node, topology }: TypedCommand): ConsoleNote {
+function explainKeysOnOtherMasters({ node, topology }: EnteredCommand): ConsoleNote {
   const shardMaster = rootMaster(node, topology) ?? node;
   const otherMasters = topology.nodes.filter(
     (one) => one.id !== shardMaster.id && observedRole(one) === 'master' && keyCountOf(one) > 0,

@@ -1,14 +1,14 @@
 import { NotRedis } from '../../core/redis/reply';
-import { ProtocolError, parseInteger, RespTokenizer } from '../../core/redis/tokenizer';
-import type { TypedReply } from './typed-command';
+import { ProtocolError, parseRespInteger, RespTokenizer } from '../../core/redis/tokenizer';
+import type { RespReply } from './typed-command';
 
-const NOT_RESP2 = 'the reply is not in RESP2';
+const NOT_RESP2_MESSAGE = 'the reply is not in RESP2';
 
 /** How much of a reply is kept. */
 const REPLY_LIMITS = { bytes: 32 * 1024, values: 1000 } as const;
 
 export interface ParsedReply {
-  readonly reply: TypedReply;
+  readonly reply: RespReply;
   readonly isTruncated: boolean;
   /** Where it ends in its last chunk. In a stream, the next reply begins there. */
   readonly end: number;
@@ -18,8 +18,8 @@ export interface ParsedReply {
  * Reads one RESP2 reply of any size in constant memory: it keeps the beginning, and skips the rest. Client libraries
  * would buffer the whole reply, and drop its types.
  */
-export class ReplyReader extends RespTokenizer {
-  readonly #root: TypedReply[] = [];
+export class TruncatingReplyReader extends RespTokenizer {
+  readonly #root: RespReply[] = [];
   /** The arrays that are not complete yet, outermost first. */
   readonly #openArrays = [{ items: this.#root, missing: 1 }];
   /** Receives the beginning of the string that is arriving. */
@@ -33,7 +33,7 @@ export class ReplyReader extends RespTokenizer {
     try {
       this.push(chunk);
     } catch (error) {
-      throw error instanceof ProtocolError ? new NotRedis(NOT_RESP2, { cause: error }) : error;
+      throw error instanceof ProtocolError ? new NotRedis(NOT_RESP2_MESSAGE, { cause: error }) : error;
     }
     const [reply] = this.#root;
     return reply && this.#isComplete
@@ -63,7 +63,7 @@ export class ReplyReader extends RespTokenizer {
     if (this.#isComplete) this.stop();
   }
 
-  #parseHeader(bytes: Buffer, start: number, end: number): TypedReply {
+  #parseHeader(bytes: Buffer, start: number, end: number): RespReply {
     const type = bytes.toString('latin1', start, start + 1);
     const from = start + 1;
     if (type === ':') return { kind: 'integer', value: bytes.toString('latin1', from, end) };
@@ -71,8 +71,8 @@ export class ReplyReader extends RespTokenizer {
       const value = bytes.toString('utf8', from, from + this.#reserveBytes(end - from));
       return { kind: type === '+' ? 'status' : 'error', value };
     }
-    if (type !== '$' && type !== '*') throw new NotRedis(NOT_RESP2);
-    const length = parseInteger(bytes, from, end);
+    if (type !== '$' && type !== '*') throw new NotRedis(NOT_RESP2_MESSAGE);
+    const length = parseRespInteger(bytes, from, end);
     if (length < 0) return { kind: 'nil' };
     if (type === '*') return { kind: 'array', length, items: [] };
     this.#pendingString = Buffer.alloc(this.#reserveBytes(length));

@@ -1,9 +1,9 @@
 /** Commands in the forms that only a shell or a configuration file understands. */
 
-import { isCommand } from './typed-command';
+import { matchesCommandName } from './typed-command';
 
 /** `sentinel down-after-milliseconds NAME 5000` of sentinel.conf as a command; undefined for other lines. */
-export function asSentinelSet(args: readonly string[]): string[] | undefined {
+export function configLineToSentinelSet(args: readonly string[]): string[] | undefined {
   const [first = '', option = '', name, ...values] = args;
   const isSetting = /^(?:down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass|auth-user)$/i.test(
     option,
@@ -14,8 +14,8 @@ export function asSentinelSet(args: readonly string[]): string[] | undefined {
 }
 
 /** `sentinel resolve-hostnames yes` of sentinel.conf as a command; undefined for other lines. */
-export const asSentinelConfig = (args: readonly string[]): string[] | undefined =>
-  isCommand(args, 'SENTINEL') && /^(?:announce|resolve)-/i.test(args[1] ?? '')
+export const configLineToSentinelConfigSet = (args: readonly string[]): string[] | undefined =>
+  matchesCommandName(args, 'SENTINEL') && /^(?:announce|resolve)-/i.test(args[1] ?? '')
     ? ['SENTINEL', 'CONFIG', 'SET', ...args.slice(1)]
     : undefined;
 

@@ -1,55 +1,55 @@
 import { Cancelled, errorMessage } from '../../core/model/failure';
-import { MASK, maskSecrets } from '../../core/model/mask';
-import { OWN_CLIENT_NAME } from '../../core/model/parse/client-list';
+import { maskSecrets, SECRET_MASK } from '../../core/model/mask';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { text } from '../../core/model/text';
 import { ConnectionLost } from '../../core/redis/reply';
-import type { TypedCommand } from './command-line';
+import type { EnteredCommand } from './command-line';
 import type { ConsoleConnection } from './console-connection';
 import { type ConsoleEntry, type ConsoleNote, infoNote, warningNote } from './entry';
-import { type MaskedLine, maskReply } from './hide-passwords';
-import { formatReply } from './print-reply';
+import { type MaskedCommandLine, maskPasswordsInReply } from './hide-passwords';
+import { formatReplyLikeRedisCli } from './print-reply';
 import type { ParsedReply } from './reply-reader';
 import type { ConsoleTranscript } from './transcript';
-import { isCommand } from './typed-command';
+import { matchesCommandName } from './typed-command';
 
 /** Messages within this interval reach the dashboard together. */
 const UPDATE_INTERVAL_MS = 200;
 
-export interface StreamSource extends TypedCommand {
+export interface StreamingCommand extends EnteredCommand {
   readonly command: readonly Uint8Array[];
-  readonly masked: MaskedLine;
+  readonly maskedLine: MaskedCommandLine;
   readonly passwords: ReadonlySet<string>;
   /** Open, and used for nothing else. */
   readonly connection: ConsoleConnection;
   /** The addresses of the extension's own connections, whose polling would drown everything else in MONITOR. */
-  readonly pollers: readonly string[];
+  readonly pollerAddresses: readonly string[];
 }
 
 /** A running SUBSCRIBE or MONITOR, which keeps its entry up to date until it ends. */
 export class ConsoleStream {
   readonly #tail = new StreamTail();
-  readonly #pollers: Set<string>;
+  readonly #pollerAddresses: Set<string>;
   #updateTimer: NodeJS.Timeout | undefined;
   #hasTimedOut = false;
 
   constructor(
-    private readonly source: StreamSource,
+    private readonly source: StreamingCommand,
     private readonly transcript: ConsoleTranscript,
     private entry: ConsoleEntry,
   ) {
-    this.#pollers = new Set(source.pollers);
+    this.#pollerAddresses = new Set(source.pollerAddresses);
   }
 
   /**
    * Resolves with the entry once the server has accepted the command, or else with its refusal.
-   * @param stop ends the stream, and is aborted when it ends
+   * @param stopController ends the stream, and is aborted when it ends
    * @throws ConnectionLost, NotRedis, Cancelled before the first reply
    */
-  start(stop: AbortController): Promise<ConsoleEntry | ParsedReply> {
+  start(stopController: AbortController): Promise<ConsoleEntry | ParsedReply> {
     const { connection, command } = this.source;
     const timeLimitTimer = setTimeout(() => {
       this.#hasTimedOut = true;
-      stop.abort();
+      stopController.abort();
     }, STREAM_LIMITS.minutes * 60_000);
     return new Promise((resolve, reject) => {
       const onReply = (response: ParsedReply): boolean => {
@@ -65,24 +65,25 @@ export class ConsoleStream {
       };
       const onEnd = (error?: unknown): void => {
         clearTimeout(timeLimitTimer);
-        stop.abort();
+        stopController.abort();
         if (this.#tail.count === 0) reject(error);
         else this.#finish(error);
       };
-      connection.listen(command, stop.signal, onReply).then(() => onEnd(), onEnd);
+      connection.sendAndStreamReplies(command, stopController.signal, onReply).then(() => onEnd(), onEnd);
     });
   }
 
   #addMessage({ reply, isTruncated }: ParsedReply): void {
-    const { args, masked, passwords } = this.source;
-    const sender = reply.kind === 'status' ? senderOf(reply.value) : undefined;
-    if (sender && reply.kind === 'status') {
-      if (reply.value.endsWith(`"SETNAME" "${OWN_CLIENT_NAME}"`)) this.#pollers.add(sender);
-      if (this.#pollers.has(sender)) return;
+    const { args, maskedLine, passwords } = this.source;
+    const senderAddress = reply.kind === 'status' ? monitorSenderAddressOf(reply.value) : undefined;
+    if (senderAddress && reply.kind === 'status') {
+      if (reply.value.endsWith(`"SETNAME" "${TOPOLOGY_LAB_CLIENT_NAME}"`))
+        this.#pollerAddresses.add(senderAddress);
+      if (this.#pollerAddresses.has(senderAddress)) return;
     }
-    const lines = formatReply(maskReply(reply, masked, passwords), args);
+    const lines = formatReplyLikeRedisCli(maskPasswordsInReply(reply, maskedLine, passwords), args);
     this.#tail.add([
-      ...(sender ? lines.map((line) => maskMonitorLine(line, passwords)) : lines),
+      ...(senderAddress ? lines.map((line) => maskMonitorLine(line, passwords)) : lines),
       ...(isTruncated ? ['…'] : []),
     ]);
   }
@@ -96,16 +97,16 @@ export class ConsoleStream {
   }
 
   #finish(error: unknown): void {
-    const note = this.#whyEnded(error);
+    const note = this.#describeEnd(error);
     this.#updateEntry({ state: note.tone === 'warning' ? 'failed' : 'done', note });
   }
 
-  #whyEnded(error: unknown): ConsoleNote {
+  #describeEnd(error: unknown): ConsoleNote {
     if (error === undefined)
       return infoNote(text('Stopped at the limit of {0} messages.', STREAM_LIMITS.messages));
     if (this.#hasTimedOut)
       return infoNote(text('Stopped at the limit of {0} minutes.', STREAM_LIMITS.minutes));
-    const { node, masked } = this.source;
+    const { node, maskedLine } = this.source;
     if (error instanceof ConnectionLost)
       return warningNote(
         text(
@@ -113,7 +114,7 @@ export class ConsoleStream {
           node.name,
         ),
         node,
-        masked.line,
+        maskedLine.line,
       );
     return error instanceof Cancelled
       ? infoNote(text('Stopped listening.'))
@@ -129,7 +130,7 @@ const TAIL_LIMITS = { lines: 300, characters: 32 * 1024 } as const;
 
 /** Whether the server keeps replying to a command until the connection ends. */
 export const isStreamingCommand = (args: readonly string[]): boolean =>
-  isCommand(args, 'SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE', 'MONITOR');
+  matchesCommandName(args, 'SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE', 'MONITOR');
 
 /** The latest messages of a stream. */
 export class StreamTail {
@@ -167,7 +168,7 @@ export class StreamTail {
 const MONITOR_LINE_PATTERN = /^(\S+ \[\d+ (\S+)\] )(.*)$/s;
 
 /** The address of the connection that sent a command which MONITOR shows. */
-const senderOf = (line: string): string | undefined => MONITOR_LINE_PATTERN.exec(line)?.[2];
+const monitorSenderAddressOf = (line: string): string | undefined => MONITOR_LINE_PATTERN.exec(line)?.[2];
 
 /** A line of MONITOR without passwords. Older servers show them. */
 export function maskMonitorLine(line: string, knownPasswords: ReadonlySet<string>): string {
@@ -175,6 +176,7 @@ export function maskMonitorLine(line: string, knownPasswords: ReadonlySet<string
   let masked = /^"(?:auth|hello|migrate|config|acl|sentinel)"/i.test(command)
     ? maskSecrets(command)
     : command;
-  for (const password of knownPasswords) masked = masked.replaceAll(JSON.stringify(password), `"${MASK}"`);
+  for (const password of knownPasswords)
+    masked = masked.replaceAll(JSON.stringify(password), `"${SECRET_MASK}"`);
   return prefix + masked;
 }

@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../../core/docker/engine';
-import { createRecordVolume } from '../../core/docker/volumes/record-volume';
+import { createTopologyRecordVolume } from '../../core/docker/volumes/record-volume';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
-import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
-import { packRecords, unpackRecords } from '../../core/stored/records';
+import { packRecordsForLabel, unpackRecordsFromLabel } from '../../core/stored/records';
 import {
   type ConsoleEntry,
   type ConsoleUpdate,
@@ -18,7 +18,7 @@ import {
   mergeConsoleEntries,
 } from './entry';
 
-export type TranscriptMonitor = ServerAccess & EngineAccess;
+export type TranscriptMonitor = RedisServerAccess & EngineAccess;
 
 const transcripts = new WeakMap<TranscriptMonitor, Map<string, ConsoleTranscript>>();
 
@@ -41,7 +41,7 @@ const isShownInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by
 export class ConsoleTranscript {
   #visibleEntries: readonly ConsoleEntry[] = [];
   #unstoredEntries: readonly ConsoleEntry[] = [];
-  #modes: ConsoleUpdate['modes'] = {};
+  #promptSuffixByNode: ConsoleUpdate['modes'] = {};
   #saveError: string | undefined;
   #pendingWrites: Promise<void> = Promise.resolve();
   readonly #changeEmitter = new Emitter<ConsoleUpdate>();
@@ -60,13 +60,13 @@ export class ConsoleTranscript {
     return this.#upsert({ ...entry, ...change, revision: entry.revision + 1 });
   }
 
-  setModes(modes: ConsoleUpdate['modes']): void {
-    this.#modes = modes;
+  setPromptSuffixes(modes: ConsoleUpdate['modes']): void {
+    this.#promptSuffixByNode = modes;
     this.#emitChange([]);
   }
 
   /** Tells the listeners about all entries, for a page that was just loaded. @throws Failure */
-  async replay(): Promise<void> {
+  async emitAllEntries(): Promise<void> {
     if (this.monitor.store.get(this.topologyId)?.exercise) this.#addVisible(await this.readExerciseEntries());
     this.#emitChange(this.#visibleEntries);
   }
@@ -115,7 +115,7 @@ export class ConsoleTranscript {
   }
 
   #emitChange(entries: readonly ConsoleEntry[]): void {
-    this.#changeEmitter.emit({ entries, modes: this.#modes, unsaved: this.#saveError });
+    this.#changeEmitter.emit({ entries, modes: this.#promptSuffixByNode, unsaved: this.#saveError });
   }
 }
 
@@ -133,7 +133,7 @@ async function readTranscript(engine: Engine, topologyId: string): Promise<Store
   );
   const transcriptVolumes = topologyVolumes.flatMap(({ name, labels }) => {
     const packed = labels[LABEL.transcript];
-    const entries = packed && unpackRecords(packed, isConsoleEntry);
+    const entries = packed && unpackRecordsFromLabel(packed, isConsoleEntry);
     return entries ? [{ name, entries }] : [];
   });
   const allEntries = transcriptVolumes.flatMap(({ entries }) => entries);
@@ -157,7 +157,7 @@ async function writeTranscript(
   const { entries, volumes, topologyExists } = await readTranscript(engine, id);
   if (!topologyExists) return;
   const labels = { [LABEL.transcript]: packTranscript(mergeConsoleEntries(entries, newEntries)) };
-  await createRecordVolume(engine, { id, name }, `transcript-${randomUUID().slice(0, 8)}`, labels);
+  await createTopologyRecordVolume(engine, { id, name }, `transcript-${randomUUID().slice(0, 8)}`, labels);
   // The topology may have been removed meanwhile.
   const afterWrite = await readTranscript(engine, id);
   for (const volume of afterWrite.topologyExists ? volumes : afterWrite.volumes)
@@ -167,7 +167,7 @@ async function writeTranscript(
 /** If space is short, long replies are cut rather than any command left out. */
 export function packTranscript(entries: readonly ConsoleEntry[]): string {
   for (const maxLength of [Number.POSITIVE_INFINITY, 4000, 400]) {
-    const packed = packRecords(entries.map((entry) => shortenEntry(entry, maxLength)));
+    const packed = packRecordsForLabel(entries.map((entry) => shortenEntry(entry, maxLength)));
     if (packed) return packed;
   }
   throw new Failure(text('The transcript is full'));

@@ -1,5 +1,5 @@
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { currentStepIndex, offersSolution } from '../goals/exercise-steps';
+import { currentStepIndex, currentStepOffersSolution } from '../goals/exercise-steps';
 
 export type ExerciseCapability =
   | 'exercise'
@@ -11,5 +11,5 @@ export type ExerciseCapability =
 export function exerciseCapabilities(topology: TopologySnapshot): readonly ExerciseCapability[] {
   if (!topology.exercise || topology.state === 'creating') return [];
   if (currentStepIndex(topology) === undefined) return ['exercise', 'exerciseDone'];
-  return offersSolution(topology) ? ['exercise', 'exerciseStep'] : ['exercise'];
+  return currentStepOffersSolution(topology) ? ['exercise', 'exerciseStep'] : ['exercise'];
 }

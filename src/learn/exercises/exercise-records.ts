@@ -1,48 +1,58 @@
 import type { Engine } from '../../core/docker/engine';
-import { createRecordVolume, type TopologyIdentity } from '../../core/docker/volumes/record-volume';
+import { createTopologyRecordVolume, type TopologyIdentity } from '../../core/docker/volumes/record-volume';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { type ExerciseNote, type ExerciseProgress, keyOfNote } from '../../core/stored/exercise-progress';
+import {
+  type ExerciseNote,
+  type ExerciseProgress,
+  exerciseNoteDedupKey,
+} from '../../core/stored/exercise-progress';
 import { readStoredExercise, type StoredExercise } from '../../core/stored/exercise-records';
 import { LABEL } from '../../core/stored/labels';
 import type { VolumeRow } from '../../core/stored/node-volumes';
-import { packRecords } from '../../core/stored/records';
+import { packRecordsForLabel } from '../../core/stored/records';
 
-export type ExerciseRecord = ExerciseProgress | 'ended';
+export type ExerciseProgressRecord = ExerciseProgress | 'ended';
 
 /**
  * Records progress in the label of an empty volume, which is removed with the topology. Labels cannot change, so each
  * record has its own volume. The furthest one counts, and of those the latest, so windows need no lock.
  * @throws Failure
  */
-export function writeExercise(
+export function writeExerciseProgress(
   engine: Engine,
   topology: TopologyIdentity,
-  record: ExerciseRecord,
+  record: ExerciseProgressRecord,
 ): Promise<void> {
-  const value = record === 'ended' ? record : `${record.shape}-${record.done}`;
-  const nodes = record === 'ended' ? {} : (record.copiedKeys ?? {});
-  const copies = Object.keys(nodes).length > 0 ? { at: Date.now(), nodes } : undefined;
-  return createRecordVolume(engine, topology, copies ? `${value}-${copies.at}` : value, {
-    [LABEL.exercise]: value,
-    ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
-  });
+  const progressLabel = record === 'ended' ? record : `${record.shape}-${record.done}`;
+  const copiedKeysByNode = record === 'ended' ? {} : (record.copiedKeys ?? {});
+  const copiedKeysRecord =
+    Object.keys(copiedKeysByNode).length > 0 ? { at: Date.now(), nodes: copiedKeysByNode } : undefined;
+  return createTopologyRecordVolume(
+    engine,
+    topology,
+    copiedKeysRecord ? `${progressLabel}-${copiedKeysRecord.at}` : progressLabel,
+    {
+      [LABEL.exercise]: progressLabel,
+      ...(copiedKeysRecord && { [LABEL.copiedKeys]: JSON.stringify(copiedKeysRecord) }),
+    },
+  );
 }
 
 /** Of two notes with one key, the engine keeps the first. @throws Failure */
-export async function writeExerciseNote(
+export async function writeExerciseNoteVolume(
   engine: Engine,
   topology: TopologyIdentity,
   note: ExerciseNote,
 ): Promise<void> {
-  await createRecordVolume(engine, topology, keyOfNote(note), {
-    [LABEL.exerciseNote]: packExerciseNote(note),
+  await createTopologyRecordVolume(engine, topology, exerciseNoteDedupKey(note), {
+    [LABEL.exerciseNote]: packExerciseNoteOrThrow(note),
   });
 }
 
 /** @throws Failure if it does not fit into a label */
-export function packExerciseNote(note: ExerciseNote): string {
-  const packed = packRecords([note]);
+export function packExerciseNoteOrThrow(note: ExerciseNote): string {
+  const packed = packRecordsForLabel([note]);
   if (packed) return packed;
   throw new Failure(text('The exercise is too large to be stored'), {
     next: text('Shorten its texts, or split it into two.'),
@@ -50,7 +60,7 @@ export function packExerciseNote(note: ExerciseNote): string {
 }
 
 /** The stored exercise of each topology that has any of these volumes, with the topology's id. */
-export const exercisesIn = (volumes: readonly VolumeRow[]): [string, StoredExercise][] =>
+export const storedExercisesInVolumes = (volumes: readonly VolumeRow[]): [string, StoredExercise][] =>
   [...Map.groupBy(volumes, ({ labels }) => labels[LABEL.topology] ?? '')].map(([id, topologyVolumes]) => [
     id,
     readStoredExercise(topologyVolumes.map(({ labels }) => labels)),

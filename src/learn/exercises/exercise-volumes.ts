@@ -4,11 +4,11 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import { seriousFindings } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
-import type { Store } from '../../core/monitor/store';
+import type { TopologyStore } from '../../core/monitor/store';
 import type { ExerciseProgress } from '../../core/stored/exercise-progress';
 import { flushTranscripts, type TranscriptMonitor } from '../console/transcript';
-import { awaitsDiagnosis } from '../goals/progress';
-import { exercisesIn, writeExercise } from './exercise-records';
+import { isLastStepAwaitingDiagnosis } from '../goals/progress';
+import { storedExercisesInVolumes, writeExerciseProgress } from './exercise-records';
 import { exerciseTrackerOf } from './exercise-tracker';
 
 interface LiveExercise {
@@ -17,8 +17,8 @@ interface LiveExercise {
 }
 
 /** How far each exercise that has a topology has got, or had got when it was ended. @throws Failure */
-export async function listExercises(engine: Engine, store: Store): Promise<LiveExercise[]> {
-  return exercisesIn(await listTopologyVolumes(engine)).flatMap(([id, { progress }]) => {
+export async function listLiveExercises(engine: Engine, store: TopologyStore): Promise<LiveExercise[]> {
+  return storedExercisesInVolumes(await listTopologyVolumes(engine)).flatMap(([id, { progress }]) => {
     const topology = store.get(id);
     return topology && progress ? { topology, progress } : [];
   });
@@ -30,11 +30,11 @@ export class ExerciseProgressWriter {
   #pendingWrites: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
-  /** @param onStep records the evidence of a topology whose progress has been written */
+  /** @param onProgressWritten records the evidence of a topology whose progress has been written */
   constructor(
     monitor: TranscriptMonitor & TopologySource,
     diagnostics: Diagnoser,
-    onStep: (topologyId: string) => Promise<void>,
+    onProgressWritten: (topologyId: string) => Promise<void>,
   ) {
     this.#monitor = monitor;
     const stopWriting = exerciseTrackerOf(monitor.store).onProgress((topology) => {
@@ -42,15 +42,15 @@ export class ExerciseProgressWriter {
       this.#pendingWrites = this.#pendingWrites
         .then(async () => {
           if (!exercise || !monitor.store.get(id)) return;
-          await writeExercise(await monitor.connect(), topology, exercise);
-          await onStep(id);
+          await writeExerciseProgress(await monitor.connect(), topology, exercise);
+          await onProgressWritten(id);
         })
         .catch(warnOnError(monitor.log, 'progress of an exercise'));
     });
-    const stopFinishing = watchForFinishedExercises(monitor, diagnostics);
+    const stopWatchingForFinish = completeLastStepsWhenHealthy(monitor, diagnostics);
     this.dispose = () => {
       stopWriting();
-      stopFinishing();
+      stopWatchingForFinish();
     };
   }
 
@@ -68,7 +68,10 @@ const DIAGNOSIS_INTERVAL_MS = 2000;
  * Ticks the last step of an exercise when a fresh diagnosis finds no problem.
  * @returns a function that stops this
  */
-function watchForFinishedExercises({ store, log, now }: TopologySource, diagnostics: Diagnoser): () => void {
+function completeLastStepsWhenHealthy(
+  { store, log, now }: TopologySource,
+  diagnostics: Diagnoser,
+): () => void {
   const nextDiagnosisAt = new Map<string, number>();
   const stopController = new AbortController();
   const diagnose = async (id: string): Promise<void> => {
@@ -77,8 +80,13 @@ function watchForFinishedExercises({ store, log, now }: TopologySource, diagnost
       const result = await diagnostics.diagnose(id, stopController.signal);
       // The servers may have left the step's state meanwhile.
       const latest = store.get(id);
-      if (result && seriousFindings(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
-        exerciseTrackerOf(store).tickLastStep(id);
+      if (
+        result &&
+        seriousFindings(result.findings).length === 0 &&
+        latest &&
+        isLastStepAwaitingDiagnosis(latest)
+      )
+        exerciseTrackerOf(store).completeLastStep(id);
     } catch (error) {
       if (!stopController.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
     } finally {
@@ -87,7 +95,7 @@ function watchForFinishedExercises({ store, log, now }: TopologySource, diagnost
   };
   const unsubscribe = store.subscribe((change) => {
     const topology = change.kind === 'topology' ? store.get(change.id) : undefined;
-    if (topology && awaitsDiagnosis(topology) && now() >= (nextDiagnosisAt.get(topology.id) ?? 0))
+    if (topology && isLastStepAwaitingDiagnosis(topology) && now() >= (nextDiagnosisAt.get(topology.id) ?? 0))
       void diagnose(topology.id);
   });
   return () => {

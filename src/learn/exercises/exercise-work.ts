@@ -13,24 +13,24 @@ import { queryTopology } from '../../topologies/find-topologies';
 import { readServerVersion } from '../../topologies/servers/inspect-image';
 import type { ConsoleEntry } from '../console/entry';
 import { transcriptOf } from '../console/transcript';
-import { builtInSteps } from '../goals/exercise-steps';
-import { type NodeLayout, nodeLayoutsOf } from '../goals/layout';
-import { collectExerciseEvidence } from './runner/exercise-evidence';
+import { builtInStepsOf } from '../goals/exercise-steps';
+import { type ReportNodeInfo, reportNodeInfosOf } from '../goals/layout';
+import { recordEvidenceForExerciseReport } from './runner/exercise-evidence';
 
 /** A learner's work in one exercise, as plain data. */
-export interface ExerciseWork extends ExerciseAttempt {
-  readonly layout: readonly NodeLayout[];
+export interface ExerciseAttemptWithTranscript extends ExerciseAttempt {
+  readonly layout: readonly ReportNodeInfo[];
   readonly entries: readonly ConsoleEntry[];
 }
 
-export interface ExerciseInProgress {
+export interface ListedExerciseAttempt {
   /** The topology may have been removed, if the work was stored. */
   readonly topology: Pick<TopologySnapshot, 'id' | 'name'>;
   readonly progress: ExerciseProgress;
   /** As in {@link ExerciseAttempt}. */
   readonly attempts: readonly string[];
   /** The stored work; undefined while the work is read from the topology. */
-  readonly kept?: ExerciseWork;
+  readonly storedWork?: ExerciseAttemptWithTranscript;
 }
 
 /**
@@ -38,18 +38,18 @@ export interface ExerciseInProgress {
  * @param diagnosisSignal if it is aborted, the findings stay unchecked
  * @throws Failure
  */
-export async function readExerciseWork(
+export async function readAttemptWithTranscript(
   app: Application,
-  { topology: { id, name }, progress, attempts, kept }: ExerciseInProgress,
+  { topology: { id, name }, progress, attempts, storedWork }: ListedExerciseAttempt,
   diagnosisSignal: AbortSignal,
-): Promise<ExerciseWork> {
-  if (kept) return { ...kept, attempts };
+): Promise<ExerciseAttemptWithTranscript> {
+  if (storedWork) return { ...storedWork, attempts };
   const { monitor } = app;
   const topology = await queryTopology(app, id);
   // Experiments break things on purpose, and the findings of a repair are its solution.
-  const isWiring = builtInSteps(progress).length > 0;
-  const findings = isWiring ? await readFindings(app, topology, diagnosisSignal) : undefined;
-  await collectExerciseEvidence(monitor, id);
+  const isWiringExercise = builtInStepsOf(progress).length > 0;
+  const findings = isWiringExercise ? await readSeriousFindings(app, topology, diagnosisSignal) : undefined;
+  await recordEvidenceForExerciseReport(monitor, id);
   const { engine } = monitor.store;
   const container = topology.nodes[0]?.container;
   return {
@@ -59,16 +59,16 @@ export async function readExerciseWork(
     attempts,
     entries: await transcriptOf(monitor, id).readExerciseEntries(),
     progress: monitor.store.get(id)?.exercise ?? progress,
-    layout: nodeLayoutsOf(topology),
+    layout: reportNodeInfosOf(topology),
     engine: engine.kind === 'ready' ? engine.version : undefined,
     image: container?.image,
     network: container?.networkName,
-    ...(await readDockerRun(app, topology, isWiring)),
+    ...(await readSubnetAndDockerRunLines(app, topology, isWiringExercise)),
     findings,
   };
 }
 
-async function readFindings(
+async function readSeriousFindings(
   app: Application,
   { id, nodes }: TopologySnapshot,
   signal: AbortSignal,
@@ -83,11 +83,11 @@ async function readFindings(
   }
 }
 
-/** @param isWiring only then do the nodes begin as these commands would create them */
-async function readDockerRun(
+/** @param isWiringExercise only then do the nodes begin as these commands would create them */
+async function readSubnetAndDockerRunLines(
   { monitor, log }: Application,
   topology: TopologySnapshot,
-  isWiring: boolean,
+  isWiringExercise: boolean,
 ): Promise<Pick<ExerciseAttempt, 'subnet' | 'dockerRun'>> {
   const container = topology.nodes[0]?.container;
   if (!container) return { dockerRun: [] };
@@ -97,7 +97,7 @@ async function readDockerRun(
     networkName === undefined
       ? undefined
       : (await readNetworkAddresses(engine, networkName, NEVER_ABORTED))?.subnet;
-  if (!isWiring) return { subnet, dockerRun: [] };
+  if (!isWiringExercise) return { subnet, dockerRun: [] };
   try {
     const serverVersion = await readServerVersion(engine, container.image, NEVER_ABORTED);
     return { subnet, dockerRun: dockerRunLines(topology, serverVersion, subnet) };

@@ -8,32 +8,32 @@ import { text } from '../../core/model/text';
 import { type ExercisePlan, hasBuiltInSteps, mapRolesToNodeNames } from '../../core/stored/exercise-plan';
 import { createTopology } from '../../topologies/create/create-topology';
 import { createSecrets } from '../../topologies/create/new-secrets';
-import { nodeSpecs } from '../../topologies/create/plan-topology';
+import { nodeSpecsOf } from '../../topologies/create/plan-topology';
 import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
-import { packExerciseNote, writeExercise, writeExerciseNote } from './exercise-records';
+import { packExerciseNoteOrThrow, writeExerciseNoteVolume, writeExerciseProgress } from './exercise-records';
 import { exerciseTrackerOf } from './exercise-tracker';
-import { WIRING_PLANS } from './plan-of';
+import { WIRING_EXERCISE_BY_SHAPE } from './plan-of';
 import { ExerciseActionRunner } from './runner/actions';
-import { collectExerciseEvidence } from './runner/exercise-evidence';
-import { addExerciseNote } from './runner/runner';
+import { recordEvidenceForExerciseReport } from './runner/exercise-evidence';
+import { storeAndTrackExerciseNote } from './runner/runner';
 
 /** @param image counts only if the plan names none @throws Failure */
-export function exerciseSpec({ topology, kind }: ExercisePlan, name: string, image: string): Spec {
+export function specForExercise({ topology, kind }: ExercisePlan, name: string, image: string): Spec {
   // With `host`, the nodes would share one network, which no route can divide. The console reaches them either way.
-  const clients = topology.shape !== 'replication' && kind !== 'wiring' && { clients: 'containers' };
-  return specFromFields({ image, ...clients, ...topology, name }, name);
+  const clientsField = topology.shape !== 'replication' && kind !== 'wiring' && { clients: 'containers' };
+  return specFromFields({ image, ...clientsField, ...topology, name }, name);
 }
 
 /** Removes hints and solutions, so that help which must not be shown is not stored either. */
-const withoutHelp = (plan: ExercisePlan): ExercisePlan => ({
+const withoutHintsAndSolutions = (plan: ExercisePlan): ExercisePlan => ({
   ...plan,
   steps: plan.steps.map(({ hint: _, solution: __, ...step }) => step),
 });
 
 /** @throws Failure if the plan needs what the engine cannot do */
-export async function assertEngineCanRun(engine: Engine, plan: ExercisePlan): Promise<void> {
+export async function assertEngineSupportsExercise(engine: Engine, plan: ExercisePlan): Promise<void> {
   const actions = [plan.prepare, ...plan.steps.flatMap((step) => [step.actions, step.solution])].flatMap(
     (actionList) => actionList ?? [],
   );
@@ -55,26 +55,26 @@ export async function startExercise(
   app: Application,
   spec: Spec,
   operation: OperationContext,
-  requestedPlan: ExercisePlan = WIRING_PLANS[spec.shape],
+  requestedPlan: ExercisePlan = WIRING_EXERCISE_BY_SHAPE[spec.shape],
 ): Promise<string> {
   const { monitor, activity } = app;
-  const plan = requestedPlan.help === false ? withoutHelp(requestedPlan) : requestedPlan;
+  const plan = requestedPlan.help === false ? withoutHintsAndSolutions(requestedPlan) : requestedPlan;
   const engine = await monitor.connect();
-  const startNote = {
+  const startRecord = {
     kind: 'start',
     at: monitor.now(),
     plan,
-    names: mapRolesToNodeNames(spec.shape, nodeSpecs(spec)),
+    names: mapRolesToNodeNames(spec.shape, nodeSpecsOf(spec)),
   } as const;
-  packExerciseNote(startNote);
-  await assertEngineCanRun(engine, plan);
+  packExerciseNoteOrThrow(startRecord);
+  await assertEngineSupportsExercise(engine, plan);
   const { id } = await createTopology(monitor, spec, createSecrets(spec), operation, {
-    unconnected: plan.kind === 'wiring',
+    leavesNodesUnconnected: plan.kind === 'wiring',
     // Before the containers exist, so that no window sees them as a broken topology.
     async beforeLaunch(id) {
-      await writeExerciseNote(engine, { id, name: spec.name }, startNote);
+      await writeExerciseNoteVolume(engine, { id, name: spec.name }, startRecord);
       if (hasBuiltInSteps(plan))
-        await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
+        await writeExerciseProgress(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
     },
   });
   const nodeIds = (monitor.store.get(id)?.nodes ?? []).map((node) => node.id);
@@ -89,7 +89,7 @@ export async function startExercise(
     await discardExercise(app, id, spec.name);
     throw error;
   }
-  await collectExerciseEvidence(monitor, id);
+  await recordEvidenceForExerciseReport(monitor, id);
   return id;
 }
 
@@ -109,27 +109,33 @@ async function prepareExercise(
   operation: OperationContext,
 ): Promise<void> {
   if (!prepare) return;
-  const doing = text('Preparing the exercise');
-  operation.step(doing);
+  const progressText = text('Preparing the exercise');
+  operation.step(progressText);
   // Reporting the steps of the preparation would give a repair away.
-  await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (innerOperation) =>
-    new ExerciseActionRunner(app, topology.id, innerOperation, { isStrict: true, onReply: () => {} }).perform(
-      prepare,
-    ),
+  await runOperation(
+    app,
+    topology,
+    { progressTitle: progressText },
+    { ...operation, step: () => {} },
+    (innerOperation) =>
+      new ExerciseActionRunner(app, topology.id, innerOperation, {
+        isStrict: true,
+        onReply: () => {},
+      }).perform(prepare),
   );
   // A creation that has just ended would have the views call the prepared fault “starting”.
   const { store } = app.monitor;
   for (const runningOperation of store.get(topology.id)?.runningOperations ?? [])
     store.runningOperations.forget(runningOperation);
   // A master that the preparation has killed would be said to have failed while clients wrote.
-  store.forgetWrites(topology.id);
-  await addExerciseNote(app, topology, { kind: 'ready' });
+  store.resetLossTracking(topology.id);
+  await storeAndTrackExerciseNote(app, topology, { kind: 'ready' });
 }
 
 /** Turns an exercise into an ordinary topology, whose nodes stay as they are. @throws Failure */
 export async function endExercise({ monitor }: Application, topology: TopologySnapshot): Promise<void> {
   if (!topology.exercise) throw new Failure(text('{0} is not an exercise', topology.name));
-  await collectExerciseEvidence(monitor, topology.id);
-  await writeExercise(await monitor.connect(), topology, 'ended');
+  await recordEvidenceForExerciseReport(monitor, topology.id);
+  await writeExerciseProgress(await monitor.connect(), topology, 'ended');
   exerciseTrackerOf(monitor.store).addRecord(topology.id, 'ended');
 }

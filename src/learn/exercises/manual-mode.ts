@@ -5,14 +5,14 @@ import {
   currentBuiltInStep,
   describeExerciseProgress,
   EXERCISE_MASTER_NAME,
-  hasWiringLeft,
-  isUnaidedRepair,
+  hasUnfinishedWiringSteps,
+  isRepairWithHiddenFindings,
 } from '../goals/exercise-steps';
-import { expectedRuleIdsOf } from './expected-findings';
+import { ruleIdsExpectedInCurrentStep } from './expected-findings';
 
 const CONTINUE_ADVICE = text('Continue the exercise in VS Code, or end it there.');
 
-const HIDDEN_FINDINGS = {
+const HIDDEN_FINDINGS_MESSAGES = {
   what: text('Findings are hidden in this exercise'),
   reason: text('findings, which are hidden in this exercise'),
   next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
@@ -25,7 +25,7 @@ function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
     masterName: EXERCISE_MASTER_NAME,
     progressKey: `${exercise.done}/${exercise.notes?.length ?? 0}`,
     progress: describeExerciseProgress(snapshot),
-    unwired: hasWiringLeft(snapshot)
+    unwired: hasUnfinishedWiringSteps(snapshot)
       ? {
           what: text('{0} is an exercise whose nodes are not all connected yet', name),
           next: CONTINUE_ADVICE,
@@ -35,14 +35,14 @@ function manualModeOf(snapshot: TopologySnapshot): ManualMode | undefined {
       what: text('{0} is an exercise that asks you to write keys yourself', name),
       next: CONTINUE_ADVICE,
     },
-    hiddenFindings: isUnaidedRepair(snapshot) ? HIDDEN_FINDINGS : undefined,
-    expectedRuleIds: expectedRuleIdsOf(snapshot),
+    hiddenFindings: isRepairWithHiddenFindings(snapshot) ? HIDDEN_FINDINGS_MESSAGES : undefined,
+    expectedRuleIds: ruleIdsExpectedInCurrentStep(snapshot),
     removalRemark: text('Your furthest attempt at this exercise is kept for the report.'),
   };
 }
 
 /** Adds what a topology's exercise means for operations, health and findings, which know only of the manual mode. */
-export function withManualMode(snapshot: TopologySnapshot): TopologySnapshot {
+export function withExerciseManualMode(snapshot: TopologySnapshot): TopologySnapshot {
   const manual = manualModeOf(snapshot);
   return manual || snapshot.manual ? { ...snapshot, manual } : snapshot;
 }

@@ -1,46 +1,46 @@
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
-import type { BuiltInStepId } from '../../core/stored/built-in-steps';
+import type { NodeProvisioner } from '../../core/monitor/roles';
+import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { whyFollowingLosesData } from '../../diagnosis/repair-plans/discarded-data';
 import { wrapServerError } from '../../topologies/nodes/server-errors';
 import type { Task } from '../../topologies/nodes/task';
-import { NotYet, waitUntil } from '../../topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
 import { joinCommandLine } from '../console/command-line';
-import { planExerciseStep, type StepAction } from '../console/exercise-step';
+import { type ExerciseStepAction, planExerciseStep } from '../console/exercise-step';
 import { transcriptOf } from '../console/transcript';
 import { currentBuiltInStep } from '../goals/exercise-steps';
-import { findShortcomings } from '../goals/progress';
+import { findStepShortcomings } from '../goals/progress';
 
 /** Enough for a failover after a split vote. */
 const STEP_TIMEOUT_MS = 90_000;
 
-const actionKeyOf = (action: StepAction): string =>
+const actionKeyOf = (action: ExerciseStepAction): string =>
   `${action.node.id} ${action.kind === 'start' ? '' : action.command.join(' ')}`;
 
 /**
  * Performs the actions that the learner is shown for a step, each once, until the servers' state completes the step.
  * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
  */
-export async function performExerciseStep(
-  monitor: Provisioner,
+export async function performBuiltInStep(
+  monitor: NodeProvisioner,
   topologyId: string,
-  step: BuiltInStepId,
+  step: BuiltInExerciseStepId,
   operation: OperationContext,
 ): Promise<void> {
-  const performedKeys = new Set<string>();
+  const performedActionKeys = new Set<string>();
   await waitUntil(
     text('waiting for the servers to complete the step'),
     async () => {
       const topology = await monitor.query(topologyId);
       if (currentBuiltInStep(topology) !== step) return true;
       const actions = planExerciseStep(step, topology).filter(
-        (action) => !performedKeys.has(actionKeyOf(action)),
+        (action) => !performedActionKeys.has(actionKeyOf(action)),
       );
-      refuseLoss(
+      assertLossAccepted(
         operation,
         describeLosses(actions, topology),
         topology.shape === 'cluster'
@@ -48,9 +48,9 @@ export async function performExerciseStep(
           : text('Write the keys that you need to the master first.'),
       );
       await performActions({ monitor, topology, operation }, actions);
-      for (const action of actions) performedKeys.add(actionKeyOf(action));
-      const shortcomingTexts = findShortcomings(step, topology).map(({ what }) => render(what));
-      return new NotYet(shortcomingTexts.join(' ') || 'a finding is still open');
+      for (const action of actions) performedActionKeys.add(actionKeyOf(action));
+      const shortcomingTexts = findStepShortcomings(step, topology).map(({ what }) => render(what));
+      return new ConditionNotMet(shortcomingTexts.join(' ') || 'a finding is still open');
     },
     {
       signal: operation.signal,
@@ -61,43 +61,46 @@ export async function performExerciseStep(
   );
 }
 
-const describeLosses = (actions: readonly StepAction[], topology: TopologySnapshot): Text[] =>
+const describeLosses = (actions: readonly ExerciseStepAction[], topology: TopologySnapshot): Text[] =>
   actions.flatMap((action) => {
     if (action.kind !== 'command') return [];
-    const { node, command, copies } = action;
+    const { node, command, syncsFrom } = action;
     if (command[0] === 'FLUSHALL')
       return [text('{0} would delete its keys in order to give up slots.', node.name)];
-    return copies && whyFollowingLosesData(node.id, copies.id, topology)
-      ? [text('{0} would discard its own keys and copy those of {1}.', node.name, copies.name)]
+    return syncsFrom && whyFollowingLosesData(node.id, syncsFrom.id, topology)
+      ? [text('{0} would discard its own keys and copy those of {1}.', node.name, syncsFrom.name)]
       : [];
   });
 
-async function performActions(task: Task<Provisioner>, actions: readonly StepAction[]): Promise<void> {
+async function performActions(
+  task: Task<NodeProvisioner>,
+  actions: readonly ExerciseStepAction[],
+): Promise<void> {
   const { monitor, topology, operation } = task;
   const step = topology.exercise?.done;
-  const record = (node: string, line: string, ...reply: string[]): void => {
+  const addTranscriptEntry = (node: string, line: string, ...reply: string[]): void => {
     transcriptOf(monitor, topology.id).add({ by: 'lab', step, node, line, reply, state: 'done' });
   };
-  const recordDocker = (verb: string, { container, name }: NodeSnapshot): void =>
-    record('', `docker ${verb} ${container?.name ?? name}`);
+  const addDockerTranscriptEntry = (verb: string, { container, name }: NodeSnapshot): void =>
+    addTranscriptEntry('', `docker ${verb} ${container?.name ?? name}`);
   const nodesToStart = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
   const ids = nodesToStart.map(({ id }) => id);
   if (ids.length > 0) await startNodes(monitor, ids, operation);
-  for (const node of nodesToStart) recordDocker('start', node);
+  for (const node of nodesToStart) addDockerTranscriptEntry('start', node);
   for (const action of actions) {
     if (action.kind !== 'command') continue;
     const { node, command } = action;
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     const description = text('{0}: {1}', node.name, command.join(' '));
     operation.step(description);
     try {
       // SHUTDOWN has no reply that would tell success from a broken connection.
       if (command[0] === 'SHUTDOWN') {
         await stopNodes(monitor, [node.id], operation);
-        recordDocker('stop', node);
+        addDockerTranscriptEntry('stop', node);
       } else {
         const connection = await monitor.connectionTo(node.id);
-        record(node.name, joinCommandLine(command), String(await connection.run(command)));
+        addTranscriptEntry(node.name, joinCommandLine(command), String(await connection.run(command)));
       }
     } catch (error) {
       throw wrapServerError(description, error);

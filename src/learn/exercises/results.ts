@@ -6,23 +6,27 @@ import type { Engine } from '../../core/docker/engine';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { render, text } from '../../core/model/text';
-import { ensureListed } from '../../core/monitor/known-topologies';
+import { ensureTopologiesListed } from '../../core/monitor/known-topologies';
 import {
   type ExercisePlan,
   type LocalizedString,
   localizedStringToText,
 } from '../../core/stored/exercise-plan';
-import { notesOf, type RecordedReply } from '../../core/stored/exercise-progress';
+import { exerciseNotesOfKind, type RecordedReply } from '../../core/stored/exercise-progress';
 import { isExerciseAttempt } from '../../core/stored/exercise-records';
 import { LABEL } from '../../core/stored/labels';
-import { packRecords, unpackRecords } from '../../core/stored/records';
+import { packRecordsForLabel, unpackRecordsFromLabel } from '../../core/stored/records';
 import { isConsoleEntry } from '../console/entry';
 import { packTranscript } from '../console/transcript';
-import { stepCount } from '../goals/exercise-steps';
-import { isLayout } from '../goals/layout';
-import { COURSE } from './course';
-import { listExercises } from './exercise-volumes';
-import { type ExerciseInProgress, type ExerciseWork, readExerciseWork } from './exercise-work';
+import { exerciseStepCount } from '../goals/exercise-steps';
+import { isReportNodeInfoList } from '../goals/layout';
+import { BUNDLED_EXERCISES } from './course';
+import { listLiveExercises } from './exercise-volumes';
+import {
+  type ExerciseAttemptWithTranscript,
+  type ListedExerciseAttempt,
+  readAttemptWithTranscript,
+} from './exercise-work';
 import { exercisePlanOf } from './plan-of';
 
 /** A learner waits for the next exercise meanwhile. Only a diagnosis of something unsettled takes longer. */
@@ -40,12 +44,16 @@ const planIdentityOf = ({ title, topology, help = true, steps }: ExercisePlan): 
 export const isSameExercise = (a: ExercisePlan, b: ExercisePlan): boolean =>
   planIdentityOf(a) === planIdentityOf(b);
 
-const exerciseKeyOf = ({ progress }: ExerciseInProgress): string => planIdentityOf(exercisePlanOf(progress));
+const exerciseKeyOf = ({ progress }: ListedExerciseAttempt): string =>
+  planIdentityOf(exercisePlanOf(progress));
 
-const startTimeOf = ({ progress }: ExerciseInProgress): number => notesOf(progress, 'start')[0]?.at ?? 0;
+const startTimeOf = ({ progress }: ListedExerciseAttempt): number =>
+  exerciseNotesOfKind(progress, 'start')[0]?.at ?? 0;
 
 /** The furthest attempt at each exercise, and of those the latest. */
-export const furthestAttempts = (exercises: readonly ExerciseInProgress[]): ExerciseInProgress[] =>
+export const furthestAttemptPerExercise = (
+  exercises: readonly ListedExerciseAttempt[],
+): ListedExerciseAttempt[] =>
   [...Map.groupBy(exercises, exerciseKeyOf).values()].flatMap((sameExercise) =>
     sameExercise
       .sort((a, b) => b.progress.done - a.progress.done || startTimeOf(b) - startTimeOf(a))
@@ -55,24 +63,30 @@ export const furthestAttempts = (exercises: readonly ExerciseInProgress[]): Exer
 /** Newest first. Volumes that this release cannot read are left alone. */
 async function readStoredResults(
   engine: Engine,
-): Promise<(ExerciseInProgress & { readonly volume: string })[]> {
+): Promise<(ListedExerciseAttempt & { readonly volume: string })[]> {
   const results = (await listVolumesWithLabel(engine, LABEL.result)).flatMap(({ name: volume, labels }) => {
-    const [attempt] = unpackRecords(labels[LABEL.result] ?? '', isExerciseAttempt) ?? [];
-    const entries = unpackRecords(labels[LABEL.transcript] ?? '', isConsoleEntry);
-    if (!attempt || !entries || !isLayout(attempt.layout)) return [];
+    const [attempt] = unpackRecordsFromLabel(labels[LABEL.result] ?? '', isExerciseAttempt) ?? [];
+    const entries = unpackRecordsFromLabel(labels[LABEL.transcript] ?? '', isConsoleEntry);
+    if (!attempt || !entries || !isReportNodeInfoList(attempt.layout)) return [];
     const { origin: id, name, progress, attempts, layout } = attempt;
-    return { volume, topology: { id, name }, progress, attempts, kept: { ...attempt, layout, entries } };
+    return {
+      volume,
+      topology: { id, name },
+      progress,
+      attempts,
+      storedWork: { ...attempt, layout, entries },
+    };
   });
-  return results.sort((a, b) => b.kept.at - a.kept.at);
+  return results.sort((a, b) => b.storedWork.at - a.storedWork.at);
 }
 
 /**
  * Lists each attempt once, with the ids of all attempts at its exercise. The live topology wins over a stored result.
  */
 function mergeAttempts(
-  live: readonly Omit<ExerciseInProgress, 'attempts'>[],
-  stored: readonly ExerciseInProgress[],
-): ExerciseInProgress[] {
+  live: readonly Omit<ListedExerciseAttempt, 'attempts'>[],
+  stored: readonly ListedExerciseAttempt[],
+): ListedExerciseAttempt[] {
   const all = [...live.map((one) => ({ ...one, attempts: [one.topology.id] })), ...stored];
   return [...Map.groupBy(all, exerciseKeyOf).values()].flatMap((sameExercise) => {
     const attempts = [...new Set(sameExercise.flatMap((one) => one.attempts))];
@@ -83,17 +97,20 @@ function mergeAttempts(
 }
 
 /** The kept, live and ended exercises on an engine, in the order of the course; others come last. @throws Failure */
-export async function listExerciseAttempts({ monitor }: Application): Promise<ExerciseInProgress[]> {
+export async function listExerciseAttempts({ monitor }: Application): Promise<ListedExerciseAttempt[]> {
   const engine = await monitor.connect();
-  await ensureListed(monitor);
-  const courseKeys = Object.values(COURSE).map(planIdentityOf);
-  const courseIndexOf = (one: ExerciseInProgress): number =>
+  await ensureTopologiesListed(monitor);
+  const courseKeys = Object.values(BUNDLED_EXERCISES).map(planIdentityOf);
+  const courseIndexOf = (one: ListedExerciseAttempt): number =>
     [...courseKeys, exerciseKeyOf(one)].indexOf(exerciseKeyOf(one));
-  const attempts = mergeAttempts(await listExercises(engine, monitor.store), await readStoredResults(engine));
+  const attempts = mergeAttempts(
+    await listLiveExercises(engine, monitor.store),
+    await readStoredResults(engine),
+  );
   return attempts.sort((a, b) => courseIndexOf(a) - courseIndexOf(b) || startTimeOf(a) - startTimeOf(b));
 }
 
-export interface ExerciseResult {
+export interface ExerciseResultSummary {
   readonly plan: ExercisePlan;
   /** How many of its `count` steps the furthest attempt has done. */
   readonly done: number;
@@ -101,11 +118,11 @@ export interface ExerciseResult {
 }
 
 /** One for each kept or live exercise. @throws Failure */
-export const listExerciseResults = async (app: Application): Promise<ExerciseResult[]> =>
-  furthestAttempts(await listExerciseAttempts(app)).map(({ progress }) => ({
+export const listExerciseResults = async (app: Application): Promise<ExerciseResultSummary[]> =>
+  furthestAttemptPerExercise(await listExerciseAttempts(app)).map(({ progress }) => ({
     plan: exercisePlanOf(progress),
     done: progress.done,
-    count: stepCount(progress),
+    count: exerciseStepCount(progress),
   }));
 
 /**
@@ -116,11 +133,11 @@ export const listExerciseResults = async (app: Application): Promise<ExerciseRes
  */
 export async function storeExerciseResult(app: Application, topologyId: string): Promise<void> {
   const engine = await app.monitor.connect();
-  const liveExercise = (await listExercises(engine, app.monitor.store)).find(
+  const liveExercise = (await listLiveExercises(engine, app.monitor.store)).find(
     (one) => one.topology.id === topologyId,
   );
   if (!liveExercise) return;
-  const work = await readExerciseWork(
+  const work = await readAttemptWithTranscript(
     app,
     { ...liveExercise, attempts: [] },
     AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
@@ -129,28 +146,34 @@ export async function storeExerciseResult(app: Application, topologyId: string):
   const storedAttempts = (await readStoredResults(engine)).filter(
     (one) => exerciseKeyOf(one) === exerciseKeyOf(currentAttempt),
   );
-  for (const { kept = work, attempts } of furthestAttempts(mergeAttempts([currentAttempt], storedAttempts)))
+  for (const { storedWork = work, attempts } of furthestAttemptPerExercise(
+    mergeAttempts([currentAttempt], storedAttempts),
+  ))
     await createVolume(engine, {
-      name: `${kept.name}-${kept.origin.slice(0, 8)}-result-${randomUUID().slice(0, 8)}`,
-      labels: resultLabelsOf({ ...kept, attempts }),
+      name: `${storedWork.name}-${storedWork.origin.slice(0, 8)}-result-${randomUUID().slice(0, 8)}`,
+      labels: resultLabelsOf({ ...storedWork, attempts }),
     });
   for (const { volume } of storedAttempts) await removeVolume(engine, volume);
 }
 
 /** If space is short, the servers' replies are cut, and then the commands too. @throws Failure */
-function resultLabelsOf({ entries, ...attempt }: ExerciseWork): Record<string, string> {
+function resultLabelsOf({ entries, ...attempt }: ExerciseAttemptWithTranscript): Record<string, string> {
   const { progress } = attempt;
   const notes = progress.notes?.filter(
-    (note) => note.kind !== 'ran' || note === notesOf(progress, 'ran', note.step).at(-1),
+    (note) => note.kind !== 'ran' || note === exerciseNotesOfKind(progress, 'ran', note.step).at(-1),
   );
-  const pack = (shorten: (seen: RecordedReply) => RecordedReply | []): string | undefined => {
+  const packWithReplies = (
+    shorten: (recordedReply: RecordedReply) => RecordedReply | [],
+  ): string | undefined => {
     const shortenedNotes = notes?.map((note) =>
       'seen' in note ? { ...note, seen: note.seen.flatMap(shorten) } : note,
     );
-    return packRecords([{ ...attempt, progress: { ...progress, notes: shortenedNotes } }]);
+    return packRecordsForLabel([{ ...attempt, progress: { ...progress, notes: shortenedNotes } }]);
   };
   const packed =
-    pack((seen) => seen) ?? pack((seen) => ({ ...seen, reply: [], isCut: true })) ?? pack(() => []);
+    packWithReplies((recordedReply) => recordedReply) ??
+    packWithReplies((recordedReply) => ({ ...recordedReply, reply: [], isCut: true })) ??
+    packWithReplies(() => []);
   if (!packed)
     throw new Failure(text('The exercise is too large to be stored'), {
       next: text('Shorten its texts, or split it into two.'),

@@ -1,18 +1,18 @@
 import type { Application } from '../../core/application';
-import { describeWithCause, Failure, requireExisting } from '../../core/model/failure';
+import { describeWithCause, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { ExercisePlan } from '../../core/stored/exercise-plan';
 import { currentBuiltInStep } from '../goals/exercise-steps';
-import { isStepReached } from '../goals/progress';
+import { isStepGoalMet } from '../goals/progress';
 import { discardExercise, startExercise } from './exercise';
-import { exerciseTextOf } from './plan-of';
+import { planTextWithNodeNames } from './plan-of';
 import { UnexpectedReply } from './runner/actions';
 import { runExerciseChecks } from './runner/checks';
-import { answerQuestion, doExerciseStep, runStepActions, waitForStep } from './runner/runner';
+import { answerQuestion, runStepActions, solveStepForLearner, waitForStepCompletion } from './runner/runner';
 
-export interface TestedStep {
+export interface ExerciseStepTestResult {
   /** Undefined if the step began unsolved, and its solution solved it. */
   readonly problem?: Text;
   readonly ms: number;
@@ -33,13 +33,13 @@ export async function testExercise(
   plan: ExercisePlan,
   spec: Spec,
   operation: OperationContext,
-): Promise<TestedStep[]> {
+): Promise<ExerciseStepTestResult[]> {
   const id = await startExercise(app, spec, operation, planForAuthor(plan));
-  const steps: TestedStep[] = [];
+  const steps: ExerciseStepTestResult[] = [];
   try {
-    const progress = requireExisting(app.monitor.store.get(id)?.exercise);
+    const progress = requireTopologyExists(app.monitor.store.get(id)?.exercise);
     for (const [index, step] of plan.steps.entries()) {
-      operation.step(text('Step {0}. {1}', index + 1, exerciseTextOf(progress, step.title)));
+      operation.step(text('Step {0}. {1}', index + 1, planTextWithNodeNames(progress, step.title)));
       const startedAt = performance.now();
       const problem = await testStep(app, id, plan, index, operation).catch((error: unknown) => {
         if (error instanceof UnexpectedReply) return error.difference;
@@ -62,15 +62,15 @@ async function testStep(
   index: number,
   operation: OperationContext,
 ): Promise<Text | undefined> {
-  const { question, actions, check = [], solution } = requireExisting(plan.steps[index]);
+  const { question, actions, check = [], solution } = requireTopologyExists(plan.steps[index]);
   const checks = check.flatMap((one) => ('builtIn' in one ? [] : one));
   if (checks.length > 0 && !actions && !solution)
     return text('It has a check, but neither actions nor a solution that could make it pass.');
   const checksPass = async (): Promise<boolean> => {
     const topology = await app.monitor.query(id);
-    const builtIn = currentBuiltInStep(topology);
+    const builtInStep = currentBuiltInStep(topology);
     if (topology.exercise?.done !== index) return true;
-    if (builtIn) return isStepReached(builtIn, topology);
+    if (builtInStep) return isStepGoalMet(builtInStep, topology);
     return checks.length > 0 && !(await runExerciseChecks(app, topology, checks, operation.signal)).missing;
   };
   const topology = await app.monitor.query(id);
@@ -79,7 +79,7 @@ async function testStep(
   if (actions) await runStepActions(app, id, index, operation, { isStrict: true });
   if (actions && solution && (await checksPass()))
     return text('Its checks pass after its actions, without its solution.');
-  if (solution || checks.length < check.length) await doExerciseStep(app, topology, operation);
-  else await waitForStep(app, id, index, operation);
+  if (solution || checks.length < check.length) await solveStepForLearner(app, topology, operation);
+  else await waitForStepCompletion(app, id, index, operation);
   return undefined;
 }

@@ -1,45 +1,48 @@
-import { knowsPeer, ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, hasMetClusterPeer } from '../../core/model/cluster-facts';
 import { joinNames } from '../../core/model/node-names';
 import { countSlots, formatSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import { slotOwners } from '../../core/model/slots/slot-owners';
 import { text } from '../../core/model/text';
-import { mastersOf, votingMasters } from '../../core/model/topology';
+import { mastersOf, slotOwningMasters } from '../../core/model/topology';
 import { directReplicasOf, EXERCISE_MASTER_COUNT, MIN_SLOTS_PER_MASTER } from './nodes';
-import { checkLinksAreUp } from './replication-goals';
+import { checkReplicationLinksAreUp } from './replication-goals';
 import {
-  checkAllRespond,
-  firstFailing,
+  chainGoalChecks,
+  checkAllNodesRespond,
   type GoalCheck,
   mistakeShortcoming,
-  notYetShortcoming,
   shortcomingForNodes,
+  unfinishedShortcoming,
 } from './shortcoming';
 
 const checkAllKnowEachOther: GoalCheck = ({ nodes }) => {
   const [largestGroup = []] = nodes
-    .map((node) => nodes.filter((other) => knowsPeer(node, other) && knowsPeer(other, node)))
+    .map((node) => nodes.filter((other) => hasMetClusterPeer(node, other) && hasMetClusterPeer(other, node)))
     .sort((a, b) => b.length - a.length);
   const [groupNode] = largestGroup;
   if (groupNode && largestGroup.length < nodes.length) {
     const unmetNodes = nodes.filter((node) => !largestGroup.includes(node));
-    return notYetShortcoming(
+    return unfinishedShortcoming(
       text('{0} has not met {1}. Introduce them.', groupNode.name, joinNames(unmetNodes)),
     );
   }
   return shortcomingForNodes(
-    nodes.filter((node) => !nodes.every((other) => knowsPeer(node, other))),
+    nodes.filter((node) => !nodes.every((other) => hasMetClusterPeer(node, other))),
     (names) => text('Wait a few seconds for {0} to discover all other nodes.', names),
   );
 };
 
-export const checkAllHaveMet: GoalCheck = firstFailing(checkAllRespond, checkAllKnowEachOther);
+export const checkClusterNodesHaveMet: GoalCheck = chainGoalChecks(
+  checkAllNodesRespond,
+  checkAllKnowEachOther,
+);
 
 const checkThreeMasters: GoalCheck = (snapshot) => {
   const masters = mastersOf(snapshot);
   const [masterWithSpareReplica] = masters.filter((master) => directReplicasOf(master, snapshot).length > 1);
   const spareReplica = masterWithSpareReplica && directReplicasOf(masterWithSpareReplica, snapshot).at(-1);
   const mastersWithoutReplica = masters.filter((master) => directReplicasOf(master, snapshot).length === 0);
-  const mastersWithSlots = votingMasters(snapshot);
+  const mastersWithSlots = slotOwningMasters(snapshot);
   if (mastersWithSlots.length > EXERCISE_MASTER_COUNT)
     return mistakeShortcoming(
       text(
@@ -71,12 +74,15 @@ const checkThreeMasters: GoalCheck = (snapshot) => {
 };
 
 /** Six nodes, no master without a replica and none with two: that makes three pairs. */
-export const checkThreePairs: GoalCheck = firstFailing(checkThreeMasters, checkLinksAreUp);
+export const checkThreeMasterReplicaPairs: GoalCheck = chainGoalChecks(
+  checkThreeMasters,
+  checkReplicationLinksAreUp,
+);
 
-const checkFairShares: GoalCheck = (snapshot) => {
+const checkSlotBalance: GoalCheck = (snapshot) => {
   const { unservedCount } = slotOwners(snapshot);
   const shares = mastersOf(snapshot)
-    .map((node) => ({ name: node.name, count: countSlots(ownSlots(node)) }))
+    .map((node) => ({ name: node.name, count: countSlots(claimedSlotsOf(node)) }))
     .sort((a, b) => a.count - b.count);
   const missingSlotCount = shares.reduce(
     (sum, { count }) => sum + Math.max(0, MIN_SLOTS_PER_MASTER - count),
@@ -99,8 +105,8 @@ const checkFairShares: GoalCheck = (snapshot) => {
 const checkAllSlotsAssigned: GoalCheck = (snapshot) => {
   const { unserved } = slotOwners(snapshot);
   if (unserved.length === 0) return [];
-  const mastersWithoutSlots = mastersOf(snapshot).filter((master) => ownSlots(master).length === 0);
-  return notYetShortcoming(
+  const mastersWithoutSlots = mastersOf(snapshot).filter((master) => claimedSlotsOf(master).length === 0);
+  return unfinishedShortcoming(
     mastersWithoutSlots.length > 0
       ? text(
           'Slots {0} have no owner. Assign them to {1}.',
@@ -123,8 +129,8 @@ const checkClusterIsUp: GoalCheck = (snapshot) =>
     (names) => text('Wait a few seconds for {0} to learn who serves each slot.', names),
   );
 
-export const checkSlotsAreShared: GoalCheck = firstFailing(
-  checkFairShares,
+export const checkSlotsAreDistributed: GoalCheck = chainGoalChecks(
+  checkSlotBalance,
   checkAllSlotsAssigned,
   checkClusterIsUp,
 );

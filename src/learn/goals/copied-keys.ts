@@ -1,50 +1,53 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { dataNodes, keyCountOf, mastersOf } from '../../core/model/topology';
-import type { CopiedKeys } from '../../core/stored/exercise-progress';
+import type { ReplicatedKeyCount } from '../../core/stored/exercise-progress';
 import { type GoalCheck, shortcomingForNodes } from './shortcoming';
 
 /**
  * Stands for however many keys a node has when it is next seen as a master. Unlike a replica's real count, it does not
  * change with each write.
  */
-const ALL_KEYS = Number.MAX_SAFE_INTEGER;
+const ALL_KEYS_COUNT = Number.MAX_SAFE_INTEGER;
 
 function updateCopiedKeys(
   { answer }: NodeSnapshot,
-  previous: CopiedKeys | undefined,
-): CopiedKeys | undefined {
+  previous: ReplicatedKeyCount | undefined,
+): ReplicatedKeyCount | undefined {
   if (answer.kind !== 'data') return previous;
   const { server, replication } = answer;
-  if (replication.role === 'replica') return { history: '', count: ALL_KEYS };
-  const history = replication.former?.id ?? previous?.history ?? '';
+  if (replication.role === 'replica') return { history: '', count: ALL_KEYS_COUNT };
+  const replicationHistoryId = replication.former?.id ?? previous?.history ?? '';
   // A promotion begins a new history, so one that happened unseen counts too.
-  if (history !== (previous?.history ?? '')) return { history, count: server.keys };
+  if (replicationHistoryId !== (previous?.history ?? ''))
+    return { history: replicationHistoryId, count: server.keys };
   // The count also follows deletions, or the next key would not count as new.
-  return previous && { history, count: Math.min(previous.count, server.keys) };
+  return previous && { history: replicationHistoryId, count: Math.min(previous.count, server.keys) };
 }
 
 /** Returns the copied keys of each node, brought up to date with the nodes' answers. */
-export function copiedKeysIn(snapshot: TopologySnapshot): Readonly<Record<string, CopiedKeys>> {
+export function replicatedKeyCountsOf(
+  snapshot: TopologySnapshot,
+): Readonly<Record<string, ReplicatedKeyCount>> {
   const { shape, exercise } = snapshot;
   // Sentinels have promoted a replica, even if it shows no sign of that after a restart.
-  const fallback = shape === 'sentinel' ? { history: '', count: ALL_KEYS } : undefined;
+  const fallback = shape === 'sentinel' ? { history: '', count: ALL_KEYS_COUNT } : undefined;
   return Object.fromEntries(
     dataNodes(snapshot).flatMap((node) => {
-      const copied = updateCopiedKeys(node, exercise?.copiedKeys?.[node.id] ?? fallback);
-      return copied ? [[node.id, copied]] : [];
+      const copiedKeys = updateCopiedKeys(node, exercise?.copiedKeys?.[node.id] ?? fallback);
+      return copiedKeys ? [[node.id, copiedKeys]] : [];
     }),
   );
 }
 
 /** The masters that have no more keys than they had when they became one. */
-export const mastersWithoutOwnKey = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+export const mastersWithOnlyReplicatedKeys = (snapshot: TopologySnapshot): NodeSnapshot[] =>
   mastersOf(snapshot).filter(
-    (master) => keyCountOf(master) <= (copiedKeysIn(snapshot)[master.id]?.count ?? 0),
+    (master) => keyCountOf(master) <= (replicatedKeyCountsOf(snapshot)[master.id]?.count ?? 0),
   );
 
-export const checkMastersHaveOwnKeys: GoalCheck = (snapshot) =>
-  shortcomingForNodes(mastersWithoutOwnKey(snapshot), (names) =>
+export const checkMastersHaveDirectlyWrittenKeys: GoalCheck = (snapshot) =>
+  shortcomingForNodes(mastersWithOnlyReplicatedKeys(snapshot), (names) =>
     text(
       '{0} has been a replica, so its keys may be copies. Write one there with a name that you have not used.',
       names,

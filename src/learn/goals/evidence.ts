@@ -1,24 +1,24 @@
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { observedRole, sentinelViewsOf } from '../../core/model/topology';
-import { BUILT_IN_STEPS } from '../../core/stored/built-in-steps';
-import { checkSlotsAreShared } from './cluster-goals';
-import { isStepReached } from './progress';
+import { BUILT_IN_EXERCISE_STEPS } from '../../core/stored/built-in-steps';
+import { checkSlotsAreDistributed } from './cluster-goals';
+import { isStepGoalMet } from './progress';
 
 /** The evidence that the report of each exercise shows, in this order. The ids are stored in transcripts. */
 export const EVIDENCE_IDS_BY_SHAPE = {
   replication: ['unlinked', 'linked', 'copied', 'refused'],
   sentinel: ['linked', 'config', 'quorum', 'log', 'promoted', 'rejoined', 'copiedAgain'],
   cluster: ['alone', 'clusterInfo', 'clusterNodes', 'slots', 'redirected', 'spread'],
-} as const satisfies Record<Shape, readonly string[]>;
+} as const satisfies Record<TopologyShape, readonly string[]>;
 
-export type EvidenceId = (typeof EVIDENCE_IDS_BY_SHAPE)[Shape][number];
+export type ExerciseEvidenceId = (typeof EVIDENCE_IDS_BY_SHAPE)[TopologyShape][number];
 
 /** The lines of INFO replication that say who replicates whom, and how far. */
-export const REPLICATION_FIELDS =
+export const INFO_REPLICATION_LINE_PATTERN =
   /^(role|connected_slaves|slave\d+|master_(host|port|link_status|repl_offset)|slave_read_only):/;
 
-export const hasFailedOver = ({ nodes }: TopologySnapshot): boolean =>
+export const haveSentinelsFailedOver = ({ nodes }: TopologySnapshot): boolean =>
   nodes.flatMap(sentinelViewsOf).some(({ configEpoch }) => configEpoch > 0);
 
 /**
@@ -27,54 +27,55 @@ export const hasFailedOver = ({ nodes }: TopologySnapshot): boolean =>
  * @param collectedIds the evidence that has been recorded so far
  */
 export function isEvidenceObservable(
-  id: EvidenceId,
+  id: ExerciseEvidenceId,
   topology: TopologySnapshot,
   collectedIds: ReadonlySet<string>,
 ): boolean {
-  const done = topology.exercise?.done ?? 0;
-  const wasReplaced = collectedIds.has('promoted') || done > BUILT_IN_STEPS.sentinel.indexOf('failover');
+  const completedSteps = topology.exercise?.done ?? 0;
+  const wasMasterReplaced =
+    collectedIds.has('promoted') || completedSteps > BUILT_IN_EXERCISE_STEPS.sentinel.indexOf('failover');
   switch (id) {
     case 'unlinked':
     case 'alone':
-      return done === 0 && topology.nodes.every((node) => observedRole(node) === 'master');
+      return completedSteps === 0 && topology.nodes.every((node) => observedRole(node) === 'master');
     case 'linked':
     case 'refused':
-      return isStepReached('replicas', topology) && !hasFailedOver(topology);
+      return isStepGoalMet('replicas', topology) && !haveSentinelsFailedOver(topology);
     case 'copied':
-      return isStepReached('write', topology);
+      return isStepGoalMet('write', topology);
     case 'config':
-      return isStepReached('timeouts', topology);
+      return isStepGoalMet('timeouts', topology);
     case 'quorum':
-      return isStepReached('monitor', topology);
+      return isStepGoalMet('monitor', topology);
     case 'log':
-      return wasReplaced || isStepReached('failover', topology);
+      return wasMasterReplaced || isStepGoalMet('failover', topology);
     case 'promoted':
-      return isStepReached('failover', topology);
+      return isStepGoalMet('failover', topology);
     case 'rejoined':
-      return wasReplaced && isStepReached('rejoin', topology);
+      return wasMasterReplaced && isStepGoalMet('rejoin', topology);
     case 'copiedAgain':
-      return isStepReached('writeAgain', topology);
+      return isStepGoalMet('writeAgain', topology);
     case 'clusterNodes':
     case 'slots':
-      return isStepReached('slots', topology);
+      return isStepGoalMet('slots', topology);
     case 'clusterInfo':
     case 'redirected':
-      return checkSlotsAreShared(topology).length === 0;
+      return checkSlotsAreDistributed(topology).length === 0;
     case 'spread':
-      return isStepReached('spread', topology);
+      return isStepGoalMet('spread', topology);
   }
 }
 
 /** Replies that were collected together have the same `batch`. */
-export interface EvidenceMark {
+export interface EvidenceTag {
   readonly id: string;
   readonly batch: string;
 }
 
 /** The replies of the latest collection; two windows may both have made one. */
-export function latestEvidenceEntries<Entry extends { readonly evidence?: EvidenceMark }>(
+export function latestEvidenceEntries<Entry extends { readonly evidence?: EvidenceTag }>(
   entries: readonly Entry[],
-  id: EvidenceId,
+  id: ExerciseEvidenceId,
 ): Entry[] {
   const matching = entries.filter(({ evidence }) => evidence?.id === id);
   return matching.filter(({ evidence }) => evidence?.batch === matching.at(-1)?.evidence?.batch);

@@ -1,4 +1,4 @@
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { shortId } from '../../core/model/format';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type { IntendedRole, TopologySnapshot } from '../../core/model/snapshot';
@@ -14,7 +14,7 @@ import {
 import { guardForFields, isString, objectWith, optional } from '../../core/model/util/guards';
 
 /** What a report says about a node. It is stored with each check, because a stopped node has no role and no port. */
-export interface NodeLayout {
+export interface ReportNodeInfo {
   readonly name: string;
   readonly container: string;
   readonly containerId: string;
@@ -29,7 +29,7 @@ export interface NodeLayout {
   readonly version?: string | undefined;
 }
 
-export const nodeLayoutsOf = (topology: TopologySnapshot): NodeLayout[] =>
+export const reportNodeInfosOf = (topology: TopologySnapshot): ReportNodeInfo[] =>
   topology.nodes.filter(hasContainer).map((node) => {
     const [view] = sentinelViewsOf(node);
     const replication = replicationOf(node);
@@ -44,12 +44,12 @@ export const nodeLayoutsOf = (topology: TopologySnapshot): NodeLayout[] =>
       publishedPort: `${node.container.publishedPort ?? ''}`,
       role: observedRole(node) ?? '',
       master: monitoredMaster ?? masterOf(node, topology)?.name ?? masterAddress,
-      slots: formatSlots(ownSlots(node)),
+      slots: formatSlots(claimedSlotsOf(node)),
       version: 'server' in node.answer ? node.answer.server.version : undefined,
     };
   });
 
-const isNodeLayout = objectWith<NodeLayout>({
+const isReportNodeInfo = objectWith<ReportNodeInfo>({
   ...guardForFields(
     isString,
     'name',
@@ -64,5 +64,5 @@ const isNodeLayout = objectWith<NodeLayout>({
   version: optional(isString),
 });
 
-export const isLayout = (value: unknown): value is readonly NodeLayout[] =>
-  Array.isArray(value) && value.every(isNodeLayout);
+export const isReportNodeInfoList = (value: unknown): value is readonly ReportNodeInfo[] =>
+  Array.isArray(value) && value.every(isReportNodeInfo);

@@ -24,7 +24,7 @@ export const directReplicasOf = (master: NodeSnapshot, snapshot: TopologySnapsho
   snapshot.nodes.filter((node) => masterOf(node, snapshot) === master);
 
 /** The master to which a replica is connected. */
-export function linkedMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+export function connectedMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const replication = replicationOf(node);
   const master =
     replication?.role === 'replica' && replication.link === 'up' ? masterOf(node, snapshot) : undefined;

@@ -10,15 +10,15 @@ import {
   replicationOf,
   rootMaster,
 } from '../../core/model/topology';
-import { directReplicasOf, linkedMasterOf } from './nodes';
+import { connectedMasterOf, directReplicasOf } from './nodes';
 import {
-  checkAllRespond,
-  firstFailing,
+  chainGoalChecks,
+  checkAllNodesRespond,
   type GoalCheck,
   mistakeShortcoming,
-  notYetShortcoming,
-  type Shortcoming,
+  type StepShortcoming,
   shortcomingForNodes,
+  unfinishedShortcoming,
 } from './shortcoming';
 
 /** A node, the one that it replicates, and so on. */
@@ -33,32 +33,34 @@ function replicationChainOf(node: NodeSnapshot, snapshot: TopologySnapshot): Nod
   return chain;
 }
 
-function findLinkShortcomings(node: NodeSnapshot, snapshot: TopologySnapshot): Shortcoming[] {
+function findLinkShortcomings(node: NodeSnapshot, snapshot: TopologySnapshot): StepShortcoming[] {
   const replication = replicationOf(node);
-  if (replication?.role !== 'replica' || linkedMasterOf(node, snapshot)) return [];
+  if (replication?.role !== 'replica' || connectedMasterOf(node, snapshot)) return [];
   const source = masterOf(node, snapshot);
-  const affected = snapshot.nodes.filter((one) => replicationChainOf(one, snapshot).includes(node));
+  const affectedNodes = snapshot.nodes.filter((one) => replicationChainOf(one, snapshot).includes(node));
   if (source === node)
     return mistakeShortcoming(
       text(
         '{0} is set to replicate itself. Run REPLICAOF NO ONE on it, or give it the address of another node.',
         node.name,
       ),
-      affected,
+      affectedNodes,
     );
-  const isOwnContainer =
+  const pointsToLoopback =
     ['127.0.0.1', 'localhost'].includes(replication.masterHost) && replication.link === 'down';
-  if (!source || source.intended === 'sentinel' || isOwnContainer)
+  if (!source || source.intended === 'sentinel' || pointsToLoopback)
     return mistakeShortcoming(
       text(
         '{0} is set to replicate {1}, but there is no master at that address. Use the address on the master’s card.',
         node.name,
         `${replication.masterHost}:${replication.masterPort}`,
       ),
-      affected,
+      affectedNodes,
     );
   if (observedRole(source) !== 'replica')
-    return notYetShortcoming(text('{0} is connecting to {1}. Wait a few seconds.', node.name, source.name));
+    return unfinishedShortcoming(
+      text('{0} is connecting to {1}. Wait a few seconds.', node.name, source.name),
+    );
   if (rootMaster(node, snapshot))
     return mistakeShortcoming(
       text(
@@ -66,18 +68,18 @@ function findLinkShortcomings(node: NodeSnapshot, snapshot: TopologySnapshot): S
         node.name,
         source.name,
       ),
-      affected,
+      affectedNodes,
     );
   // If no master is at the top, the mistake is further up. A loop is reported only for its first node.
-  const upstream = replicationChainOf(node, snapshot);
-  const loop = snapshot.nodes.filter((one) => upstream.includes(one));
-  if (!affected.includes(source) || loop[0] !== node) return [];
+  const upstreamChain = replicationChainOf(node, snapshot);
+  const loopNodes = snapshot.nodes.filter((one) => upstreamChain.includes(one));
+  if (!affectedNodes.includes(source) || loopNodes[0] !== node) return [];
   return mistakeShortcoming(
     text(
       'These nodes replicate each other: {0}. Run REPLICAOF NO ONE on the one that should be master.',
-      joinNames(loop),
+      joinNames(loopNodes),
     ),
-    affected,
+    affectedNodes,
   );
 }
 
@@ -88,16 +90,23 @@ const checkHasMaster: GoalCheck = (snapshot) =>
         text('Every node is a replica, so none takes writes. Run REPLICAOF NO ONE on one of them.'),
       );
 
-export const checkLinksAreUp: GoalCheck = (snapshot) =>
+export const checkReplicationLinksAreUp: GoalCheck = (snapshot) =>
   snapshot.nodes.flatMap((node) => findLinkShortcomings(node, snapshot));
 
 const noReplicaShortcoming: GoalCheck = () =>
-  notYetShortcoming(text('No node is a replica yet. Choose a master, and make another node its replica.'));
+  unfinishedShortcoming(
+    text('No node is a replica yet. Choose a master, and make another node its replica.'),
+  );
 
 export const checkOneReplica: GoalCheck = (snapshot) =>
-  snapshot.nodes.some((node) => linkedMasterOf(node, snapshot))
+  snapshot.nodes.some((node) => connectedMasterOf(node, snapshot))
     ? []
-    : firstFailing(checkAllRespond, checkHasMaster, checkLinksAreUp, noReplicaShortcoming)(snapshot);
+    : chainGoalChecks(
+        checkAllNodesRespond,
+        checkHasMaster,
+        checkReplicationLinksAreUp,
+        noReplicaShortcoming,
+      )(snapshot);
 
 const checkOneMaster: GoalCheck = (snapshot) => {
   const master = authoritativeMaster(snapshot);
@@ -108,14 +117,14 @@ const checkOneMaster: GoalCheck = (snapshot) => {
   );
 };
 
-export const checkAllReplicate: GoalCheck = firstFailing(
-  checkAllRespond,
+export const checkAllReplicate: GoalCheck = chainGoalChecks(
+  checkAllNodesRespond,
   checkHasMaster,
-  checkLinksAreUp,
+  checkReplicationLinksAreUp,
   checkOneMaster,
 );
 
-export const checkKeysAreCopied: GoalCheck = (snapshot) =>
+export const checkKeysAreReplicated: GoalCheck = (snapshot) =>
   mastersOf(snapshot).flatMap((master) =>
     shortcomingForNodes(
       directReplicasOf(master, snapshot).filter((replica) => keyCountOf(replica) < keyCountOf(master)),

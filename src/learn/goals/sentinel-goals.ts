@@ -3,44 +3,44 @@ import { type Text, text } from '../../core/model/text';
 import {
   authoritativeMaster,
   dataNodes,
-  isNodeAt,
+  isNodeAtAddress,
   mastersOf,
   nodeNameAt,
   observedRole,
   sentinelNodes,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { mastersWithoutOwnKey } from './copied-keys';
+import { mastersWithOnlyReplicatedKeys } from './copied-keys';
 import { EXERCISE_MASTER_NAME } from './exercise-steps';
 import { EXERCISE_SENTINEL_SETTINGS, SHORT_DOWN_AFTER_RANGE_MS } from './nodes';
 import {
-  checkAllRespond,
+  chainGoalChecks,
+  checkAllNodesRespond,
   checkNodesRespond,
-  firstFailing,
   type GoalCheck,
   mistakeShortcoming,
-  notYetShortcoming,
   shortcomingForNodes,
+  unfinishedShortcoming,
 } from './shortcoming';
 
-const exerciseViewOf = (node: NodeSnapshot): SentinelView | undefined =>
+const viewOfExerciseMaster = (node: NodeSnapshot): SentinelView | undefined =>
   sentinelViewsOf(node).find(({ masterName }) => masterName === EXERCISE_MASTER_NAME);
 
 /** The sentinels that do not monitor the right name, or whose view of it fails the test. */
-const sentinelsFailing = (
+const sentinelsWhoseViewFails = (
   snapshot: TopologySnapshot,
   passes: (view: SentinelView) => boolean,
 ): NodeSnapshot[] =>
   sentinelNodes(snapshot).filter((node) => {
-    const view = exerciseViewOf(node);
+    const view = viewOfExerciseMaster(node);
     return !view || !passes(view);
   });
 
 const checkSentinelsRespond: GoalCheck = (snapshot) => checkNodesRespond(sentinelNodes(snapshot));
 
-export const checkAllMonitor: GoalCheck = (snapshot) =>
+export const checkAllSentinelsMonitor: GoalCheck = (snapshot) =>
   shortcomingForNodes(
-    sentinelsFailing(snapshot, () => true),
+    sentinelsWhoseViewFails(snapshot, () => true),
     (names) => text('Tell {0} to monitor the master under the name {1}.', names, EXERCISE_MASTER_NAME),
   );
 
@@ -58,7 +58,7 @@ function explainWrongView(
       masterName,
       EXERCISE_MASTER_NAME,
     );
-  if (master && !isNodeAt(master, masterIp, masterPort))
+  if (master && !isNodeAtAddress(master, masterIp, masterPort))
     return text(
       '{0} monitors {1}, but the master is {2}. Undo that with SENTINEL REMOVE, and monitor the master.',
       name,
@@ -74,8 +74,8 @@ function explainWrongView(
   );
 }
 
-export function monitorsAsExerciseAsks(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  const view = exerciseViewOf(node);
+export function monitorsExerciseMasterCorrectly(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+  const view = viewOfExerciseMaster(node);
   return view !== undefined && Boolean(view.masterRunId) && !explainWrongView(node, view, snapshot);
 }
 
@@ -88,7 +88,7 @@ const checkViewsAreRight: GoalCheck = (snapshot) =>
 
 const checkSentinelsKnowAllNodes: GoalCheck = (snapshot) =>
   shortcomingForNodes(
-    sentinelsFailing(
+    sentinelsWhoseViewFails(
       snapshot,
       ({ otherSentinels, replicas, quorumVerdict }) =>
         quorumVerdict.startsWith('OK') &&
@@ -98,9 +98,9 @@ const checkSentinelsKnowAllNodes: GoalCheck = (snapshot) =>
     (names) => text('Wait about ten seconds for {0} to find all other nodes.', names),
   );
 
-export const checkMasterIsMonitored: GoalCheck = firstFailing(
+export const checkMasterIsMonitored: GoalCheck = chainGoalChecks(
   checkViewsAreRight,
-  checkAllMonitor,
+  checkAllSentinelsMonitor,
   checkSentinelsKnowAllNodes,
 );
 
@@ -109,7 +109,7 @@ export const hasShortDownAfter = ({ downAfterMs }: SentinelView): boolean =>
 
 const checkTimeoutsNotTooShort: GoalCheck = (snapshot) =>
   shortcomingForNodes(
-    sentinelsFailing(snapshot, ({ downAfterMs }) => downAfterMs >= SHORT_DOWN_AFTER_RANGE_MS.min),
+    sentinelsWhoseViewFails(snapshot, ({ downAfterMs }) => downAfterMs >= SHORT_DOWN_AFTER_RANGE_MS.min),
     (names) =>
       text(
         'The timeout on {0} is so short that a healthy master may count as down. The unit is milliseconds, so use 5000.',
@@ -118,17 +118,17 @@ const checkTimeoutsNotTooShort: GoalCheck = (snapshot) =>
     mistakeShortcoming,
   );
 
-const checkAllShortened: GoalCheck = (snapshot) =>
-  shortcomingForNodes(sentinelsFailing(snapshot, hasShortDownAfter), (names) =>
+const checkAllDownAftersShortened: GoalCheck = (snapshot) =>
+  shortcomingForNodes(sentinelsWhoseViewFails(snapshot, hasShortDownAfter), (names) =>
     text('The timeout is still above 10 seconds on {0}. Each sentinel has its own setting.', names),
   );
 
 /** The settings stay right while the master is down. */
-export const checkTimeoutsAreShort: GoalCheck = firstFailing(
+export const checkDownAfterIsShort: GoalCheck = chainGoalChecks(
   checkSentinelsRespond,
-  checkAllMonitor,
+  checkAllSentinelsMonitor,
   checkTimeoutsNotTooShort,
-  checkAllShortened,
+  checkAllDownAftersShortened,
 );
 
 /**
@@ -144,18 +144,19 @@ export const findFailedMaster = (snapshot: TopologySnapshot): NodeSnapshot | und
         .flatMap(sentinelViewsOf)
         .some(
           ({ masterIp, masterPort, configEpoch, replicas }) =>
-            isNodeAt(node, masterIp, masterPort) ||
-            (configEpoch > 0 && replicas.some(({ ip, port, runId }) => !runId && isNodeAt(node, ip, port))),
+            isNodeAtAddress(node, masterIp, masterPort) ||
+            (configEpoch > 0 &&
+              replicas.some(({ ip, port, runId }) => !runId && isNodeAtAddress(node, ip, port))),
         ),
   );
 
-const pointsToMaster = (snapshot: TopologySnapshot): ((view: SentinelView) => boolean) => {
+const createPointsToMasterTest = (snapshot: TopologySnapshot): ((view: SentinelView) => boolean) => {
   const master = authoritativeMaster(snapshot);
-  return ({ masterIp, masterPort }) => master !== undefined && isNodeAt(master, masterIp, masterPort);
+  return ({ masterIp, masterPort }) => master !== undefined && isNodeAtAddress(master, masterIp, masterPort);
 };
 
 const masterStillRunsShortcoming: GoalCheck = (snapshot) =>
-  notYetShortcoming(
+  unfinishedShortcoming(
     text(
       'The master, {0}, is still running. Stop it, and leave it stopped until it has been replaced.',
       (authoritativeMaster(snapshot) ?? mastersOf(snapshot)[0])?.name ?? EXERCISE_MASTER_NAME,
@@ -163,18 +164,21 @@ const masterStillRunsShortcoming: GoalCheck = (snapshot) =>
   );
 
 /** Only a failover raises the epoch, so one that happened while no window was open counts too. */
-export const checkMasterIsReplaced: GoalCheck = firstFailing(
+export const checkMasterIsReplaced: GoalCheck = chainGoalChecks(
   checkSentinelsRespond,
-  checkAllMonitor,
+  checkAllSentinelsMonitor,
   (snapshot) => {
     const oldMaster = findFailedMaster(snapshot);
-    if (!oldMaster) return firstFailing(checkAllRespond, masterStillRunsShortcoming)(snapshot);
-    const hasNewMaster = pointsToMaster(snapshot);
-    if (sentinelsFailing(snapshot, (view) => view.configEpoch > 0 && hasNewMaster(view)).length === 0)
+    if (!oldMaster) return chainGoalChecks(checkAllNodesRespond, masterStillRunsShortcoming)(snapshot);
+    const pointsToNewMaster = createPointsToMasterTest(snapshot);
+    if (
+      sentinelsWhoseViewFails(snapshot, (view) => view.configEpoch > 0 && pointsToNewMaster(view)).length ===
+      0
+    )
       return [];
     const replicas = dataNodes(snapshot).filter((node) => node !== oldMaster);
     if (!replicas.some(observedRole)) return checkNodesRespond(replicas);
-    return notYetShortcoming(
+    return unfinishedShortcoming(
       text(
         '{0} is down. Wait for the sentinels to replace it; after a tied vote, they try again.',
         oldMaster.name,
@@ -185,15 +189,16 @@ export const checkMasterIsReplaced: GoalCheck = firstFailing(
 
 /** Here the sentinels do the work, so nothing that is still missing is a mistake. */
 export const checkSentinelsAgree: GoalCheck = (snapshot) =>
-  mastersOf(snapshot).length === 1 && sentinelsFailing(snapshot, pointsToMaster(snapshot)).length === 0
+  mastersOf(snapshot).length === 1 &&
+  sentinelsWhoseViewFails(snapshot, createPointsToMasterTest(snapshot)).length === 0
     ? []
-    : notYetShortcoming(
+    : unfinishedShortcoming(
         text(
           'Some nodes do not have the roles that the sentinels gave them. Wait for the sentinels to reconfigure them.',
         ),
       );
 
-export const checkHasNewKey: GoalCheck = (snapshot) =>
-  shortcomingForNodes(mastersWithoutOwnKey(snapshot), (names) =>
+export const checkNewMasterHasNewKey: GoalCheck = (snapshot) =>
+  shortcomingForNodes(mastersWithOnlyReplicatedKeys(snapshot), (names) =>
     text('The new master, {0}, has no new key. Write one with a name that you have not used.', names),
   );

@@ -1,10 +1,10 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 
 /** Something that keeps a step from being done. */
-export interface Shortcoming {
+export interface StepShortcoming {
   /** What is wrong, and what to try. */
   readonly what: Text;
   /** False if the learner or the servers merely have not got that far. */
@@ -14,24 +14,26 @@ export interface Shortcoming {
 }
 
 /** Empty if the servers are as they should be. */
-export type GoalCheck = (snapshot: TopologySnapshot) => readonly Shortcoming[];
+export type GoalCheck = (snapshot: TopologySnapshot) => readonly StepShortcoming[];
 
-export const mistakeShortcoming = (message: Text, nodes: readonly NodeSnapshot[] = []): Shortcoming[] => [
+export const mistakeShortcoming = (message: Text, nodes: readonly NodeSnapshot[] = []): StepShortcoming[] => [
   { what: message, isMistake: true, nodes: nodes.map(({ id }) => id) },
 ];
 
-export const notYetShortcoming = (message: Text): Shortcoming[] => [{ what: message, isMistake: false }];
+export const unfinishedShortcoming = (message: Text): StepShortcoming[] => [
+  { what: message, isMistake: false },
+];
 
 /** One shortcoming for all of these nodes; none if there are none. */
 export const shortcomingForNodes = (
   nodes: readonly NodeSnapshot[],
   describe: (names: Text) => Text,
-  toShortcoming = notYetShortcoming,
-): Shortcoming[] =>
+  toShortcoming = unfinishedShortcoming,
+): StepShortcoming[] =>
   nodes.length > 0 ? toShortcoming(describe(nameList(nodes.map(({ name }) => name)))) : [];
 
 /** The result of the first check that fails. Each check may assume that those before it have passed. */
-export const firstFailing =
+export const chainGoalChecks =
   (...checks: readonly GoalCheck[]): GoalCheck =>
   (snapshot) => {
     for (const check of checks) {
@@ -41,16 +43,16 @@ export const firstFailing =
     return [];
   };
 
-export function checkNodesRespond(nodes: readonly NodeSnapshot[]): Shortcoming[] {
+export function checkNodesRespond(nodes: readonly NodeSnapshot[]): StepShortcoming[] {
   const silentNodes = nodes.filter((node) => !observedRole(node));
   const stoppedNodes = silentNodes.filter(({ container }) => container?.state === 'exited');
   if (stoppedNodes.length > 0)
     return shortcomingForNodes(stoppedNodes, (names) =>
-      text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userAction('startNode')),
+      text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userActionTitle('startNode')),
     );
   return shortcomingForNodes(silentNodes, (names) =>
     text('No reply from {0}. Wait a moment; if a node is paused, unpause it from its menu.', names),
   );
 }
 
-export const checkAllRespond: GoalCheck = ({ nodes }) => checkNodesRespond(nodes);
+export const checkAllNodesRespond: GoalCheck = ({ nodes }) => checkNodesRespond(nodes);

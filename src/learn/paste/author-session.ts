@@ -2,37 +2,37 @@
 
 import { groupBy } from '../../core/model/util/collections';
 import {
-  type Alias,
-  addressAlias,
   DEFAULT_REDIS_PORT,
   isContainerId,
   isLocalOrNoHost,
-  isUnparsedAlias,
-  splitAlias,
-  unparsedAlias,
+  isUnidentifiedServerAlias,
+  type PastedServerAlias,
+  placeholderAliasForUnparsedLine,
+  serverAliasForAddress,
+  splitServerAlias,
 } from './aliases';
 import { mentionsServer } from './headings';
-import type { PastedCommand, ServerVisit } from './pasted-command';
+import type { PastedCommand, SameServerSection } from './pasted-command';
 
 /** The server of a redis-cli that was given no address. */
-export const IMPLIED_SERVER = ':';
+export const DEFAULT_CLI_SERVER_ALIAS = ':';
 
 /** Where a command was entered. */
 export type CommandLocation = Pick<
   PastedCommand,
-  'server' | 'database' | 'visit' | 'mayHaveMoved' | 'isAtDefault'
+  'server' | 'database' | 'section' | 'mayHaveSwitchedServer' | 'isAtDefaultAddress'
 >;
 
 /** The destination of the lines that follow. */
 type CliSession =
   | { readonly kind: 'none' }
   /** A heading has named the server. */
-  | { readonly kind: 'heading'; readonly server: Alias }
+  | { readonly kind: 'heading'; readonly server: PastedServerAlias }
   /** `promptAddress` is the address in its prompt. Inside a container, that says nothing about the server. */
   | {
       readonly kind: 'open';
-      readonly server: Alias;
-      readonly promptAddress: Alias;
+      readonly server: PastedServerAlias;
+      readonly promptAddress: PastedServerAlias;
       readonly database: number | undefined;
 
       /** Only a sentence has opened the session, so a prompt overrides it. */
@@ -48,102 +48,106 @@ type OpenShell =
   /** `outerHost` is the name in the prompt outside the container, and `innerHost` the one inside. */
   | {
       readonly kind: 'container';
-      readonly name: Alias;
+      readonly name: PastedServerAlias;
       readonly from: string | undefined;
       readonly innerHost?: string;
     };
 
 const NO_SESSION: CliSession = { kind: 'none' };
 
-export const DEFAULT_ADDRESS = `:${DEFAULT_REDIS_PORT}`;
+export const DEFAULT_ADDRESS_ALIAS = `:${DEFAULT_REDIS_PORT}`;
 
-export class AuthorTracker {
+export class AuthorLocationTracker {
   #session = NO_SESSION;
   #shell: OpenShell = { kind: 'unknown' };
   /** The visit to which the next command belongs. */
-  #visit: ServerVisit = {};
+  #visit: SameServerSection = {};
   /** `opened`: a prompt has just been opened. `listed`: so have several in a row. `used`: the visit has commands. */
-  #stage: 'idle' | 'opened' | 'listed' | 'used' = 'idle';
+  #promptStage: 'idle' | 'opened' | 'listed' | 'used' = 'idle';
   /** Whether the text has spoken of a server since it last showed where the author is. */
-  #mayHaveMoved = false;
+  #mayHaveSwitchedServer = false;
   /** The aliases such as `web2:7000` that were made of a shell's prompt and a port. */
-  readonly #machineAliases = new Set<Alias>();
+  readonly #machineAliases = new Set<PastedServerAlias>();
 
   /** @param hasSeveralMachines whether the prompts of the text's shells have different names */
   constructor(private readonly hasSeveralMachines: boolean) {}
 
   /** The container or machine whose shell is open, if its name tells a server from the others. */
-  get host(): Alias | undefined {
+  get host(): PastedServerAlias | undefined {
     const shell = this.#shell;
     if (shell.kind === 'unknown') return undefined;
     const { kind, name } = shell;
-    const isServer = isContainerId(name) || /master|primary|slave|replica|\D\d$/.test(name);
-    return kind === 'container' || isServer || this.hasSeveralMachines ? name : undefined;
+    const looksLikeServerName = isContainerId(name) || /master|primary|slave|replica|\D\d$/.test(name);
+    return kind === 'container' || looksLikeServerName || this.hasSeveralMachines ? name : undefined;
   }
 
-  get isAtPrompt(): boolean {
+  get isAtRedisPrompt(): boolean {
     return this.#session.kind === 'open';
   }
 
   /** The server whose configuration file the text would be showing. */
-  get fileOwner(): Alias | undefined {
+  get configFileOwner(): PastedServerAlias | undefined {
     const session = this.#session;
     if (session.kind !== 'heading') return undefined;
     // The comments in a sentinel's file speak of its master.
-    return this.#mayHaveMoved && !/sentinel/.test(session.server) ? undefined : session.server;
+    return this.#mayHaveSwitchedServer && !/sentinel/.test(session.server) ? undefined : session.server;
   }
 
-  readHeading(server: Alias, line: string): void {
+  readHeading(server: PastedServerAlias, line: string): void {
     const role = server === 'master' || server === 'replica' ? server : undefined;
     this.#session = role ? NO_SESSION : { kind: 'heading', server };
-    this.#mayHaveMoved = role !== undefined;
-    this.#visit = { intro: line, role };
-    this.#stage = 'idle';
+    this.#mayHaveSwitchedServer = role !== undefined;
+    this.#visit = { introLine: line, role };
+    this.#promptStage = 'idle';
   }
 
   readProse(line: string): void {
     // Nobody opens a prompt to leave it at once.
-    if (this.#stage !== 'opened' && mentionsServer(line)) this.noteUnknownLocation(line);
+    if (this.#promptStage !== 'opened' && mentionsServer(line)) this.noteUnknownLocation(line);
   }
 
   /** After this line, the author may be anywhere. */
   noteUnknownLocation(line: string): void {
-    this.#mayHaveMoved = true;
-    this.#visit = { intro: line };
-    this.#stage = 'idle';
+    this.#mayHaveSwitchedServer = true;
+    this.#visit = { introLine: line };
+    this.#promptStage = 'idle';
   }
 
   readOtherProgram(): void {
-    if (this.#stage !== 'used') this.#stage = 'idle';
+    if (this.#promptStage !== 'used') this.#promptStage = 'idle';
   }
 
-  readShellPrompt(machine: string): void {
+  readShellPrompt(promptHostname: string): void {
     const shell = this.#shell;
     // The container's own prompt is the first after `docker exec`.
-    if (shell.kind === 'container' && machine !== shell.from && (shell.innerHost ?? machine) === machine) {
-      this.#shell = { ...shell, innerHost: machine };
-      this.#mayHaveMoved = false;
+    if (
+      shell.kind === 'container' &&
+      promptHostname !== shell.from &&
+      (shell.innerHost ?? promptHostname) === promptHostname
+    ) {
+      this.#shell = { ...shell, innerHost: promptHostname };
+      this.#mayHaveSwitchedServer = false;
       return;
     }
-    if (this.#session.kind === 'open' && (shell.kind !== 'machine' || shell.name !== machine))
+    if (this.#session.kind === 'open' && (shell.kind !== 'machine' || shell.name !== promptHostname))
       this.#session = NO_SESSION;
-    this.#shell = { kind: 'machine', name: machine };
+    this.#shell = { kind: 'machine', name: promptHostname };
     if (!this.host) return;
     // The prompt overrides a heading.
     if (this.#session.kind === 'heading') this.#session = NO_SESSION;
-    this.#mayHaveMoved = false;
+    this.#mayHaveSwitchedServer = false;
     this.#visit = {};
-    this.#stage = 'idle';
+    this.#promptStage = 'idle';
   }
 
   /** For a shell that `docker exec` or `ssh` opens. */
-  enterShell(name: Alias): void {
+  enterShell(name: PastedServerAlias): void {
     const shell = this.#shell;
-    const from = shell.kind === 'machine' ? shell.name : undefined;
-    this.#shell = { kind: 'container', name, from };
-    this.openPrompt(name, DEFAULT_ADDRESS, undefined);
+    const outerHost = shell.kind === 'machine' ? shell.name : undefined;
+    this.#shell = { kind: 'container', name, from: outerHost };
+    this.openRedisPrompt(name, DEFAULT_ADDRESS_ALIAS, undefined);
     // A list of such lines offers a choice, or opens several terminals.
-    if (this.#stage === 'listed') this.#mayHaveMoved = true;
+    if (this.#promptStage === 'listed') this.#mayHaveSwitchedServer = true;
   }
 
   leaveContainer(): void {
@@ -153,11 +157,15 @@ export class AuthorTracker {
   }
 
   /** The server that redis-cli reaches from the open shell, or from the container of `docker exec`. */
-  serverAt(host: string | undefined, port: number | undefined, container?: Alias): Alias {
-    if (!isLocalOrNoHost(host)) return addressAlias(host, port ?? DEFAULT_REDIS_PORT);
+  serverAt(
+    host: string | undefined,
+    port: number | undefined,
+    container?: PastedServerAlias,
+  ): PastedServerAlias {
+    if (!isLocalOrNoHost(host)) return serverAliasForAddress(host, port ?? DEFAULT_REDIS_PORT);
     const containerName = container ?? (this.#shell.kind === 'container' ? this.#shell.name : undefined);
     if (containerName) return aliasInContainer(containerName, port);
-    if (port === undefined) return this.host ?? IMPLIED_SERVER;
+    if (port === undefined) return this.host ?? DEFAULT_CLI_SERVER_ALIAS;
     if (!this.hasSeveralMachines || !this.host) return `:${port}`;
     if (port === DEFAULT_REDIS_PORT) return this.host;
     const alias = `${this.host}:${port}`;
@@ -166,62 +174,71 @@ export class AuthorTracker {
   }
 
   /** A port that only one machine uses needs no machine's name, and then matches the addresses that have it. */
-  shortAliases(): ReadonlyMap<Alias, Alias> {
-    const byPort = groupBy([...this.#machineAliases], (alias) => splitAlias(alias).port);
+  portOnlyAliasByMachineAlias(): ReadonlyMap<PastedServerAlias, PastedServerAlias> {
+    const byPort = groupBy([...this.#machineAliases], (alias) => splitServerAlias(alias).port);
     return new Map(
       byPort.flatMap(([alias, ...otherAliases]) =>
-        otherAliases.length === 0 ? [[alias, `:${splitAlias(alias).port}`]] : [],
+        otherAliases.length === 0 ? [[alias, `:${splitServerAlias(alias).port}`]] : [],
       ),
     );
   }
 
   /**
    * For a call of redis-cli that opens a prompt.
-   * @param isNamed whether that line says which server it is for
+   * @param namesServer whether that line says which server it is for
    */
-  openPrompt(server: Alias, promptAddress: Alias, database: number | undefined, isNamed = true): void {
+  openRedisPrompt(
+    server: PastedServerAlias,
+    promptAddress: PastedServerAlias,
+    database: number | undefined,
+    namesServer = true,
+  ): void {
     const session = this.#session;
-    const namedServer = !isNamed && session.kind === 'heading' ? session.server : server;
-    const followsPrompt = this.#stage === 'opened' || this.#stage === 'listed';
+    const namedServer = !namesServer && session.kind === 'heading' ? session.server : server;
+    const followsPrompt = this.#promptStage === 'opened' || this.#promptStage === 'listed';
     this.#session = { kind: 'open', server: namedServer, promptAddress, database };
-    this.#visit = { ...(this.#stage !== 'used' && this.#visit), isOpened: true };
-    this.#stage = followsPrompt && isNamed ? 'listed' : 'opened';
-    if (isNamed) this.#mayHaveMoved = false;
+    this.#visit = { ...(this.#promptStage !== 'used' && this.#visit), showsCliStart: true };
+    this.#promptStage = followsPrompt && namesServer ? 'listed' : 'opened';
+    if (namesServer) this.#mayHaveSwitchedServer = false;
   }
 
   /** For a line that may have opened a prompt, but cannot be read. */
   openUnparsedPrompt(line: string, isSentence = false): void {
     const port = / -p (\d+)/.exec(line)?.[1] ?? DEFAULT_REDIS_PORT;
-    this.openPrompt(unparsedAlias(line), `:${port}`, / -n /.test(line) ? Number.NaN : 0);
-    if (isSentence) this.noteOpenedBy(line);
+    this.openRedisPrompt(
+      placeholderAliasForUnparsedLine(line),
+      `:${port}`,
+      / -n /.test(line) ? Number.NaN : 0,
+    );
+    if (isSentence) this.notePromptOpenedBySentence(line);
   }
 
-  noteOpenedBy(sentence: string): void {
+  notePromptOpenedBySentence(sentence: string): void {
     Object.assign(this.#session, { sentence, isTentative: !/docker|podman|kubectl|ssh/.test(sentence) });
   }
 
   /** A sentence that is followed by another, and not by commands, may only have mentioned redis-cli. */
-  doubtUnusedPrompt(): void {
+  markUnusedPromptAsUnparsed(): void {
     const session = this.#session;
     if (
       session.kind === 'open' &&
       session.sentence &&
-      !isUnparsedAlias(session.server) &&
-      this.#stage !== 'used'
+      !isUnidentifiedServerAlias(session.server) &&
+      this.#promptStage !== 'used'
     )
       this.openUnparsedPrompt(session.sentence, true);
   }
 
   connect(host: string | undefined, port: number): void {
     const session = this.#session;
-    const address = addressAlias(host, port);
-    this.openPrompt(address, address, session.kind === 'open' ? session.database : undefined);
+    const address = serverAliasForAddress(host, port);
+    this.openRedisPrompt(address, address, session.kind === 'open' ? session.database : undefined);
   }
 
-  closePrompt(): void {
+  closeRedisPrompt(): void {
     this.#session = NO_SESSION;
     this.#visit = {};
-    this.#stage = 'idle';
+    this.#promptStage = 'idle';
   }
 
   /** After SELECT, the console is in the author's database by itself. */
@@ -230,28 +247,30 @@ export class AuthorTracker {
   }
 
   /** For a command on the command line of redis-cli. */
-  locateCliCall(server: Alias, database: number, isNamed: boolean): CommandLocation {
+  locateCliCall(server: PastedServerAlias, database: number, namesServer: boolean): CommandLocation {
     const session = this.#session;
-    const namedServer = !isNamed && session.kind === 'heading' ? session.server : server;
+    const namedServer = !namesServer && session.kind === 'heading' ? session.server : server;
     return {
       ...this.#locate(namedServer, database),
-      ...(isNamed ? { mayHaveMoved: false } : { isAtDefault: true }),
+      ...(namesServer ? { mayHaveSwitchedServer: false } : { isAtDefaultAddress: true }),
     };
   }
 
   /** For a command behind a prompt that shows an address. */
   locatePromptLine(host: string | undefined, port: number, database: number): CommandLocation {
     const session = this.#session.kind === 'open' && this.#session.isTentative ? NO_SESSION : this.#session;
-    const promptAddress = addressAlias(host, port);
+    const promptAddress = serverAliasForAddress(host, port);
     // Every container and machine has the default prompt, so it does not show where the author is.
-    const isDefault = promptAddress === DEFAULT_ADDRESS;
-    const isSame = session.kind === 'open' ? session.promptAddress === promptAddress : isDefault;
+    const isDefaultPrompt = promptAddress === DEFAULT_ADDRESS_ALIAS;
+    const isSameSession = session.kind === 'open' ? session.promptAddress === promptAddress : isDefaultPrompt;
     const server =
-      isSame && session.kind !== 'none' ? session.server : this.serverAt(host, isDefault ? undefined : port);
-    if (!isSame && this.#stage === 'used') this.#visit = {};
-    if (!isDefault) this.#mayHaveMoved = false;
+      isSameSession && session.kind !== 'none'
+        ? session.server
+        : this.serverAt(host, isDefaultPrompt ? undefined : port);
+    if (!isSameSession && this.#promptStage === 'used') this.#visit = {};
+    if (!isDefaultPrompt) this.#mayHaveSwitchedServer = false;
     this.#session = { kind: 'open', server, promptAddress, database };
-    return { ...this.#locate(server, database), isAtDefault: isDefault };
+    return { ...this.#locate(server, database), isAtDefaultAddress: isDefaultPrompt };
   }
 
   /** For a command behind a prompt such as `redis>`, or behind none. */
@@ -262,15 +281,15 @@ export class AuthorTracker {
     return this.#locate(server, session.kind === 'open' ? session.database : undefined);
   }
 
-  #locate(server: Alias | undefined, database: number | undefined): CommandLocation {
-    this.#stage = 'used';
-    return { server, database, visit: this.#visit, mayHaveMoved: this.#mayHaveMoved };
+  #locate(server: PastedServerAlias | undefined, database: number | undefined): CommandLocation {
+    this.#promptStage = 'used';
+    return { server, database, section: this.#visit, mayHaveSwitchedServer: this.#mayHaveSwitchedServer };
   }
 }
 
-function aliasInContainer(container: Alias, port: number | undefined): Alias {
-  if (isUnparsedAlias(container)) return container;
-  const containerPort = splitAlias(container).port;
+function aliasInContainer(container: PastedServerAlias, port: number | undefined): PastedServerAlias {
+  if (isUnidentifiedServerAlias(container)) return container;
+  const containerPort = splitServerAlias(container).port;
   if (port === undefined || port === containerPort || port === DEFAULT_REDIS_PORT) return container;
   return containerPort === undefined ? `${container}:${port}` : `:${port}`;
 }

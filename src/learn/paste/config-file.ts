@@ -1,4 +1,4 @@
-import { type Alias, DEFAULT_REDIS_PORT, splitAlias } from './aliases';
+import { DEFAULT_REDIS_PORT, type PastedServerAlias, splitServerAlias } from './aliases';
 import { configFileAlias, configPathIn } from './server-start';
 
 /**
@@ -7,10 +7,10 @@ import { configFileAlias, configPathIn } from './server-start';
 export interface ConfigFileOrigin {
   readonly path?: string | undefined;
   /** The machine or container that has the file. */
-  owner?: Alias | undefined;
+  owner?: PastedServerAlias | undefined;
   port?: number;
   /** The server that gets the lines as options or variables, instead of in a file. */
-  readonly service?: Alias | undefined;
+  readonly service?: PastedServerAlias | undefined;
 }
 
 /** Follows which server's configuration file a tutorial is showing. */
@@ -19,18 +19,18 @@ export class ConfigFileTracker {
   state: 'closed' | 'mentioned' | 'shown' = 'closed';
   origin: ConfigFileOrigin = {};
   /** The server that the file is for, if known. */
-  server: Alias | undefined;
+  server: PastedServerAlias | undefined;
   #hasPort = false;
   /** The file's REPLICAOF, if that came before any sign of whose file it is. */
-  #unassignedReplicaOf: { server: Alias | undefined } | undefined;
+  #unassignedReplicaOf: { server: PastedServerAlias | undefined } | undefined;
 
   /** Takes note of a line that may name a file. @param machine where the file is, if that is a server of its own */
-  noteFileName(line: string, machine?: Alias): void {
+  noteFileName(line: string, machine?: PastedServerAlias): void {
     const names = line.match(/\.conf\b/g) ?? [];
     if (names.length === 0 || /^include /.test(line)) return;
     this.#beginFile(names.length === 1 ? (configFileAlias(line) ?? machine) : undefined);
     const path = names.length === 1 ? configPathIn(line) : undefined;
-    const port = this.server?.startsWith(':') ? splitAlias(this.server).port : undefined;
+    const port = this.server?.startsWith(':') ? splitServerAlias(this.server).port : undefined;
     this.origin = port === undefined ? { path, owner: machine } : { path, owner: machine, port };
     if (this.server !== undefined) this.state = 'shown';
   }
@@ -49,15 +49,15 @@ export class ConfigFileTracker {
   }
 
   /** Gives a REPLICAOF its server. A file has only one, so the next belongs to another. */
-  assignReplicaOf(command: { server: Alias | undefined }): void {
+  assignReplicaOf(command: { server: PastedServerAlias | undefined }): void {
     command.server = this.server ?? command.server;
-    const isAnonymous = command.server === undefined && !this.#hasPort;
+    const hasUnknownServer = command.server === undefined && !this.#hasPort;
     this.#beginFile(undefined);
-    if (isAnonymous) this.#unassignedReplicaOf = command;
+    if (hasUnknownServer) this.#unassignedReplicaOf = command;
   }
 
   /** Notes that the lines that follow may be another file, even if it has no name. */
-  noteBreak(): void {
+  notePossibleFileEnd(): void {
     this.#unassignedReplicaOf = undefined;
   }
 
@@ -66,7 +66,7 @@ export class ConfigFileTracker {
     this.state = 'closed';
   }
 
-  #beginFile(server: Alias | undefined): void {
+  #beginFile(server: PastedServerAlias | undefined): void {
     if (this.state === 'closed') this.state = 'mentioned';
     this.origin = {};
     this.server = server;

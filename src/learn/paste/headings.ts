@@ -1,6 +1,6 @@
 /** A line that is nothing but a server's name says where to work. A sentence never does: it only raises a question. */
 
-import { type Alias, addressAlias, DEFAULT_REDIS_PORT } from './aliases';
+import { DEFAULT_REDIS_PORT, type PastedServerAlias, serverAliasForAddress } from './aliases';
 
 export type TutorialRole = 'master' | 'replica';
 
@@ -16,11 +16,11 @@ const withoutMarkup = (line: string): string =>
     .trim();
 
 /** The server or the {@link TutorialRole} in a heading such as “2. redis-master”, “On 10.1.1.2:” or “从库：”. */
-export function headingAlias(line: string): Alias | undefined {
+export function serverAliasInHeading(line: string): PastedServerAlias | undefined {
   const [, marker, onPrefix, name, colon] = HEADING_PATTERN.exec(withoutMarkup(line).normalize('NFKC')) ?? [];
   if (!name || !(marker || onPrefix || colon)) return undefined;
   const [, host, port = DEFAULT_REDIS_PORT] = /^([\d.]+)(?::(\d+))?$/.exec(name) ?? [];
-  if (host) return addressAlias(host, port);
+  if (host) return serverAliasForAddress(host, port);
   return name
     .toLowerCase()
     .replace(/^主[^1-9]*|^primary$/, 'master')

@@ -1,33 +1,36 @@
 /** Finds where a text stops or starts a server. The run pauses there, and nothing is done unless the user asks for it. */
 
-import { isCommand } from '../console/typed-command';
-import { type Alias, addressAlias } from './aliases';
-import { WIRING_PATTERN } from './line-patterns';
-import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
-import { readServerStart, startsServer } from './server-start';
+import { matchesCommandName } from '../console/typed-command';
+import { type PastedServerAlias, serverAliasForAddress } from './aliases';
+import { TOPOLOGY_SETUP_COMMAND_PATTERN } from './line-patterns';
+import { mayNotBeCommand, type PastedCommand, replicaOfMasterAlias } from './pasted-command';
+import { isServerStartLine, parseServerStartLine } from './server-start';
 
-export interface TutorialInterruption {
+export interface ServerLifecycleStep {
   /** The position of the next command. */
   readonly before: number;
   /** `wait`: a command has begun a failover. */
   readonly action: 'stop' | 'pause' | 'start' | 'restart' | 'wait';
   readonly line: string;
-  readonly server?: Alias | undefined;
+  readonly server?: PastedServerAlias | undefined;
   /** The sentence that announces it. If this is its line too, the text has no command for it. */
   readonly sentence?: string | undefined;
   /** The server that a sentinel's log shows to be the next master. */
-  readonly promoted?: Alias | undefined;
+  readonly promoted?: PastedServerAlias | undefined;
 }
 
-type UnpositionedInterruption = Omit<TutorialInterruption, 'before'>;
+type UnpositionedLifecycleStep = Omit<ServerLifecycleStep, 'before'>;
 
-function actionOf(verb: string): TutorialInterruption['action'] {
+function actionOf(verb: string): ServerLifecycleStep['action'] {
   if (verb === 'pause' || verb === 'restart') return verb;
   return verb === 'stop' || verb === 'kill' ? 'stop' : 'start';
 }
 
-/** @param machine the server in whose shell the line was entered */
-export function interruptionsInShell(line: string, machine: Alias | undefined): UnpositionedInterruption[] {
+/** @param shellServer the server in whose shell the line was entered */
+export function lifecycleStepsInShellLine(
+  line: string,
+  shellServer: PastedServerAlias | undefined,
+): UnpositionedLifecycleStep[] {
   const program = line.replace(/^sudo /, '');
   const [, verb, names = ''] =
     /^(?:docker|podman)(?:[- ]compose(?: -[fp] \S+)*| container)? (stop|kill|(?:un)?pause|(?:re)?start) ([\w. -]+)/.exec(
@@ -42,8 +45,12 @@ export function interruptionsInShell(line: string, machine: Alias | undefined): 
   const isService = /^(?:systemctl|service|brew|\/etc\/init\.d).*(?:redis|valkey)/.test(program);
   const serviceVerb = isService && / (stop|(?:re)?start)\b/.exec(program)?.[1];
   if (serviceVerb)
-    return [{ action: actionOf(serviceVerb), line, server: /sentinel|\d/.test(line) ? undefined : machine }];
-  return startsServer(line) ? [{ action: 'start', line, server: readServerStart(line).fact?.subject }] : [];
+    return [
+      { action: actionOf(serviceVerb), line, server: /sentinel|\d/.test(line) ? undefined : shellServer },
+    ];
+  return isServerStartLine(line)
+    ? [{ action: 'start', line, server: parseServerStartLine(line).aliasGroup?.primaryAlias }]
+    : [];
 }
 
 const SERVER_WORD_SOURCE = String.raw`(?:[主从](?!从)|master|primary|slave|replica(?!t)|\d{4})`;
@@ -73,76 +80,78 @@ const EXPLANATION_PATTERN = /\b(?:if|when|will|not)\b|如果|假[如设]|当(?!�
 
 const MAX_SENTENCE_LENGTH = 200;
 
-export function interruptionsInProse(line: string): UnpositionedInterruption[] {
+export function lifecycleStepsInProse(line: string): UnpositionedLifecycleStep[] {
   if (line.length > MAX_SENTENCE_LENGTH) return [];
   const [, host, port] = /\+switch-master \S+ \S+ \d+ (\S+) (\d+)/.exec(line) ?? [];
-  if (port) return [{ action: 'stop', line, sentence: line, promoted: addressAlias(host, port) }];
+  if (port) return [{ action: 'stop', line, sentence: line, promoted: serverAliasForAddress(host, port) }];
   const action = STOP_SENTENCE_PATTERN.test(line) ? 'stop' : START_SENTENCE_PATTERN.test(line) && 'start';
   return action && !EXPLANATION_PATTERN.test(line) ? [{ action, line, sentence: line }] : [];
 }
 
 /** Whether the run pauses in place of a command. The servers refuse DEBUG, and a lone SHUTDOWN has nothing to wait for. */
-export const takesServerDown = ({ args, doubt }: PastedCommand, commandCount: number): boolean =>
-  !doubt &&
-  (isCommand(args, 'DEBUG SLEEP', 'DEBUG SEGFAULT') || (commandCount > 1 && isCommand(args, 'SHUTDOWN')));
+export const takesServerDown = ({ args, uncertainty }: PastedCommand, commandCount: number): boolean =>
+  !uncertainty &&
+  (matchesCommandName(args, 'DEBUG SLEEP', 'DEBUG SEGFAULT') ||
+    (commandCount > 1 && matchesCommandName(args, 'SHUTDOWN')));
 
-function interruptionsOfCommand(
+function lifecycleStepsOfCommand(
   command: PastedCommand,
   index: number,
   commands: readonly PastedCommand[],
-): TutorialInterruption[] {
+): ServerLifecycleStep[] {
   const { args, line } = command;
   const nextCommandIndex = index + 1;
-  if (mayBeNoCommand(command)) return [];
-  if (isCommand(args, 'SENTINEL FAILOVER', 'FAILOVER', 'CLUSTER FAILOVER') && !line.includes('<'))
+  if (mayNotBeCommand(command)) return [];
+  if (matchesCommandName(args, 'SENTINEL FAILOVER', 'FAILOVER', 'CLUSTER FAILOVER') && !line.includes('<'))
     return nextCommandIndex < commands.length ? [{ before: nextCommandIndex, action: 'wait', line }] : [];
   if (!takesServerDown(command, commands.length)) return [];
-  const actions = isCommand(args, 'DEBUG SLEEP') ? (['pause', 'start'] as const) : (['stop'] as const);
+  const actions = matchesCommandName(args, 'DEBUG SLEEP')
+    ? (['pause', 'start'] as const)
+    : (['stop'] as const);
   return actions.map((action) => ({ before: nextCommandIndex, action, line }));
 }
 
-export const isStopOrPause = ({ action }: UnpositionedInterruption): boolean =>
+export const isStopOrPause = ({ action }: UnpositionedLifecycleStep): boolean =>
   action === 'stop' || action === 'pause';
 
-const isProse = ({ line, sentence }: UnpositionedInterruption): boolean => line === sentence;
+const isOnlyInProse = ({ line, sentence }: UnpositionedLifecycleStep): boolean => line === sentence;
 
 /** Leaves out what only sets the servers up, and counts each step once, however often the text speaks of it. */
-export function mergeInterruptions(
-  textInterruptions: readonly TutorialInterruption[],
+export function mergeLifecycleSteps(
+  stepsFromText: readonly ServerLifecycleStep[],
   commands: readonly PastedCommand[],
-): TutorialInterruption[] {
-  const firstWiringIndex = commands.findIndex(({ line }) => WIRING_PATTERN.test(line));
-  const candidates = [...commands.flatMap(interruptionsOfCommand), ...textInterruptions]
-    .filter(({ before }) => before > firstWiringIndex)
+): ServerLifecycleStep[] {
+  const firstSetupCommandIndex = commands.findIndex(({ line }) => TOPOLOGY_SETUP_COMMAND_PATTERN.test(line));
+  const candidates = [...commands.flatMap(lifecycleStepsOfCommand), ...stepsFromText]
+    .filter(({ before }) => before > firstSetupCommandIndex)
     .sort((a, b) => a.before - b.before);
-  const lastStopIndex = candidates.findLastIndex((one) => isStopOrPause(one) && !isProse(one));
-  const kept: TutorialInterruption[] = [];
+  const lastStopIndex = candidates.findLastIndex((one) => isStopOrPause(one) && !isOnlyInProse(one));
+  const mergedSteps: ServerLifecycleStep[] = [];
   let stoppedCount = 0;
-  let sentence: string | undefined;
-  for (const [i, interruption] of candidates.entries()) {
-    const last = kept.at(-1);
-    const command = commands[interruption.before - 1];
-    const stopIndex = kept.findLastIndex((other) => isStopOrPause(other) || other.action === 'wait');
-    if (interruption.promoted && kept[stopIndex])
-      kept[stopIndex] = { ...kept[stopIndex], promoted: interruption.promoted };
-    else if (isStopOrPause(interruption) && isProse(interruption) && (i < lastStopIndex || stoppedCount > 0))
-      sentence = interruption.line;
-    else if (isStopOrPause(interruption)) {
-      kept.push({ sentence, ...interruption });
-      sentence = undefined;
+  let pendingSentence: string | undefined;
+  for (const [i, step] of candidates.entries()) {
+    const last = mergedSteps.at(-1);
+    const command = commands[step.before - 1];
+    const stopIndex = mergedSteps.findLastIndex((other) => isStopOrPause(other) || other.action === 'wait');
+    if (step.promoted && mergedSteps[stopIndex])
+      mergedSteps[stopIndex] = { ...mergedSteps[stopIndex], promoted: step.promoted };
+    else if (isStopOrPause(step) && isOnlyInProse(step) && (i < lastStopIndex || stoppedCount > 0))
+      pendingSentence = step.line;
+    else if (isStopOrPause(step)) {
+      mergedSteps.push({ sentence: pendingSentence, ...step });
+      pendingSentence = undefined;
       stoppedCount++;
-    } else if (interruption.action === 'wait') kept.push(interruption);
+    } else if (step.action === 'wait') mergedSteps.push(step);
     else if (stoppedCount > 0) {
       stoppedCount--;
       // The server was restarted to read its file, whose line has run as a command here.
       const isReload =
-        command?.form === 'config' && masterNamedBy(command) && last?.before === interruption.before;
-      if (isReload) kept.pop();
-      else kept.push({ ...interruption, action: 'start' });
-    } else if (last?.action === 'start' && isProse(last) && !isProse(interruption))
-      kept[kept.length - 1] = { ...interruption, action: 'start' };
-    else if (interruption.action === 'restart' && command && command.form !== 'config')
-      kept.push(interruption);
+        command?.sourceForm === 'config' && replicaOfMasterAlias(command) && last?.before === step.before;
+      if (isReload) mergedSteps.pop();
+      else mergedSteps.push({ ...step, action: 'start' });
+    } else if (last?.action === 'start' && isOnlyInProse(last) && !isOnlyInProse(step))
+      mergedSteps[mergedSteps.length - 1] = { ...step, action: 'start' };
+    else if (step.action === 'restart' && command && command.sourceForm !== 'config') mergedSteps.push(step);
   }
-  return kept;
+  return mergedSteps;
 }

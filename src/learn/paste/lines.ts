@@ -7,12 +7,12 @@ const LINE_CONTINUATION_PATTERN =
 /** Web pages wrap the long list of addresses of `--cluster create` without any sign. */
 function joinWrappedAddresses(lines: readonly string[]): string[] {
   const joined: string[][] = [];
-  let isCreating = false;
+  let isInClusterCreate = false;
   for (const line of lines) {
-    if (isCreating && continuesAddresses(line)) joined.at(-1)?.push(line);
+    if (isInClusterCreate && continuesAddresses(line)) joined.at(-1)?.push(line);
     else {
       joined.push([line]);
-      isCreating = line.includes('--cluster create');
+      isInClusterCreate = line.includes('--cluster create');
     }
   }
   return joined.map((parts) => (parts.length > 1 ? parts.map((part) => part.trimEnd()) : parts).join(' '));
@@ -28,7 +28,7 @@ function continuesAddresses(line: string): boolean {
 }
 
 /** The services of a Compose file come whole, because their lines say nothing by themselves. */
-export function splitPastedLines(text: string): (string | ComposeService)[] {
+export function splitPastedLines(text: string): (string | PastedComposeService)[] {
   const lines = text
     .replace(/\r\n?|[\u2028\u2029]/g, '\n')
     .replace(/^[\u200b\ufeff]+|(?<![\u200b\ufeff])[\u200b\ufeff]+$/gm, '')
@@ -49,12 +49,12 @@ export const PASTE_LIMITS = {
   servers: 1000,
 } as const;
 
-export const isTooLarge = (text: string): boolean =>
+export const isPasteTooLarge = (text: string): boolean =>
   text.length > PASTE_LIMITS.characters ||
   text.split(/\r\n|[\n\r\u2028\u2029]/, PASTE_LIMITS.lines + 1).length > PASTE_LIMITS.lines;
 
 /** A service of a pasted Compose file. */
-export interface ComposeService {
+export interface PastedComposeService {
   readonly name: string;
   readonly lines: readonly string[];
 }
@@ -62,8 +62,8 @@ export interface ComposeService {
 const indentOf = (line: string): number => line.search(/\S/);
 
 /** Groups the lines of each service. A YAML parser would not do: tutorials show parts of files, between prose. */
-function groupComposeServices(lines: readonly string[]): (string | ComposeService)[] {
-  const items: (string | ComposeService)[] = [];
+function groupComposeServices(lines: readonly string[]): (string | PastedComposeService)[] {
+  const items: (string | PastedComposeService)[] = [];
   for (let index = 0; index < lines.length; index++) {
     const line = lines[index] ?? '';
     const name = /^\s*([\w.-]+):\s*(?:[&#].*)?$/.exec(line)?.[1];

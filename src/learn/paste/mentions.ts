@@ -1,100 +1,121 @@
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nodeIdArgIndex } from '../console/addresses';
-import { parseClusterToolLine, replaceNodeIds } from '../console/cluster-tool-command';
-import { isCommand } from '../console/typed-command';
-import { type Alias, type AliasFact, aliasOfAddress, isNodeId, isUnparsedAlias, splitAlias } from './aliases';
+import { parseClusterToolLine, replaceNodeIdsInCall } from '../console/cluster-tool-command';
+import { matchesCommandName } from '../console/typed-command';
+import {
+  isClusterNodeId,
+  isUnidentifiedServerAlias,
+  type PastedServerAlias,
+  type ServerAliasGroup,
+  serverAliasForAddressText,
+  splitServerAlias,
+} from './aliases';
 import { PASTE_LIMITS } from './lines';
-import type { AliasMention } from './match-servers';
-import type { Paste } from './paste';
-import { masterNamedBy, type PastedCommand } from './pasted-command';
+import type { ServerAliasMention } from './match-servers';
+import type { ParsedPaste } from './paste';
+import { type PastedCommand, replicaOfMasterAlias } from './pasted-command';
 import { findServerArgument } from './rewrite-command';
-import { isSentinelCompatible } from './sentinel-files';
+import { isCommandAcceptedBySentinels } from './sentinel-files';
 
-export function mentionsInPaste(paste: Paste): AliasMention[] {
-  const firstWiringIndex = paste.commands.findIndex(masterNamedBy);
-  const firstInterruptionIndex = paste.interruptions[0]?.before ?? paste.commands.length;
-  const askedAsSentinel = new Set(
+export function serverMentionsInPaste(paste: ParsedPaste): ServerAliasMention[] {
+  const firstReplicaOfIndex = paste.commands.findIndex(replicaOfMasterAlias);
+  const firstInterruptionIndex = paste.lifecycleSteps[0]?.before ?? paste.commands.length;
+  const serversQueriedAsSentinel = new Set(
     paste.commands
-      .filter(({ args }) => isCommand(args, 'SENTINEL', 'INFO SENTINEL'))
+      .filter(({ args }) => matchesCommandName(args, 'SENTINEL', 'INFO SENTINEL'))
       .map(({ server }) => server),
   );
   return paste.commands.flatMap((command, i) => {
-    const isOfCluster =
-      isCommand(command.args, 'CLUSTER') || parseClusterToolLine(command.args) !== undefined;
+    const isClusterCommand =
+      matchesCommandName(command.args, 'CLUSTER') || parseClusterToolLine(command.args) !== undefined;
     // Before that, every server is a master. After a failover, it has another role than at first.
     const roleInReply =
-      firstWiringIndex >= 0 && i > firstWiringIndex && i < firstInterruptionIndex
-        ? command.shownRole
+      firstReplicaOfIndex >= 0 && i > firstReplicaOfIndex && i < firstInterruptionIndex
+        ? command.roleInReply
         : undefined;
-    const role = masterNamedBy(command) && i < firstInterruptionIndex ? 'replica' : roleInReply;
-    return mentionsInCommand(command).map((mention) => ({
+    const role = replicaOfMasterAlias(command) && i < firstInterruptionIndex ? 'replica' : roleInReply;
+    return serverMentionsInCommand(command).map((mention) => ({
       ...mention,
-      isOfCluster,
-      hasData:
+      isClusterCommand,
+      mustBeDataNode:
         mention.alias !== command.server ||
         role === 'replica' ||
-        !(command.expectsError || isSentinelCompatible(command.args) || askedAsSentinel.has(command.server)),
+        !(
+          command.expectsError ||
+          isCommandAcceptedBySentinels(command.args) ||
+          serversQueriedAsSentinel.has(command.server)
+        ),
       role: mention.alias === command.server ? role : undefined,
     }));
   });
 }
 
-export function mentionsInCommand({ server, args, form, doubt }: PastedCommand): AliasMention[] {
-  if (doubt === 'sample') return [];
+export function serverMentionsInCommand({
+  server,
+  args,
+  sourceForm,
+  uncertainty,
+}: PastedCommand): ServerAliasMention[] {
+  if (uncertainty === 'sample') return [];
   const call = parseClusterToolLine(args);
   if (call) {
     const mentions = call.addresses.map(
-      (address, i): AliasMention => ({
-        alias: aliasOfAddress(address),
-        as: call.action === 'add-node' && i === 0 ? 'joining' : undefined,
+      (address, i): ServerAliasMention => ({
+        alias: serverAliasForAddressText(address),
+        usedAs: call.action === 'add-node' && i === 0 ? 'joining' : undefined,
       }),
     );
-    replaceNodeIds(call, (alias) => `${mentions.push({ alias })}`);
+    replaceNodeIdsInCall(call, (alias) => `${mentions.push({ alias })}`);
     return mentions;
   }
-  const argument = findServerArgument(args);
-  const isForSentinel = isCommand(args, 'SENTINEL') && form !== 'bare';
-  const namesMaster = isCommand(args, 'REPLICAOF', 'SLAVEOF', 'SENTINEL MONITOR');
-  const joining = argument && isCommand(args, 'REPLICAOF', 'SLAVEOF', 'CLUSTER MEET') ? 'joining' : undefined;
+  const serverArgument = findServerArgument(args);
+  const isForSentinel = matchesCommandName(args, 'SENTINEL') && sourceForm !== 'bare';
+  const namesMaster = matchesCommandName(args, 'REPLICAOF', 'SLAVEOF', 'SENTINEL MONITOR');
+  const joiningUsage =
+    serverArgument && matchesCommandName(args, 'REPLICAOF', 'SLAVEOF', 'CLUSTER MEET')
+      ? 'joining'
+      : undefined;
   return [
     ...(server
       ? [
           {
             alias: server,
-            as: isForSentinel ? 'sentinel' : isUnparsedAlias(server) ? undefined : joining,
+            usedAs: isForSentinel ? 'sentinel' : isUnidentifiedServerAlias(server) ? undefined : joiningUsage,
           } as const,
         ]
       : []),
-    ...(argument ? [{ alias: argument.alias, as: namesMaster ? 'master' : joining } as const] : []),
+    ...(serverArgument
+      ? [{ alias: serverArgument.alias, usedAs: namesMaster ? 'master' : joiningUsage } as const]
+      : []),
   ];
 }
 
 /** The servers of the `--cluster create` that the rest of the text is about. Others may be mere examples. */
 export function findClusterCreateAliases(
   commands: readonly PastedCommand[],
-  mentions: readonly AliasMention[],
+  mentions: readonly ServerAliasMention[],
   { nodes }: TopologySnapshot,
-): Alias[] {
-  const mentionCount = (aliases: readonly Alias[]): number =>
+): PastedServerAlias[] {
+  const mentionCount = (aliases: readonly PastedServerAlias[]): number =>
     mentions.filter(({ alias }) => aliases.includes(alias)).length;
   const lists = commands
     .flatMap(({ args }) => parseClusterToolLine(args) ?? [])
     .filter(({ action, addresses }) => action === 'create' && addresses.length <= nodes.length)
-    .map(({ addresses }) => addresses.map(aliasOfAddress));
+    .map(({ addresses }) => addresses.map(serverAliasForAddressText));
   return lists.sort((a, b) => mentionCount(b) - mentionCount(a))[0] ?? [];
 }
 
 /** A comment such as `# 7001 --> 7000` says whose id a command has. */
-export function idFactsInComment(
+export function inferNodeIdPortFromComment(
   { args, comment, server }: PastedCommand,
-  facts: readonly AliasFact[],
-): AliasFact[] {
+  aliasGroups: readonly ServerAliasGroup[],
+): ServerAliasGroup[] {
   const id = args[nodeIdArgIndex(args) ?? -1] ?? '';
   const ports = new Set((comment.match(/(?<!\d)\d{4,5}(?!\d)/g) ?? []).map(Number));
-  const hadOwnPort = ports.delete(splitAlias(server ?? '').port ?? 0);
-  const isKnown = (): boolean =>
-    facts.length > PASTE_LIMITS.servers || facts.some(({ subject }) => subject === id);
-  return isNodeId(id) && hadOwnPort && ports.size === 1 && !isKnown()
-    ? [{ subject: id, aliases: [`:${[...ports][0]}`] }]
+  const mentionsCommandServerPort = ports.delete(splitServerAlias(server ?? '').port ?? 0);
+  const isIdAlreadyGrouped = (): boolean =>
+    aliasGroups.length > PASTE_LIMITS.servers || aliasGroups.some(({ primaryAlias }) => primaryAlias === id);
+  return isClusterNodeId(id) && mentionsCommandServerPort && ports.size === 1 && !isIdAlreadyGrouped()
+    ? [{ primaryAlias: id, aliases: [`:${[...ports][0]}`] }]
     : [];
 }

@@ -1,7 +1,7 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterOf, observedRole, sentinelViewsOf } from '../../core/model/topology';
-import type { PastePlan, PlannedCommand } from './plan-paste';
+import type { PastePlan, PlannedPasteCommand } from './plan-paste';
 
 /** Warns of the replicas that the text relies on, and that will not exist after the ticked commands. */
 export function warnOfMissingReplicas(
@@ -10,12 +10,12 @@ export function warnOfMissingReplicas(
 ): Text[] {
   if (topology.shape === 'cluster') return [];
   const nodes = dataNodes(topology);
-  const ticked = commands.filter(({ isTicked }) => isTicked);
-  const replicaOfCommands = ticked.filter(
+  const checkedCommands = commands.filter(({ isChecked }) => isChecked);
+  const replicaOfCommands = checkedCommands.filter(
     ({ line, target }) => target && /^(?:replica|slave)of /i.test(line),
   );
-  const monitorCommands = ticked.filter(({ line }) => /^sentinel +monitor /i.test(line));
-  const isTarget = (plannedCommands: readonly PlannedCommand[], { id }: NodeSnapshot): boolean =>
+  const monitorCommands = checkedCommands.filter(({ line }) => /^sentinel +monitor /i.test(line));
+  const isTarget = (plannedCommands: readonly PlannedPasteCommand[], { id }: NodeSnapshot): boolean =>
     plannedCommands.some(({ target }) => target?.id === id);
   // A master of the text is a replica only after a failover.
   const unconnectedMasters = nodes.filter(
@@ -29,7 +29,7 @@ export function warnOfMissingReplicas(
   const isUnmonitored =
     monitorCommands.length === 0 &&
     topology.nodes.flatMap(sentinelViewsOf).length === 0 &&
-    ticked.some(({ line }) => /^sentinel /i.test(line));
+    checkedCommands.some(({ line }) => /^sentinel /i.test(line));
   const warnings: Text[] = [];
   if (isUnmonitored)
     warnings.push(

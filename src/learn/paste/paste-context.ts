@@ -1,8 +1,8 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { ListedCommand } from '../console/command-list';
-import type { Alias } from './aliases';
+import type { ServerCommandInfo } from '../console/command-list';
+import type { PastedServerAlias } from './aliases';
 import type { NodeNameByAlias, TutorialServer } from './match-servers';
-import type { Paste } from './paste';
+import type { ParsedPaste } from './paste';
 
 /** How far a run has come, and what the user has decided. */
 export interface PasteProgress {
@@ -11,32 +11,36 @@ export interface PasteProgress {
   /** The ids of commands and pauses. */
   readonly done: ReadonlySet<string>;
   /** By command id: whether the user has ticked or unticked the command. */
-  readonly ticks: ReadonlyMap<string, boolean>;
+  readonly isCheckedByCommandId: ReadonlyMap<string, boolean>;
   /** The node that was started at the latest pause. */
   readonly started?: string | undefined;
 }
 
-export const INITIAL_PASTE_PROGRESS: PasteProgress = { from: 0, done: new Set(), ticks: new Map() };
+export const INITIAL_PASTE_PROGRESS: PasteProgress = {
+  from: 0,
+  done: new Set(),
+  isCheckedByCommandId: new Map(),
+};
 
 export interface PasteContext {
   readonly progress: PasteProgress;
   readonly topology: TopologySnapshot;
   /** The console's node, for commands that name none. */
-  readonly current: NodeSnapshot;
-  readonly list: readonly ListedCommand[];
-  readonly chosen: NodeNameByAlias;
+  readonly consoleNode: NodeSnapshot;
+  readonly list: readonly ServerCommandInfo[];
+  readonly chosenNodeNames: NodeNameByAlias;
   readonly remembered: NodeNameByAlias;
 }
 
 /** A paste with its context, once its servers have been given their nodes. */
-export interface MatchedPaste extends Paste, PasteContext {
+export interface MatchedPaste extends ParsedPaste, PasteContext {
   readonly servers: readonly TutorialServer[];
-  serverOf(alias?: Alias): TutorialServer | undefined;
-  nodeOf(alias?: Alias): NodeSnapshot | undefined;
+  serverOf(alias?: PastedServerAlias): TutorialServer | undefined;
+  nodeOf(alias?: PastedServerAlias): NodeSnapshot | undefined;
 }
 
 export function toMatchedPaste(
-  paste: Paste & PasteContext,
+  paste: ParsedPaste & PasteContext,
   servers: readonly TutorialServer[],
 ): MatchedPaste {
   const serverOf = (alias = '') => servers.find(({ aliases }) => aliases.includes(alias));

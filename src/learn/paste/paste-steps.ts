@@ -1,27 +1,27 @@
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { PlannedCommand } from './plan-paste';
+import type { PlannedPasteCommand } from './plan-paste';
 
 /** A line to send, and the planned command that it belongs to. */
-export interface PasteStep {
-  readonly command: PlannedCommand;
+export interface PasteLineToSend {
+  readonly command: PlannedPasteCommand;
   readonly node: NodeSnapshot;
   readonly line: string;
 }
 
 /**
  * The lines to send for the commands that the user has confirmed, with a SELECT wherever the tutorial is in another database.
- * @param modes the prompts' modes by node name
+ * @param promptSuffixByNode the prompts' modes by node name
  */
-export function pasteStepsOf(
-  commands: readonly PlannedCommand[],
-  modes: Readonly<Record<string, string>>,
-): PasteStep[] {
+export function pasteLinesToSend(
+  commands: readonly PlannedPasteCommand[],
+  promptSuffixByNode: Readonly<Record<string, string>>,
+): PasteLineToSend[] {
   const databaseByNode = new Map<string, number>();
-  const runs = commands.flatMap((command) => command.nodes.map((node) => ({ command, node })));
-  return runs.flatMap(({ command, node }) => {
+  const commandNodePairs = commands.flatMap((command) => command.nodes.map((node) => ({ command, node })));
+  return commandNodePairs.flatMap(({ command, node }) => {
     const { line, database } = command;
     const currentDatabase =
-      databaseByNode.get(node.name) ?? Number(/\d+/.exec(modes[node.name] ?? '')?.[0] ?? 0);
+      databaseByNode.get(node.name) ?? Number(/\d+/.exec(promptSuffixByNode[node.name] ?? '')?.[0] ?? 0);
     const selectedByLine = /^select +(\d+)$/i.exec(line)?.[1];
     databaseByNode.set(node.name, Number(selectedByLine ?? database ?? currentDatabase));
     const needsSelect =

@@ -1,8 +1,8 @@
-import type { AliasFact } from './aliases';
-import type { TutorialInterruption } from './interruptions';
+import type { ServerAliasGroup } from './aliases';
+import type { ServerLifecycleStep } from './interruptions';
 import type { PastedCommand } from './pasted-command';
 
-export interface LeftOutLine {
+export interface SkippedPasteLine {
   readonly line: string;
   /** `session`: it only opens or closes redis-cli. `mode`: redis-cli does the work itself, as with `--scan`. */
   readonly why: 'comment' | 'reply' | 'text' | 'config' | 'shell' | 'session' | 'mode' | 'variable' | 'quote';
@@ -11,13 +11,13 @@ export interface LeftOutLine {
 }
 
 /** The content of a pasted text, whatever the topology. */
-export interface Paste {
+export interface ParsedPaste {
   readonly commands: readonly PastedCommand[];
-  readonly interruptions: readonly TutorialInterruption[];
-  readonly leftOut: readonly LeftOutLine[];
-  readonly facts: readonly AliasFact[];
+  readonly lifecycleSteps: readonly ServerLifecycleStep[];
+  readonly skippedLines: readonly SkippedPasteLine[];
+  readonly aliasGroups: readonly ServerAliasGroup[];
   /** The most replicas that a master's reply counts. */
-  readonly replicaCount: number;
+  readonly maxShownReplicaCount: number;
   /** Set if nothing was read, because the text exceeds the limits. */
   readonly isTooLarge?: true;
 }

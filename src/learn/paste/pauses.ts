@@ -5,15 +5,15 @@ import { type Text, text } from '../../core/model/text';
 import {
   authoritativeMaster,
   dataNodes,
-  isNodeAt,
+  isNodeAtAddress,
   masterOf,
   runIdOf,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { addressArgsOf } from '../console/addresses';
+import { formatHostPortArgs } from '../console/addresses';
 import { joinCommandLine } from '../console/command-line';
-import { type Alias, DEFAULT_REDIS_PORT, isUnnamedAlias } from './aliases';
-import { stopPhraseIn, type TutorialInterruption, takesServerDown } from './interruptions';
+import { DEFAULT_REDIS_PORT, isUnnamedServerAlias, type PastedServerAlias } from './aliases';
+import { type ServerLifecycleStep, stopPhraseIn, takesServerDown } from './interruptions';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import type { MatchedPaste } from './paste-context';
 import type { PastedCommand } from './pasted-command';
@@ -26,26 +26,26 @@ export interface PastePause {
   readonly before: number;
   readonly why: Text;
   /** The text's own words. */
-  readonly quote: string;
+  readonly quotedText: string;
   /** The action that is offered. `type`: to enter `line`. */
-  readonly action: TutorialInterruption['action'] | 'type';
+  readonly action: ServerLifecycleStep['action'] | 'type';
   /** Undefined until the user has chosen one. */
   readonly node: NodeSnapshot | undefined;
   readonly line?: string;
   /** Set if the pause is there because a node has another role than in the text. It ends when that changes. */
   readonly isMismatch?: true;
   /** Offered beside a change of roles: the text's server becomes the present master. */
-  readonly instead?: { readonly server: Alias; readonly master: NodeSnapshot };
+  readonly instead?: { readonly server: PastedServerAlias; readonly master: NodeSnapshot };
 }
 
-export const pauseId = (position: number): string => `?pause ${position}`;
+export const pastePauseId = (position: number): string => `?pause ${position}`;
 
-const isUp = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
+const isContainerRunning = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
 
 const soleValue = <T>(values: readonly T[]): T | undefined =>
   new Set(values).size === 1 ? values[0] : undefined;
 
-function whyPaused(action: TutorialInterruption['action']): Text {
+function whyPaused(action: ServerLifecycleStep['action']): Text {
   if (action === 'wait') return text('The text fails over here.');
   if (action === 'pause') return text('The text freezes a server here.');
   return action === 'stop'
@@ -53,25 +53,27 @@ function whyPaused(action: TutorialInterruption['action']): Text {
     : text('The text brings a server back here.');
 }
 
-export function findNextPause(paste: MatchedPaste): PastePause | undefined {
-  const { interruptions, commands, servers, topology, progress, chosen, current } = paste;
-  const position = interruptions.findIndex((_, i) => !progress.done.has(pauseId(i)));
-  const next = interruptions[position];
-  if (!next) return undefined;
-  const { action, before, line, sentence = '' } = next;
-  const id = pauseId(position);
-  const previous = commands[before - 1];
+export function findNextPastePause(paste: MatchedPaste): PastePause | undefined {
+  const { lifecycleSteps, commands, servers, topology, progress, chosenNodeNames, consoleNode } = paste;
+  const position = lifecycleSteps.findIndex((_, i) => !progress.done.has(pastePauseId(i)));
+  const nextStep = lifecycleSteps[position];
+  if (!nextStep) return undefined;
+  const { action, before, line, sentence = '' } = nextStep;
+  const id = pastePauseId(position);
+  const previousCommand = commands[before - 1];
   const command =
-    previous?.line === line && takesServerDown(previous, commands.length) ? previous : undefined;
-  const server = command?.server ?? next.server;
+    previousCommand?.line === line && takesServerDown(previousCommand, commands.length)
+      ? previousCommand
+      : undefined;
+  const server = command?.server ?? nextStep.server;
   const nodesOf = (names: readonly (string | undefined)[]): NodeSnapshot[] =>
     servers.flatMap(({ aliases, node }) =>
       node && aliases.some((alias) => names.includes(alias)) ? node : [],
     );
   const guessNode = (): NodeSnapshot | undefined => {
-    if (action === 'start') return soleValue(topology.nodes.filter((node) => !isUp(node)));
-    if (command && !server) return current;
-    if (server && !isUnnamedAlias(server)) return undefined;
+    if (action === 'start') return soleValue(topology.nodes.filter((node) => !isContainerRunning(node)));
+    if (command && !server) return consoleNode;
+    if (server && !isUnnamedServerAlias(server)) return undefined;
     const stopPhrase = stopPhraseIn(sentence);
     const words = stopPhrase.match(/\w[\w.:-]*\w/g) ?? [];
     const namedNodes = nodesOf(words.flatMap((word) => [word, `:${word}`, `${word}:${DEFAULT_REDIS_PORT}`]));
@@ -85,8 +87,9 @@ export function findNextPause(paste: MatchedPaste): PastePause | undefined {
     before,
     action,
     why: whyPaused(action),
-    quote: [...new Set([sentence, line])].filter(Boolean).join(' … '),
-    node: topology.nodes.find(({ name }) => name === chosen[id]) ?? nodesOf([server])[0] ?? guessNode(),
+    quotedText: [...new Set([sentence, line])].filter(Boolean).join(' … '),
+    node:
+      topology.nodes.find(({ name }) => name === chosenNodeNames[id]) ?? nodesOf([server])[0] ?? guessNode(),
   };
 }
 
@@ -102,27 +105,27 @@ export function findRoleMismatchPause(
   const isRejected = roles.rejectsWrite(command, node);
   // After a failover, a write without a printed reply is hardly meant to fail.
   const needsMaster = progress.from > 0 && isRejected && !command.expectsError;
-  const expected = command.shownRole ?? (needsMaster ? 'master' : undefined);
+  const expectedRole = command.roleInReply ?? (needsMaster ? 'master' : undefined);
   const role = roles.roleOf(node);
-  if (!expected || !role || progress.done.has(id)) return undefined;
-  const pause = { id, before: commandIndex, quote: command.line, node, isMismatch: true } as const;
-  if (role === expected) {
-    const spareNode = roles.findSpareNode(node, command.shownReplicas ?? 0);
-    const line = `REPLICAOF ${addressArgsOf(node)}`;
+  if (!expectedRole || !role || progress.done.has(id)) return undefined;
+  const pause = { id, before: commandIndex, quotedText: command.line, node, isMismatch: true } as const;
+  if (role === expectedRole) {
+    const spareNode = roles.findSpareNode(node, command.replicaCountInReply ?? 0);
+    const line = `REPLICAOF ${formatHostPortArgs(node)}`;
     return (
       spareNode && { ...pause, why: expectsReplicaMessage(spareNode), node: spareNode, action: 'type', line }
     );
   }
-  if (expected === 'master' && WRITE_COMMAND_PATTERN.test(command.args[0] ?? '') && !isRejected)
+  if (expectedRole === 'master' && WRITE_COMMAND_PATTERN.test(command.args[0] ?? '') && !isRejected)
     return undefined;
   const why =
-    expected === 'master'
+    expectedRole === 'master'
       ? text('The text expects a master here, but {0} is a replica.', node.name)
       : expectsReplicaMessage(node);
   const { server } = command;
   const master = roles.masterOf(node);
-  const instead = server && master && roles.roleOf(master) === 'master' && { instead: { server, master } };
-  return { ...pause, why, ...planRoleChange(node, roles), ...instead };
+  const remapField = server && master && roles.roleOf(master) === 'master' && { instead: { server, master } };
+  return { ...pause, why, ...planRoleChange(node, roles), ...remapField };
 }
 
 const expectsReplicaMessage = ({ name }: NodeSnapshot): Text =>
@@ -149,29 +152,31 @@ function planRoleChange(
     (masters.length > 0 ? masters : dataNodes(topology).slice(0, 1)).filter((one) => one !== node),
   );
   return newMaster
-    ? { node, action: 'type', line: `REPLICAOF ${addressArgsOf(newMaster)}` }
+    ? { node, action: 'type', line: `REPLICAOF ${formatHostPortArgs(newMaster)}` }
     : { node, action: 'wait' };
 }
 
 const viewsOfMaster = (nodes: readonly NodeSnapshot[], master: NodeSnapshot): SentinelView[] =>
-  nodes.flatMap(sentinelViewsOf).filter(({ masterIp, masterPort }) => isNodeAt(master, masterIp, masterPort));
+  nodes
+    .flatMap(sentinelViewsOf)
+    .filter(({ masterIp, masterPort }) => isNodeAtAddress(master, masterIp, masterPort));
 
 /**
  * `early`: the sentinels could not fail over yet. `open`: it is the user's turn. `settling`: the nodes are still changing
  * their roles.
  */
-export type PauseState = 'early' | 'open' | 'settling' | 'done';
+export type PastePauseState = 'early' | 'open' | 'settling' | 'done';
 
 /** @param runId the node's run id when the pause began */
-export function pauseState(
+export function pastePauseStateOf(
   { action, node, isMismatch }: PastePause,
   topology: TopologySnapshot,
   runId?: string,
-): PauseState {
+): PastePauseState {
   if (isMismatch || (!node && action !== 'wait')) return 'open';
-  if (node && action === 'start' && !isUp(node)) return 'open';
+  if (node && action === 'start' && !isContainerRunning(node)) return 'open';
   if (node && action === 'restart' && runIdOf(node) === runId) return 'open';
-  if (node && (action === 'stop' || action === 'pause') && isUp(node)) {
+  if (node && (action === 'stop' || action === 'pause') && isContainerRunning(node)) {
     const views = viewsOfMaster(topology.nodes, node);
     const replicaCount = topology.nodes.filter((one) => masterOf(one, topology) === node).length;
     const sentinelsKnowAll = views.every(
@@ -180,20 +185,20 @@ export function pauseState(
     );
     return sentinelsKnowAll ? 'open' : 'early';
   }
-  if (node && action === 'restart' && !isUp(node)) return 'settling';
-  return hasSettled(topology) ? 'done' : 'settling';
+  if (node && action === 'restart' && !isContainerRunning(node)) return 'settling';
+  return areRolesStable(topology) ? 'done' : 'settling';
 }
 
-function hasSettled(topology: TopologySnapshot): boolean {
+function areRolesStable(topology: TopologySnapshot): boolean {
   const views = topology.nodes.flatMap(sentinelViewsOf);
-  const failsOver = views.length > 0 || topology.shape === 'cluster';
+  const hasAutomaticFailover = views.length > 0 || topology.shape === 'cluster';
   return dataNodes(topology).every((node) => {
     const { answer } = node;
-    if (!isUp(node)) return viewsOfMaster(topology.nodes, node).length === 0;
+    if (!isContainerRunning(node)) return viewsOfMaster(topology.nodes, node).length === 0;
     if (answer.kind !== 'data' || answer.cluster?.state === 'fail') return false;
     if (answer.replication.role === 'master')
-      return !views.some(({ replicas }) => replicas.some(({ ip, port }) => isNodeAt(node, ip, port)));
+      return !views.some(({ replicas }) => replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)));
     const master = masterOf(node, topology);
-    return master && !isUp(master) ? !failsOver : answer.replication.link === 'up';
+    return master && !isContainerRunning(master) ? !hasAutomaticFailover : answer.replication.link === 'up';
   });
 }

@@ -2,7 +2,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterChosenBySentinels, masterOf, observedRole } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import { isCommand } from '../console/typed-command';
+import { matchesCommandName } from '../console/typed-command';
 import type { TutorialRole } from './headings';
 import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import type { PastedCommand } from './pasted-command';
@@ -18,7 +18,7 @@ export class PlannedRoles {
   /** The nodes that are or were connected. The others are only spare. */
   readonly #connectedNodes: Set<NodeSnapshot | undefined>;
   /** All commands of a visit stay on its nodes, even if one of them changes the role. */
-  readonly #nodesByVisit = new Map<PastedCommand['server'], readonly NodeSnapshot[]>();
+  readonly #nodesByServerAlias = new Map<PastedCommand['server'], readonly NodeSnapshot[]>();
 
   /** @param namedMasters the nodes that the text names as masters */
   constructor(
@@ -34,11 +34,11 @@ export class PlannedRoles {
     ]);
   }
 
-  noteTicked({ args, line }: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): void {
+  noteCheckedCommand({ args, line }: PastedCommand, node?: NodeSnapshot, argumentNode?: NodeSnapshot): void {
     if (/^config set \w+-read-only no/i.test(line)) this.#writableReplicas.add(node);
-    if (!isCommand(args, 'REPLICAOF', 'SLAVEOF')) return;
+    if (!matchesCommandName(args, 'REPLICAOF', 'SLAVEOF')) return;
     this.#connectedNodes.add(node);
-    if (target) this.#masterByReplica.set(node, target);
+    if (argumentNode) this.#masterByReplica.set(node, argumentNode);
     else this.#masterByReplica.delete(node);
   }
 
@@ -76,15 +76,15 @@ export class PlannedRoles {
 
   /**
    * The nodes for a command of whose server only the role is known; none if the user has to choose.
-   * @param started the name of the node that the text has just started
+   * @param startedNodeName the name of the node that the text has just started
    */
   nodesByRole(
     { role, server }: PastedCommand,
     commands: readonly PastedCommand[],
-    started: string | undefined,
+    startedNodeName: string | undefined,
   ): readonly NodeSnapshot[] {
     if (!role || this.topology.shape === 'cluster') return [];
-    return getOrCreate(this.#nodesByVisit, server, () => {
+    return getOrCreate(this.#nodesByServerAlias, server, () => {
       const nodes = dataNodes(this.topology).filter((node) => this.roleOf(node) === role);
       if (role === 'master') {
         const masters = this.masters();
@@ -98,7 +98,7 @@ export class PlannedRoles {
         commands.some((one) => one.server === server && SERVER_CHANGING_PATTERN.test(one.line))
       )
         return [];
-      const restarted = nodes.filter(({ name }) => name === started);
+      const restarted = nodes.filter(({ name }) => name === startedNodeName);
       return restarted.length > 0 ? restarted : nodes;
     });
   }
@@ -114,23 +114,32 @@ export class PlannedRoles {
   }
 
   /** Why a command does not suit the roles here. */
-  cautionAbout(command: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): Text | undefined {
-    const { args, form, shownRole, expectsError } = command;
+  explainRoleConflict(
+    command: PastedCommand,
+    node?: NodeSnapshot,
+    argumentNode?: NodeSnapshot,
+  ): Text | undefined {
+    const { args, sourceForm, roleInReply, expectsError } = command;
     if (!node) return undefined;
-    if (target && isCommand(args, 'REPLICAOF', 'SLAVEOF') && this.#masterByReplica.get(target) === node)
-      return text('{0} is still a replica here', target.name);
+    if (
+      argumentNode &&
+      matchesCommandName(args, 'REPLICAOF', 'SLAVEOF') &&
+      this.#masterByReplica.get(argumentNode) === node
+    )
+      return text('{0} is still a replica here', argumentNode.name);
     const isMaster = this.roleOf(node) === 'master';
     if (
       isMaster &&
       [...this.#masterByReplica.values()].includes(node) &&
-      isCommand(args, 'REPLICAOF NO', 'SLAVEOF NO')
+      matchesCommandName(args, 'REPLICAOF NO', 'SLAVEOF NO')
     )
       return text('{0} is already a master', node.name);
-    if (shownRole === 'replica' && isMaster && WRITE_COMMAND_PATTERN.test(args[0] ?? ''))
+    if (roleInReply === 'replica' && isMaster && WRITE_COMMAND_PATTERN.test(args[0] ?? ''))
       return text('the text expects a replica, but {0} may accept this write', node.name);
     // Tutorials also write to a replica on purpose, to show that it fails.
-    const isDeliberate = form !== 'bare' || command.role !== undefined || command.visit?.isOpened;
-    return this.rejectsWrite(command, node) && !expectsError && (shownRole === 'master' || !isDeliberate)
+    const isDeliberate =
+      sourceForm !== 'bare' || command.role !== undefined || command.section?.showsCliStart;
+    return this.rejectsWrite(command, node) && !expectsError && (roleInReply === 'master' || !isDeliberate)
       ? text('{0} is still a replica here', node.name)
       : undefined;
   }

@@ -1,66 +1,72 @@
 /** Reads the lines that are written for Redis itself: behind its prompt, without one, or in a configuration file. */
 
-import { withAsciiSyntax } from '../console/full-width';
-import { isCommand } from '../console/typed-command';
+import { normalizeFullWidthSyntax } from '../console/full-width';
+import { matchesCommandName } from '../console/typed-command';
 import type { CommandLocation } from './author-session';
 import { COMMAND_DIRECTIVE_PATTERN, COMMENT_PATTERN } from './line-patterns';
-import { looksLikeCommand, soundsLikeProse } from './looks-like-command';
+import { looksLikeCommand, rateProseLikelihood } from './looks-like-command';
 import type { PastedCommand } from './pasted-command';
-import type { HereDocument, LeftOutReason, PasteReaderState } from './reader-state';
-import { splitComment, TRAILING_REMARK_PATTERN } from './split-comment';
+import type { HereDocument, LineSkipReason, PasteReaderState } from './reader-state';
+import { splitCommandAndComment, TRAILING_PARENTHETICAL_PATTERN } from './split-comment';
 import { substituteVariables } from './variables';
 
 /** A line of a here-document, which is either for redis-cli or the content of a file. */
 export function readHereDocumentLine(
   state: PasteReaderState,
   line: string,
-  { delimiter, isExpanded, callsCli }: HereDocument,
-): LeftOutReason {
-  const { author, file } = state;
+  { delimiter, expandsVariables, callsCli }: HereDocument,
+): LineSkipReason {
+  const { authorLocation, file } = state;
   if (line === delimiter) {
     state.block = undefined;
-    if (callsCli) author.closePrompt();
+    if (callsCli) authorLocation.closeRedisPrompt();
     return 'shell';
   }
   if (COMMENT_PATTERN.test(line)) return 'comment';
   if (callsCli)
-    return isExpanded && /[$`]/.test(line)
+    return expandsVariables && /[$`]/.test(line)
       ? 'variable'
-      : readTypedCommand(state, line, 'bare', author.locateBareLine());
+      : readRedisCommand(state, line, 'bare', authorLocation.locateBareLine());
   file.noteDirective(line);
-  return COMMAND_DIRECTIVE_PATTERN.test(line) ? readBareLine(state, line) : 'config';
+  return COMMAND_DIRECTIVE_PATTERN.test(line) ? readUnpromptedLine(state, line) : 'config';
 }
 
 /**
  * A line without a prompt may be a command, or a line of a configuration file that reads like one.
  * @param isInProse whether it continues a sentence, or is plain words outside the text's code blocks
  */
-export function readBareLine(reading: PasteReaderState, line: string, isInProse = false): LeftOutReason {
-  const { author, file, transcript, variables } = reading;
+export function readUnpromptedLine(
+  readerState: PasteReaderState,
+  line: string,
+  isInProse = false,
+): LineSkipReason {
+  const { authorLocation, file, tutorial, variables } = readerState;
   const { state, origin } = file;
-  const server = author.fileOwner;
+  const server = authorLocation.configFileOwner;
   const isInFile =
-    state === 'shown' || /sentinel/.test(server ?? '') || (state === 'mentioned' && !author.isAtPrompt);
+    state === 'shown' ||
+    /sentinel/.test(server ?? '') ||
+    (state === 'mentioned' && !authorLocation.isAtRedisPrompt);
   if (!isInFile || !COMMAND_DIRECTIVE_PATTERN.test(line)) {
-    const doubt = isInProse ? 'prose' : doubtByWording(line);
-    return readTypedCommand(
-      reading,
+    const wordingUncertainty = isInProse ? 'prose' : uncertaintyFromWording(line);
+    return readRedisCommand(
+      readerState,
       line,
       'bare',
-      author.locateBareLine(),
-      transcript.isInReply ? 'reply' : doubt,
+      authorLocation.locateBareLine(),
+      tutorial.isInReply ? 'reply' : wordingUncertainty,
     );
   }
-  const leftOutReason = readTypedCommand(
-    reading,
+  const leftOutReason = readRedisCommand(
+    readerState,
     substituteVariables(line, variables),
     'config',
     { server },
-    doubtByWording(line),
+    uncertaintyFromWording(line),
   );
-  const command = transcript.commands.at(-1);
+  const command = tutorial.commands.at(-1);
   if (leftOutReason || !command) return leftOutReason;
-  if (isCommand(command.args, 'SENTINEL')) {
+  if (matchesCommandName(command.args, 'SENTINEL')) {
     origin.owner ??= server;
     command.file = origin;
   } else file.assignReplicaOf(command);
@@ -68,61 +74,72 @@ export function readBareLine(reading: PasteReaderState, line: string, isInProse 
 }
 
 /** @param prompt the match of `REDIS_PROMPT` */
-export function readPromptedLine(
+export function readRedisPromptLine(
   state: PasteReaderState,
   rest: string,
   prompt: RegExpExecArray,
-): LeftOutReason {
-  const { author, file, commandList } = state;
+): LineSkipReason {
+  const { authorLocation, file, commandList } = state;
   const [, host, port, databaseAfterAddress, name, databaseAfterName] = prompt;
   if (port) file.close();
   if (rest === '') return 'session';
   if (port)
-    return readTypedCommand(
+    return readRedisCommand(
       state,
       rest,
       'prompt',
-      author.locatePromptLine(host, Number(port), Number(databaseAfterAddress ?? 0)),
+      authorLocation.locatePromptLine(host, Number(port), Number(databaseAfterAddress ?? 0)),
     );
   // Quotations and other programs have such prompts too.
   if (!looksLikeCommand(rest, commandList) && !/^(?:redis|valkey)$/.test(name ?? '')) return 'text';
   const isQuotation = state.unfinishedProse?.startsWith('>');
   const location = /^(?:redis|valkey|not connected|)$/.test(name ?? '')
-    ? author.locateBareLine()
+    ? authorLocation.locateBareLine()
     : { server: name };
-  return readTypedCommand(
+  return readRedisCommand(
     state,
     rest,
     'prompt',
     databaseAfterName ? { ...location, database: Number(databaseAfterName) } : location,
-    name ? undefined : isQuotation ? 'prose' : doubtByWording(rest),
+    name ? undefined : isQuotation ? 'prose' : uncertaintyFromWording(rest),
   );
 }
 
-const doubtByWording = (line: string): PastedCommand['doubt'] =>
-  soundsLikeProse(withAsciiSyntax(line).replace(TRAILING_REMARK_PATTERN, '')) === 'no' ? undefined : 'prose';
+const uncertaintyFromWording = (line: string): PastedCommand['uncertainty'] =>
+  rateProseLikelihood(normalizeFullWidthSyntax(line).replace(TRAILING_PARENTHETICAL_PATTERN, '')) === 'no'
+    ? undefined
+    : 'prose';
 
-function readTypedCommand(
+function readRedisCommand(
   state: PasteReaderState,
-  typed: string,
-  form: PastedCommand['form'],
+  commandText: string,
+  form: PastedCommand['sourceForm'],
   location: CommandLocation,
-  doubt?: PastedCommand['doubt'],
-): LeftOutReason {
-  const { author, commandList, transcript } = state;
-  const { line, args, comment } = splitComment(withAsciiSyntax(typed), commandList);
+  uncertainty?: PastedCommand['uncertainty'],
+): LineSkipReason {
+  const { authorLocation, commandList, tutorial } = state;
+  const { line, args, comment } = splitCommandAndComment(normalizeFullWidthSyntax(commandText), commandList);
   if (args.length === 0) return line === '' ? 'comment' : 'quote';
-  if (isCommand(args, 'EXIT', 'QUIT', 'CLEAR', '^C')) {
-    if (!isCommand(args, 'CLEAR')) author.closePrompt();
+  if (matchesCommandName(args, 'EXIT', 'QUIT', 'CLEAR', '^C')) {
+    if (!matchesCommandName(args, 'CLEAR')) authorLocation.closeRedisPrompt();
     return 'session';
   }
   const [, host, port = ''] = args;
-  if (isCommand(args, 'CONNECT') && /^\d+$/.test(port)) {
-    author.connect(host, Number(port));
+  if (matchesCommandName(args, 'CONNECT') && /^\d+$/.test(port)) {
+    authorLocation.connect(host, Number(port));
     return 'session';
   }
-  const server = location.server ?? (isCommand(args, 'INFO SENTINEL') ? 'sentinel' : undefined);
-  transcript.add({ ...location, line, args, form, comment, server, doubt, hasPrompt: form === 'prompt' });
-  if (isCommand(args, 'SELECT')) author.forgetDatabase();
+  const server = location.server ?? (matchesCommandName(args, 'INFO SENTINEL') ? 'sentinel' : undefined);
+  tutorial.add({
+    ...location,
+    line,
+    args,
+    sourceForm: form,
+    comment,
+    server,
+    uncertainty,
+    hasPrompt: form === 'prompt',
+  });
+  if (matchesCommandName(args, 'SELECT')) authorLocation.forgetDatabase();
   return undefined;
 }

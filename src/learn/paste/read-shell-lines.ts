@@ -1,113 +1,126 @@
 /** Follows the lines that are written for a shell: where they take the author, and which servers they start. */
 
-import { clusterToolArgs } from '../console/cluster-tool-command';
+import { toClusterToolArgs } from '../console/cluster-tool-command';
 import { joinCommandLine } from '../console/command-line';
-import { withAsciiSyntax } from '../console/full-width';
-import { isCommand } from '../console/typed-command';
-import { type Alias, addressAlias, DEFAULT_REDIS_PORT } from './aliases';
-import { interruptionsInProse, interruptionsInShell } from './interruptions';
-import { LOOP_START } from './line-patterns';
-import type { ComposeService } from './lines';
+import { normalizeFullWidthSyntax } from '../console/full-width';
+import { matchesCommandName } from '../console/typed-command';
+import { DEFAULT_REDIS_PORT, type PastedServerAlias, serverAliasForAddress } from './aliases';
+import { lifecycleStepsInProse, lifecycleStepsInShellLine } from './interruptions';
+import { SHELL_LOOP_START_PATTERN } from './line-patterns';
+import type { PastedComposeService } from './lines';
 import type { PastedCommand } from './pasted-command';
 import { isRedisTrib, parsePastedClusterTool } from './read-tool';
-import type { LeftOutReason, PasteReaderState } from './reader-state';
+import type { LineSkipReason, PasteReaderState } from './reader-state';
 import {
-  flattenService,
-  readServerStart,
-  readServiceStart,
-  startsServer,
+  composeServiceToOneLine,
+  findTopologySetupCommands,
+  isServerStartLine,
+  parseComposeServiceStart,
+  parseServerStartLine,
   type TutorialServerStart,
-  wiringCommandsIn,
 } from './server-start';
 import {
   expandBraces,
   guessShellDialect,
   isAmbiguousOnWindows,
   isRedisCli,
+  type PastedShellCommand,
+  type PastedShellDialect,
   type PastedShellWord,
-  parseCliCall,
   parseContainerExec,
-  type ShellCommand,
-  type ShellDialect,
+  parseRedisCliCall,
   splitShellLine,
 } from './shell-line';
 import { resolveAddressWord, substituteVariables } from './variables';
 
 interface ShellLineContext {
   readonly machine?: string | undefined;
-  readonly shell?: ShellDialect | undefined;
+  readonly dialect?: PastedShellDialect | undefined;
   readonly hasPrompt?: boolean;
   /** Set if the line may be no call at all. */
-  readonly doubt?: 'comment' | 'prose' | undefined;
+  readonly uncertainty?: 'comment' | 'prose' | undefined;
 }
 
 export function readShellLine(
   state: PasteReaderState,
   line: string,
-  prompt: ShellLineContext,
-): LeftOutReason {
-  const { machine, shell = guessShellDialect(line), hasPrompt = false } = prompt;
-  const mayBeComment = prompt.doubt === 'comment';
-  const { author, file, transcript } = state;
-  transcript.noteProgram(inspectedContainerIn(line, shell));
-  if (machine) author.readShellPrompt(machine);
-  const interruptions = mayBeComment
-    ? interruptionsInProse(line)
-    : interruptionsInShell(line, machine && author.host);
-  transcript.noteInterruptions(interruptions);
-  if (interruptions.some(({ action }) => action === 'stop')) author.noteUnknownLocation(line);
-  if (/^exit$|^(?:sudo )?docker /.test(line)) author.leaveContainer();
-  const remote = /^ssh (?:\S+@)?([\w.-]+)$/.exec(line)?.[1];
-  if (remote) author.enterShell(/^[\d.]+$/.test(remote) ? addressAlias(remote, DEFAULT_REDIS_PORT) : remote);
-  const shellHost = author.host;
-  const asciiLine = withAsciiSyntax(line);
+  lineContext: ShellLineContext,
+): LineSkipReason {
+  const { machine, dialect = guessShellDialect(line), hasPrompt = false } = lineContext;
+  const mayBeComment = lineContext.uncertainty === 'comment';
+  const { authorLocation, file, tutorial } = state;
+  tutorial.noteShellProgram(inspectedContainerIn(line, dialect));
+  if (machine) authorLocation.readShellPrompt(machine);
+  const lifecycleSteps = mayBeComment
+    ? lifecycleStepsInProse(line)
+    : lifecycleStepsInShellLine(line, machine && authorLocation.host);
+  tutorial.addLifecycleSteps(lifecycleSteps);
+  if (lifecycleSteps.some(({ action }) => action === 'stop')) authorLocation.noteUnknownLocation(line);
+  if (/^exit$|^(?:sudo )?docker /.test(line)) authorLocation.leaveContainer();
+  const sshHost = /^ssh (?:\S+@)?([\w.-]+)$/.exec(line)?.[1];
+  if (sshHost)
+    authorLocation.enterShell(
+      /^[\d.]+$/.test(sshHost) ? serverAliasForAddress(sshHost, DEFAULT_REDIS_PORT) : sshHost,
+    );
+  const shellHost = authorLocation.host;
+  const asciiLine = normalizeFullWidthSyntax(line);
   const callsCli = /(?:redis|valkey)-(?:cli|trib)/i.test(asciiLine);
   file.close();
-  if (!callsCli && !/ exec /.test(asciiLine)) author.readOtherProgram();
+  if (!callsCli && !/ exec /.test(asciiLine)) authorLocation.readOtherProgram();
   if (!callsCli) file.noteFileName(asciiLine, shellHost);
-  if (file.state !== 'closed') file.state = startsServer(asciiLine) ? 'mentioned' : 'shown';
-  const delimiter = /(?<!<)<<-? *["']?(\w+)/.exec(asciiLine);
-  if (delimiter)
+  if (file.state !== 'closed') file.state = isServerStartLine(asciiLine) ? 'mentioned' : 'shown';
+  const hereDocumentMatch = /(?<!<)<<-? *["']?(\w+)/.exec(asciiLine);
+  if (hereDocumentMatch)
     state.block = {
       kind: 'hereDocument',
-      delimiter: delimiter[1],
-      isExpanded: !/["']/.test(delimiter[0]),
+      delimiter: hereDocumentMatch[1],
+      expandsVariables: !/["']/.test(hereDocumentMatch[0]),
       callsCli,
     };
   if (!callsCli) {
-    const isWiring = readWiring(state, asciiLine, shellHost, mayBeComment ? 'comment' : undefined);
+    const addedSetupCommands = recordSetupCommandsInShellLine(
+      state,
+      asciiLine,
+      shellHost,
+      mayBeComment ? 'comment' : undefined,
+    );
     const [, host, port] = /^(?:telnet|nc) (\S+) (\d+)$/.exec(asciiLine) ?? [];
-    if (port) author.openPrompt(addressAlias(host, port), addressAlias(host, port), 0);
-    if (isWiring || port) return isWiring ? undefined : 'session';
+    if (port)
+      authorLocation.openRedisPrompt(serverAliasForAddress(host, port), serverAliasForAddress(host, port), 0);
+    if (addedSetupCommands || port) return addedSetupCommands ? undefined : 'session';
   }
-  const parsed = splitShellLine(asciiLine, shell);
+  const parsed = splitShellLine(asciiLine, dialect);
   if (!parsed || /^(?:for|foreach|while|until|if) /.test(line)) {
     if (!callsCli) return 'shell';
-    author.openUnparsedPrompt(line);
+    authorLocation.openUnparsedPrompt(line);
     return parsed ? 'variable' : 'quote';
   }
-  const doubt = isAmbiguousOnWindows(asciiLine, shell) ? 'quotes' : prompt.doubt;
-  const commandCountBefore = transcript.commands.length;
-  const isCliCall = ({ words }: ShellCommand): boolean => words.some(({ value }) => isRedisCli(value));
-  const reasons = parsed.commands
-    .filter((one, i) => one.words.length > 0 && (!parsed.commands[i - 1]?.hasOutput || isCliCall(one)))
-    .map((command) => readProgram(state, command, { comment: parsed.comment, doubt, hasPrompt }));
-  if (transcript.commands.length > commandCountBefore && !reasons.includes('variable')) return undefined;
-  const lastReason = reasons.length === 0 ? 'shell' : reasons.findLast(Boolean);
-  const leftOutReason = reasons.includes('variable') ? 'variable' : lastReason;
+  const uncertainty = isAmbiguousOnWindows(asciiLine, dialect) ? 'quotes' : lineContext.uncertainty;
+  const commandCountBefore = tutorial.commands.length;
+  const isCliCall = ({ words }: PastedShellCommand): boolean => words.some(({ value }) => isRedisCli(value));
+  const skipReasons = parsed.commands
+    .filter(
+      (one, i) => one.words.length > 0 && (!parsed.commands[i - 1]?.hasRedirectedOutput || isCliCall(one)),
+    )
+    .map((command) =>
+      readCliCallInShellCommand(state, command, { comment: parsed.comment, uncertainty, hasPrompt }),
+    );
+  if (tutorial.commands.length > commandCountBefore && !skipReasons.includes('variable')) return undefined;
+  const lastReason = skipReasons.length === 0 ? 'shell' : skipReasons.findLast(Boolean);
+  const skipReason = skipReasons.includes('variable') ? 'variable' : lastReason;
   // The line may have opened a prompt, and the lines below are then not meant for the server of the prompt before.
   if (
     callsCli &&
     !/--cluster|-trib/.test(asciiLine) &&
-    leftOutReason !== 'mode' &&
-    !reasons.includes('session')
+    skipReason !== 'mode' &&
+    !skipReasons.includes('session')
   )
-    author.openUnparsedPrompt(line);
-  return leftOutReason;
+    authorLocation.openUnparsedPrompt(line);
+  return skipReason;
 }
 
 /** The container of a `docker inspect`. With several, its output does not say whose address comes first. */
-function inspectedContainerIn(line: string, shell: ShellDialect): Alias | undefined {
+function inspectedContainerIn(line: string, shell: PastedShellDialect): PastedServerAlias | undefined {
   const rest = /^(?:sudo )?docker inspect (.*)/.exec(line)?.[1];
   const words = rest ? splitShellLine(rest, shell)?.commands[0]?.words : undefined;
   const [name, secondName] = words?.filter(({ value }) => /^\w[\w.-]*$/.test(value)) ?? [];
@@ -116,21 +129,25 @@ function inspectedContainerIn(line: string, shell: ShellDialect): Alias | undefi
 
 /** A loop's lines are for a shell, although some, such as `echo`, are also commands of Redis. */
 export function trackShellLoop(state: PasteReaderState, line: string): boolean {
-  const depth = (state.block?.kind === 'loop' ? state.block.depth : 0) + Number(LOOP_START.test(line));
+  const depth =
+    (state.block?.kind === 'loop' ? state.block.depth : 0) + Number(SHELL_LOOP_START_PATTERN.test(line));
   if (depth === 0) return false;
   const remainingDepth = depth - Number(/(?:^|[;>] *)done\b/.test(line));
   state.block = remainingDepth === 0 ? undefined : { kind: 'loop', depth: remainingDepth };
-  state.transcript.noteProgram();
+  state.tutorial.noteShellProgram();
   return true;
 }
 
-export function readComposeService(state: PasteReaderState, service: ComposeService): LeftOutReason {
-  const { commands } = state.transcript;
+export function readPastedComposeService(
+  state: PasteReaderState,
+  service: PastedComposeService,
+): LineSkipReason {
+  const { commands } = state.tutorial;
   const commandCountBefore = commands.length;
   state.file.close();
-  recordServerStart(state, readServiceStart(service), undefined);
+  recordServerStart(state, parseComposeServiceStart(service), undefined);
   const clusterToolLine = /(?:redis|valkey)-cli (?:(?!-cli ).)*--cluster .*?(?= [a-z_]+: |$)/.exec(
-    flattenService(service),
+    composeServiceToOneLine(service),
   )?.[0];
   if (clusterToolLine) readShellLine(state, clusterToolLine, {});
   return commands.length === commandCountBefore ? 'config' : undefined;
@@ -140,67 +157,70 @@ export function readComposeService(state: PasteReaderState, service: ComposeServ
  * Records what a shell line says about a server, and the commands that connect it.
  * @returns whether the line connects a server
  */
-function readWiring(
+function recordSetupCommandsInShellLine(
   state: PasteReaderState,
   line: string,
-  machine: Alias | undefined,
-  doubt: PastedCommand['doubt'],
+  shellServer: PastedServerAlias | undefined,
+  uncertainty: PastedCommand['uncertainty'],
 ): boolean {
-  if (startsServer(line)) return recordServerStart(state, readServerStart(line), machine, doubt);
+  if (isServerStartLine(line))
+    return recordServerStart(state, parseServerStartLine(line), shellServer, uncertainty);
   if (!/^(?:sudo )?(?:echo|printf|sed) /.test(line)) return false;
   // In `sed 's/OLD/NEW/'`, only NEW ends up in the file.
-  const written = line.includes('sed ') ? (/^.*[/#|@]([^/#|@]+)[/#|@]g?["']/.exec(line)?.[1] ?? '') : line;
+  const textWrittenToFile = line.includes('sed ')
+    ? (/^.*[/#|@]([^/#|@]+)[/#|@]g?["']/.exec(line)?.[1] ?? '')
+    : line;
   return recordServerStart(
     state,
-    { fact: undefined, wiring: wiringCommandsIn(written) },
+    { aliasGroup: undefined, setupCommands: findTopologySetupCommands(textWrittenToFile) },
     state.file.server,
-    doubt,
+    uncertainty,
   );
 }
 
 /** @returns whether it connects the server */
 export function recordServerStart(
-  { transcript, file, variables }: PasteReaderState,
-  { fact, wiring }: TutorialServerStart,
-  fallbackServer: Alias | undefined,
-  doubt?: PastedCommand['doubt'],
+  { tutorial, file, variables }: PasteReaderState,
+  { aliasGroup, setupCommands }: TutorialServerStart,
+  fallbackServer: PastedServerAlias | undefined,
+  uncertainty?: PastedCommand['uncertainty'],
 ): boolean {
-  if (fact) transcript.facts.push(fact);
-  for (const rawArgs of wiring) {
+  if (aliasGroup) tutorial.aliasGroups.push(aliasGroup);
+  for (const rawArgs of setupCommands) {
     const args = rawArgs.map((word) => substituteVariables(word, variables));
-    transcript.add({
+    tutorial.add({
       line: joinCommandLine(args),
       args,
-      form: 'config',
+      sourceForm: 'config',
       comment: '',
-      server: fact?.subject ?? fallbackServer,
-      doubt,
-      file: fact ? { service: fact.subject } : file.origin,
+      server: aliasGroup?.primaryAlias ?? fallbackServer,
+      uncertainty,
+      file: aliasGroup ? { service: aliasGroup.primaryAlias } : file.origin,
     });
   }
-  return wiring.length > 0;
+  return setupCommands.length > 0;
 }
 
-type LineAttributes = Pick<PastedCommand, 'comment' | 'doubt' | 'hasPrompt'>;
+type ShellLineAttributes = Pick<PastedCommand, 'comment' | 'uncertainty' | 'hasPrompt'>;
 
 /** Finds the call of redis-cli in one command of a shell. */
-function readProgram(
+function readCliCallInShellCommand(
   state: PasteReaderState,
-  { words: writtenWords, hasInput, hasOutput }: ShellCommand,
-  attributes: LineAttributes,
-): LeftOutReason {
-  const { author, transcript, block, variables } = state;
-  const resolvedWords = writtenWords.map((word): PastedShellWord => {
+  { words: rawWords, hasRedirectedInput, hasRedirectedOutput }: PastedShellCommand,
+  attributes: ShellLineAttributes,
+): LineSkipReason {
+  const { authorLocation, tutorial, block, variables } = state;
+  const resolvedWords = rawWords.map((word): PastedShellWord => {
     const value = word.kind === 'variable' && resolveAddressWord(word.value, variables);
     return value ? { value, kind: 'plain' } : word;
   });
   const words = resolvedWords.slice(
     resolvedWords.findIndex(({ value }) => !/^(?:sudo|winpty|start|ruby|\w+=.*)$/.test(value)),
   );
-  const exec = parseContainerExec(words);
-  const [program, ...args] = exec?.program ?? words;
-  if (exec && args.length === 0 && /(?:^|\/)(?:ba)?sh$/.test(program?.value ?? '')) {
-    author.enterShell(exec.container.value);
+  const containerExec = parseContainerExec(words);
+  const [program, ...args] = containerExec?.program ?? words;
+  if (containerExec && args.length === 0 && /(?:^|\/)(?:ba)?sh$/.test(program?.value ?? '')) {
+    authorLocation.enterShell(containerExec.container.value);
     return 'session';
   }
   // It does not matter where `redis-cli --cluster` runs: in `docker run`, `sh -c` or anywhere else.
@@ -210,10 +230,11 @@ function readProgram(
       : word,
   );
   const cliIndex = flattenedWords.findLastIndex(({ value }) => isRedisCli(value) || isRedisTrib(value));
-  const isTool =
+  const isClusterToolCall =
     isRedisTrib(flattenedWords[cliIndex]?.value ?? '') ||
     flattenedWords.some(({ value }) => value === '--cluster');
-  if (cliIndex >= 0 && isTool) return addClusterToolCall(state, flattenedWords.slice(cliIndex), attributes);
+  if (cliIndex >= 0 && isClusterToolCall)
+    return addClusterToolCall(state, flattenedWords.slice(cliIndex), attributes);
   const isDockerRun =
     /^(?:docker|podman)$/.test(words[0]?.value ?? '') && words[1]?.value === 'run' && cliIndex > 0;
   if (!isRedisCli(program?.value ?? '') && !isDockerRun) return 'shell';
@@ -223,40 +244,54 @@ function readProgram(
     database,
     command,
     mode,
-  } = parseCliCall(isDockerRun ? words.slice(cliIndex + 1) : args);
+  } = parseRedisCliCall(isDockerRun ? words.slice(cliIndex + 1) : args);
   if (mode) return 'mode';
   const port = Number(explicitPort ?? DEFAULT_REDIS_PORT);
-  const expanded = expandShellWords(command);
-  const isUnknown =
-    exec?.container.kind === 'variable' || /[$`%]/.test(host ?? '') || !/^\d+$/.test(`${port}${database}`);
-  if ((hasInput && block?.kind !== 'hereDocument') || isUnknown || !expanded) return 'variable';
-  const server = author.serverAt(host, explicitPort === undefined ? undefined : port, exec?.container.value);
-  const isNamed = exec !== undefined || addressAlias(host, port) !== `:${DEFAULT_REDIS_PORT}`;
+  const expandedArgs = expandShellWords(command);
+  const hasUnresolvedTarget =
+    containerExec?.container.kind === 'variable' ||
+    /[$`%]/.test(host ?? '') ||
+    !/^\d+$/.test(`${port}${database}`);
+  if ((hasRedirectedInput && block?.kind !== 'hereDocument') || hasUnresolvedTarget || !expandedArgs)
+    return 'variable';
+  const server = authorLocation.serverAt(
+    host,
+    explicitPort === undefined ? undefined : port,
+    containerExec?.container.value,
+  );
+  const namesServer =
+    containerExec !== undefined || serverAliasForAddress(host, port) !== `:${DEFAULT_REDIS_PORT}`;
   if (command.length === 0) {
-    author.openPrompt(server, addressAlias(host, port), Number(database), isNamed);
+    authorLocation.openRedisPrompt(server, serverAliasForAddress(host, port), Number(database), namesServer);
     return 'session';
   }
-  transcript.add({
-    line: joinCommandLine(expanded),
-    args: expanded,
-    form: 'shell',
-    ...author.locateCliCall(server, Number(database), isNamed),
-    wasPiped: hasOutput,
+  tutorial.add({
+    line: joinCommandLine(expandedArgs),
+    args: expandedArgs,
+    sourceForm: 'shell',
+    ...authorLocation.locateCliCall(server, Number(database), namesServer),
+    wasPiped: hasRedirectedOutput,
     ...attributes,
   });
   return undefined;
 }
 
 function addClusterToolCall(
-  { transcript }: PasteReaderState,
+  { tutorial }: PasteReaderState,
   [program, ...args]: readonly PastedShellWord[],
-  attributes: LineAttributes,
-): LeftOutReason {
+  attributes: ShellLineAttributes,
+): LineSkipReason {
   const call = parsePastedClusterTool(program?.value ?? '', args);
   if (typeof call === 'string') return call;
-  const toolArgs = clusterToolArgs(call);
-  transcript.add(
-    { line: joinCommandLine(toolArgs), args: toolArgs, form: 'shell', server: undefined, ...attributes },
+  const toolArgs = toClusterToolArgs(call);
+  tutorial.add(
+    {
+      line: joinCommandLine(toolArgs),
+      args: toolArgs,
+      sourceForm: 'shell',
+      server: undefined,
+      ...attributes,
+    },
     call,
   );
   return undefined;
@@ -269,7 +304,7 @@ function addClusterToolCall(
 function expandShellWords(command: readonly PastedShellWord[]): string[] | undefined {
   const values = command.map(({ value }) => value);
   if (command.some(({ kind }) => kind === 'variable')) return undefined;
-  if (isCommand(values, 'CLUSTER ADDSLOTS', 'CLUSTER DELSLOTS')) return values;
+  if (matchesCommandName(values, 'CLUSTER ADDSLOTS', 'CLUSTER DELSLOTS')) return values;
   const words = command.map(({ value, kind }) => (kind === 'range' ? expandBraces(value) : [value]));
   return words.every((one) => one !== undefined) ? words.flat() : undefined;
 }

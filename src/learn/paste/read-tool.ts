@@ -4,7 +4,7 @@ import {
   type ClusterToolCall,
   isSupportedClusterAction,
   parseClusterToolArgs,
-  splitAddress,
+  parseHostAndPort,
 } from '../console/cluster-tool-command';
 import { expandBraces, type PastedShellWord } from './shell-line';
 
@@ -24,10 +24,11 @@ export function parsePastedClusterTool(
   const variables = new Set(args.flatMap(({ value, kind }) => (kind === 'variable' ? value : [])));
   const isVariable = (word: string): boolean => variables.has(word);
   if ([...operands, ...options.flat()].some(isVariable)) return 'variable';
-  const areAddressesValid = addresses.every(splitAddress) && new Set(addresses).size === addresses.length;
+  const areAddressesValid = addresses.every(parseHostAndPort) && new Set(addresses).size === addresses.length;
   if (areAddressesValid && addresses.length > 0) return call;
   // A script collects the addresses of all its servers. Without any, the call stands for all of ours.
-  const meansAllNodes = addresses.some(isVariable) || (addresses.length > 2 && addresses.every(splitAddress));
+  const meansAllNodes =
+    addresses.some(isVariable) || (addresses.length > 2 && addresses.every(parseHostAndPort));
   return action === 'create' && meansAllNodes ? { ...call, addresses: [] } : 'variable';
 }
 

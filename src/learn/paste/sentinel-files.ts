@@ -1,45 +1,45 @@
 /** Tells the files of several sentinels from one file for all of them. */
 
-import { isCommand } from '../console/typed-command';
-import { type Alias, DEFAULT_SENTINEL_PORT, splitAlias } from './aliases';
+import { matchesCommandName } from '../console/typed-command';
+import { DEFAULT_SENTINEL_PORT, type PastedServerAlias, splitServerAlias } from './aliases';
 import type { ConfigFileOrigin } from './config-file';
 import type { PastedCommand } from './pasted-command';
 
-export const isSentinelCompatible = ([name = '']: readonly string[]): boolean =>
+export const isCommandAcceptedBySentinels = ([name = '']: readonly string[]): boolean =>
   /^(?:sentinel|ping|info|role|auth|hello|help|client|command|acl|shutdown|publish|p?(?:un)?subscribe)$/i.test(
     name,
   );
 
-const isSentinelSetting = ({ form, args }: PastedCommand): boolean =>
-  form === 'config' && isCommand(args, 'SENTINEL');
+const isSentinelSetting = ({ sourceForm, args }: PastedCommand): boolean =>
+  sourceForm === 'config' && matchesCommandName(args, 'SENTINEL');
 
 /** A machine may have a data server too, which is known by the machine's name. */
-function aliasByOwner({ owner, port }: ConfigFileOrigin): Alias | undefined {
+function aliasByOwner({ owner, port }: ConfigFileOrigin): PastedServerAlias | undefined {
   if (owner === undefined || /sentinel|^:/i.test(owner)) return owner;
-  return `${splitAlias(owner).name}:${port ?? DEFAULT_SENTINEL_PORT}`;
+  return `${splitServerAlias(owner).name}:${port ?? DEFAULT_SENTINEL_PORT}`;
 }
 
-function aliasByPath({ path }: ConfigFileOrigin): Alias | undefined {
+function aliasByPath({ path }: ConfigFileOrigin): PastedServerAlias | undefined {
   const number = /(?:sentinel|\bs)[-_]?0?(\d)(?!\d)/i.exec(path ?? '')?.[1];
   return number ? `sentinel${number}` : path?.replace(/^.*[/\\]/, '');
 }
 
-const aliasByPort = ({ port }: ConfigFileOrigin): Alias | undefined =>
+const aliasByPort = ({ port }: ConfigFileOrigin): PastedServerAlias | undefined =>
   port === undefined ? undefined : `:${port}`;
 
 /**
  * Gives each line of a sentinel's file its own sentinel if the text has files for several, and all of them otherwise.
  * A line that is only repeated becomes undefined.
  */
-export function placeSentinelFiles(commands: readonly PastedCommand[]): (PastedCommand | undefined)[] {
+export function assignSentinelConfigLines(commands: readonly PastedCommand[]): (PastedCommand | undefined)[] {
   // A comment inside a file may name another one, but each sentinel's file has a master.
-  const monitors = commands.filter(
+  const monitorLines = commands.filter(
     (one) => isSentinelSetting(one) && /^sentinel monitor .* \d+$/i.test(one.line),
   );
-  const files = (monitors.length > 0 ? monitors : commands.filter(isSentinelSetting)).map(
+  const files = (monitorLines.length > 0 ? monitorLines : commands.filter(isSentinelSetting)).map(
     ({ file = {} }) => file,
   );
-  const aliasByService = ({ service }: ConfigFileOrigin): Alias | undefined => service;
+  const aliasByService = ({ service }: ConfigFileOrigin): PastedServerAlias | undefined => service;
   const distinguishingAlias = [aliasByService, aliasByPort, aliasByOwner, aliasByPath].find(
     (aliasOf) => new Set(files.flatMap((file) => aliasOf(file) ?? [])).size > 1,
   );

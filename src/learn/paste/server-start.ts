@@ -2,28 +2,28 @@
 
 import {
   BITNAMI_DEFAULTS,
+  bitnamiDefaultMasterName,
   bitnamiVariableName,
-  defaultMasterName,
-  isReplicaMode,
+  isBitnamiReplicaMode,
   KNOWN_IMAGES,
 } from '../../core/startup/images';
 import {
-  type Alias,
-  type AliasFact,
-  addressAlias,
   DEFAULT_REDIS_PORT,
+  type PastedServerAlias,
   publishedPortAliases,
+  type ServerAliasGroup,
+  serverAliasForAddress,
 } from './aliases';
-import type { ComposeService } from './lines';
+import type { PastedComposeService } from './lines';
 
 export interface TutorialServerStart {
   /** Undefined if nothing tells the server from others. */
-  readonly fact: AliasFact | undefined;
+  readonly aliasGroup: ServerAliasGroup | undefined;
   /** The commands that do what its settings would, as far as they connect it to others. */
-  readonly wiring: readonly (readonly string[])[];
+  readonly setupCommands: readonly (readonly string[])[];
 }
 
-export const startsServer = (line: string): boolean =>
+export const isServerStartLine = (line: string): boolean =>
   /^(?:sudo )?(?:docker|podman) (?:container )?(?:run|create) |(?:redis|valkey)-(?:server|sentinel)(?:\.exe)?["']? | --(?:slave|replica)of /i.test(
     line,
   );
@@ -33,7 +33,7 @@ export const configPathIn = (line: string): string | undefined =>
   /(?<![\w./\\-])[\w./\\-]+\.conf\b/.exec(line)?.[0];
 
 /** The server that a configuration file is for, by the port or the role in its path. */
-export function configFileAlias(line: string): Alias | undefined {
+export function configFileAlias(line: string): PastedServerAlias | undefined {
   const path = configPathIn(line) ?? '';
   const port = /(?<![\d.])\d{4,5}(?!\d|\.\d)/.exec(path)?.[0];
   if (port) return Number(port) === DEFAULT_REDIS_PORT ? undefined : `:${port}`;
@@ -65,16 +65,17 @@ const bitnamiVariableNames = (name: string): string[] =>
   ]);
 
 /** Finds directives that connect servers wherever they stand: in options, in `echo`, or in Bitnami's variables. */
-export function wiringCommandsIn(line: string): string[][] {
+export function findTopologySetupCommands(line: string): string[][] {
   const readVariable = (name: string): string | undefined =>
     new RegExp(String.raw`\b(?:${bitnamiVariableNames(name).join('|')})(?:=|: *)["']?${VALUE_SOURCE}`).exec(
       line,
     )?.[1];
   const host = readVariable('MASTER_HOST');
   const masterArgs = host ? [host, readVariable('MASTER_PORT_NUMBER') ?? BITNAMI_DEFAULTS.masterPort] : [];
-  const isReplica = isReplicaMode(readVariable('REPLICATION_MODE') ?? '');
+  const isReplica = isBitnamiReplicaMode(readVariable('REPLICATION_MODE') ?? '');
   const monitorArgs = [
-    readVariable('MASTER_SET') ?? defaultMasterName(line.includes('VALKEY_PRIMARY_') ? 'valkey' : 'redis'),
+    readVariable('MASTER_SET') ??
+      bitnamiDefaultMasterName(line.includes('VALKEY_PRIMARY_') ? 'valkey' : 'redis'),
     ...masterArgs,
     readVariable('SENTINEL_QUORUM') ?? BITNAMI_DEFAULTS.quorum,
   ];
@@ -91,27 +92,30 @@ export function wiringCommandsIn(line: string): string[][] {
 function toServerStart(
   line: string,
   names: readonly (string | undefined)[],
-  ports: readonly Alias[],
+  ports: readonly PastedServerAlias[],
 ): TutorialServerStart {
   const ip = /(?:--ip[ =]|ipv4_address: )([\d.]+)/.exec(line)?.[1];
   const listenPort = /--port[ =](\d+)/.exec(line)?.[1];
   const literalNames = names.filter((name) => name !== undefined).filter((name) => !/[$%]/.test(name));
   // Containers may all listen on one port, and mount their files at one path.
   const isOnHost = literalNames.length === 0 || /--net(?:work)?[ =]host|network_mode: host/.test(line);
-  const [subject, ...aliases] = [
+  const [primaryAlias, ...aliases] = [
     ...literalNames,
     ...(ports.length > 0 || !isOnHost
       ? ports
       : listenPort
         ? [`:${listenPort}`]
         : [configFileAlias(line) ?? []].flat()),
-    ...(ip ? [addressAlias(ip, listenPort ?? DEFAULT_REDIS_PORT)] : []),
+    ...(ip ? [serverAliasForAddress(ip, listenPort ?? DEFAULT_REDIS_PORT)] : []),
   ];
-  return { fact: subject === undefined ? undefined : { subject, aliases }, wiring: wiringCommandsIn(line) };
+  return {
+    aliasGroup: primaryAlias === undefined ? undefined : { primaryAlias, aliases },
+    setupCommands: findTopologySetupCommands(line),
+  };
 }
 
 /** Reads `docker run` or `redis-server`. */
-export const readServerStart = (line: string): TutorialServerStart =>
+export const parseServerStartLine = (line: string): TutorialServerStart =>
   toServerStart(
     line,
     [/--name[ =]["']?([^\s"']+)/.exec(line)?.[1]],
@@ -119,18 +123,18 @@ export const readServerStart = (line: string): TutorialServerStart =>
   );
 
 /** A service on one line, without the punctuation of YAML's lists. */
-export const flattenService = ({ lines }: ComposeService): string =>
+export const composeServiceToOneLine = ({ lines }: PastedComposeService): string =>
   lines
     .map((line) => line.replace(/^- /, '').replace(/^(?:command|entrypoint): *[>|]-?$/, ''))
     .join(' ')
     .replace(/["'[\],]|\\n/g, ' ')
     .replace(/\s+/g, ' ');
 
-export function readServiceStart(service: ComposeService): TutorialServerStart {
-  const line = flattenService(service);
+export function parseComposeServiceStart(service: PastedComposeService): TutorialServerStart {
+  const line = composeServiceToOneLine(service);
   const readField = (key: string): string | undefined => new RegExp(`(?:^| )${key}: (\\S+)`).exec(line)?.[1];
   const ports = publishedPortAliases(line, / (?:[\d.]+:)?(\d+):\d+(?!\S)/g);
-  const { fact, wiring } = toServerStart(
+  const { aliasGroup, setupCommands } = toServerStart(
     line,
     [service.name, readField('container_name'), readField('hostname')],
     ports,
@@ -141,5 +145,8 @@ export function readServiceStart(service: ComposeService): TutorialServerStart {
   );
   const cliOffset = line.search(/(?:redis|valkey)-cli /);
   const isClient = cliOffset >= 0 && line.includes('--cluster', cliOffset);
-  return { fact: (isServer && !isClient) || wiring.length > 0 ? fact : undefined, wiring };
+  return {
+    aliasGroup: (isServer && !isClient) || setupCommands.length > 0 ? aliasGroup : undefined,
+    setupCommands,
+  };
 }

@@ -1,15 +1,15 @@
 /** Reads a line that was written for a shell. Nothing here runs it. */
 
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
-import { TRAILING_REMARK_PATTERN } from './split-comment';
+import { TRAILING_PARENTHETICAL_PATTERN } from './split-comment';
 
 /** One of the commands that `;`, `&&` or `|` separate. */
-export interface ShellCommand {
+export interface PastedShellCommand {
   readonly words: readonly PastedShellWord[];
   /** It reads from a pipe or a file. */
-  readonly hasInput: boolean;
+  readonly hasRedirectedInput: boolean;
   /** It writes to a pipe or a file. */
-  readonly hasOutput: boolean;
+  readonly hasRedirectedOutput: boolean;
 }
 
 export interface PastedShellWord {
@@ -19,44 +19,44 @@ export interface PastedShellWord {
 }
 
 /** `windows`: PowerShell or cmd, and the text does not say which. */
-export type ShellDialect = 'posix' | 'powershell' | 'cmd' | 'windows';
+export type PastedShellDialect = 'posix' | 'powershell' | 'cmd' | 'windows';
 
 interface ShellSyntax {
   /** One piece of a word. Its groups are the text in double quotes, in single quotes, and an escaped character. */
-  readonly piece: string;
-  readonly variable: RegExp;
+  readonly wordPieceSource: string;
+  readonly variablePattern: RegExp;
   readonly unescapeDoubleQuoted: (quoted: string) => string;
   /** The characters that separate commands. cmd takes `;` for an ordinary character. */
   readonly separators: string;
 }
 
 const POWERSHELL: ShellSyntax = {
-  piece: String.raw`"((?:[^"\x60]|\x60.|"")*)"|'((?:[^']|'')*)'|\x60(.)|\$\([^()]*\)|[^\s"'\x60;|&<>]`,
-  variable: /(?<!`)\$[\w{(]/,
+  wordPieceSource: String.raw`"((?:[^"\x60]|\x60.|"")*)"|'((?:[^']|'')*)'|\x60(.)|\$\([^()]*\)|[^\s"'\x60;|&<>]`,
+  variablePattern: /(?<!`)\$[\w{(]/,
   unescapeDoubleQuoted: (quoted) =>
     quoted.replace(/`(.)|""/g, (_, char = '"') => ({ n: '\n', r: '\r', t: '\t' })[char as 'n'] ?? char),
   separators: ';|&',
 };
 
-const SYNTAX_BY_SHELL: Readonly<Record<ShellDialect, ShellSyntax>> = {
+const SYNTAX_BY_SHELL: Readonly<Record<PastedShellDialect, ShellSyntax>> = {
   posix: {
-    piece: String.raw`"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|\$'(?:[^'\\]|\\.)*'|\$\((?:[^()]|\([^()]*\))*\)|\x60[^\x60]*\x60|[^\s"'\\;|&<>]`,
-    variable: /(?<!\\)(?:\$[\w{(]|`)/,
+    wordPieceSource: String.raw`"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|\$'(?:[^'\\]|\\.)*'|\$\((?:[^()]|\([^()]*\))*\)|\x60[^\x60]*\x60|[^\s"'\\;|&<>]`,
+    variablePattern: /(?<!\\)(?:\$[\w{(]|`)/,
     unescapeDoubleQuoted: (quoted) => quoted.replace(/\\(["\\$`])/g, '$1'),
     separators: ';|&',
   },
   powershell: POWERSHELL,
   cmd: {
-    piece: String.raw`"((?:\\"|""|[^"])*)"|(?!)()|\^(.)|[^\s"^|&<>]`,
-    variable: /%%?\w+%|%%\w/,
+    wordPieceSource: String.raw`"((?:\\"|""|[^"])*)"|(?!)()|\^(.)|[^\s"^|&<>]`,
+    variablePattern: /%%?\w+%|%%\w/,
     unescapeDoubleQuoted: (quoted) => quoted.replace(/\\"|""/g, '"'),
     separators: '|&',
   },
-  windows: { ...POWERSHELL, variable: /(?<!`)\$[\w{(]|%\w+%/ },
+  windows: { ...POWERSHELL, variablePattern: /(?<!`)\$[\w{(]|%\w+%/ },
 };
 
 /** The shell for which a line without a prompt was written, by how it names its program. */
-export const guessShellDialect = (line: string): ShellDialect =>
+export const guessShellDialect = (line: string): PastedShellDialect =>
   /^& /.test(line)
     ? 'powershell'
     : /^(?:start )?["']?(?:[a-z]:\\|\S*\\\w|\S+\.exe\b)/i.test(line)
@@ -64,17 +64,17 @@ export const guessShellDialect = (line: string): ShellDialect =>
       : 'posix';
 
 /** Whether PowerShell and cmd would pass different words to the program. */
-export const isAmbiguousOnWindows = (line: string, shell: ShellDialect): boolean =>
+export const isAmbiguousOnWindows = (line: string, shell: PastedShellDialect): boolean =>
   shell === 'windows' && /['`^;]|\\"/.test(line);
 
 /** Undefined if a quote is not closed. */
 export function splitShellLine(
   line: string,
-  shell: ShellDialect,
-): { commands: ShellCommand[]; comment: string } | undefined {
+  shell: PastedShellDialect,
+): { commands: PastedShellCommand[]; comment: string } | undefined {
   const syntax = SYNTAX_BY_SHELL[shell];
-  const token = new RegExp(
-    String.raw`\s*(?:(#.*|\\#\p{sc=Han}.*|//(?:\s|\p{sc=Han}).*)|(&&|\|\||[${syntax.separators}])|(<\p{L}[\p{L}\w-]*>\S*)|(\d?>>?&?|<+)|((?:${syntax.piece})+))`,
+  const tokenPattern = new RegExp(
+    String.raw`\s*(?:(#.*|\\#\p{sc=Han}.*|//(?:\s|\p{sc=Han}).*)|(&&|\|\||[${syntax.separators}])|(<\p{L}[\p{L}\w-]*>\S*)|(\d?>>?&?|<+)|((?:${syntax.wordPieceSource})+))`,
     'uy',
   );
   const source = line
@@ -82,13 +82,17 @@ export function splitShellLine(
     // Of the hosts that a text offers, as in `[a|b]`, the first will do.
     .replace(/(?<=-h )[[<]([\w.-]+)\|[\w.|-]+[\]>]|(?<= )[[<]([\w.-]+)\|[\w.|-]+[\]>](?=:\d)/g, '$1$2')
     .replace(/\$\(seq (\d+) (\d+)\)|`seq (\d+) (\d+)`/g, '{$1$3..$2$4}');
-  const newCommand = (hasInput: boolean) => ({ words: [] as PastedShellWord[], hasInput, hasOutput: false });
-  let current = newCommand(false);
-  const commands = [current];
+  const newCommand = (hasInput: boolean) => ({
+    words: [] as PastedShellWord[],
+    hasRedirectedInput: hasInput,
+    hasRedirectedOutput: false,
+  });
+  let currentCommand = newCommand(false);
+  const commands = [currentCommand];
   let isFileName = false;
-  const remarkAt = source.search(TRAILING_REMARK_PATTERN);
-  while (token.lastIndex < source.length) {
-    const match = token.exec(source);
+  const remarkAt = source.search(TRAILING_PARENTHETICAL_PATTERN);
+  while (tokenPattern.lastIndex < source.length) {
+    const match = tokenPattern.exec(source);
     if (!match) return undefined;
     // To bash, these parentheses would be an error.
     const isRemark = shell === 'posix' && match.index === remarkAt;
@@ -96,30 +100,34 @@ export function splitShellLine(
     const [, comment, separator, placeholder, redirection, word = ''] = match;
     if (comment) return { commands, comment };
     if (separator) {
-      current.hasOutput ||= separator === '|';
-      current = newCommand(separator === '|');
-      commands.push(current);
-    } else if (redirection) current[redirection.startsWith('<') ? 'hasInput' : 'hasOutput'] = true;
+      currentCommand.hasRedirectedOutput ||= separator === '|';
+      currentCommand = newCommand(separator === '|');
+      commands.push(currentCommand);
+    } else if (redirection)
+      currentCommand[redirection.startsWith('<') ? 'hasRedirectedInput' : 'hasRedirectedOutput'] = true;
     else if (!isFileName)
-      current.words.push(placeholder ? { value: placeholder, kind: 'plain' } : readWord(word, syntax));
+      currentCommand.words.push(placeholder ? { value: placeholder, kind: 'plain' } : readWord(word, syntax));
     isFileName = redirection !== undefined;
   }
   return { commands, comment: '' };
 }
 
-function readWord(word: string, { piece, variable, unescapeDoubleQuoted }: ShellSyntax): PastedShellWord {
+function readWord(
+  word: string,
+  { wordPieceSource, variablePattern, unescapeDoubleQuoted }: ShellSyntax,
+): PastedShellWord {
   /** The part that the shell expands: all that is neither escaped nor in single quotes. */
   let expandable = '';
   let unquoted = '';
-  let isUnclear = false;
+  let hasUndecodableEscape = false;
   const value = word.replace(
-    new RegExp(piece, 'gu'),
+    new RegExp(wordPieceSource, 'gu'),
     (bare: string, double?: string, single?: string, escaped?: string) => {
       if (single !== undefined || escaped !== undefined)
         return single?.replaceAll("''", "'") ?? escaped ?? '';
       if (bare.startsWith("$'")) {
         const decoded = decodeAnsiCString(bare.slice(2, -1));
-        isUnclear ||= decoded === undefined;
+        hasUndecodableEscape ||= decoded === undefined;
         return decoded ?? bare;
       }
       expandable += bare;
@@ -130,7 +138,7 @@ function readWord(word: string, { piece, variable, unescapeDoubleQuoted }: Shell
   return {
     value,
     kind:
-      isUnclear || variable.test(expandable)
+      hasUndecodableEscape || variablePattern.test(expandable)
         ? 'variable'
         : /\{\d+\.\.\d+\}/.test(unquoted)
           ? 'range'
@@ -149,17 +157,17 @@ const ANSI_ESCAPES: Readonly<Record<string, string>> = {
 
 /** The value of `$'…'`. Undefined if it has another escape, which may stand for a byte that is not text. */
 function decodeAnsiCString(quoted: string): string | undefined {
-  let isClear = true;
+  let isDecodable = true;
   const value = quoted.replace(/\\(?:x([0-7][\da-fA-F])|(.))/gs, (_, hex: string | undefined, char = '') => {
     const decoded = hex && hex !== '00' ? String.fromCharCode(Number.parseInt(hex, 16)) : ANSI_ESCAPES[char];
-    isClear &&= decoded !== undefined;
+    isDecodable &&= decoded !== undefined;
     return decoded ?? '';
   });
-  return isClear ? value : undefined;
+  return isDecodable ? value : undefined;
 }
 
 /** How many words the ranges in a text stand for, at most. */
-export function countWordsInRanges(text: string): number {
+export function countWordsInBraceRanges(text: string): number {
   let count = 0;
   for (const [, first, last] of text.matchAll(/(?:\{|seq )(\d+)(?:\.\.| )(\d+)/g))
     count += Math.min(Math.max(Number(last) - Number(first) + 1, 0) || 0, SLOT_COUNT);
@@ -214,16 +222,16 @@ const CLI_OPTIONS_WITH_VALUE = /^(?:-[hpnuatdD]|--(?:user|pass|cacert|cacertdir|
 const CLI_FLAGS = /^(?:-[ce2346]|--(?:raw|no-raw|csv|json|tls|insecure|no-auth-warning|askpass))$/;
 
 /** @param words the arguments of redis-cli. Its login is ignored, since the console has its own. */
-export function parseCliCall(words: readonly PastedShellWord[]): PastedCliCall {
+export function parseRedisCliCall(words: readonly PastedShellWord[]): PastedCliCall {
   const options = new Map<string, string>();
-  let mode: string | undefined;
+  let specialModeOption: string | undefined;
   let index = 0;
-  for (; !mode && words[index]?.value.startsWith('-'); index++) {
+  for (; !specialModeOption && words[index]?.value.startsWith('-'); index++) {
     const option = words[index]?.value ?? '';
     // Tutorials write `-p6380`, although redis-cli refuses it.
     if (/^-p\d+$/.test(option)) options.set('-p', option.slice(2));
     else if (CLI_OPTIONS_WITH_VALUE.test(option)) options.set(option, words[++index]?.value ?? '');
-    else if (!CLI_FLAGS.test(option)) mode = option;
+    else if (!CLI_FLAGS.test(option)) specialModeOption = option;
   }
   const [, host, port, database] =
     /^\w+:\/\/(?:.*@)?([^:/]+)(?::([^/]+))?(?:\/(\d+))?/.exec(options.get('-u') ?? '') ?? [];
@@ -232,6 +240,6 @@ export function parseCliCall(words: readonly PastedShellWord[]): PastedCliCall {
     port: options.get('-p') ?? port,
     database: options.get('-n') ?? database ?? '0',
     command: words.slice(index),
-    mode,
+    mode: specialModeOption,
   };
 }

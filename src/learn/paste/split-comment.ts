@@ -1,14 +1,14 @@
 import { splitCommandLine } from '../console/command-line';
-import { findCommand, type ListedCommand } from '../console/command-list';
+import { findServerCommandInfo, type ServerCommandInfo } from '../console/command-list';
 import { decodeUtf8 } from '../console/typed-command';
 
-export function matchesArity({ arity }: ListedCommand, { length }: readonly string[]): boolean {
+export function matchesArity({ arity }: ServerCommandInfo, { length }: readonly string[]): boolean {
   // A line with an unclosed quote, such as `SET a "b`, yields no words. It gets its own error, not one about arity.
   return arity === undefined || length === 0 || (arity < 0 ? length >= -arity : length === arity);
 }
 
 /** Words in parentheses at the end of a line. One word alone may be a value. */
-export const TRAILING_REMARK_PATTERN = / [(（](?:\p{sc=Han}|[a-z]+ ).{0,200}[)）]$/iu;
+export const TRAILING_PARENTHETICAL_PATTERN = / [(（](?:\p{sc=Han}|[a-z]+ ).{0,200}[)）]$/iu;
 
 /** Text in quotes, or else what may begin a comment. */
 const COMMENT_MARK_PATTERN =
@@ -18,32 +18,32 @@ const COMMENT_MARK_PATTERN =
 const MAX_COMMENT_MARKS = 16;
 
 /** Separates a comment and a final semicolon. `#` and `--` can be arguments too, if the command needs them. */
-export function splitComment(
-  typed: string,
-  commandList: readonly ListedCommand[],
+export function splitCommandAndComment(
+  commandText: string,
+  commandList: readonly ServerCommandInfo[],
 ): { line: string; args: string[]; comment: string } {
   const splitAt = (offset: number) => {
-    const line = typed
+    const line = commandText
       .slice(0, offset)
       .trim()
       .replace(/ ?[;；]$/, '');
-    return { line, args: splitCommandLine(line)?.map(decodeUtf8) ?? [], comment: typed.slice(offset) };
+    return { line, args: splitCommandLine(line)?.map(decodeUtf8) ?? [], comment: commandText.slice(offset) };
   };
-  const marks = [...typed.matchAll(COMMENT_MARK_PATTERN)]
+  const commentStarts = [...commandText.matchAll(COMMENT_MARK_PATTERN)]
     .filter(([, mark]) => mark !== undefined)
     .slice(0, MAX_COMMENT_MARKS);
-  const remark = TRAILING_REMARK_PATTERN.exec(typed);
-  for (const { index } of remark ? [...marks, remark] : marks) {
+  const remark = TRAILING_PARENTHETICAL_PATTERN.exec(commandText);
+  for (const { index } of remark ? [...commentStarts, remark] : commentStarts) {
     const candidate = splitAt(index);
     if (index === 0) return candidate;
-    const listedCommand = findCommand(commandList, candidate.args);
-    const isPattern = /^sort/i.test(candidate.line) && / get$/i.test(candidate.line);
+    const listedCommand = findServerCommandInfo(commandList, candidate.args);
+    const isSortGetPattern = /^sort/i.test(candidate.line) && / get$/i.test(candidate.line);
     if (
       candidate.args.length > 0 &&
-      !isPattern &&
+      !isSortGetPattern &&
       (!listedCommand || matchesArity(listedCommand, candidate.args))
     )
       return candidate;
   }
-  return splitAt(typed.length);
+  return splitAt(commandText.length);
 }

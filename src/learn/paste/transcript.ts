@@ -1,10 +1,24 @@
 /** Collects the commands of a tutorial, and what their output says about them. */
 
-import { type ClusterToolCall, clusterToolArgs, parseClusterToolLine } from '../console/cluster-tool-command';
+import {
+  type ClusterToolCall,
+  parseClusterToolLine,
+  toClusterToolArgs,
+} from '../console/cluster-tool-command';
 import { joinCommandLine } from '../console/command-line';
-import { type Alias, type AliasFact, containerAddressAliases, parseAliasFact } from './aliases';
-import type { TutorialInterruption } from './interruptions';
-import { CLUSTER_TOOL_ERROR_PATTERN, masterShownBy, REPLY_PATTERN, roleShownBy } from './line-patterns';
+import {
+  containerAddressAliases,
+  type PastedServerAlias,
+  parseServerAliasGroup,
+  type ServerAliasGroup,
+} from './aliases';
+import type { ServerLifecycleStep } from './interruptions';
+import {
+  CLUSTER_TOOL_ERROR_PATTERN,
+  masterAliasInSentinelReply,
+  REPLY_PATTERN,
+  roleInReplyLine,
+} from './line-patterns';
 import type { PastedCommand } from './pasted-command';
 import { withReshardAnswer } from './read-tool';
 
@@ -15,21 +29,21 @@ type ExpectedOutput =
       readonly kind: 'reply';
       readonly command: PastedCommand;
       readonly lines: string[];
-      isAdjacent: boolean;
+      isDirectlyBelowCommand: boolean;
       hasProse?: true;
     }
   /** The output of `docker inspect`, until the container's address was seen. */
-  | { readonly kind: 'address'; readonly container: Alias }
+  | { readonly kind: 'address'; readonly container: PastedServerAlias }
   /** The output of the `reshard` at that position among the commands. */
   | { readonly kind: 'questions'; call: ClusterToolCall; readonly at: number };
 
 /** A sentinel names its master within so many lines of a reply. */
 const MAX_INSPECTED_REPLY_LINES = 12;
 
-export class TutorialTranscript {
+export class TutorialCommandCollector {
   readonly commands: PastedCommand[] = [];
-  readonly facts: AliasFact[] = [];
-  readonly interruptions: TutorialInterruption[] = [];
+  readonly aliasGroups: ServerAliasGroup[] = [];
+  readonly lifecycleSteps: ServerLifecycleStep[] = [];
   #expectedOutput: ExpectedOutput | undefined;
 
   /** Whether nothing but output has come since a command behind a prompt. */
@@ -41,24 +55,24 @@ export class TutorialTranscript {
   /** @param call the parsed call, if the command is `redis-cli --cluster` */
   add(command: PastedCommand, call?: ClusterToolCall): void {
     const index = this.commands.push(command) - 1;
-    if (command.doubt === 'reply') return;
+    if (command.uncertainty === 'reply') return;
     this.#expectedOutput =
       call?.action === 'reshard'
         ? { kind: 'questions', call, at: index }
-        : { kind: 'reply', command, lines: [], isAdjacent: true };
+        : { kind: 'reply', command, lines: [], isDirectlyBelowCommand: true };
   }
 
   /** Notes that the output that follows is not from Redis. @param container the one that is being inspected */
-  noteProgram(container?: Alias): void {
+  noteShellProgram(container?: PastedServerAlias): void {
     this.#expectedOutput = container ? { kind: 'address', container } : undefined;
   }
 
-  noteInterruptions(interruptions: readonly Omit<TutorialInterruption, 'before'>[]): void {
-    for (const one of interruptions) this.interruptions.push({ ...one, before: this.commands.length });
+  addLifecycleSteps(steps: readonly Omit<ServerLifecycleStep, 'before'>[]): void {
+    for (const one of steps) this.lifecycleSteps.push({ ...one, before: this.commands.length });
   }
 
-  noteGap(): void {
-    if (this.#expectedOutput?.kind === 'reply') this.#expectedOutput.isAdjacent = false;
+  noteBlankLine(): void {
+    if (this.#expectedOutput?.kind === 'reply') this.#expectedOutput.isDirectlyBelowCommand = false;
   }
 
   noteProse(): void {
@@ -66,14 +80,14 @@ export class TutorialTranscript {
   }
 
   /** For the output that can be recognized wherever it stands. */
-  noteLine(line: string): void {
-    const fact = parseAliasFact(line);
-    if (fact) this.facts.push(fact);
+  scanForKnownOutput(line: string): void {
+    const aliasGroup = parseServerAliasGroup(line);
+    if (aliasGroup) this.aliasGroups.push(aliasGroup);
     const output = this.#expectedOutput;
     if (output?.kind === 'questions') {
       output.call = withReshardAnswer(output.call, line);
       const command = this.commands[output.at];
-      const args = clusterToolArgs(output.call);
+      const args = toClusterToolArgs(output.call);
       if (command) this.commands[output.at] = { ...command, args, line: joinCommandLine(args) };
     }
     const lastCommand = this.commands.at(-1);
@@ -82,25 +96,28 @@ export class TutorialTranscript {
   }
 
   /** Takes note of what a line of output says. @returns whether it is a reply */
-  takeReply(line: string): boolean {
+  readPossibleReplyLine(line: string): boolean {
     const output = this.#expectedOutput;
     const aliases = containerAddressAliases(line);
     if (output?.kind === 'address' && aliases.length > 0) {
-      this.facts.push({ subject: output.container, aliases });
+      this.aliasGroups.push({ primaryAlias: output.container, aliases });
       this.#expectedOutput = undefined;
     }
     if (output?.kind !== 'reply') return REPLY_PATTERN.test(line);
-    const { command, lines, isAdjacent, hasProse } = output;
+    const { command, lines, isDirectlyBelowCommand, hasProse } = output;
     if (lines.length < MAX_INSPECTED_REPLY_LINES) {
       lines.push(line);
-      command.shownMaster ??= masterShownBy(lines, command.args);
+      command.masterInReply ??= masterAliasInSentinelReply(lines, command.args);
     }
-    if ((isAdjacent || !hasProse) && line.startsWith('(error)')) command.expectsError = true;
-    const role = roleShownBy(line, command.args);
-    if (role) command.shownRole ??= role;
+    if ((isDirectlyBelowCommand || !hasProse) && line.startsWith('(error)')) command.expectsError = true;
+    const role = roleInReplyLine(line, command.args);
+    if (role) command.roleInReply ??= role;
     const replicaCount = /^connected_slaves:(\d+)/.exec(line)?.[1];
-    if (replicaCount) command.shownReplicas ??= Number(replicaCount);
+    if (replicaCount) command.replicaCountInReply ??= Number(replicaCount);
     // A reply can look like a command: TYPE replies “set”.
-    return REPLY_PATTERN.test(line) || (isAdjacent && command.form === 'prompt' && /^[!-~]+$/.test(line));
+    return (
+      REPLY_PATTERN.test(line) ||
+      (isDirectlyBelowCommand && command.sourceForm === 'prompt' && /^[!-~]+$/.test(line))
+    );
   }
 }

@@ -6,9 +6,9 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { NodeInTopology } from '../../topologies/nodes/node-handle';
 import { makeTopologyPermanent } from '../../topologies/temporary/keep-topology';
 import { withUncountedReads } from '../../topologies/temporary/read-unused-topology';
-import { type ListedCommand, parseCommandList } from '../console/command-list';
+import { parseCommandList, type ServerCommandInfo } from '../console/command-list';
 import { commandMayWrite } from '../console/precautions';
-import { argumentsMayWrite, readsCommandsFromInput } from './container';
+import { cliArgsMayWrite, readsCommandsFromInput } from './container';
 import { readLineBatches } from './piped-redirections';
 
 export interface RedisCliRun extends NodeInTopology {
@@ -29,26 +29,26 @@ export async function runKeepingTopologyOnWrite<T>(
   run: (input: Readable | undefined) => Promise<T>,
 ): Promise<T> {
   if (!topology.temporary) return run(input);
-  const keep = (): Promise<void> => makeTopologyPermanent(app, topology, operation);
+  const makePermanent = (): Promise<void> => makeTopologyPermanent(app, topology, operation);
   const commandList = await readCommandList(app, node);
-  const isSession = readsCommandsFromInput(args);
-  if (isSession ? !input : argumentsMayWrite(args, commandList)) {
-    await keep();
+  const readsFromInput = readsCommandsFromInput(args);
+  if (readsFromInput ? !input : cliArgsMayWrite(args, commandList)) {
+    await makePermanent();
     return run(input);
   }
-  if (!isSession || !input) return withUncountedReads(app, topology, () => run(input));
+  if (!readsFromInput || !input) return withUncountedReads(app, topology, () => run(input));
 
   let inputFailure: { readonly error: unknown } | undefined;
   async function* guardedInput(source: Readable): AsyncGenerator<Buffer> {
-    let isKept = false;
+    let isPermanent = false;
     try {
       for await (const lines of readLineBatches(source)) {
         if (
-          !isKept &&
+          !isPermanent &&
           lines.some((line) => line.trim() !== '' && commandMayWrite(line.trim().split(/\s+/), commandList))
         ) {
-          await keep();
-          isKept = true;
+          await makePermanent();
+          isPermanent = true;
         }
         yield Buffer.from(lines.map((line) => `${line}\n`).join(''), 'latin1');
       }
@@ -63,7 +63,10 @@ export async function runKeepingTopologyOnWrite<T>(
 }
 
 /** Empty if the server does not tell, as while a script blocks it. Most commands then count as writes. */
-async function readCommandList({ monitor, log }: Application, node: NodeSnapshot): Promise<ListedCommand[]> {
+async function readCommandList(
+  { monitor, log }: Application,
+  node: NodeSnapshot,
+): Promise<ServerCommandInfo[]> {
   try {
     return parseCommandList(await (await monitor.connectionTo(node.id)).run(['COMMAND']), undefined);
   } catch (error) {

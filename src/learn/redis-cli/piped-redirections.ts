@@ -1,6 +1,6 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { throwIfCancelled } from '../../core/model/failure';
-import { NEVER_REDIRECTED_PATTERN } from './container';
+import { NEVER_REDIRECTED_COMMAND_PATTERN } from './container';
 
 const LOCAL_ONLY_COMMAND_PATTERN = /^(debug|module)$/i;
 
@@ -13,7 +13,7 @@ const commandNameIn = (line: string): string => /^\s*(?:\d+\s+)?["']?(\w*)/.exec
 
 interface RoutedLine {
   readonly line: string;
-  readonly isLocal: boolean;
+  readonly runsInNodeContainer: boolean;
 }
 
 /** The complete lines that have arrived, in Latin-1, which keeps every byte. */
@@ -29,18 +29,20 @@ export async function* readLineBatches(input: Readable): AsyncGenerator<string[]
 }
 
 async function* routeLines(input: Readable): AsyncGenerator<RoutedLine, undefined> {
-  let isLocal = true;
-  let isPinned = false;
+  let runsInNodeContainer = true;
+  let isPinnedToConnection = false;
   for await (const lines of readLineBatches(input)) {
     const commands = lines.map(commandNameIn);
     for (const [i, command] of commands.entries()) {
-      if (!isPinned) {
-        isPinned = STATEFUL_COMMAND_PATTERN.test(command);
-        if (isPinned) isLocal = commands.slice(i).some((later) => LOCAL_ONLY_COMMAND_PATTERN.test(later));
-        else if (LOCAL_ONLY_COMMAND_PATTERN.test(command)) isLocal = true;
-        else if (command !== '' && !NEVER_REDIRECTED_PATTERN.test(command)) isLocal = false;
+      if (!isPinnedToConnection) {
+        isPinnedToConnection = STATEFUL_COMMAND_PATTERN.test(command);
+        if (isPinnedToConnection)
+          runsInNodeContainer = commands.slice(i).some((later) => LOCAL_ONLY_COMMAND_PATTERN.test(later));
+        else if (LOCAL_ONLY_COMMAND_PATTERN.test(command)) runsInNodeContainer = true;
+        else if (command !== '' && !NEVER_REDIRECTED_COMMAND_PATTERN.test(command))
+          runsInNodeContainer = false;
       }
-      yield { line: `${lines[i]}\n`, isLocal };
+      yield { line: `${lines[i]}\n`, runsInNodeContainer };
     }
   }
 }
@@ -52,35 +54,37 @@ async function* routeLines(input: Readable): AsyncGenerator<RoutedLine, undefine
  * @returns the last exit code
  * @throws Failure, Cancelled
  */
-export async function runPipedCommandsInTurns(
+export async function runPipedCommandsAcrossContainers(
   input: Readable,
   signal: AbortSignal,
-  run: (isLocal: boolean, input: Readable) => Promise<number>,
+  run: (runsInNodeContainer: boolean, input: Readable) => Promise<number>,
 ): Promise<number> {
   const lines = routeLines(addAbortSignal(signal, input));
-  let next: RoutedLine | undefined;
+  let nextLine: RoutedLine | undefined;
   let readError: unknown;
   // An error ends the input of redis-cli, and is thrown when that has exited.
   const advance = async (): Promise<void> => {
-    next = undefined;
+    nextLine = undefined;
     try {
-      next = (await lines.next()).value;
+      nextLine = (await lines.next()).value;
     } catch (error) {
       readError = error;
     }
   };
-  async function* linesOfTurn(isLocal: boolean): AsyncGenerator<Buffer> {
-    for (; next?.isLocal === isLocal; await advance()) yield Buffer.from(next.line, 'latin1');
+  async function* linesForContainer(runsInNodeContainer: boolean): AsyncGenerator<Buffer> {
+    for (; nextLine?.runsInNodeContainer === runsInNodeContainer; await advance())
+      yield Buffer.from(nextLine.line, 'latin1');
   }
   try {
     await advance();
     for (;;) {
       throwIfCancelled(signal);
-      const isLocal = next?.isLocal ?? true;
-      const exitCode = await run(isLocal, Readable.from(linesOfTurn(isLocal)));
+      const runsInNodeContainer = nextLine?.runsInNodeContainer ?? true;
+      const exitCode = await run(runsInNodeContainer, Readable.from(linesForContainer(runsInNodeContainer)));
       if (readError) throw readError;
-      const otherSideHasTurn = next !== undefined && next.isLocal !== isLocal;
-      if (exitCode !== 0 || !otherSideHasTurn) return exitCode;
+      const needsOtherContainer =
+        nextLine !== undefined && nextLine.runsInNodeContainer !== runsInNodeContainer;
+      if (exitCode !== 0 || !needsOtherContainer) return exitCode;
     }
   } finally {
     input.destroy();

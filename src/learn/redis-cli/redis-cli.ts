@@ -4,15 +4,15 @@ import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
-import { cliCommand } from '../../topologies/nodes/cli-command';
-import { acquireCliContainer, isRedirectedToLoopback, readsCommandsFromInput } from './container';
-import { runPipedCommandsInTurns } from './piped-redirections';
+import { interactiveRedisCliCommand } from '../../topologies/nodes/cli-command';
+import { acquireCliContainer, mayRedirectToUnreachableLoopback, readsCommandsFromInput } from './container';
+import { runPipedCommandsAcrossContainers } from './piped-redirections';
 
 /** Printed by a program just before it reads the password; echo is already off by then. */
-export const READY_FOR_PASSWORD = '\u0006password\u0006';
+export const PASSWORD_PROMPT_MARKER = '\u0006password\u0006';
 
 /** The terminal types the password, so it does not appear in what the engine reports about the process. */
-const READ_PASSWORD_FROM_TERMINAL = String.raw`
+const READ_PASSWORD_FROM_TERMINAL_SCRIPT = String.raw`
 stty -echo || exit 1
 printf '\006password\006'
 IFS= read -r REDISCLI_AUTH
@@ -21,7 +21,7 @@ stty echo
 `;
 
 /** Without a terminal, the password is the first line of the input. */
-const READ_PASSWORD_FROM_STDIN = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH';
+const READ_PASSWORD_FROM_STDIN_SCRIPT = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH';
 
 const EXEC_CLI_SCRIPT = `
 for cli in redis-cli valkey-cli; do
@@ -40,14 +40,14 @@ export interface CliLogin {
 }
 
 /**
- * Like {@link cliCommand}, for a discovered server. If that requires a password, the program waits for it; see
- * {@link READY_FOR_PASSWORD}. Certificates and keys are files in the container already and stay there.
+ * Like {@link interactiveRedisCliCommand}, for a discovered server. If that requires a password, the program waits for it; see
+ * {@link PASSWORD_PROMPT_MARKER}. Certificates and keys are files in the container already and stay there.
  */
-export function discoveredCliCommand(
+export function cliCommandForDiscoveredNode(
   { port }: NodeSnapshot,
   isCluster: boolean,
   { login, tls }: CliLogin,
-  readPasswordScript: string = READ_PASSWORD_FROM_TERMINAL,
+  readPasswordScript: string = READ_PASSWORD_FROM_TERMINAL_SCRIPT,
 ): string[] {
   const userArgs = login?.user === undefined ? [] : ['--user', login.user];
   const script = login ? readPasswordScript + EXEC_CLI_SCRIPT : EXEC_CLI_SCRIPT;
@@ -84,19 +84,19 @@ export async function runRedisCli(
   const isCluster = topology.shape === 'cluster';
   const cliLogin = await cliLoginOf(monitor, topology, node);
   const command = cliLogin
-    ? discoveredCliCommand(node, isCluster, cliLogin, READ_PASSWORD_FROM_STDIN)
-    : cliCommand(node, isCluster);
+    ? cliCommandForDiscoveredNode(node, isCluster, cliLogin, READ_PASSWORD_FROM_STDIN_SCRIPT)
+    : interactiveRedisCliCommand(node, isCluster);
   const argv = [...command, ...args];
   const passwordLine = cliLogin?.login && `${cliLogin.login.password}\n`;
   const engine = await monitor.connect();
   const { stdin, signal } = streams;
-  const run = async (isLocal: boolean, input: Readable | undefined): Promise<number> => {
-    const { id, release } = await acquireCliContainer(engine, node, isLocal, signal);
+  const run = async (runsInNodeContainer: boolean, input: Readable | undefined): Promise<number> => {
+    const { id, release } = await acquireCliContainer(engine, node, runsInNodeContainer, signal);
     return execWithStreams(engine, id, argv, { ...streams, stdin: input }, passwordLine).finally(release);
   };
   const redirectsToLoopback =
-    !staysInContainer && (await isRedirectedToLoopback(engine, topology, node, args, signal));
+    !staysInContainer && (await mayRedirectToUnreachableLoopback(engine, topology, node, args, signal));
   return redirectsToLoopback && stdin && readsCommandsFromInput(args)
-    ? runPipedCommandsInTurns(stdin, signal, run)
+    ? runPipedCommandsAcrossContainers(stdin, signal, run)
     : run(!redirectsToLoopback, stdin);
 }

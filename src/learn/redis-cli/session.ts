@@ -1,17 +1,17 @@
 import type { Engine } from '../../core/docker/engine';
-import { type ContainerTerminal, openTerminal } from '../../core/docker/exec/terminal';
+import { type ContainerTerminal, openContainerTerminal } from '../../core/docker/exec/terminal';
 import { debugOnError, errorMessage, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { cliCommand } from '../../topologies/nodes/cli-command';
+import { interactiveRedisCliCommand } from '../../topologies/nodes/cli-command';
 import {
   acquireCliContainer,
-  type CliContainer,
-  isRedirectedToLoopback,
+  mayRedirectToUnreachableLoopback,
+  type RedisCliContainer,
   readsCommandsFromInput,
 } from './container';
-import { type CliLogin, discoveredCliCommand, READY_FOR_PASSWORD } from './redis-cli';
-import { TerminalRedirections } from './terminal-redirections';
+import { type CliLogin, cliCommandForDiscoveredNode, PASSWORD_PROMPT_MARKER } from './redis-cli';
+import { CliPromptDriver } from './terminal-redirections';
 
 interface TerminalSize {
   readonly columns: number;
@@ -35,31 +35,31 @@ interface CliSessionOptions {
 }
 
 /** redis-cli on a terminal in a node's container, connected to the node and logged in. */
-export class CliSession {
+export class RedisCliTerminalSession {
   readonly #closeController = new AbortController();
   #terminal: ContainerTerminal | undefined;
-  #container: CliContainer | undefined;
+  #container: RedisCliContainer | undefined;
   #size: TerminalSize | undefined;
   #outputBeforePassword = '';
   #isPasswordSent = false;
-  readonly #redirections = new TerminalRedirections(
+  readonly #promptDriver = new CliPromptDriver(
     (keys) => this.#terminal?.write(keys),
     (output) => this.options.onData(output),
   );
 
   constructor(private readonly options: CliSessionOptions) {
     // Only the newest versions of redis-cli have an option for this.
-    if (options.clientName) this.#redirections.runHidden(`CLIENT SETNAME ${options.clientName}`);
+    if (options.clientName) this.#promptDriver.runHidden(`CLIENT SETNAME ${options.clientName}`);
   }
 
   /** Types a line at the next empty prompt, and leaves Enter to the user. */
   suggest(line: string): void {
-    this.#redirections.suggest(line);
+    this.#promptDriver.suggest(line);
   }
 
   handleInput(data: string): void {
     // Anything typed before the password is sent would become part of it.
-    if (!this.options.cliLogin?.login || this.#isPasswordSent) this.#redirections.onUserInput(data);
+    if (!this.options.cliLogin?.login || this.#isPasswordSent) this.#promptDriver.onUserInput(data);
   }
 
   setDimensions(size: TerminalSize): void {
@@ -79,10 +79,12 @@ export class CliSession {
     const { engine, topology, node, cliLogin, args = [] } = this.options;
     const isCluster = topology.shape === 'cluster';
     const command = [
-      ...(cliLogin ? discoveredCliCommand(node, isCluster, cliLogin) : cliCommand(node, isCluster)),
+      ...(cliLogin
+        ? cliCommandForDiscoveredNode(node, isCluster, cliLogin)
+        : interactiveRedisCliCommand(node, isCluster)),
       ...args,
     ];
-    const redirectsToLoopback = await isRedirectedToLoopback(
+    const redirectsToLoopback = await mayRedirectToUnreachableLoopback(
       engine,
       topology,
       node,
@@ -90,16 +92,21 @@ export class CliSession {
       this.#closeController.signal,
     );
     // A prompt stays in the node's container, for DEBUG and MODULE.
-    const isLocal = !redirectsToLoopback || readsCommandsFromInput(args);
-    if (redirectsToLoopback && isLocal)
-      this.#redirections.nodeIpByPort = new Map(
+    const runsInNodeContainer = !redirectsToLoopback || readsCommandsFromInput(args);
+    if (redirectsToLoopback && runsInNodeContainer)
+      this.#promptDriver.nodeIpByPort = new Map(
         topology.nodes.flatMap(({ id, port, container }) =>
           id !== node.id && container?.ip ? [[port, container.ip]] : [],
         ),
       );
-    const container = await acquireCliContainer(engine, node, isLocal, this.#closeController.signal);
+    const container = await acquireCliContainer(
+      engine,
+      node,
+      runsInNodeContainer,
+      this.#closeController.signal,
+    );
     this.#container = container;
-    const terminal = await openTerminal(engine, container.id, command, {
+    const terminal = await openContainerTerminal(engine, container.id, command, {
       signal: this.#closeController.signal,
       onData: (data) => this.#onOutput(data),
       onEnd: (code, error) => {
@@ -125,7 +132,7 @@ export class CliSession {
   /** Shows the program's output, except for its request for the password, which is answered here. */
   #onOutput(data: string): void {
     if (!this.options.cliLogin?.login || this.#isPasswordSent) {
-      this.#redirections.onProgramOutput(data);
+      this.#promptDriver.onProgramOutput(data);
     } else {
       this.#outputBeforePassword += data;
       this.#sendPasswordIfAsked();
@@ -134,11 +141,11 @@ export class CliSession {
 
   #sendPasswordIfAsked(): void {
     const login = this.options.cliLogin?.login;
-    const [before = '', after] = this.#outputBeforePassword.split(READY_FOR_PASSWORD);
+    const [before = '', after] = this.#outputBeforePassword.split(PASSWORD_PROMPT_MARKER);
     if (!login || after === undefined || !this.#terminal || this.#isPasswordSent) return;
     this.#isPasswordSent = true;
     this.#terminal.write(`${login.password}\n`);
-    this.#redirections.onProgramOutput(before + after);
+    this.#promptDriver.onProgramOutput(before + after);
   }
 
   async #applySize(terminal: ContainerTerminal): Promise<void> {

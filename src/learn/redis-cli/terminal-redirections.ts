@@ -22,23 +22,23 @@ const stripControlCharacters = (line: string): string =>
  * Sits between the user and an interactive redis-cli, and types for them. It waits for the prompt each time, because
  * redis-cli discards what is typed earlier.
  */
-export class TerminalRedirections {
+export class CliPromptDriver {
   /** By port, the addresses of nodes that redirections place at 127.0.0.1, where redis-cli cannot reach them. */
   nodeIpByPort: ReadonlyMap<number, string> = new Map();
   #queuedInput: { readonly keys: string; readonly hidden?: boolean }[] = [];
   /** The keys that the user has typed while a command of ours was under way. */
   #typedAhead = '';
   /** The end of the current line of output, and of the one before. */
-  #line = '';
+  #currentLine = '';
   #previousLine = '';
   #hasTypedOnLine = false;
   #isHidingOutput = false;
   /** A redirection that is about to fail, with the output since. */
-  #redirection: { readonly address: string; output: string } | undefined;
+  #pendingRedirection: { readonly address: string; output: string } | undefined;
 
   constructor(
-    private readonly write: (keys: string) => void,
-    private readonly show: (output: string) => void,
+    private readonly writeToCli: (keys: string) => void,
+    private readonly showToUser: (output: string) => void,
   ) {}
 
   /** Runs a command at the next prompt, without showing it or its reply. */
@@ -49,75 +49,77 @@ export class TerminalRedirections {
   /** Types a line at the next empty prompt, and leaves Enter to the user. */
   suggest(line: string): void {
     this.#queuedInput.push({ keys: line.replace(/\p{Cc}/gu, ' ') });
-    this.#typeNext();
+    this.#typeNextQueuedInput();
   }
 
   onUserInput(keys: string): void {
     const isBusy = this.#isHidingOutput || this.#queuedInput.some((next) => next.keys.endsWith('\r'));
-    if (isCtrlCOrCursorReport(keys)) this.write(keys);
+    if (isCtrlCOrCursorReport(keys)) this.writeToCli(keys);
     else if (isBusy) this.#typedAhead += keys;
     else this.#type(keys);
   }
 
   onProgramOutput(output: string): void {
-    this.show(
+    this.showToUser(
       output
         .split(/(?<=\n)/)
         .map((piece) => this.#processOutput(piece))
         .join(''),
     );
-    this.#typeNext();
+    this.#typeNextQueuedInput();
   }
 
   /** @param piece at most one line. @returns what to show of it */
   #processOutput(piece: string): string {
-    this.#line = (this.#line + piece).slice(-4096);
-    const visible = this.#filter(piece);
+    this.#currentLine = (this.#currentLine + piece).slice(-4096);
+    const visible = this.#filterOutput(piece);
     if (!piece.endsWith('\n')) return visible;
     const port =
       this.nodeIpByPort.size > 0 &&
-      LOOPBACK_REDIRECTION_PATTERN.exec(stripControlCharacters(this.#line))?.[1];
+      LOOPBACK_REDIRECTION_PATTERN.exec(stripControlCharacters(this.#currentLine))?.[1];
     const ip = port && this.nodeIpByPort.get(Number(port));
     // Some versions keep a MIGRATE with a password out of the history, so another command would be repeated.
     if (ip && !/> \s*migrate /i.test(this.#previousLine))
-      this.#redirection = { address: `${ip} ${port}`, output: '' };
-    this.#previousLine = this.#line;
-    this.#line = '';
+      this.#pendingRedirection = { address: `${ip} ${port}`, output: '' };
+    this.#previousLine = this.#currentLine;
+    this.#currentLine = '';
     this.#hasTypedOnLine = false;
     return visible;
   }
 
-  #filter(piece: string): string {
+  #filterOutput(piece: string): string {
     if (piece.includes(CURSOR_POSITION_QUERY)) return piece;
     if (this.#isHidingOutput) {
       this.#isHidingOutput = !this.#isAtPrompt();
       return '';
     }
-    const redirection = this.#redirection;
+    const redirection = this.#pendingRedirection;
     if (!redirection) return piece;
     redirection.output += piece;
-    const mayFail = CONNECT_ERROR_PREFIX.startsWith(redirection.output.slice(0, CONNECT_ERROR_PREFIX.length));
-    if (mayFail && !this.#isAtPrompt()) return '';
-    this.#redirection = undefined;
-    if (!mayFail || !this.#isDisconnected()) return redirection.output;
+    const mayBeConnectError = CONNECT_ERROR_PREFIX.startsWith(
+      redirection.output.slice(0, CONNECT_ERROR_PREFIX.length),
+    );
+    if (mayBeConnectError && !this.#isAtPrompt()) return '';
+    this.#pendingRedirection = undefined;
+    if (!mayBeConnectError || !this.#isDisconnected()) return redirection.output;
     // No server has executed the command, so it is safe to repeat.
     this.#queuedInput.unshift({ keys: `connect ${redirection.address}\r` }, { keys: REPEAT_COMMAND_KEYS });
-    return this.#line;
+    return this.#currentLine;
   }
 
   #isAtPrompt(): boolean {
     return (
       !this.#hasTypedOnLine &&
-      !this.#line.endsWith('\n') &&
-      PROMPT_PATTERN.test(stripControlCharacters(this.#line))
+      !this.#currentLine.endsWith('\n') &&
+      PROMPT_PATTERN.test(stripControlCharacters(this.#currentLine))
     );
   }
 
   #isDisconnected(): boolean {
-    return stripControlCharacters(this.#line).startsWith('not connected');
+    return stripControlCharacters(this.#currentLine).startsWith('not connected');
   }
 
-  #typeNext(): void {
+  #typeNextQueuedInput(): void {
     if (!this.#isAtPrompt()) return;
     const next = this.#queuedInput.shift();
     this.#isHidingOutput = next?.hidden === true;
@@ -129,6 +131,6 @@ export class TerminalRedirections {
 
   #type(keys: string): void {
     this.#hasTypedOnLine = true;
-    this.write(keys);
+    this.writeToCli(keys);
   }
 }

@@ -1,9 +1,9 @@
-import type { BuiltInStepId } from '../../core/stored/built-in-steps';
+import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
 import { type ConsoleEntry, hasEntrySucceeded } from '../console/entry';
-import type { NodeLayout } from '../goals/layout';
+import type { ReportNodeInfo } from '../goals/layout';
 
 /** The step that a command counts for, and with which outcome. The commands after it decide that. */
-export interface CommandCredit {
+export interface CommandStepAttribution {
   /** The index of the step whose state it brought about, or was meant to. */
   readonly step: number;
   /**
@@ -14,58 +14,69 @@ export interface CommandCredit {
   readonly outcome?: 'stands' | 'discarded' | 'undone' | 'undoes' | 'refused' | undefined;
 }
 
-type Credits = Map<ConsoleEntry, CommandCredit>;
+type AttributionByEntry = Map<ConsoleEntry, CommandStepAttribution>;
 
 const REPLICA_OF_PATTERN = /^(?:replica|slave)of /i;
 
-const isAccepted = ({ state }: ConsoleEntry): boolean => state !== 'failed';
+const wasAcceptedByServer = ({ state }: ConsoleEntry): boolean => state !== 'failed';
 
 const isPromotion = ({ line }: ConsoleEntry): boolean => /^\w+of +no +one/i.test(line);
 
 export const isReadOnlyRefusal = ({ reply }: ConsoleEntry): boolean =>
   /^\(error\) READONLY/.test(reply[0] ?? '');
 
-const openStepOf = ({ step = 0 }: ConsoleEntry): number => step;
+const stepWhenTyped = ({ step = 0 }: ConsoleEntry): number => step;
 
 /** The steps of a wiring exercise, and its nodes. */
 interface WiringExercise {
-  readonly ids: readonly BuiltInStepId[];
-  readonly nodes: readonly NodeLayout[];
+  readonly stepIds: readonly BuiltInExerciseStepId[];
+  readonly nodes: readonly ReportNodeInfo[];
 }
 
 /** Commands that are missing from the result belong where they were typed. */
-export function creditCommands(entries: readonly ConsoleEntry[], wiring: WiringExercise): Credits {
-  const { ids, nodes } = wiring;
-  const stepCommands = entries.filter((entry) => isAccepted(entry) && openStepOf(entry) < ids.length);
-  const credits = new Map([...creditLinks(stepCommands, wiring), ...creditStates(stepCommands, wiring)]);
+export function attributeCommandsToSteps(
+  entries: readonly ConsoleEntry[],
+  exercise: WiringExercise,
+): AttributionByEntry {
+  const { stepIds, nodes } = exercise;
+  const stepCommands = entries.filter(
+    (entry) => wasAcceptedByServer(entry) && stepWhenTyped(entry) < stepIds.length,
+  );
+  const attributions = new Map([
+    ...attributeReplicaOfCommands(stepCommands, exercise),
+    ...attributeStateCommands(stepCommands, exercise),
+  ]);
   for (const [i, entry] of stepCommands.entries()) {
     if (!isWrite(entry)) continue;
     const becomesReplica = (later: ConsoleEntry): boolean =>
       later.node === entry.node &&
       REPLICA_OF_PATTERN.test(later.line) &&
       !isPromotion(later) &&
-      credits.has(later);
+      attributions.has(later);
     // Sentinels demote the old master without a command.
     const stoppedThisNode = (earlier: ConsoleEntry): boolean =>
-      ids[openStepOf(entry)] === 'rejoin' &&
-      ids[openStepOf(earlier)] === 'failover' &&
+      stepIds[stepWhenTyped(entry)] === 'rejoin' &&
+      stepIds[stepWhenTyped(earlier)] === 'failover' &&
       STOP_PATTERN.test(earlier.line) &&
-      !credits.get(earlier)?.outcome &&
-      nodeOf(earlier, nodes) === entry.node;
+      !attributions.get(earlier)?.outcome &&
+      affectedNodeNameOf(earlier, nodes) === entry.node;
     if (stepCommands.slice(i + 1).some(becomesReplica) || stepCommands.some(stoppedThisNode))
-      credits.set(entry, { step: credits.get(entry)?.step ?? openStepOf(entry), outcome: 'discarded' });
+      attributions.set(entry, {
+        step: attributions.get(entry)?.step ?? stepWhenTyped(entry),
+        outcome: 'discarded',
+      });
   }
   for (const [i, entry] of entries.entries()) {
     const promotes = (later: ConsoleEntry): boolean =>
       later.node === entry.node && isPromotion(later) && stepCommands.includes(later);
     if (isReadOnlyRefusal(entry) && entries.slice(i + 1).some(promotes))
-      credits.set(entry, { step: openStepOf(entry), outcome: 'refused' });
+      attributions.set(entry, { step: stepWhenTyped(entry), outcome: 'refused' });
   }
-  return credits;
+  return attributions;
 }
 
 /** The name of the node whose address a REPLICAOF or a CLUSTER MEET gives. */
-function sourceOf({ line }: ConsoleEntry, nodes: readonly NodeLayout[]): string | undefined {
+function argumentNodeNameOf({ line }: ConsoleEntry, nodes: readonly ReportNodeInfo[]): string | undefined {
   const [, host = '', port] = /(?:of|meet) +(\S+) +(\S+)/i.exec(line) ?? [];
   return nodes.find(
     ({ name, container, address }) =>
@@ -74,116 +85,136 @@ function sourceOf({ line }: ConsoleEntry, nodes: readonly NodeLayout[]): string 
 }
 
 /** The name of the node that a command took effect on. */
-const nodeOf = ({ node, line, path }: ConsoleEntry, nodes: readonly NodeLayout[]): string | undefined =>
+const affectedNodeNameOf = (
+  { node, line, path }: ConsoleEntry,
+  nodes: readonly ReportNodeInfo[],
+): string | undefined =>
   node
     ? (path?.stops.find(({ seen }) => seen !== 'redirected')?.node ?? node)
     : nodes.find(({ container }) => line.endsWith(` ${container}`))?.name;
 
 /** Replays who follows whom. A link takes effect once its source is a master, which may be many commands later. */
-function creditLinks(entries: readonly ConsoleEntry[], { ids, nodes }: WiringExercise): Credits {
-  const credits: Credits = new Map();
-  const lastLinkStep = ids.findIndex((id) => id === 'secondReplica' || id === 'replicas');
+function attributeReplicaOfCommands(
+  entries: readonly ConsoleEntry[],
+  { stepIds, nodes }: WiringExercise,
+): AttributionByEntry {
+  const attributions: AttributionByEntry = new Map();
+  const lastReplicaOfStep = stepIds.findIndex((id) => id === 'secondReplica' || id === 'replicas');
   // From the failover on, the sentinels change the links.
-  const failoverStep = ids.includes('failover') ? ids.indexOf('failover') : ids.length;
+  const failoverStep = stepIds.includes('failover') ? stepIds.indexOf('failover') : stepIds.length;
   const commands = entries.filter(
-    (entry) => REPLICA_OF_PATTERN.test(entry.line) && lastLinkStep >= 0 && openStepOf(entry) < failoverStep,
+    (entry) =>
+      REPLICA_OF_PATTERN.test(entry.line) && lastReplicaOfStep >= 0 && stepWhenTyped(entry) < failoverStep,
   );
   const latestByNode = new Map<string, ConsoleEntry>();
   let step = 0;
-  const credit = (entry: ConsoleEntry): unknown =>
-    credits.set(entry, {
-      step: credits.get(entry)?.step ?? step,
+  const attributeToCurrentStep = (entry: ConsoleEntry): unknown =>
+    attributions.set(entry, {
+      step: attributions.get(entry)?.step ?? step,
       outcome: hasEntrySucceeded(entry) ? undefined : 'stands',
     });
   for (const [i, entry] of commands.entries()) {
-    step = Math.max(step, entry.by === 'lab' ? openStepOf(entry) : Math.min(openStepOf(entry), lastLinkStep));
+    step = Math.max(
+      step,
+      entry.by === 'lab' ? stepWhenTyped(entry) : Math.min(stepWhenTyped(entry), lastReplicaOfStep),
+    );
     latestByNode.delete(entry.node);
     latestByNode.set(entry.node, entry);
     if (isPromotion(entry)) {
-      const links = commands.slice(0, i).filter((one) => one.node === entry.node && !isPromotion(one));
+      const earlierReplicaOfs = commands
+        .slice(0, i)
+        .filter((one) => one.node === entry.node && !isPromotion(one));
       const isUndoing =
-        links.length > 0 && links.every((link) => !credits.has(link) && !hasEntrySucceeded(link));
-      credits.set(entry, { step, outcome: isUndoing ? 'undoes' : undefined });
+        earlierReplicaOfs.length > 0 &&
+        earlierReplicaOfs.every(
+          (replicaOfEntry) => !attributions.has(replicaOfEntry) && !hasEntrySucceeded(replicaOfEntry),
+        );
+      attributions.set(entry, { step, outcome: isUndoing ? 'undoes' : undefined });
     }
-    for (const link of latestByNode.values()) {
-      const source = sourceOf(link, nodes);
-      const sourceCommand = latestByNode.get(source ?? '');
-      if (credits.has(link) || source === undefined || (sourceCommand && !isPromotion(sourceCommand)))
+    for (const replicaOfEntry of latestByNode.values()) {
+      const masterName = argumentNodeNameOf(replicaOfEntry, nodes);
+      const masterCommand = latestByNode.get(masterName ?? '');
+      if (
+        attributions.has(replicaOfEntry) ||
+        masterName === undefined ||
+        (masterCommand && !isPromotion(masterCommand))
+      )
         continue;
       // The address is right, so its warning had another cause, which may never have ended.
-      const isDoubtful = link === entry && !hasEntrySucceeded(link);
-      if (isDoubtful && commands.slice(i + 1).some(({ node }) => node === link.node)) continue;
-      credit(link);
+      const gotWarning = replicaOfEntry === entry && !hasEntrySucceeded(replicaOfEntry);
+      if (gotWarning && commands.slice(i + 1).some(({ node }) => node === replicaOfEntry.node)) continue;
+      attributeToCurrentStep(replicaOfEntry);
       const isOnlyUndoing =
-        sourceCommand && sourceCommand !== entry && credits.get(sourceCommand)?.outcome === 'undoes';
-      if (sourceCommand && !isOnlyUndoing) credit(sourceCommand);
-      step = Math.max(step, lastLinkStep);
+        masterCommand && masterCommand !== entry && attributions.get(masterCommand)?.outcome === 'undoes';
+      if (masterCommand && !isOnlyUndoing) attributeToCurrentStep(masterCommand);
+      step = Math.max(step, lastReplicaOfStep);
     }
   }
-  return credits;
+  return attributions;
 }
 
 /** A state that a step needs of a node, and the commands that change it. */
-interface StepState {
-  readonly id: BuiltInStepId;
+interface RequiredNodeState {
+  readonly id: BuiltInExerciseStepId;
   readonly isSetBy: (entry: ConsoleEntry) => boolean;
   /** The commands that end the state on that node; on a sentinel, for the master that they name. */
-  readonly endedBy?: RegExp;
+  readonly undoPattern?: RegExp;
   /** Whether a later line takes the place of an earlier one, or takes back just that. Both are in lower case. */
   readonly replaces?: (later: string, earlier: string) => boolean;
   /** While an earlier step is open, its commands are not about this one. */
-  readonly since?: BuiltInStepId;
+  readonly since?: BuiltInExerciseStepId;
 }
 
 const lineMatches =
-  (pattern: RegExp): StepState['isSetBy'] =>
+  (pattern: RegExp): RequiredNodeState['isSetBy'] =>
   ({ line }) =>
     pattern.test(line);
 
-const isWrite: StepState['isSetBy'] = ({ path, line }) => path !== undefined || /^set /i.test(line);
+const isWrite: RequiredNodeState['isSetBy'] = ({ path, line }) => path !== undefined || /^set /i.test(line);
 
-const KEY_STATE = { isSetBy: isWrite, endedBy: /^flushall/i };
+const HAS_KEYS_STATE = { isSetBy: isWrite, undoPattern: /^flushall/i };
 
 const STOP_PATTERN = /^(shutdown|docker (stop|kill|pause) )/i;
 
 const SENTINEL_REMOVE_PATTERN = /^sentinel +remove /i;
 
-const optionsOf = (line: string): string[] => line.match(/(?<= )[a-z-]+(?= \d+\b)/g) ?? [];
+const sentinelSetOptionsOf = (line: string): string[] => line.match(/(?<= )[a-z-]+(?= \d+\b)/g) ?? [];
 
-const STEP_STATES: readonly StepState[] = [
-  { id: 'write', ...KEY_STATE },
+const REQUIRED_NODE_STATES: readonly RequiredNodeState[] = [
+  { id: 'write', ...HAS_KEYS_STATE },
   {
     id: 'monitor',
     isSetBy: lineMatches(/^sentinel +(monitor |set +\S+ +quorum +\d+$)/i),
-    endedBy: SENTINEL_REMOVE_PATTERN,
+    undoPattern: SENTINEL_REMOVE_PATTERN,
   },
   {
     id: 'timeouts',
     isSetBy: lineMatches(/^sentinel +set .*(down-after|failover-timeout|parallel-syncs)/i),
-    endedBy: SENTINEL_REMOVE_PATTERN,
-    replaces: (later, earlier) => optionsOf(earlier).every((one) => optionsOf(later).includes(one)),
+    undoPattern: SENTINEL_REMOVE_PATTERN,
+    replaces: (later, earlier) =>
+      sentinelSetOptionsOf(earlier).every((one) => sentinelSetOptionsOf(later).includes(one)),
   },
   {
     id: 'failover',
     isSetBy: lineMatches(STOP_PATTERN),
-    endedBy: /^docker (start|unpause) /,
+    undoPattern: /^docker (start|unpause) /,
     since: 'timeouts',
   },
-  { id: 'writeAgain', ...KEY_STATE, since: 'rejoin' },
+  { id: 'writeAgain', ...HAS_KEYS_STATE, since: 'rejoin' },
   { id: 'meet', isSetBy: lineMatches(/^cluster +meet /i) },
   {
     id: 'pair',
     isSetBy: lineMatches(/^cluster +replicate /i),
-    endedBy: /^cluster +reset/i,
+    undoPattern: /^cluster +reset/i,
     replaces: () => true,
   },
   {
     id: 'slots',
     isSetBy: lineMatches(/^cluster +(add|del)slots/i),
-    endedBy: /^cluster +(flushslots|reset|replicate)/i,
+    undoPattern: /^cluster +(flushslots|reset|replicate)/i,
     replaces: (later, earlier) => later === earlier.replace('addslots', 'delslots'),
   },
-  { id: 'spread', ...KEY_STATE },
+  { id: 'spread', ...HAS_KEYS_STATE },
 ];
 
 const normalizedLine = ({ line }: ConsoleEntry): string => line.toLowerCase().replace(/ +/g, ' ');
@@ -193,46 +224,52 @@ const normalizedLine = ({ line }: ConsoleEntry): string => line.toLowerCase().re
  * it is no part of the solution. The other commands go to their state's step, but never to a step before an undoing
  * that preceded them.
  */
-function creditStates(entries: readonly ConsoleEntry[], { ids, nodes }: WiringExercise): Credits {
-  const states = STEP_STATES.filter(({ id }) => ids.includes(id));
-  const isAbout = ({ since }: StepState, entry: ConsoleEntry): boolean =>
-    !since || openStepOf(entry) >= ids.indexOf(since);
-  const subjectOf = (entry: ConsoleEntry): string =>
-    `${nodeOf(entry, nodes)} ${/^sentinel +\w+ +(\S+)/i.exec(entry.line)?.[1]}`;
-  const credits: Credits = new Map();
+function attributeStateCommands(
+  entries: readonly ConsoleEntry[],
+  { stepIds, nodes }: WiringExercise,
+): AttributionByEntry {
+  const states = REQUIRED_NODE_STATES.filter(({ id }) => stepIds.includes(id));
+  const appliesTo = ({ since }: RequiredNodeState, entry: ConsoleEntry): boolean =>
+    !since || stepWhenTyped(entry) >= stepIds.indexOf(since);
+  const nodeAndMasterNameOf = (entry: ConsoleEntry): string =>
+    `${affectedNodeNameOf(entry, nodes)} ${/^sentinel +\w+ +(\S+)/i.exec(entry.line)?.[1]}`;
+  const attributions: AttributionByEntry = new Map();
   /** For each undoing, the steps of what it took back; undefined for one that had counted. */
   const undoneSteps = new Map<ConsoleEntry, (number | undefined)[]>();
   let minStep = 0;
   for (const [i, entry] of entries.entries()) {
-    const state = states.find((one) => one.isSetBy(entry) && isAbout(one, entry));
+    const state = states.find((one) => one.isSetBy(entry) && appliesTo(one, entry));
     if (!state) {
-      if (!states.some((one) => one.endedBy?.test(entry.line) && isAbout(one, entry))) continue;
+      if (!states.some((one) => one.undoPattern?.test(entry.line) && appliesTo(one, entry))) continue;
       const [firstStep, ...otherSteps] = undoneSteps.get(entry) ?? [];
       if (firstStep !== undefined && !otherSteps.includes(undefined))
-        credits.set(entry, { step: firstStep, outcome: 'undoes' });
+        attributions.set(entry, { step: firstStep, outcome: 'undoes' });
       else {
-        minStep = openStepOf(entry);
-        credits.set(entry, { step: minStep });
+        minStep = stepWhenTyped(entry);
+        attributions.set(entry, { step: minStep });
       }
       continue;
     }
-    const step = Math.max(ids.indexOf(state.id), minStep);
-    const undoing = entries
+    const step = Math.max(stepIds.indexOf(state.id), minStep);
+    const undoingEntry = entries
       .slice(i + 1)
-      .filter((later) => subjectOf(later) === subjectOf(entry))
+      .filter((later) => nodeAndMasterNameOf(later) === nodeAndMasterNameOf(entry))
       .find(
         (later) =>
-          state.endedBy?.test(later.line) ||
+          state.undoPattern?.test(later.line) ||
           (state.isSetBy(later) &&
             normalizedLine(later) !== normalizedLine(entry) &&
             state.replaces?.(normalizedLine(later), normalizedLine(entry))),
       );
-    const isUndone = undoing && openStepOf(undoing) <= Math.max(step, openStepOf(entry));
-    if (undoing) undoneSteps.set(undoing, [...(undoneSteps.get(undoing) ?? []), isUndone ? step : undefined]);
-    const isRelease = /delslots/i.test(entry.line) && undoneSteps.get(entry)?.includes(undefined) === false;
-    const isFutile = state.id === 'meet' && [undefined, entry.node].includes(sourceOf(entry, nodes));
-    const keptOutcome = hasEntrySucceeded(entry) || isFutile ? undefined : 'stands';
-    credits.set(entry, { step, outcome: isRelease ? 'undoes' : isUndone ? 'undone' : keptOutcome });
+    const isUndone = undoingEntry && stepWhenTyped(undoingEntry) <= Math.max(step, stepWhenTyped(entry));
+    if (undoingEntry)
+      undoneSteps.set(undoingEntry, [...(undoneSteps.get(undoingEntry) ?? []), isUndone ? step : undefined]);
+    const isSlotRelease =
+      /delslots/i.test(entry.line) && undoneSteps.get(entry)?.includes(undefined) === false;
+    const isIneffectiveMeet =
+      state.id === 'meet' && [undefined, entry.node].includes(argumentNodeNameOf(entry, nodes));
+    const keptOutcome = hasEntrySucceeded(entry) || isIneffectiveMeet ? undefined : 'stands';
+    attributions.set(entry, { step, outcome: isSlotRelease ? 'undoes' : isUndone ? 'undone' : keptOutcome });
   }
-  return credits;
+  return attributions;
 }

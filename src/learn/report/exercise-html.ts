@@ -1,13 +1,13 @@
 import {
-  cellText,
   type DiagramBox,
   type ReportCell,
-  renderPart,
-  type SectionPart,
+  type ReportPart,
+  renderReportPart,
+  toMaskedCellText,
 } from '../../core/document';
 import type { Text } from '../../core/model/text';
 import type { ExerciseReport } from './exercise-report';
-import { reportDataElement } from './report-data';
+import { gradingDataScriptElement } from './report-data';
 
 type RenderText = (message: Text) => string;
 
@@ -48,24 +48,24 @@ const escapeHtml = (content: string): string =>
 
 /** A report as one page for printing, which loads nothing and runs nothing. Secrets are masked as in Markdown. */
 export function renderReportHtml(
-  { heading, lead, sections, data }: ExerciseReport,
+  { heading, introduction, sections, data }: ExerciseReport,
   renderText: RenderText,
   language: string,
 ): string {
   return [
     `<!DOCTYPE html>\n<html lang="${escapeHtml(language)}">\n<meta charset="utf-8">`,
     `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`,
-    element('title', heading, renderText),
-    reportDataElement(data),
+    htmlElement('title', heading, renderText),
+    gradingDataScriptElement(data),
     `<style>${STYLE}</style>`,
-    element('h1', heading, renderText),
+    htmlElement('h1', heading, renderText),
     // The first line is for what the student adds before printing.
-    ...lead.map(
+    ...introduction.map(
       (line, i) =>
-        `<p${i === 0 ? ' contenteditable="true"' : ''}>${escapeHtml(cellText(line, renderText))}</p>`,
+        `<p${i === 0 ? ' contenteditable="true"' : ''}>${escapeHtml(toMaskedCellText(line, renderText))}</p>`,
     ),
     ...sections.flatMap(({ title, parts }) => [
-      element('h2', title, renderText),
+      htmlElement('h2', title, renderText),
       ...parts.map((part) => partHtml(part, renderText)),
     ]),
     '</html>\n',
@@ -74,19 +74,19 @@ export function renderReportHtml(
     .join('\n');
 }
 
-const element = (tag: string, cell: ReportCell, renderText: RenderText): string =>
-  `<${tag}>${escapeHtml(cellText(cell, renderText))}</${tag}>`;
+const htmlElement = (tag: string, cell: ReportCell, renderText: RenderText): string =>
+  `<${tag}>${escapeHtml(toMaskedCellText(cell, renderText))}</${tag}>`;
 
-function partHtml(part: SectionPart, renderText: RenderText): string {
+function partHtml(part: ReportPart, renderText: RenderText): string {
   const elements = (tag: string, cells: readonly ReportCell[]): string =>
-    cells.map((cell) => element(tag, cell, renderText)).join('');
+    cells.map((cell) => htmlElement(tag, cell, renderText)).join('');
   switch (part.kind) {
     case 'note':
-      return element('p', part.note, renderText);
+      return htmlElement('p', part.note, renderText);
     case 'heading':
-      return element('h3', part.title, renderText);
+      return htmlElement('h3', part.title, renderText);
     case 'subheading':
-      return `<h4>${element('span', part.title, renderText)} ${elements('small', part.aside ? [part.aside] : [])}</h4>`;
+      return `<h4>${htmlElement('span', part.title, renderText)} ${elements('small', part.aside ? [part.aside] : [])}</h4>`;
     case 'list':
       return `<ul>${elements('li', part.items)}</ul>`;
     case 'blank':
@@ -99,11 +99,11 @@ function partHtml(part: SectionPart, renderText: RenderText): string {
       return `<figure>${part.rows.map((row) => boxesHtml(row, renderText)).join('')}</figure>`;
     case 'folded': {
       // No <details> element: the report may be printed, and collapsed content would be missing on paper.
-      const inner = part.parts.map((one) => partHtml(one, renderText)).join('');
-      return inner && element('p', part.summary, renderText) + inner;
+      const innerHtml = part.parts.map((one) => partHtml(one, renderText)).join('');
+      return innerHtml && htmlElement('p', part.summary, renderText) + innerHtml;
     }
     default: {
-      const block = renderPart(part, renderText);
+      const block = renderReportPart(part, renderText);
       const lines = block.split('\n').map((line) => line.slice(4));
       const linesHtml = lines
         .map((line) =>
@@ -120,9 +120,9 @@ function partHtml(part: SectionPart, renderText: RenderText): string {
 function boxesHtml(boxes: readonly DiagramBox[], renderText: RenderText): string {
   const trees = boxes.map(({ name, address, role, what, below }) => {
     const content =
-      element('b', name, renderText) +
-      element('code', address, renderText) +
-      element('span', what, renderText);
+      htmlElement('b', name, renderText) +
+      htmlElement('code', address, renderText) +
+      htmlElement('span', what, renderText);
     return `<div class="tree"><div class="box ${escapeHtml(role)}">${content}</div>${boxesHtml(below, renderText)}</div>`;
   });
   return trees.length > 0 ? `<div class="row">${trees.join('')}</div>` : '';

@@ -1,77 +1,88 @@
 import {
   formatTimestamp,
-  notePart,
+  noteReportPart,
   type ReportCell,
   type ReportDocument,
+  type ReportPart,
   type ReportSection,
-  type SectionPart,
 } from '../../core/document';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { type ExerciseStep, localizedStringToText } from '../../core/stored/exercise-plan';
 import {
+  type EXERCISE_HELP_KINDS,
   type ExerciseProgress,
-  type HELP_KINDS,
-  notesOf,
+  exerciseNotesOfKind,
   type RecordedReply,
 } from '../../core/stored/exercise-progress';
 import type { ConsoleEntry } from '../console/entry';
-import type { ExerciseWork } from '../exercises/exercise-work';
-import { exercisePlanOf, exerciseTextOf, stepRepliesOf } from '../exercises/plan-of';
-import { builtInSteps } from '../goals/exercise-steps';
-import { allLayoutsOf, containerTable, finalLayout, resultParts } from './exercise-result';
+import type { ExerciseAttemptWithTranscript } from '../exercises/exercise-work';
+import { exercisePlanOf, planTextWithNodeNames, recordedRepliesOfStep } from '../exercises/plan-of';
+import { builtInStepsOf } from '../goals/exercise-steps';
 import {
-  entryLines,
+  allRecordedNodeInfos,
+  containerTable,
+  finalNodeInfosOf,
+  resultDiagramParts,
+} from './exercise-result';
+import {
+  commandAndReplyLines,
+  consoleEntryReportLines,
   groupCommandsByStep,
   isSameConsoleCommand,
-  quoteEntry,
   type ReferToAppendix,
-  stepParts,
+  wiringStepReportParts,
 } from './exercise-steps';
-import { THEORY } from './exercise-theory';
+import { THEORY_BY_SHAPE } from './exercise-theory';
 import { verificationParts } from './exercise-verification';
-import { type ExerciseData, REPORT_FORMAT_VERSION, type ReportData } from './report-data';
+import { type ExerciseGradingData, REPORT_FORMAT_VERSION, type ReportGradingData } from './report-data';
 
 export interface ExerciseReport extends ReportDocument {
-  readonly data: ReportData;
+  readonly data: ReportGradingData;
 }
 
 /** One chapter for each exercise. @param at ms since 1970 */
 export function buildExerciseReport(
-  works: readonly ExerciseWork[],
+  attempts: readonly ExerciseAttemptWithTranscript[],
   at: number,
   studentName = '',
 ): ExerciseReport {
   const appendix = new Appendix();
-  const chapters = works.map((work, i): ReportSection => {
-    const buildParts = isWiring(work) ? wiringExerciseParts : fileExerciseParts;
+  const chapters = attempts.map((work, i): ReportSection => {
+    const buildChapterParts = isWiringExercise(work) ? wiringExerciseParts : fileDefinedExerciseParts;
     return {
       title: text('Exercise {0}: {1}', i + 1, titleOf(work)),
-      parts: buildParts(work, i + 1, (entry) => appendix.referTo(entry, work.entries)),
+      parts: buildChapterParts(work, i + 1, (entry) => appendix.referTo(entry, work.entries)),
     };
   });
   return {
     heading: text('Redis exercise report'),
-    lead: [
+    introduction: [
       text('Name: {0}    Student number: ______________', studentName || '______________'),
-      ...works.map(describeExercise),
+      ...attempts.map(describeExercise),
       text(
         'Saved at {0}. The steps show the student’s commands as they were recorded. Topology Lab wrote the explanations, and collected the verification from the servers at the times given. Status replies, files and logs are excerpts.',
         formatTimestamp(at),
       ),
     ],
     sections: [...chapters, ...appendix.sections()],
-    data: { format: REPORT_FORMAT_VERSION, name: studentName, exercises: works.map(gradingDataOf) },
+    data: { format: REPORT_FORMAT_VERSION, name: studentName, exercises: attempts.map(gradingDataOf) },
   };
 }
 
-const isWiring = ({ progress }: ExerciseWork): boolean => builtInSteps(progress).length > 0;
+const isWiringExercise = ({ progress }: ExerciseAttemptWithTranscript): boolean =>
+  builtInStepsOf(progress).length > 0;
 
-const titleOf = ({ progress }: ExerciseWork): Text =>
-  exerciseTextOf(progress, exercisePlanOf(progress).title);
+const titleOf = ({ progress }: ExerciseAttemptWithTranscript): Text =>
+  planTextWithNodeNames(progress, exercisePlanOf(progress).title);
 
 /** Returns the data that is graded. The page's text is made from it too, so that the two agree. */
-function gradingDataOf({ origin, progress, entries, attempts }: ExerciseWork): ExerciseData {
+function gradingDataOf({
+  origin,
+  progress,
+  entries,
+  attempts,
+}: ExerciseAttemptWithTranscript): ExerciseGradingData {
   const { title, steps } = exercisePlanOf(progress);
   const { done } = progress;
   return {
@@ -80,7 +91,7 @@ function gradingDataOf({ origin, progress, entries, attempts }: ExerciseWork): E
     done,
     steps: steps.length,
     attempts: attempts.length,
-    answers: notesOf(progress, 'answer').map(({ step, choice }) => {
+    answers: exerciseNotesOfKind(progress, 'answer').map(({ step, choice }) => {
       const rightChoice = step < done ? steps[step]?.question?.answer : undefined;
       return {
         step: step + 1,
@@ -89,35 +100,35 @@ function gradingDataOf({ origin, progress, entries, attempts }: ExerciseWork): E
       };
     }),
     help: steps.flatMap((_, i) => {
-      const used = new Set(notesOf(progress, 'help', i).map(({ help }) => help));
+      const usedHelpKinds = new Set(exerciseNotesOfKind(progress, 'help', i).map(({ help }) => help));
       // An exercise without notes has only its transcript.
       if (entries.some(({ by, step = 0 }) => by === 'lab' && Math.min(step, steps.length - 1) === i))
-        used.add('doItForMe');
-      return [...used].map((help) => ({ step: i + 1, help }));
+        usedHelpKinds.add('doItForMe');
+      return [...usedHelpKinds].map((help) => ({ step: i + 1, help }));
     }),
   };
 }
 
-const HELP_BUTTON_LABELS: Readonly<Record<(typeof HELP_KINDS)[number], Text>> = {
+const HELP_BUTTON_LABELS: Readonly<Record<(typeof EXERCISE_HELP_KINDS)[number], Text>> = {
   hint: text('Hint'),
   findings: text('Show Findings'),
   solution: text('Show Commands'),
   doItForMe: text('Do It for Me'),
 };
 
-function helpSentence(used: ExerciseData['help']): Text | undefined {
-  const names = joinTexts([...new Set(used.map(({ help }) => HELP_BUTTON_LABELS[help]))], ', ');
+function helpSentence(helpUses: ExerciseGradingData['help']): Text | undefined {
+  const names = joinTexts([...new Set(helpUses.map(({ help }) => HELP_BUTTON_LABELS[help]))], ', ');
   return names && text('Help used: {0}.', names);
 }
 
 /** @param stepNumber from 1 */
-function helpParts({ help }: ExerciseData, stepNumber: number): SectionPart[] {
+function helpParts({ help }: ExerciseGradingData, stepNumber: number): ReportPart[] {
   const sentence = helpSentence(help.filter(({ step }) => step === stepNumber));
-  return sentence ? [notePart(sentence)] : [];
+  return sentence ? [noteReportPart(sentence)] : [];
 }
 
 /** How far an exercise has got, with whose help, and whether its result works. */
-function describeExercise(work: ExerciseWork): Text {
+function describeExercise(work: ExerciseAttemptWithTranscript): Text {
   const { done, steps, answers, help, attempts } = gradingDataOf(work);
   const helpedSteps = help.flatMap((one) => (one.help === 'doItForMe' ? [one.step] : []));
   const gradedAnswers = answers.filter(({ isRight }) => isRight !== undefined);
@@ -141,14 +152,14 @@ function describeExercise(work: ExerciseWork): Text {
       !help.some((one) => one.help === 'findings') &&
       text('The findings were not asked for.'),
     attempts > 1 && text('Attempts: {0}. Answers and help are those of the one shown.', attempts),
-    isWiring(work) && findingsSentence(work),
+    isWiringExercise(work) && findingsSentence(work),
   ].flatMap((sentence) => sentence || []);
   const title = titleOf(work);
   const body = joinTexts(sentences, ' ') ?? '';
-  return isWiring(work) ? text('{0} exercise. {1}', title, body) : text('{0}: {1}', title, body);
+  return isWiringExercise(work) ? text('{0} exercise. {1}', title, body) : text('{0}: {1}', title, body);
 }
 
-function findingsSentence({ findings, layout }: ExerciseWork): Text {
+function findingsSentence({ findings, layout }: ExerciseAttemptWithTranscript): Text {
   if (!findings)
     return layout.some(({ role }) => role)
       ? text('It was not checked for findings.')
@@ -159,63 +170,75 @@ function findingsSentence({ findings, layout }: ExerciseWork): Text {
     : text('No finding is open.');
 }
 
-const heading = (title: Text): SectionPart => ({ kind: 'heading', title });
+const headingPart = (title: Text): ReportPart => ({ kind: 'heading', title });
 
-function fileExerciseParts(work: ExerciseWork, chapter: number, refer: ReferToAppendix): SectionPart[] {
+function fileDefinedExerciseParts(
+  work: ExerciseAttemptWithTranscript,
+  chapter: number,
+  referToAppendix: ReferToAppendix,
+): ReportPart[] {
   const { title, summary: aim = title } = exercisePlanOf(work.progress);
   return [
-    heading(text('{0}.1 Aim', chapter)),
-    notePart(exerciseTextOf(work.progress, aim)),
-    heading(text('{0}.2 Environment', chapter)),
+    headingPart(text('{0}.1 Aim', chapter)),
+    noteReportPart(planTextWithNodeNames(work.progress, aim)),
+    headingPart(text('{0}.2 Environment', chapter)),
     ...environmentParts(work),
-    heading(text('{0}.3 Steps', chapter)),
-    ...fileStepParts(work, refer),
+    headingPart(text('{0}.3 Steps', chapter)),
+    ...fileDefinedStepParts(work, referToAppendix),
   ];
 }
 
-function wiringExerciseParts(work: ExerciseWork, chapter: number, refer: ReferToAppendix): SectionPart[] {
+function wiringExerciseParts(
+  work: ExerciseAttemptWithTranscript,
+  chapter: number,
+  referToAppendix: ReferToAppendix,
+): ReportPart[] {
   const { progress, layout, entries, findings = [] } = work;
   const { shape, done } = progress;
-  const ids = builtInSteps(progress);
+  const stepIds = builtInStepsOf(progress);
   const data = gradingDataOf(work);
-  const { aim, benefits, how, limits, outcome, question } = THEORY[shape];
+  const { aim, benefits, how, limits, outcome, question } = THEORY_BY_SHAPE[shape];
   // A cluster's outcome says nothing about keys, which are its last step.
-  const isBuilt = ids.slice(done).every((step) => step === 'spread');
-  const openFindings = findings.map(({ what, why }) => notePart(text('{0}. {1}', what, why)));
+  const isTopologyBuilt = stepIds.slice(done).every((step) => step === 'spread');
+  const openFindings = findings.map(({ what, why }) => noteReportPart(text('{0}. {1}', what, why)));
   const stepTitle = (i: number): Text =>
-    text('Step {0}. {1}', i + 1, exerciseTextOf(progress, exercisePlanOf(progress).steps[i]?.title ?? ''));
+    text(
+      'Step {0}. {1}',
+      i + 1,
+      planTextWithNodeNames(progress, exercisePlanOf(progress).steps[i]?.title ?? ''),
+    );
   return [
-    heading(text('{0}.1 Aim', chapter)),
-    notePart(aim),
+    headingPart(text('{0}.1 Aim', chapter)),
+    noteReportPart(aim),
     { kind: 'subheading', title: text('Why it is used') },
     { kind: 'list', items: benefits },
     { kind: 'subheading', title: text('How it works') },
     { kind: 'list', items: how },
-    notePart(limits),
-    heading(text('{0}.2 Environment', chapter)),
+    noteReportPart(limits),
+    headingPart(text('{0}.2 Environment', chapter)),
     ...environmentParts(work),
-    heading(text('{0}.3 Steps', chapter)),
-    ...groupCommandsByStep(entries, ids, allLayoutsOf(layout, entries)).flatMap((step, i) => [
-      ...stepParts(step, stepTitle(i), i < done, refer),
+    headingPart(text('{0}.3 Steps', chapter)),
+    ...groupCommandsByStep(entries, stepIds, allRecordedNodeInfos(layout, entries)).flatMap((step, i) => [
+      ...wiringStepReportParts(step, stepTitle(i), i < done, referToAppendix),
       ...helpParts(data, i + 1),
     ]),
-    heading(text('{0}.4 Verification', chapter)),
+    headingPart(text('{0}.4 Verification', chapter)),
     ...verificationParts(shape, entries),
-    heading(text('{0}.5 Result', chapter)),
-    notePart(isBuilt ? outcome : text('Steps done: {0} of {1}.', done, ids.length)),
-    ...resultParts(finalLayout(layout, entries)),
+    headingPart(text('{0}.5 Result', chapter)),
+    noteReportPart(isTopologyBuilt ? outcome : text('Steps done: {0} of {1}.', done, stepIds.length)),
+    ...resultDiagramParts(finalNodeInfosOf(layout, entries)),
     ...(openFindings.length > 0
       ? [{ kind: 'subheading', title: text('Open findings') } as const, ...openFindings]
       : []),
-    heading(text('{0}.6 Conclusions', chapter)),
-    notePart(question),
+    headingPart(text('{0}.6 Conclusions', chapter)),
+    noteReportPart(question),
     { kind: 'blank' },
   ];
 }
 
-function environmentParts(work: ExerciseWork): SectionPart[] {
+function environmentParts(work: ExerciseAttemptWithTranscript): ReportPart[] {
   const { engine, image, network, subnet, dockerRun } = work;
-  const layout = finalLayout(work.layout, work.entries);
+  const layout = finalNodeInfosOf(work.layout, work.entries);
   const version = layout.nodes.find((node) => node.version)?.version;
   const dockerRunIntro = text(
     'Topology Lab created the network and the containers, as these commands would. --network and --ip give a container its address, and -p publishes its port on the host.',
@@ -233,9 +256,9 @@ function environmentParts(work: ExerciseWork): SectionPart[] {
       rows: [[engine, image, version, network, subnet].map((fact) => fact ?? '–')],
     },
     // Roles and slots can be the cause.
-    ...(isOpenRepair(work.progress) ? [] : [containerTable(layout)]),
+    ...(isUnfinishedRepair(work.progress) ? [] : [containerTable(layout)]),
     ...(dockerRun.length > 0
-      ? [notePart(dockerRunIntro), { kind: 'commands', lines: dockerRun } as const]
+      ? [noteReportPart(dockerRunIntro), { kind: 'commands', lines: dockerRun } as const]
       : []),
   ];
 }
@@ -259,8 +282,8 @@ class Appendix {
   }
 
   sections(): ReportSection[] {
-    const parts = this.#entries.map((entry, i): SectionPart => {
-      const [command = '', ...lines] = quoteEntry(entry);
+    const parts = this.#entries.map((entry, i): ReportPart => {
+      const [command = '', ...lines] = commandAndReplyLines(entry);
       return {
         kind: 'folded',
         summary: text('{0}  {1}', `A${i + 1}`, command),
@@ -272,57 +295,65 @@ class Appendix {
 }
 
 /** Whether the learner has yet to find or name the cause of a fault. */
-function isOpenRepair(progress: ExerciseProgress): boolean {
+function isUnfinishedRepair(progress: ExerciseProgress): boolean {
   const { kind, steps } = exercisePlanOf(progress);
   return kind === 'repair' && progress.done < steps.length;
 }
 
 /** The steps of an exercise whose checks are in its file. Nothing is given away about the steps that lie ahead. */
-function fileStepParts(work: ExerciseWork, refer: ReferToAppendix): SectionPart[] {
+function fileDefinedStepParts(
+  work: ExerciseAttemptWithTranscript,
+  referToAppendix: ReferToAppendix,
+): ReportPart[] {
   const { progress, entries } = work;
   const data = gradingDataOf(work);
-  const isSecret = isOpenRepair(progress);
-  const notDone = notePart(text('This step is not done.'));
-  return exercisePlanOf(progress).steps.flatMap((step, i): SectionPart[] => {
+  const mustHideCause = isUnfinishedRepair(progress);
+  const notDoneNote = noteReportPart(text('This step is not done.'));
+  return exercisePlanOf(progress).steps.flatMap((step, i): ReportPart[] => {
     const isDone = i < progress.done;
-    const title = text('Step {0}. {1}', i + 1, exerciseTextOf(progress, step.title));
-    if (i > progress.done) return isSecret ? [] : [{ kind: 'subheading', title }, notDone];
+    const title = text('Step {0}. {1}', i + 1, planTextWithNodeNames(progress, step.title));
+    if (i > progress.done) return mustHideCause ? [] : [{ kind: 'subheading', title }, notDoneNote];
     const stepEntries = entries.filter(
       (entry) => entry.step === i && ['user', 'action', 'lab'].includes(entry.by),
     );
     return [
       { kind: 'subheading', title },
-      notePart(exerciseTextOf(progress, step.text)),
+      noteReportPart(planTextWithNodeNames(progress, step.text)),
       ...questionParts(progress, step, i),
-      ...captioned(
+      ...captionedLinesParts(
         text('Commands in the console, and node actions:'),
-        stepEntries.flatMap((entry) => entryLines(entry, refer)),
+        stepEntries.flatMap((entry) => consoleEntryReportLines(entry, referToAppendix)),
       ),
-      ...captioned(text('What the servers replied:'), stepRepliesOf(progress, i).flatMap(replyLines)),
-      ...(isDone && step.explanation && !isSecret
-        ? [notePart(exerciseTextOf(progress, step.explanation))]
+      ...captionedLinesParts(
+        text('What the servers replied:'),
+        recordedRepliesOfStep(progress, i).flatMap(replyLines),
+      ),
+      ...(isDone && step.explanation && !mustHideCause
+        ? [noteReportPart(planTextWithNodeNames(progress, step.explanation))]
         : []),
       ...helpParts(data, i + 1),
-      ...(isDone ? [] : [notDone]),
+      ...(isDone ? [] : [notDoneNote]),
     ];
   });
 }
 
-const captioned = (caption: Text, lines: readonly ReportCell[]): SectionPart[] =>
-  lines.length > 0 ? [notePart(caption), { kind: 'lines', lines }] : [];
+const captionedLinesParts = (caption: Text, lines: readonly ReportCell[]): ReportPart[] =>
+  lines.length > 0 ? [noteReportPart(caption), { kind: 'lines', lines }] : [];
 
-const replyLines = (seen: RecordedReply): ReportCell[] =>
-  seen.what ? [seen.what] : quoteEntry({ ...seen, id: '', revision: 0, at: 0, by: 'step', state: 'done' });
+const replyLines = (recordedReply: RecordedReply): ReportCell[] =>
+  recordedReply.what
+    ? [recordedReply.what]
+    : commandAndReplyLines({ ...recordedReply, id: '', revision: 0, at: 0, by: 'step', state: 'done' });
 
-function questionParts(progress: ExerciseProgress, { question }: ExerciseStep, index: number): SectionPart[] {
+function questionParts(progress: ExerciseProgress, { question }: ExerciseStep, index: number): ReportPart[] {
   if (!question) return [];
-  const [answer] = notesOf(progress, 'answer', index);
-  const questionNote = notePart(exerciseTextOf(progress, question.text));
+  const [answer] = exerciseNotesOfKind(progress, 'answer', index);
+  const questionNote = noteReportPart(planTextWithNodeNames(progress, question.text));
   if (!answer) return [questionNote];
-  const choice = (number: number): Text =>
-    text('{0}. {1}', number, exerciseTextOf(progress, question.choices[number - 1] ?? ''));
+  const describeChoice = (number: number): Text =>
+    text('{0}. {1}', number, planTextWithNodeNames(progress, question.choices[number - 1] ?? ''));
   const rightChoice = index < progress.done ? question.answer : undefined;
-  const givenChoice = choice(answer.choice);
+  const givenChoice = describeChoice(answer.choice);
   return [
     questionNote,
     rightChoice === undefined
@@ -331,7 +362,10 @@ function questionParts(progress: ExerciseProgress, { question }: ExerciseStep, i
           kind: 'grid',
           head: [text('The student’s answer'), text('The right answer')],
           rows: [
-            [text('{0} {1}', rightChoice === answer.choice ? '✓' : '✗', givenChoice), choice(rightChoice)],
+            [
+              text('{0} {1}', rightChoice === answer.choice ? '✓' : '✗', givenChoice),
+              describeChoice(rightChoice),
+            ],
           ],
         },
   ];

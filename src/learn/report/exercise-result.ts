@@ -1,31 +1,36 @@
-import { type DiagramBox, formatTimestamp, notePart, type SectionPart } from '../../core/document';
+import { type DiagramBox, formatTimestamp, noteReportPart, type ReportPart } from '../../core/document';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
-import { isLayout, type NodeLayout } from '../goals/layout';
+import { isReportNodeInfoList, type ReportNodeInfo } from '../goals/layout';
 
-interface FinalLayout {
-  readonly nodes: readonly NodeLayout[];
+interface FinalNodeInfos {
+  readonly nodes: readonly ReportNodeInfo[];
   readonly at?: number;
 }
 
 /** The current nodes. If none responds, the nodes as of the last check, whose time is then given. */
-export function finalLayout(
-  currentNodes: readonly NodeLayout[],
+export function finalNodeInfosOf(
+  currentNodes: readonly ReportNodeInfo[],
   entries: readonly ConsoleEntry[],
-): FinalLayout {
-  const check = currentNodes.some(({ role }) => role)
+): FinalNodeInfos {
+  const lastCheckEntry = currentNodes.some(({ role }) => role)
     ? undefined
-    : entries.findLast(({ layout }) => isLayout(layout));
-  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: currentNodes };
+    : entries.findLast(({ layout }) => isReportNodeInfoList(layout));
+  return isReportNodeInfoList(lastCheckEntry?.layout)
+    ? { nodes: lastCheckEntry.layout, at: lastCheckEntry.at }
+    : { nodes: currentNodes };
 }
 
 /** The nodes now and at each check: one that is stopped has no address. */
-export const allLayoutsOf = (
-  currentNodes: readonly NodeLayout[],
+export const allRecordedNodeInfos = (
+  currentNodes: readonly ReportNodeInfo[],
   entries: readonly ConsoleEntry[],
-): NodeLayout[] => [...currentNodes, ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : []))];
+): ReportNodeInfo[] => [
+  ...currentNodes,
+  ...entries.flatMap(({ layout }) => (isReportNodeInfoList(layout) ? layout : [])),
+];
 
-export const containerTable = ({ nodes }: FinalLayout): SectionPart => ({
+export const containerTable = ({ nodes }: FinalNodeInfos): ReportPart => ({
   kind: 'grid',
   head: [
     text('Container'),
@@ -44,12 +49,12 @@ export const containerTable = ({ nodes }: FinalLayout): SectionPart => ({
 });
 
 /** What a learner has built, as a diagram. */
-export function resultParts({ nodes, at }: FinalLayout): SectionPart[] {
+export function resultDiagramParts({ nodes, at }: FinalNodeInfos): ReportPart[] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   return [
     ...(at
       ? [
-          notePart(
+          noteReportPart(
             text(
               'The nodes are not running. This is their state at the last check, {0}.',
               formatTimestamp(at),
@@ -57,11 +62,14 @@ export function resultParts({ nodes, at }: FinalLayout): SectionPart[] {
           ),
         ]
       : []),
-    { kind: 'diagram', rows: [sentinels, nodes.filter((node) => !sentinels.includes(node))].map(boxesOf) },
+    {
+      kind: 'diagram',
+      rows: [sentinels, nodes.filter((node) => !sentinels.includes(node))].map(diagramBoxesOf),
+    },
   ];
 }
 
-function describeRole({ role, master, slots }: NodeLayout): Text {
+function describeRole({ role, master, slots }: ReportNodeInfo): Text {
   if (role === 'replica') return text('replica of {0}', master);
   if (role === 'sentinel') return master ? text('sentinel, monitors {0}', master) : text('sentinel');
   if (role !== 'master') return text('not responding');
@@ -69,11 +77,11 @@ function describeRole({ role, master, slots }: NodeLayout): Text {
 }
 
 /** Each node with its replicas beneath it. */
-function boxesOf(nodes: readonly NodeLayout[]): DiagramBox[] {
-  const drawn = new Set<NodeLayout>();
-  const draw = (node: NodeLayout): DiagramBox[] => {
-    if (drawn.has(node)) return [];
-    drawn.add(node);
+function diagramBoxesOf(nodes: readonly ReportNodeInfo[]): DiagramBox[] {
+  const drawnNodes = new Set<ReportNodeInfo>();
+  const draw = (node: ReportNodeInfo): DiagramBox[] => {
+    if (drawnNodes.has(node)) return [];
+    drawnNodes.add(node);
     const { name, address, role } = node;
     const replicaBoxes = nodes.filter((one) => one.role === 'replica' && one.master === name).flatMap(draw);
     return [{ name, address, role, what: describeRole(node), below: replicaBoxes }];

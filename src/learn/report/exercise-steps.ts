@@ -1,11 +1,11 @@
-import { formatTimestamp, notePart, type ReportCell, type SectionPart } from '../../core/document';
+import { formatTimestamp, noteReportPart, type ReportCell, type ReportPart } from '../../core/document';
 import { type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { BuiltInStepId } from '../../core/stored/built-in-steps';
-import { type ConsoleEntry, hasEntrySucceeded, promptOf } from '../console/entry';
-import { REPLICATION_FIELDS } from '../goals/evidence';
-import type { NodeLayout } from '../goals/layout';
-import { type CommandCredit, creditCommands, isReadOnlyRefusal } from './exercise-credit';
+import type { BuiltInExerciseStepId } from '../../core/stored/built-in-steps';
+import { type ConsoleEntry, consolePromptOf, hasEntrySucceeded } from '../console/entry';
+import { INFO_REPLICATION_LINE_PATTERN } from '../goals/evidence';
+import type { ReportNodeInfo } from '../goals/layout';
+import { attributeCommandsToSteps, type CommandStepAttribution, isReadOnlyRefusal } from './exercise-credit';
 
 /** How a report shows that a step was done. */
 interface StepDescription {
@@ -17,28 +17,34 @@ interface StepDescription {
   readonly commands: RegExp;
 }
 
-const LINK_STEP = {
+const REPLICA_OF_STEP = {
   condition: text('All replicas are connected to the same master.'),
   commands: /^(replica|slave)of /i,
 } satisfies Partial<StepDescription>;
 
-const COPY_STEP = { condition: text('The master’s keys have reached both replicas.'), commands: /^set /i };
+const WRITE_KEY_STEP = {
+  condition: text('The master’s keys have reached both replicas.'),
+  commands: /^set /i,
+};
 
-const STEP_DESCRIPTIONS: Readonly<Record<BuiltInStepId, StepDescription>> = {
+const STEP_DESCRIPTIONS: Readonly<Record<BuiltInExerciseStepId, StepDescription>> = {
   firstReplica: {
     purpose: text('A replica copies its master’s data. What it has copied survives the loss of the master.'),
     condition: text('One replica is connected to its master.'),
     commands: /^(replica|slave)of /i,
   },
   secondReplica: {
-    ...LINK_STEP,
+    ...REPLICA_OF_STEP,
     purpose: text('A second replica holds one more copy of the data, and can share the read load.'),
   },
   write: {
-    ...COPY_STEP,
+    ...WRITE_KEY_STEP,
     purpose: text('Only the master takes writes, and it passes each one on to its replicas.'),
   },
-  replicas: { ...LINK_STEP, purpose: text('Sentinels can only promote a node that already has the data.') },
+  replicas: {
+    ...REPLICA_OF_STEP,
+    purpose: text('Sentinels can only promote a node that already has the data.'),
+  },
   monitor: {
     purpose: text(
       'Sentinels monitor the master. The master counts as down when enough sentinels (the quorum) agree that it is.',
@@ -64,7 +70,7 @@ const STEP_DESCRIPTIONS: Readonly<Record<BuiltInStepId, StepDescription>> = {
     purpose: text('When the old master returns, the sentinels make it a replica of the new one.'),
   },
   writeAgain: {
-    ...COPY_STEP,
+    ...WRITE_KEY_STEP,
     purpose: text('After a failover, writes go to the new master and reach the old one too.'),
   },
   meet: {
@@ -94,11 +100,11 @@ const STEP_DESCRIPTIONS: Readonly<Record<BuiltInStepId, StepDescription>> = {
 };
 
 export interface StepCommands {
-  readonly id: BuiltInStepId;
+  readonly id: BuiltInExerciseStepId;
   readonly commands: ConsoleEntry[];
-  readonly credits: ReadonlyMap<ConsoleEntry, CommandCredit>;
+  readonly attributions: ReadonlyMap<ConsoleEntry, CommandStepAttribution>;
   /** Checks that were recorded without evidence. By node: two windows may both have recorded it. */
-  readonly checks: Map<string, ConsoleEntry>;
+  readonly checkEntryByNode: Map<string, ConsoleEntry>;
 }
 
 /** A longer reply goes into the appendix. */
@@ -115,7 +121,7 @@ const replyWithoutTimes = ({ reply }: ConsoleEntry): string[] =>
 export function isSameConsoleCommand(a: ConsoleEntry, b: ConsoleEntry): boolean {
   const normalizedLine = ({ line }: ConsoleEntry): string =>
     line.replace(/^(?:(?:cluster|info) +\w+|\w+)/i, (name) => name.toUpperCase());
-  return promptOf(a) === promptOf(b) && normalizedLine(a) === normalizedLine(b);
+  return consolePromptOf(a) === consolePromptOf(b) && normalizedLine(a) === normalizedLine(b);
 }
 
 /** Whether the later entry says all that the earlier one does. An INCR or a pop that is repeated has counted twice. */
@@ -130,14 +136,17 @@ function isRepeatOf(later: ConsoleEntry, earlier: ConsoleEntry | undefined): boo
 
 /** Courses print a run of commands as an instruction, and then again as a transcript. A paste runs both. */
 function withoutRepeats(entries: readonly ConsoleEntry[]): ConsoleEntry[] {
-  const kept: ConsoleEntry[] = [];
+  const keptEntries: ConsoleEntry[] = [];
   for (const entry of entries) {
-    const runLength = kept.length - kept.findLastIndex((one) => isRepeatOf(entry, one));
-    const runStart = kept.push(entry) - 2 * runLength;
-    if (runStart >= 0 && kept.slice(-runLength).every((one, i) => isRepeatOf(one, kept[runStart + i])))
-      kept.splice(runStart, runLength);
+    const runLength = keptEntries.length - keptEntries.findLastIndex((one) => isRepeatOf(entry, one));
+    const runStart = keptEntries.push(entry) - 2 * runLength;
+    if (
+      runStart >= 0 &&
+      keptEntries.slice(-runLength).every((one, i) => isRepeatOf(one, keptEntries[runStart + i]))
+    )
+      keptEntries.splice(runStart, runLength);
   }
-  return kept;
+  return keptEntries;
 }
 
 /**
@@ -146,50 +155,60 @@ function withoutRepeats(entries: readonly ConsoleEntry[]): ConsoleEntry[] {
  */
 export function groupCommandsByStep(
   entries: readonly ConsoleEntry[],
-  ids: readonly BuiltInStepId[],
-  nodes: readonly NodeLayout[],
+  stepIds: readonly BuiltInExerciseStepId[],
+  nodes: readonly ReportNodeInfo[],
 ): StepCommands[] {
   const commands = withoutRepeats(entries.filter(({ by }) => by !== 'check'));
-  const credits = creditCommands(commands, { ids, nodes });
-  const steps = ids.map((id): StepCommands => ({ id, commands: [], credits, checks: new Map() }));
-  const openStepOf = ({ step = 0 }: ConsoleEntry): number => Math.min(step, steps.length - 1);
+  const attributions = attributeCommandsToSteps(commands, { stepIds, nodes });
+  const steps = stepIds.map(
+    (id): StepCommands => ({ id, commands: [], attributions, checkEntryByNode: new Map() }),
+  );
+  const stepWhenTyped = ({ step = 0 }: ConsoleEntry): number => Math.min(step, steps.length - 1);
   for (const entry of entries)
-    if (entry.by === 'check' && !entry.evidence) steps[openStepOf(entry)]?.checks.set(entry.node, entry);
+    if (entry.by === 'check' && !entry.evidence)
+      steps[stepWhenTyped(entry)]?.checkEntryByNode.set(entry.node, entry);
   let previousStep = 0;
   for (const entry of commands) {
     const { by, line, step = 0 } = entry;
-    const openStep = openStepOf(entry);
+    const typedAtStep = stepWhenTyped(entry);
     const recentStep = Math.max(previousStep, step - 1);
-    const isTryOut = READ_COMMAND_PATTERN.test(line) || entry.path !== undefined || isReadOnlyRefusal(entry);
+    const isReadOrTestWrite =
+      READ_COMMAND_PATTERN.test(line) || entry.path !== undefined || isReadOnlyRefusal(entry);
     // After the last tick, a learner may still try out the result. Whatever else is done closes the steps.
-    if (step > openStep && !hasEntrySucceeded(entry) && !isReadOnlyRefusal(entry)) continue;
-    if (step > openStep && !isTryOut && by !== 'lab') break;
-    const creditedStep = by === 'lab' ? undefined : credits.get(entry)?.step;
-    if (creditedStep !== undefined) {
-      steps[creditedStep]?.commands.push(entry);
+    if (step > typedAtStep && !hasEntrySucceeded(entry) && !isReadOnlyRefusal(entry)) continue;
+    if (step > typedAtStep && !isReadOrTestWrite && by !== 'lab') break;
+    const attributedStep = by === 'lab' ? undefined : attributions.get(entry)?.step;
+    if (attributedStep !== undefined) {
+      steps[attributedStep]?.commands.push(entry);
       // What follows a command that is far ahead of its step is still about the open one.
-      previousStep = Math.min(creditedStep, openStep + (creditedStep === previousStep + 1 ? 1 : 0));
+      previousStep = Math.min(attributedStep, typedAtStep + (attributedStep === previousStep + 1 ? 1 : 0));
       continue;
     }
-    const candidates = hasEntrySucceeded(entry) ? [openStep, recentStep, recentStep + 1] : [openStep];
-    const matchingStep = candidates.find((i) => ids[i] && STEP_DESCRIPTIONS[ids[i]].commands.test(line));
-    previousStep = by === 'lab' ? openStep : (matchingStep ?? (isTryOut ? recentStep : openStep));
+    const candidates = hasEntrySucceeded(entry) ? [typedAtStep, recentStep, recentStep + 1] : [typedAtStep];
+    const matchingStep = candidates.find(
+      (i) => stepIds[i] && STEP_DESCRIPTIONS[stepIds[i]].commands.test(line),
+    );
+    previousStep =
+      by === 'lab' ? typedAtStep : (matchingStep ?? (isReadOrTestWrite ? recentStep : typedAtStep));
     steps[previousStep]?.commands.push(entry);
   }
   return steps;
 }
 
 /** The commands that a step shows as having worked. A command that got a warning counts only if the step was ticked. */
-export const solutionOf = ({ commands, credits }: StepCommands, isDone: boolean): ConsoleEntry[] =>
+export const successfulCommandsOf = (
+  { commands, attributions }: StepCommands,
+  isDone: boolean,
+): ConsoleEntry[] =>
   commands.filter((entry) => {
-    const outcome = credits.get(entry)?.outcome;
+    const outcome = attributions.get(entry)?.outcome;
     return outcome ? outcome === 'stands' && isDone : hasEntrySucceeded(entry) || isReadOnlyRefusal(entry);
   });
 
-const wasHelped = ({ commands }: StepCommands): boolean => commands.some(({ by }) => by === 'lab');
+const usedDoItForMe = ({ commands }: StepCommands): boolean => commands.some(({ by }) => by === 'lab');
 
 const OUTCOME_REMARKS: Readonly<
-  Record<NonNullable<CommandCredit['outcome']>, (entry: ConsoleEntry) => Text>
+  Record<NonNullable<CommandStepAttribution['outcome']>, (entry: ConsoleEntry) => Text>
 > = {
   stands: () => text('This command stayed in force, and later ones completed it.'),
   discarded: ({ node }) => text('{0} became a replica afterwards, which replaced its data.', node),
@@ -201,20 +220,23 @@ const OUTCOME_REMARKS: Readonly<
 /** Says where a reply is that is too long for its step. */
 export type ReferToAppendix = (entry: ConsoleEntry) => Text;
 
-export function stepParts(
+export function wiringStepReportParts(
   step: StepCommands,
   title: Text,
   isDone: boolean,
-  refer: ReferToAppendix,
-): SectionPart[] {
-  const { id, commands, credits, checks } = step;
+  referToAppendix: ReferToAppendix,
+): ReportPart[] {
+  const { id, commands, attributions, checkEntryByNode } = step;
   const { purpose, condition } = STEP_DESCRIPTIONS[id];
-  const solution = solutionOf(step, isDone);
+  const solution = successfulCommandsOf(step, isDone);
   const linesOf = (entry: ConsoleEntry): ReportCell[] => {
-    const outcome = credits.get(entry)?.outcome;
+    const outcome = attributions.get(entry)?.outcome;
     const showsOutcome = outcome && (isDone || outcome !== 'stands');
-    const verified = outcome === 'refused' ? [] : [asComment(text('Verified: a replica refuses writes.'))];
-    const lines = isReadOnlyRefusal(entry) ? [...quoteEntry(entry), ...verified] : entryLines(entry, refer);
+    const verifiedComment =
+      outcome === 'refused' ? [] : [asComment(text('Verified: a replica refuses writes.'))];
+    const lines = isReadOnlyRefusal(entry)
+      ? [...commandAndReplyLines(entry), ...verifiedComment]
+      : consoleEntryReportLines(entry, referToAppendix);
     return [...lines, ...(showsOutcome ? [asComment(OUTCOME_REMARKS[outcome](entry))] : [])];
   };
   const mistakes = commands.filter((entry) => !solution.includes(entry));
@@ -222,17 +244,17 @@ export function stepParts(
   return [
     {
       kind: 'subheading',
-      title: wasHelped(step) ? text('{0} (the “Do It for Me” button was used)', title) : title,
+      title: usedDoItForMe(step) ? text('{0} (the “Do It for Me” button was used)', title) : title,
     },
-    notePart(purpose),
-    ...(isUnrecorded ? [notePart(text('No command was recorded for this step.'))] : []),
+    noteReportPart(purpose),
+    ...(isUnrecorded ? [noteReportPart(text('No command was recorded for this step.'))] : []),
     { kind: 'lines', lines: solution.flatMap(linesOf) },
-    notePart(isDone ? text('Check passed: {0}', condition) : text('This step is not done.')),
+    noteReportPart(isDone ? text('Check passed: {0}', condition) : text('This step is not done.')),
     {
       kind: 'lines',
-      lines: [...checks.values()].flatMap((entry, i) => [
+      lines: [...checkEntryByNode.values()].flatMap((entry, i) => [
         ...(i === 0 ? [asComment(text('Collected by Topology Lab, {0}', formatTimestamp(entry.at)))] : []),
-        ...quoteEntry(entry),
+        ...commandAndReplyLines(entry),
       ]),
     },
     {
@@ -243,26 +265,28 @@ export function stepParts(
   ];
 }
 
-export function entryLines(entry: ConsoleEntry, refer: ReferToAppendix): ReportCell[] {
+export function consoleEntryReportLines(entry: ConsoleEntry, referToAppendix: ReferToAppendix): ReportCell[] {
   const { note, state } = entry;
   const isInfoReplication = /^info +replication$/i.test(entry.line) && entry.reply[0] === '# Replication';
   const reply = isInfoReplication
-    ? [...entry.reply.filter((line) => REPLICATION_FIELDS.test(line)), '…']
+    ? [...entry.reply.filter((line) => INFO_REPLICATION_LINE_PATTERN.test(line)), '…']
     : entry.reply;
   const hasEscapes = reply.some((line) => line.includes('\\x'));
   const isLong =
     !isInfoReplication &&
     (reply.length > MAX_INLINE_REPLY.lines || reply.join('').length > MAX_INLINE_REPLY.characters);
   return [
-    ...(isLong ? [commandOf(entry), asComment(refer(entry))] : quoteEntry({ ...entry, reply })),
+    ...(isLong
+      ? [formatCommandWithPrompt(entry), asComment(referToAppendix(entry))]
+      : commandAndReplyLines({ ...entry, reply })),
     ...(note && (note.tone === 'warning' || state === 'failed' || hasEscapes) ? [asComment(note.what)] : []),
   ];
 }
 
 const asComment = (message: Text): Text => text('// {0}', message);
 
-function commandOf(entry: ConsoleEntry): ReportCell {
-  const line = `${promptOf(entry)} ${entry.line}`;
+function formatCommandWithPrompt(entry: ConsoleEntry): ReportCell {
+  const line = `${consolePromptOf(entry)} ${entry.line}`;
   if (entry.by === 'action')
     return text(
       '{0}  {1}',
@@ -272,8 +296,8 @@ function commandOf(entry: ConsoleEntry): ReportCell {
   return entry.by === 'lab' ? text('{0}  {1}', line, asComment(text('Do It for Me'))) : line;
 }
 
-export const quoteEntry = (entry: ConsoleEntry): ReportCell[] => [
-  commandOf(entry),
+export const commandAndReplyLines = (entry: ConsoleEntry): ReportCell[] => [
+  formatCommandWithPrompt(entry),
   ...entry.reply,
   ...(entry.isCut ? [asComment(text('The reply was truncated here.'))] : []),
 ];

@@ -1,7 +1,7 @@
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 
-interface Theory {
+interface ShapeTheory {
   readonly aim: Text;
   readonly benefits: readonly Text[];
   readonly how: readonly Text[];
@@ -12,7 +12,7 @@ interface Theory {
   readonly question: Text;
 }
 
-export const THEORY: Readonly<Record<Shape, Theory>> = {
+export const THEORY_BY_SHAPE: Readonly<Record<TopologyShape, ShapeTheory>> = {
   replication: {
     aim: text(
       'Set up one master with two replicas, and verify that writes are copied and that replicas are read-only.',

@@ -1,15 +1,15 @@
-import { formatTimestamp, notePart, type ReportCell, type SectionPart } from '../../core/document';
-import { parseLog } from '../../core/model/parse/parse-log';
-import type { Shape } from '../../core/model/spec';
+import { formatTimestamp, noteReportPart, type ReportCell, type ReportPart } from '../../core/document';
+import { parseServerLog } from '../../core/model/parse/parse-log';
+import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
-import { EVIDENCE_IDS_BY_SHAPE, type EvidenceId, latestEvidenceEntries } from '../goals/evidence';
-import { isLayout } from '../goals/layout';
-import { quoteEntry } from './exercise-steps';
+import { EVIDENCE_IDS_BY_SHAPE, type ExerciseEvidenceId, latestEvidenceEntries } from '../goals/evidence';
+import { isReportNodeInfoList } from '../goals/layout';
+import { commandAndReplyLines } from './exercise-steps';
 
 /** `interpretation` is shown only for replies that were collected. `isWide`: the lines are too long for columns. */
-const CAPTIONS: Readonly<
-  Record<EvidenceId, { readonly title: Text; readonly interpretation: Text; readonly isWide?: true }>
+const EVIDENCE_CAPTIONS: Readonly<
+  Record<ExerciseEvidenceId, { readonly title: Text; readonly interpretation: Text; readonly isWide?: true }>
 > = {
   unlinked: {
     title: text('Roles before the setup'),
@@ -91,40 +91,42 @@ const CAPTIONS: Readonly<
 };
 
 /** The replies that Topology Lab collected from the servers, and when. */
-export function verificationParts(shape: Shape, entries: readonly ConsoleEntry[]): SectionPart[] {
-  const ids: readonly EvidenceId[] = EVIDENCE_IDS_BY_SHAPE[shape];
-  const missing = ids.filter((id) => latestEvidenceEntries(entries, id).length === 0);
+export function verificationParts(shape: TopologyShape, entries: readonly ConsoleEntry[]): ReportPart[] {
+  const ids: readonly ExerciseEvidenceId[] = EVIDENCE_IDS_BY_SHAPE[shape];
+  const missingIds = ids.filter((id) => latestEvidenceEntries(entries, id).length === 0);
   const parts = ids
-    .filter((id) => !missing.includes(id))
-    .flatMap((id, i): SectionPart[] => {
-      const { title, interpretation, isWide } = CAPTIONS[id];
-      const collected = latestEvidenceEntries(entries, id);
-      const replies: SectionPart = {
+    .filter((id) => !missingIds.includes(id))
+    .flatMap((id, i): ReportPart[] => {
+      const { title, interpretation, isWide } = EVIDENCE_CAPTIONS[id];
+      const evidenceEntries = latestEvidenceEntries(entries, id);
+      const replies: ReportPart = {
         kind: 'columns',
-        columns: isWide ? [collected.flatMap(quoteEntry)] : collected.map(quoteEntry),
+        columns: isWide
+          ? [evidenceEntries.flatMap(commandAndReplyLines)]
+          : evidenceEntries.map(commandAndReplyLines),
       };
       return [
         {
           kind: 'subheading',
           title: text('Check {0}: {1}', i + 1, title),
-          aside: text('Collected by Topology Lab, {0}', formatTimestamp(collected[0]?.at ?? 0)),
+          aside: text('Collected by Topology Lab, {0}', formatTimestamp(evidenceEntries[0]?.at ?? 0)),
         },
-        ...(id === 'log' ? failoverParts(collected) : [replies]),
-        notePart(interpretation),
+        ...(id === 'log' ? failoverParts(evidenceEntries) : [replies]),
+        noteReportPart(interpretation),
       ];
     });
-  if (missing.length === 0) return parts;
+  if (missingIds.length === 0) return parts;
   return [
     ...parts,
-    notePart(text('Not collected:')),
-    { kind: 'list', items: missing.map((id) => CAPTIONS[id].title) },
+    noteReportPart(text('Not collected:')),
+    { kind: 'list', items: missingIds.map((id) => EVIDENCE_CAPTIONS[id].title) },
   ];
 }
 
 /**
  * The events of a failover, by how their log message begins. `nodes` are those that the message names, in its order.
  */
-const MILESTONES: Readonly<Record<string, (...nodes: string[]) => Text>> = {
+const FAILOVER_EVENT_DESCRIBERS: Readonly<Record<string, (...nodes: string[]) => Text>> = {
   '+sdown master': (node) => text('{0} is subjectively down', node),
   '+odown': (node) => text('A quorum agrees: {0} is objectively down', node),
   '+elected-leader': () => text('A leader is elected'),
@@ -134,31 +136,35 @@ const MILESTONES: Readonly<Record<string, (...nodes: string[]) => Text>> = {
 };
 
 const promotedAt = ({ reply }: ConsoleEntry): number =>
-  parseLog(reply.join('\n')).findLast(({ message }) => message.startsWith('+promoted-slave'))?.at ?? 0;
+  parseServerLog(reply.join('\n')).findLast(({ message }) => message.startsWith('+promoted-slave'))?.at ?? 0;
 
 /**
  * The log of the sentinel that led the last failover, the ends of the others' logs, and a table of the leader's events.
  */
-function failoverParts(logs: readonly ConsoleEntry[]): SectionPart[] {
+function failoverParts(logs: readonly ConsoleEntry[]): ReportPart[] {
   const [leader, ...others] = [...logs].sort((a, b) => promotedAt(b) - promotedAt(a));
   if (!leader) return [];
-  const layout = logs.map((log) => log.layout).find(isLayout) ?? [];
-  const log = parseLog(leader.reply.join('\n'));
+  const layout = logs.map((log) => log.layout).find(isReportNodeInfoList) ?? [];
+  const log = parseServerLog(leader.reply.join('\n'));
   const lastFailoverLog = log.slice(
     log.slice(0, -1).findLastIndex(({ message }) => message.startsWith('+switch-master')) + 1,
   );
-  const events = Object.entries(MILESTONES).flatMap(([start, describe]) => {
-    const { at, message = '' } = lastFailoverLog.findLast((one) => one.message.startsWith(start)) ?? {};
+  const events = Object.entries(FAILOVER_EVENT_DESCRIBERS).flatMap(([messagePrefix, describe]) => {
+    const { at, message = '' } =
+      lastFailoverLog.findLast((one) => one.message.startsWith(messagePrefix)) ?? {};
     const nodes = [...message.matchAll(/ (\S+) (\d+)(?= |$)/g)]
       .map(([, host, port]) => `${host}:${port}`)
       .map((nodeAddress) => layout.find(({ address }) => address === nodeAddress)?.name ?? nodeAddress);
-    return at ? [{ at, start, what: describe(...nodes) }] : [];
+    return at ? [{ at, start: messagePrefix, what: describe(...nodes) }] : [];
   });
-  const quoteKeyEvents = (one: ConsoleEntry): ReportCell[] =>
-    quoteEntry({ ...one, reply: one.reply.filter((line) => /\+(monitor|switch-master)/.test(line)) });
+  const mainEventLines = (one: ConsoleEntry): ReportCell[] =>
+    commandAndReplyLines({
+      ...one,
+      reply: one.reply.filter((line) => /\+(monitor|switch-master)/.test(line)),
+    });
   return [
-    { kind: 'lines', lines: quoteEntry(leader) },
-    { kind: 'lines', lines: others.flatMap(quoteKeyEvents) },
+    { kind: 'lines', lines: commandAndReplyLines(leader) },
+    { kind: 'lines', lines: others.flatMap(mainEventLines) },
     {
       kind: 'grid',
       head: [text('Time in the log'), text('Seconds elapsed'), text('Event'), text('What it means')],

@@ -2,23 +2,27 @@ import type { Application } from '../../core/application';
 import { throwIfCancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import { type ExerciseInProgress, type ExerciseWork, readExerciseWork } from '../exercises/exercise-work';
+import {
+  type ExerciseAttemptWithTranscript,
+  type ListedExerciseAttempt,
+  readAttemptWithTranscript,
+} from '../exercises/exercise-work';
 import { buildExerciseReport, type ExerciseReport } from './exercise-report';
 
 export { listExerciseAttempts } from '../exercises/results';
 
 /** Writes up exercises. Changes no server, and works with stopped nodes too. @throws Failure, Cancelled */
-export async function reportExercises(
+export async function createExerciseReport(
   app: Application,
-  exercises: readonly ExerciseInProgress[],
+  exercises: readonly ListedExerciseAttempt[],
   operation: OperationContext,
-  student = '',
+  studentName = '',
 ): Promise<ExerciseReport> {
-  const works: ExerciseWork[] = [];
+  const attempts: ExerciseAttemptWithTranscript[] = [];
   for (const exercise of exercises) {
     operation.step(text('Reading the transcript of {0}', exercise.topology.name));
-    works.push(await readExerciseWork(app, exercise, operation.signal));
+    attempts.push(await readAttemptWithTranscript(app, exercise, operation.signal));
     throwIfCancelled(operation.signal);
   }
-  return buildExerciseReport(works, app.monitor.now(), student);
+  return buildExerciseReport(attempts, app.monitor.now(), studentName);
 }

@@ -10,7 +10,10 @@ const SERVE_DURATION_MS = 10 * 60_000;
  * Serves one page on the loopback address for a while. Its path is random, because other users of the machine can reach the port.
  * @returns its URL
  */
-export async function servePage(html: string, durationMs: number = SERVE_DURATION_MS): Promise<string> {
+export async function servePageTemporarily(
+  html: string,
+  durationMs: number = SERVE_DURATION_MS,
+): Promise<string> {
   const path = `/${randomUUID()}`;
   const server = createServer(({ url = '' }, response) => {
     // A port forwarder may add a query of its own.

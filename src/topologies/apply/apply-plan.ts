@@ -3,8 +3,8 @@ import { Failure } from '../../core/model/failure';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { PORT_FIELDS, type Spec } from '../../core/model/spec';
-import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
-import type { RestartChange, SettingValues } from '../servers/node-change';
+import { joinTexts, type Text, text, withEditorWording } from '../../core/model/text';
+import type { RollingRestartChange, SettingValues } from '../servers/node-change';
 import type { WantedSetting } from './settings';
 import type { ApplyGoal } from './wanted-spec';
 
@@ -33,14 +33,14 @@ export function describeDifference(difference: SpecDifference): Text {
 }
 
 /** Only a new topology can be as wanted. Nothing was changed. */
-export class CannotChangeInPlace extends Failure {
+export class CannotChangeInPlaceFailure extends Failure {
   constructor(
     /** The wanted spec, with the name and ports of the existing topology. */
-    readonly wanted: Spec,
+    readonly wantedSpec: Spec,
     readonly differences: readonly SpecDifference[],
   ) {
     const list = joinTexts(differences.map(describeDifference), '; ') ?? '';
-    super(text('{0} cannot be changed in place ({1})', wanted.name, list), {
+    super(text('{0} cannot be changed in place ({1})', wantedSpec.name, list), {
       next: text('Nothing was changed. Create a new topology with a copy of the data instead.'),
     });
   }
@@ -51,7 +51,7 @@ interface RemoveStep {
   readonly nodes: readonly NodeSnapshot[];
 }
 
-export type SizeStep =
+export type ResizeStep =
   | { readonly kind: 'addReplica'; readonly master: NodeSnapshot }
   | { readonly kind: 'addShard'; readonly replicas: number }
   | { readonly kind: 'addSentinels'; readonly count: number; readonly quorum: number }
@@ -59,7 +59,7 @@ export type SizeStep =
       readonly kind: 'moveSlots';
       readonly slots: number;
       readonly masters: number;
-      readonly drained: readonly NodeSnapshot[];
+      readonly drainedMasters: readonly NodeSnapshot[];
     }
   | RemoveStep;
 
@@ -67,11 +67,11 @@ export type ApplyStep =
   | { readonly kind: 'discardAdditions'; readonly nodes: readonly JoiningNode[] }
   | { readonly kind: 'finishMigration' }
   | RemoveStep
-  | { readonly kind: 'restart'; readonly change: RestartChange }
+  | { readonly kind: 'restart'; readonly change: RollingRestartChange }
   | { readonly kind: 'configure' | 'configureSentinels'; readonly values: SettingValues }
   | { readonly kind: 'announce'; readonly clients: ClientLocation }
   /** These steps are planned again when their turn comes, because earlier steps may change roles and slots. */
-  | { readonly kind: 'resize'; readonly steps: readonly SizeStep[] };
+  | { readonly kind: 'resize'; readonly steps: readonly ResizeStep[] };
 
 /** Everything that applying a request will do, as plain data. */
 export interface ApplyPlan {
@@ -83,23 +83,23 @@ export interface ApplyPlan {
   /** The losses that the user has to accept. */
   readonly losses: readonly Text[];
   /** How to avoid the losses, unless a higher memory limit would. */
-  readonly avoidLosses?: Text | undefined;
+  readonly lossAvoidanceAdvice?: Text | undefined;
 }
 
-export const allApplySteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
-  steps.flatMap<ApplyStep | SizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
+export const allApplySteps = ({ steps }: ApplyPlan): (ApplyStep | ResizeStep)[] =>
+  steps.flatMap<ApplyStep | ResizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
 
-export const stepKindsOf = (plan: ApplyPlan): Set<(ApplyStep | SizeStep)['kind']> =>
+export const applyStepKindsOf = (plan: ApplyPlan): Set<(ApplyStep | ResizeStep)['kind']> =>
   new Set(allApplySteps(plan).map(({ kind }) => kind));
 
 export const nodesRemovedBy = (plan: ApplyPlan): NodeSnapshot[] =>
   allApplySteps(plan).flatMap((step) => (step.kind === 'remove' ? step.nodes : []));
 
-export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
+export const planChangesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
   differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
 
 /** The result of a change, after it was read back from the servers. */
-export interface ApplyResult {
+export interface ApplySpecResult {
   /** False if everything was as wanted already. */
   readonly changed: boolean;
   readonly differences: readonly SpecDifference[];
@@ -140,5 +140,5 @@ const FIELD_TITLES: ReadonlyMap<string, Text> = new Map([
 /** A field of a topology: in the editor by its title, and elsewhere by its name in a topology file. */
 function fieldTitle(field: string): Text | string {
   const title = FIELD_TITLES.get(field);
-  return title ? inEditor(text('{0}', field), title) : field;
+  return title ? withEditorWording(text('{0}', field), title) : field;
 }

@@ -2,46 +2,46 @@ import type { Application } from '../../core/application';
 import { takeWorkLease } from '../../core/locks/work-lease';
 import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { ALL_SLOTS, removeEffects, restartEffects } from '../../core/model/health/effects';
+import { ALL_SLOTS, nodeRemovalEffects, nodeRestartEffects } from '../../core/model/health/effects';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { idsOf } from '../../core/model/rules/rule';
+import { nodeIdsOf } from '../../core/model/rules/rule';
 import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { NodeControl } from '../../core/monitor/roles';
-import { waitForPortsOrNotify } from '../create/published-ports';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { waitForLoadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { movedTagRemarks } from '../servers/running-image';
+import { movedImageTagRemarks } from '../servers/running-image';
 import { makeTopologyPermanent } from '../temporary/keep-topology';
 import {
   type ApplyPlan,
-  type ApplyResult,
-  changesAnything,
+  type ApplySpecResult,
+  applyStepKindsOf,
   describeDifference,
   nodesRemovedBy,
+  planChangesAnything,
   type SpecDifference,
-  stepKindsOf,
 } from './apply-plan';
 import {
   applyPlanRemarks,
+  describeApplyDisruption,
   describeApplySteps,
-  describeInterruption,
   effectiveDifferences,
-  overrideRemarks,
+  unappliedSettingRemarks,
 } from './describe-plan';
-import { findSpecDifferences, goalOf, portDifferences } from './differences';
-import { concernedDirectives, differsOnAnyNode, editedDirectives, planApply } from './plan-apply';
+import { applyGoalOf, findSpecDifferences, portDifferences } from './differences';
+import { differsOnAnyNode, directivesCoveredByGoal, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
-import { readRunningSettings, trySettings } from './read-settings';
-import { checkRestart } from './rolling-restart/check-restart';
-import type { RestartCheck } from './rolling-restart/restart-plan';
+import { readRunningSettings, testSettingsOnTrialServer } from './read-settings';
+import { testRollingRestart } from './rolling-restart/check-restart';
+import type { RestartTestResult } from './rolling-restart/restart-plan';
 import { runApply } from './run-apply';
-import { guessSetting, settingLines, wantedValue } from './settings';
+import { configLinesForDirectives, guessWantedSetting, wantedSettingValue } from './settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /** A plan whose settings and version were tried on temporary servers. */
@@ -49,7 +49,7 @@ interface CheckedChange {
   readonly request: ApplyRequest;
   readonly plan: ApplyPlan;
   /** Undefined if no node restarts. */
-  readonly restartCheck: RestartCheck | undefined;
+  readonly restartCheck: RestartTestResult | undefined;
   readonly unappliedRemarks: readonly Text[];
 }
 
@@ -57,18 +57,18 @@ interface CheckedChange {
  * Remarks on the parts of a request that the topology will not have afterwards.
  * @throws Failure, Cancelled
  */
-async function describeUnapplied(
-  monitor: NodeControl,
+async function describeUnappliedParts(
+  monitor: ServerAndContainerAccess,
   request: ApplyRequest,
   plan: ApplyPlan,
 ): Promise<Text[]> {
   // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
   const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
   const movedTagNotice = asksForImage
-    ? await movedTagRemarks(monitor, plan.topology, plan.goal.wanted.image)
+    ? await movedImageTagRemarks(monitor, plan.topology, plan.goal.wanted.image)
     : [];
   return [
-    ...overrideRemarks(plan),
+    ...unappliedSettingRemarks(plan),
     ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
       text(
         '{0} is not applied, because the ports of a topology cannot be changed. Set it back to {1}, or use {2} for a new topology with a copy of the data (--copy-to).',
@@ -88,13 +88,13 @@ async function applyChange(
   app: Application,
   { request, plan: agreedPlan, restartCheck, unappliedRemarks }: CheckedChange,
   operation: OperationContext,
-): Promise<ApplyResult> {
+): Promise<ApplySpecResult> {
   const { monitor, migrations } = app;
   const { topology } = agreedPlan;
   const differences = effectiveDifferences(agreedPlan);
   const unmetMessage = text('{0} was not changed as requested', topology.name);
   await makeTopologyPermanent(app, topology, operation);
-  if (!changesAnything(agreedPlan))
+  if (!planChangesAnything(agreedPlan))
     return {
       changed: false,
       differences,
@@ -105,16 +105,16 @@ async function applyChange(
     };
   const doing = text('Changing {0}', topology.name);
   const differenceList = joinTexts(differences.map(describeDifference), '; ');
-  const isOverridden = !differenceList && agreedPlan.differences.length > 0;
+  const isOverriddenByServers = !differenceList && agreedPlan.differences.length > 0;
   const isResumed = !differenceList || differences.some(({ from, to }) => from === to);
   const successMessage = isResumed
     ? text('Finished the interrupted change of {0}', topology.name)
     : text('Changed {0} ({1})', topology.name, differenceList);
-  const summary = isOverridden ? unmetMessage : successMessage;
+  const summary = isOverriddenByServers ? unmetMessage : successMessage;
   const entry = {
-    nodes: idsOf(topology.nodes),
+    nodes: nodeIdsOf(topology.nodes),
     stepActions: ['making', 'start', 'end', 'removal'] as const,
-    describeOutcome: ({ remarks }: ApplyResult) => {
+    describeOutcome: ({ remarks }: ApplySpecResult) => {
       const joinedRemarks = joinTexts(remarks, ' ');
       return {
         severity: 'good' as const,
@@ -123,7 +123,7 @@ async function applyChange(
     },
   };
   const effects = effectsOfApply(agreedPlan);
-  return runOperation(app, topology, { doing, effects, entry }, operation, async (context) => {
+  return runOperation(app, topology, { progressTitle: doing, effects, entry }, operation, async (context) => {
     const plan = await prepareApply({ monitor, operation: context }, topology.id, request, agreedPlan);
     if (!matchesAgreedPlan(plan, agreedPlan))
       throw new Failure(text('{0} has changed since the plan was made', topology.name), {
@@ -133,20 +133,22 @@ async function applyChange(
     let programs: readonly ProgramImpact[] = [];
     const onPrograms = (impacts: readonly ProgramImpact[]): void => {
       programs = impacts;
-      context.onPrograms?.(impacts);
+      context.onProgramImpacts?.(impacts);
     };
     const workLease = await takeWorkLease(await monitor.connect(), topology.id, monitor.log);
     // A seed is a path on this machine, and is loaded only once.
     const repeatableRequest = { ...request, fields: { ...request.fields, seed: undefined } };
-    const resumable = { creator: workLease.creator, request: repeatableRequest };
-    const options = { monitor, migrations, restartCheck, resumable, budgetMs: app.blockBudgetMs() };
+    const resumeInfo = { creator: workLease.creator, request: repeatableRequest };
+    const options = { monitor, migrations, restartCheck, resumeInfo, blockBudgetMs: app.maxBlockingCallMs() };
     const slotsMove = differences.some(({ field }) => field === 'masters');
     const apply = () => runApply(options, plan, context);
     const result = await app.features
-      .observePrograms(app, plan.topology, doing, { ...context, onPrograms }, apply, { slotsMove })
+      .observePrograms(app, plan.topology, doing, { ...context, onProgramImpacts: onPrograms }, apply, {
+        slotsMove,
+      })
       .finally(() => workLease.release());
-    await waitForPortsOrNotify(app, topology.id, context);
-    const changed = !isOverridden || plan.steps.length > 0;
+    await waitForPublishedPortsOrNotify(app, topology.id, context);
+    const changed = !isOverriddenByServers || plan.steps.length > 0;
     return {
       ...result,
       changed,
@@ -166,20 +168,20 @@ function matchesAgreedPlan(plan: ApplyPlan, agreedPlan: ApplyPlan): boolean {
   return (
     deepEqual(plan.goal.wanted, agreedPlan.goal.wanted) &&
     (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
-    (stepKindsOf(agreedPlan).has('restart') || !stepKindsOf(plan).has('restart')) &&
+    (applyStepKindsOf(agreedPlan).has('restart') || !applyStepKindsOf(plan).has('restart')) &&
     nodesRemovedBy(plan).length <= nodesRemovedBy(agreedPlan).length
   );
 }
 
-export interface ApplyProposal extends Proposal<ApplyResult> {
+export interface ApplyProposal extends Proposal<ApplySpecResult> {
   readonly differences: readonly SpecDifference[];
   readonly brief: readonly Text[];
-  readonly wanted: Spec;
+  readonly wantedSpec: Spec;
   /** False if there is nothing to confirm. */
   readonly changes: boolean;
   /** The losses that `run` refuses without `acceptLoss`. These are also the first remarks. */
   readonly losses: readonly Text[];
-  readonly avoidLosses: Text | undefined;
+  readonly lossAvoidanceAdvice: Text | undefined;
 }
 
 /** Plans to make a running topology match a request. May pull an image. @throws CannotChangeInPlace, Failure, Cancelled */
@@ -190,24 +192,27 @@ export async function proposeApply(
   operation: OperationContext,
 ): Promise<ApplyProposal> {
   assertActionPossible(topology, 'apply');
-  const loaded = await waitForLoadedTopology(app, topology, 'apply', operation);
-  const plan = await prepareApply({ monitor: app.monitor, operation }, loaded.id, request);
-  const unappliedRemarks = await describeUnapplied(app.monitor, request, plan);
+  const loadedTopology = await waitForLoadedTopology(app, topology, 'apply', operation);
+  const plan = await prepareApply({ monitor: app.monitor, operation }, loadedTopology.id, request);
+  const unappliedRemarks = await describeUnappliedParts(app.monitor, request, plan);
   const restart = plan.steps.find((step) => step.kind === 'restart');
-  const operationOptions = { doing: text('Checking {0}', loaded.name), leavesNothing: true };
+  const operationOptions = {
+    progressTitle: text('Checking {0}', loadedTopology.name),
+    leavesNoUserChanges: true,
+  };
   // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
   const restartCheck =
     restart &&
-    (await runOperation(app, loaded, operationOptions, operation, (context) =>
-      checkRestart({ monitor: app.monitor, operation: context }, loaded.id, restart.change),
+    (await runOperation(app, loadedTopology, operationOptions, operation, (context) =>
+      testRollingRestart({ monitor: app.monitor, operation: context }, loadedTopology.id, restart.change),
     ));
-  const hasChanges = changesAnything(plan);
-  const effective = effectiveDifferences(plan);
+  const hasChanges = planChangesAnything(plan);
+  const differences = effectiveDifferences(plan);
   const unchangedTitle =
     unappliedRemarks.length > 0
       ? text('{0} cannot be changed as requested', topology.name)
       : text('{0} is already as requested', topology.name);
-  const leadingRemarks = [...plan.losses, ...effective.map(describeDifference), ...unappliedRemarks];
+  const leadingRemarks = [...plan.losses, ...differences.map(describeDifference), ...unappliedRemarks];
   const checkRemarks = restartCheck?.notes ?? [];
   const downgradeRemarks =
     restartCheck?.canDowngrade === false
@@ -222,13 +227,13 @@ export async function proposeApply(
       ...downgradeRemarks,
       ...applyPlanRemarks(plan),
     ],
-    brief: [...leadingRemarks, ...describeInterruption(plan), ...checkRemarks, ...applyPlanRemarks(plan)],
+    brief: [...leadingRemarks, ...describeApplyDisruption(plan), ...checkRemarks, ...applyPlanRemarks(plan)],
     lines: describeApplySteps(plan),
-    differences: [...effective, ...portDifferences(plan.topology, request)],
-    wanted: plan.goal.wanted,
+    differences: [...differences, ...portDifferences(plan.topology, request)],
+    wantedSpec: plan.goal.wanted,
     changes: hasChanges,
     losses: plan.losses,
-    avoidLosses: plan.avoidLosses,
+    lossAvoidanceAdvice: plan.lossAvoidanceAdvice,
     run: (context) => applyChange(app, { request, plan, restartCheck, unappliedRemarks }, context),
   };
 }
@@ -238,34 +243,40 @@ export async function proposeApply(
  * are judged by the topology's spec. Needs no lock.
  * @throws Failure, Cancelled
  */
-export async function readDifferences(
+export async function readSpecDifferences(
   { monitor }: Application,
   listedTopology: TopologySnapshot,
   request: ApplyRequest,
 ): Promise<SpecDifference[]> {
   const topology = await monitor.query(listedTopology.id, { retry: true });
-  const goal = goalOf(topology, request);
-  const ports = portDifferences(listedTopology, request);
+  const goal = applyGoalOf(topology, request);
+  const portChanges = portDifferences(listedTopology, request);
   const [serverFacts] = topology.nodes.flatMap(({ answer }) =>
     answer.kind === 'data' ? [answer.server] : [],
   );
   const version = serverFacts && serverVersionOf(serverFacts);
   if (!version || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
-    return [...findSpecDifferences(topology, goal), ...ports];
+    return [...findSpecDifferences(topology, goal), ...portChanges];
   // A directive that the user has edited is a difference already,
   // so it is not tried on a server: the present image may not even know it.
-  const edited = editedDirectives(topology, goal);
-  const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
-  const lines = settingLines(goal.current, version, directives);
-  let settings = directives.map((name) => guessSetting(name, lines));
-  let running = await readRunningSettings(monitor, topology, settings);
+  const editedDirectiveNames = editedDirectives(topology, goal);
+  const directives = directivesCoveredByGoal(topology, goal).filter(
+    (name) => !editedDirectiveNames.includes(name),
+  );
+  const lines = configLinesForDirectives(goal.current, version, directives);
+  let settings = directives.map((name) => guessWantedSetting(name, lines));
+  let runningSettings = await readRunningSettings(monitor, topology, settings);
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
-  if (settings.some((setting) => differsOnAnyNode(running.data, setting.name, wantedValue(setting)))) {
+  if (
+    settings.some((setting) =>
+      differsOnAnyNode(runningSettings.data, setting.name, wantedSettingValue(setting)),
+    )
+  ) {
     const operation = { signal: NEVER_ABORTED, step() {} };
-    settings = await trySettings({ monitor, topology, operation }, goal.current, directives);
-    running = await readRunningSettings(monitor, topology, settings);
+    settings = await testSettingsOnTrialServer({ monitor, topology, operation }, goal.current, directives);
+    runningSettings = await readRunningSettings(monitor, topology, settings);
   }
-  return [...planApply(running, goal, settings).differences, ...ports];
+  return [...planApply(runningSettings, goal, settings).differences, ...portChanges];
 }
 
 /**
@@ -274,11 +285,11 @@ export async function readDifferences(
  */
 function effectsOfApply(plan: ApplyPlan): OperationEffects {
   const { topology } = plan;
-  const kinds = stepKindsOf(plan);
-  const removedNodeIds = idsOf(nodesRemovedBy(plan));
+  const kinds = applyStepKindsOf(plan);
+  const removedNodeIds = nodeIdsOf(nodesRemovedBy(plan));
   return {
-    ...(removedNodeIds.length > 0 && removeEffects(topology, removedNodeIds)),
-    ...(kinds.has('restart') && restartEffects(topology, idsOf(topology.nodes))),
+    ...(removedNodeIds.length > 0 && nodeRemovalEffects(topology, removedNodeIds)),
+    ...(kinds.has('restart') && nodeRestartEffects(topology, nodeIdsOf(topology.nodes))),
     ...(kinds.has('moveSlots') && { slots: ALL_SLOTS }),
   };
 }

@@ -1,22 +1,22 @@
-import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { causeOptionsOf, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { SNAPSHOT_WRITE_TIMEOUT_MS } from '../data-files/consistent-save';
 import { waitUntilPersisted } from '../data-files/data-files';
-import { REWRITE_COMMAND } from '../nodes/commands';
-import { sendAll } from '../nodes/keyspace';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
+import { sendAllOrThrow } from '../nodes/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
-import { readMemory } from '../nodes/read-memory';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { readServerMemory } from '../nodes/read-memory';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import type { SettingValues } from '../servers/node-change';
 import { readConfigValues } from '../servers/node-config';
-import { readMonitorOptions } from './read-settings';
-import { AVOID_MEMORY_LOSS, describeMemoryLoss, isLowerMemoryLimit } from './settings';
+import { readSentinelMasterOptions } from './read-settings';
+import { describeMemoryLoss, isLowerMemoryLimit, MEMORY_LOSS_ADVICE } from './settings';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
-export class SettingsRestored extends Failure {}
+export class SettingsRolledBackFailure extends Failure {}
 
 type WriteSettings = (
   node: NodeHandle,
@@ -35,18 +35,18 @@ export async function configureDataNodes(
   operation: OperationContext,
 ): Promise<Text[]> {
   const masters = nodes.filter(({ role }) => role === 'master');
-  const memory = await settleAll(
-    masters.map(async ({ name, connection }) => ({ name, usage: await readMemory(connection) })),
+  const memoryUsages = await settleAll(
+    masters.map(async ({ name, connection }) => ({ name, usage: await readServerMemory(connection) })),
   );
-  const losses = memory.flatMap(({ name, usage }) => describeMemoryLoss(name, usage, values) ?? []);
-  refuseLoss(operation, losses, AVOID_MEMORY_LOSS);
+  const losses = memoryUsages.flatMap(({ name, usage }) => describeMemoryLoss(name, usage, values) ?? []);
+  assertLossAccepted(operation, losses, MEMORY_LOSS_ADVICE);
   // Evicted keys cannot be brought back, so the settings that may evict wait until every node has taken the rest.
-  const rounds = [false, true].map(
+  const settingBatches = [false, true].map(
     (mayEvict) => new Map([...values].filter(([name]) => /^maxmemory(-policy)?$/.test(name) === mayEvict)),
   );
   await applyToAllOrNone(
     [...nodes.filter((node) => !masters.includes(node)), ...masters],
-    rounds.filter(({ size }) => size > 0),
+    settingBatches.filter(({ size }) => size > 0),
     ({ connection }) => readConfigValues(connection, [...values.keys()]),
     writeConfig,
     operation,
@@ -64,15 +64,16 @@ export function changeSentinelSettings(
   return applyToAllOrNone(
     sentinels,
     [values],
-    ({ connection }) => readMonitorOptions(connection, masterName),
-    (sentinel, options) => sendAll(sentinel, [['SENTINEL', 'SET', masterName, ...[...options].flat()]]),
+    ({ connection }) => readSentinelMasterOptions(connection, masterName),
+    (sentinel, options) =>
+      sendAllOrThrow(sentinel, [['SENTINEL', 'SET', masterName, ...[...options].flat()]]),
     operation,
   );
 }
 
 async function applyToAllOrNone(
   nodes: readonly NodeHandle[],
-  rounds: readonly SettingValues[],
+  settingBatches: readonly SettingValues[],
   read: (node: NodeHandle) => Promise<SettingValues>,
   write: WriteSettings,
   operation: OperationContext,
@@ -82,7 +83,7 @@ async function applyToAllOrNone(
     operation.step(text('Restoring the previous settings'));
     const problems: string[] = [];
     for (const { node, before } of changedNodes.reverse()) {
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       try {
         const currentValues = await read(node);
         const changed = new Map([...before].filter(([name, value]) => currentValues.get(name) !== value));
@@ -93,20 +94,20 @@ async function applyToAllOrNone(
     }
     return problems;
   };
-  for (const values of rounds)
+  for (const values of settingBatches)
     for (const node of nodes) {
       try {
         operation.step(text('Changing the settings of {0}', node.name));
         throwIfCancelled(operation.signal);
         const before = new Map([...(await read(node))].filter(([name]) => values.has(name)));
-        await operation.proveLock?.();
+        await operation.assertLockHeld?.();
         changedNodes.push({ node, before });
         await write(node, values, operation);
       } catch (error) {
-        if (error instanceof LockLost) throw error;
+        if (error instanceof LockLostFailure) throw error;
         const problems = await restore();
         const what = text('{0} did not accept the new settings', node.name);
-        const reason = causedBy(error);
+        const reason = causeOptionsOf(error);
         if (problems.length > 0)
           throw new Failure(what, {
             ...reason,
@@ -116,7 +117,10 @@ async function applyToAllOrNone(
             ),
           });
         throwIfCancelled(operation.signal);
-        throw new SettingsRestored(what, { ...reason, next: text('All nodes have their previous values.') });
+        throw new SettingsRolledBackFailure(what, {
+          ...reason,
+          next: text('All nodes have their previous values.'),
+        });
       }
     }
 }
@@ -128,36 +132,39 @@ const writeConfig: WriteSettings = async (node, values, operation) => {
   const otherNames = [...values.keys()].filter((name) => !currentValues.has(name));
   // Say 1gb with noeviction becomes 2gb with allkeys-lru. Setting the policy first could evict keys at 1gb.
   // So a higher limit is set before the policy, and a lower one after it.
-  const isLowered = isLowerMemoryLimit(
+  const isLimitLowered = isLowerMemoryLimit(
     Number(values.get('maxmemory')),
     Number(currentValues.get('maxmemory')),
   );
-  for (const command of setCommands(isLowered ? [...otherNames, 'maxmemory'] : ['maxmemory', ...otherNames]))
-    await sendAll(node, [command]);
-  const persistence = setCommands(['save', 'appendonly']);
-  if (persistence.length > 0) await persistData(node, new Map([...currentValues, ...values]), operation);
+  for (const command of setCommands(
+    isLimitLowered ? [...otherNames, 'maxmemory'] : ['maxmemory', ...otherNames],
+  ))
+    await sendAllOrThrow(node, [command]);
+  const persistenceCommands = setCommands(['save', 'appendonly']);
+  if (persistenceCommands.length > 0)
+    await persistData(node, new Map([...currentValues, ...values]), operation);
   // In one batch: if only the file kept the old persistence, the next start would load outdated data.
-  await sendAll(node, [...persistence, REWRITE_COMMAND]);
+  await sendAllOrThrow(node, [...persistenceCommands, CONFIG_REWRITE_COMMAND]);
 };
 
 /** Writes the data in the form that the next start will load, while the old form is still kept up. */
 async function persistData(
   node: NodeHandle,
   wanted: SettingValues,
-  { step, signal, proveLock }: OperationContext,
+  { step, signal, assertLockHeld }: OperationContext,
 ): Promise<void> {
   const isAof = wanted.get('appendonly') === 'yes';
   if (!isAof && wanted.get('save') === '') return;
   const what = text('{0} writes its data to disk', node.name);
-  const toNotYet = (error: unknown): NotYet => {
+  const toNotYet = (error: unknown): ConditionNotMet => {
     if (error instanceof ServerError && /in progress|child process/i.test(error.message))
-      return new NotYet(error.message);
+      return new ConditionNotMet(error.message);
     throw error;
   };
   const startWriting = () =>
-    sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(toNotYet);
+    sendAllOrThrow(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(toNotYet);
   step(what);
   await waitUntil(what, startWriting, { signal, timeoutMs: SNAPSHOT_WRITE_TIMEOUT_MS, everyMs: 50 });
   await waitUntilPersisted(node, isAof ? 'aof' : 'rdb', signal);
-  await proveLock?.();
+  await assertLockHeld?.();
 }

@@ -1,15 +1,15 @@
-import { aclEntryName, differingUsers } from '../../core/model/config/server-settings';
+import { aclEntryName, differingAclUsers } from '../../core/model/config/server-settings';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { findDataMasters } from '../backup/data-masters';
-import { REWRITE_COMMAND } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import { wrapServerError } from '../nodes/server-errors';
-import { applySettings, readSettings } from '../nodes/server-settings';
+import { applyServerSettings, readServerSettings } from '../nodes/server-settings';
 import type { Work } from '../nodes/task';
-import { manuallyChangedSettings, readBaselineSettings } from '../servers/manual-changes';
+import { manuallyChangedSettings, readSettingsOfFreshServer } from '../servers/manual-changes';
 import { isDataNode } from '../servers/node-change';
 import { TRIAL_OVERRIDDEN_DIRECTIVES } from '../servers/trial-server';
 import { changedExtraDirectives, FIELD_OF_DIRECTIVE } from './settings';
@@ -34,7 +34,7 @@ const UNCOPYABLE_SETTINGS =
  * @throws Failure, Cancelled
  */
 export async function readManualSettings(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   sourceId: string,
   wanted: Spec,
   signal: AbortSignal,
@@ -48,9 +48,9 @@ export async function readManualSettings(
   if (!spec || !masters[0]) return { config, users, skipped: [], usersWithOtherRules: [] };
   const requestedDirectives = changedExtraDirectives(spec, wanted);
   try {
-    const specSettings = await readBaselineSettings(monitor, topology, spec, masters[0], signal);
+    const specSettings = await readSettingsOfFreshServer(monitor, topology, spec, masters[0], signal);
     for (const { id } of masters) {
-      const runningSettings = await readSettings(await monitor.connectionTo(id));
+      const runningSettings = await readServerSettings(await monitor.connectionTo(id));
       for (const name of manuallyChangedSettings(runningSettings, specSettings)) {
         const value = runningSettings.config?.get(name) ?? '';
         const isInSpec =
@@ -65,7 +65,7 @@ export async function readManualSettings(
           skipped.add(name);
         else config.set(name, value);
       }
-      for (const name of differingUsers(runningSettings, specSettings)) {
+      for (const name of differingAclUsers(runningSettings, specSettings)) {
         const rules = runningSettings.users?.get(name);
         if (rules && !specSettings.users?.has(name)) users.set(name, rules);
         else if (rules && spec.auth === 'users') usersWithOtherRules.add(name);
@@ -85,7 +85,7 @@ export async function readManualSettings(
  * @throws Failure
  */
 export async function copyManualSettings(
-  { monitor, operation }: Work<ServerAccess>,
+  { monitor, operation }: Work<RedisServerAccess>,
   source: TopologySnapshot,
   copy: TopologySnapshot,
   manualSettings: ManualSettings,
@@ -96,11 +96,11 @@ export async function copyManualSettings(
     for (const node of names.length > 0 ? copy.nodes.filter(isDataNode) : []) {
       operation.step(text('Changing the settings of {0}', node.name));
       const connection = await monitor.connectionTo(node.id);
-      const currentSettings = await readSettings(connection);
+      const currentSettings = await readServerSettings(connection);
       const existingUsers = currentSettings.users ?? new Map();
       // If both topologies have an ACL user of the same name, the copy keeps its own definition, on which it depends.
       const users = new Map([...manualSettings.users, ...existingUsers]);
-      const { changed } = await applySettings(connection, { config: manualSettings.config, users });
+      const { changed } = await applyServerSettings(connection, { config: manualSettings.config, users });
       for (const name of names)
         if (
           !changed.includes(name) &&
@@ -110,7 +110,7 @@ export async function copyManualSettings(
           )
         )
           skipped.add(name);
-      await connection.run(REWRITE_COMMAND, timeLimits.stalledReply);
+      await connection.run(CONFIG_REWRITE_COMMAND, timeLimits.stalledReply);
     }
   } catch (error) {
     throw wrapServerError(text('The settings of {0} could not be copied', source.name), error);

@@ -4,15 +4,15 @@ import { joinNames } from '../../core/model/node-names';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
 import type { SettingValues } from '../servers/node-change';
-import { needsImage } from '../servers/node-change';
+import { needsImageChange } from '../servers/node-change';
 import {
   type ApplyPlan,
   type ApplyStep,
-  type SizeStep,
+  applyStepKindsOf,
+  type ResizeStep,
   type SpecDifference,
-  stepKindsOf,
 } from './apply-plan';
-import { describeRestart, mastersWithoutReplicas } from './rolling-restart/restart-plan';
+import { describeRollingRestart, mastersWithoutReplicas } from './rolling-restart/restart-plan';
 import type { WantedSetting } from './settings';
 
 /** Servers report sizes in bytes. */
@@ -27,8 +27,8 @@ const formatValues = (values: SettingValues): string =>
 export function describeApplySteps({ topology, steps, differences }: ApplyPlan): Text[] {
   if (steps.length === 0 && differences.length > 0)
     return [text('The servers need no change. Only the topology’s saved settings are updated.')];
-  const rolesChange = steps.some(({ kind }) => kind === 'restart');
-  const describe = (step: ApplyStep | SizeStep): Text | Text[] => {
+  const mayChangeRoles = steps.some(({ kind }) => kind === 'restart');
+  const describe = (step: ApplyStep | ResizeStep): Text | Text[] => {
     switch (step.kind) {
       case 'discardAdditions':
         return text('Remove the nodes that were only partly added: {0}', joinNames(step.nodes));
@@ -36,10 +36,10 @@ export function describeApplySteps({ topology, steps, differences }: ApplyPlan):
         return text('Finish the interrupted slot migration');
       case 'restart':
         return [
-          ...(topology.nodes.every((node) => needsImage(node, step.change))
+          ...(topology.nodes.every((node) => needsImageChange(node, step.change))
             ? [text('Back up the data')]
             : []),
-          ...describeRestart(topology, step.change),
+          ...describeRollingRestart(topology, step.change),
         ];
       case 'configure':
         return text('Set on every data node, without a restart: {0}', formatValues(step.values));
@@ -60,11 +60,11 @@ export function describeApplySteps({ topology, steps, differences }: ApplyPlan):
       case 'addSentinels':
         return text('Add sentinels ({0}), and set the quorum to {1}', step.count, step.quorum);
       case 'moveSlots':
-        return step.drained.length > 0
+        return step.drainedMasters.length > 0
           ? text(
               'Move {0} slots with their keys, so that no slots remain on {1}',
               formatCount(step.slots),
-              joinNames(step.drained),
+              joinNames(step.drainedMasters),
             )
           : text(
               'Move {0} slots with their keys, to balance {1} masters',
@@ -72,7 +72,7 @@ export function describeApplySteps({ topology, steps, differences }: ApplyPlan):
               step.masters,
             );
       case 'remove':
-        return rolesChange
+        return mayChangeRoles
           ? text('Remove the surplus nodes ({0}), with their containers and volumes', step.nodes.length)
           : text('Remove these nodes, with their containers and volumes: {0}', joinNames(step.nodes));
     }
@@ -81,8 +81,8 @@ export function describeApplySteps({ topology, steps, differences }: ApplyPlan):
 }
 
 /** The restarts and removals among a plan's lines, in short. */
-export function describeInterruption(plan: ApplyPlan): Text[] {
-  const kinds = stepKindsOf(plan);
+export function describeApplyDisruption(plan: ApplyPlan): Text[] {
+  const kinds = applyStepKindsOf(plan);
   const restart =
     mastersWithoutReplicas(plan.topology).length > 0
       ? text('Nodes restart one at a time; a master without a replica is unavailable meanwhile.')
@@ -97,7 +97,7 @@ export function describeInterruption(plan: ApplyPlan): Text[] {
 
 /** Remarks on what clients will notice, and on what is risky about the result. */
 export function applyPlanRemarks(plan: ApplyPlan): Text[] {
-  const kinds = stepKindsOf(plan);
+  const kinds = applyStepKindsOf(plan);
   if (kinds.size === 0) return [];
   const { wanted } = plan.goal;
   const changesField = (field: string): boolean =>
@@ -131,15 +131,15 @@ const normalizeValue = (value: string): number | boolean | undefined =>
   /^(yes|no)$/i.test(value) ? value.toLowerCase() === 'yes' : parseConfigNumber(value);
 
 /** Whether a server accepts a line, but then uses another value, as a Redis cluster does for `databases`. */
-function isOverridden({ name, lines, value }: WantedSetting): boolean {
+function isOverriddenByServer({ name, lines, value }: WantedSetting): boolean {
   const [requested, effective] = [directiveValue(name, lines.slice(-1)), value ?? ''].map(normalizeValue);
   return requested !== undefined && typeof requested === typeof effective && requested !== effective;
 }
 
 const unappliedSettings = ({ settings }: ApplyPlan): WantedSetting[] =>
-  settings.filter((setting) => setting.isIgnored || isOverridden(setting));
+  settings.filter((setting) => setting.isIgnoredByServer || isOverriddenByServer(setting));
 
-export const overrideRemarks = (plan: ApplyPlan): Text[] =>
+export const unappliedSettingRemarks = (plan: ApplyPlan): Text[] =>
   unappliedSettings(plan).map(({ name, lines, value }) => {
     const line = `${name} ${directiveValue(name, lines.slice(-1))}`;
     return value === undefined

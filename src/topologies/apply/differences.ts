@@ -5,26 +5,26 @@ import { DEFAULT_APP_RIGHTS, PORT_FIELDS, type Spec } from '../../core/model/spe
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import { currentSpecOf } from '../export/current-spec';
 import type { SpecDifference } from './apply-plan';
-import { withoutReleased } from './plan-size';
+import { withoutNodesPendingRemoval } from './plan-size';
 import { changedExtraDirectives } from './settings';
-import { type ApplyGoal, type ApplyRequest, NEVER_COMPARED, wantedSpec } from './wanted-spec';
+import { type ApplyGoal, type ApplyRequest, specForApplyRequest, UNCOMPARED_FIELDS } from './wanted-spec';
 
 /** @throws Failure if the request is invalid */
-export function goalOf(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
-  const current = currentSpecOf(withoutReleased(topology));
+export function applyGoalOf(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
+  const current = currentSpecOf(withoutNodesPendingRemoval(topology));
   const { image = current.image, fields: unfinishedFields = [] } = topology.unfinishedChange ?? {};
   // Nodes that have a new version already may have no way back.
-  const wanted = wantedSpec({ ...current, image }, request);
+  const wanted = specForApplyRequest({ ...current, image }, request);
   const currentValues = displayValuesOf(current);
   const wantedValues = displayValuesOf(wanted);
-  const isGiven = (field: string): boolean => request.fields[field] !== undefined;
-  const concerns = (field: string): boolean =>
+  const isFieldRequested = (field: string): boolean => request.fields[field] !== undefined;
+  const coversField = (field: string): boolean =>
     request.omitted === 'default' ||
-    isGiven(field) ||
-    (field === 'replicasPerMaster' && isGiven('replicas')) ||
+    isFieldRequested(field) ||
+    (field === 'replicasPerMaster' && isFieldRequested('replicas')) ||
     unfinishedFields.includes(field) ||
     currentValues.get(field) !== wantedValues.get(field);
-  return { current, wanted, coversField: concerns };
+  return { current, wanted, coversField };
 }
 
 /** The ports that a file names, and the topology does not have. They never keep its other fields from being applied. */
@@ -41,25 +41,25 @@ export function portDifferences({ spec }: TopologySnapshot, { fields }: ApplyReq
 
 export function findSpecDifferences(topology: TopologySnapshot, goal: ApplyGoal): SpecDifference[] {
   const { current, wanted, coversField } = goal;
-  const recorded = displayValuesOf(current);
-  const observed = observedValues(withoutReleased(topology), goal);
+  const recordedValues = displayValuesOf(current);
+  const valuesOnNodes = observedValues(withoutNodesPendingRemoval(topology), goal);
   const differences = [...displayValuesOf(wanted)].flatMap(([field, to]): SpecDifference[] => {
-    const before = recorded.get(field);
+    const before = recordedValues.get(field);
     if (before === undefined || !coversField(field)) return [];
     if (field === 'extraConfig') return extraConfigDifferences(goal);
-    const observedTexts = [...new Set(observed[field]?.map(String))];
+    const observedTexts = [...new Set(valuesOnNodes[field]?.map(String))];
     const from = observedTexts.some((value) => value !== to)
       ? observedTexts.map((value) => value || (observedTexts.length > 1 ? '0' : '')).join(', ')
       : before;
-    return from === to ? [] : [{ field, from, to, inPlace: changesInPlace(field, goal) }];
+    return from === to ? [] : [{ field, from, to, inPlace: canChangeFieldInPlace(field, goal) }];
   });
-  const unfinished = (topology.unfinishedChange?.fields ?? [])
+  const unfinishedDifferences = (topology.unfinishedChange?.fields ?? [])
     .filter((field) => !differences.some((difference) => difference.field === field))
     .map((field): SpecDifference => {
       const to = displayValuesOf(wanted).get(field) ?? '';
       return { field, from: to, to, inPlace: true };
     });
-  return [...differences, ...unfinished];
+  return [...differences, ...unfinishedDifferences];
 }
 
 /** Includes the fields that a spec omits where they have their defaults. */
@@ -73,7 +73,7 @@ function displayValuesOf(spec: Spec): Map<string, string> {
   };
   return new Map(
     Object.entries({ ...spec, ...defaults, ...spec })
-      .filter(([field]) => !NEVER_COMPARED.includes(field))
+      .filter(([field]) => !UNCOMPARED_FIELDS.includes(field))
       .map(([field, value]) => [field, Array.isArray(value) ? value.join('; ') : String(value)]),
   );
 }
@@ -86,13 +86,13 @@ function observedValues(
   const views = allSentinelViews(topology).map(({ view }) => view);
   const servers = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
   const shards = topology.nodes.every(observedRole) ? topologyStructure(topology).shards : [];
-  const isOverridden =
+  const isMaxmemoryInExtraConfig =
     directiveLines('maxmemory', [...current.extraConfig, ...wanted.extraConfig]).length > 0;
   return {
     quorum: views.map(({ quorum }) => quorum),
     downAfterMs: views.map(({ downAfterMs }) => downAfterMs),
     replicasPerMaster: shards.map(({ replicas }) => replicas.length),
-    maxmemoryMb: isOverridden
+    maxmemoryMb: isMaxmemoryInExtraConfig
       ? []
       : servers.map(({ maxMemory }) => Number((maxMemory / 2 ** 20).toFixed(2)) || ''),
   };
@@ -109,7 +109,7 @@ const extraConfigDifferences = ({ current, wanted }: ApplyGoal): SpecDifference[
     inPlace: !FIXED_DIRECTIVES.includes(name),
   }));
 
-function changesInPlace(field: string, { current, wanted }: ApplyGoal): boolean {
+function canChangeFieldInPlace(field: string, { current, wanted }: ApplyGoal): boolean {
   if (field === 'shape') return current.shape === 'replication' && wanted.shape === 'sentinel';
   if (field === 'clients') return wanted.shape === 'cluster';
   return !['auth', 'appRights', 'tls', 'masterName'].includes(field);

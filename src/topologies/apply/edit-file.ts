@@ -2,7 +2,7 @@ import { applyEdits, findNodeAtLocation, modify, type Node, parseTree, visit } f
 import type { Spec } from '../../core/model/spec';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { parseSpecFromFile, withPlainSpaces } from '../topology-file/topology-file';
+import { normalizeJsonSpaces, parseSpecFromFile } from '../topology-file/topology-file';
 
 /**
  * The text of a topology file after some of its fields have got their values from a spec. Comments and layout stay.
@@ -16,25 +16,26 @@ export function updateTopologyFileText(
 ): string {
   const fileFields: TopologyFields = { ...parseSpecFromFile(content, path) };
   const values: TopologyFields = { clients: 'containers', ...spec };
-  const plain = withPlainSpaces(content);
-  const root = treeOf(plain);
+  const normalizedContent = normalizeJsonSpaces(content);
+  const root = parseJsoncTree(normalizedContent);
   // The file of a cluster may use the shorter name.
-  const nameOf = (field: string): string =>
+  const nameInFile = (field: string): string =>
     field === 'replicasPerMaster' && root && findNodeAtLocation(root, ['replicas']) ? 'replicas' : field;
-  const outdated = fields.filter((field) => !deepEqual(fileFields[field], values[field]));
-  const updated = outdated.reduce(
-    (edited, field) => withField(edited, nameOf(field), values[field] ?? null),
-    outdated.length > 0 ? plain : content,
+  const outdatedFields = fields.filter((field) => !deepEqual(fileFields[field], values[field]));
+  const updated = outdatedFields.reduce(
+    (edited, field) => withField(edited, nameInFile(field), values[field] ?? null),
+    outdatedFields.length > 0 ? normalizedContent : content,
   );
   parseSpecFromFile(updated, path);
   return updated;
 }
 
-const treeOf = (content: string): Node | undefined => parseTree(content, [], { allowTrailingComma: true });
+const parseJsoncTree = (content: string): Node | undefined =>
+  parseTree(content, [], { allowTrailingComma: true });
 
 /** @param value null removes the field, which gives it its default */
 function withField(content: string, field: string, value: unknown): string {
-  const root = treeOf(content);
+  const root = parseJsoncTree(content);
   const valueNode = root && findNodeAtLocation(root, [field]);
   if (!root) return content;
   if (!valueNode)
@@ -48,10 +49,10 @@ function withField(content: string, field: string, value: unknown): string {
   const items = valueNode.children ?? [];
   const existingValues = items.map((item) => item.value);
   // The order matters, so lines that are out of place are removed and written again.
-  const isInPlace = deepEqual(existingValues, value.slice(0, existingValues.length));
-  const stale =
-    items.findLast((item) => !value.includes(item.value)) ?? (isInPlace ? undefined : items.at(-1));
-  if (stale) return withField(removeMember(content, stale), field, value);
+  const isOrderUnchanged = deepEqual(existingValues, value.slice(0, existingValues.length));
+  const staleItem =
+    items.findLast((item) => !value.includes(item.value)) ?? (isOrderUnchanged ? undefined : items.at(-1));
+  if (staleItem) return withField(removeMember(content, staleItem), field, value);
   return existingValues.length === value.length
     ? content
     : withField(appendMember(content, valueNode, JSON.stringify(value[existingValues.length])), field, value);
@@ -70,7 +71,7 @@ function commaAfter(content: string, member: Node): number | undefined {
   return commas.find((offset) => offset >= end && offset < limit);
 }
 
-const cut = (content: string, offset: number, length: number): string =>
+const removeRange = (content: string, offset: number, length: number): string =>
   content.slice(0, offset) + content.slice(offset + length);
 
 /** Unlike the parser's own removal, this leaves the comments around the member. */
@@ -78,16 +79,16 @@ function removeMember(content: string, member: Node): string {
   const siblings = member.parent?.children ?? [];
   const previous = siblings[siblings.indexOf(member) - 1];
   const trailingComma = commaAfter(content, member);
-  const rest = cut(
-    trailingComma === undefined ? content : cut(content, trailingComma, 1),
+  const rest = removeRange(
+    trailingComma === undefined ? content : removeRange(content, trailingComma, 1),
     member.offset,
     member.length,
   );
   const lineStart = rest.lastIndexOf('\n', member.offset - 1);
   const [blankLine = ''] = /^\n[ \t]*\r?(?=\n)/.exec(rest.slice(Math.max(0, lineStart))) ?? [];
-  const withoutBlankLine = cut(rest, Math.max(0, lineStart), blankLine.length);
+  const withoutBlankLine = removeRange(rest, Math.max(0, lineStart), blankLine.length);
   const danglingComma = trailingComma === undefined && previous ? commaAfter(content, previous) : undefined;
-  return danglingComma === undefined ? withoutBlankLine : cut(withoutBlankLine, danglingComma, 1);
+  return danglingComma === undefined ? withoutBlankLine : removeRange(withoutBlankLine, danglingComma, 1);
 }
 
 /** Adds a member at the end, after a comment that belongs to the last one. */

@@ -6,29 +6,29 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { lacksDockerContext, machineToWaitFor } from '../create/unseen-machines';
+import { userActionTitle } from '../../core/model/user-actions';
+import { findMachineBlockingChange, lacksDockerContext } from '../create/unseen-machines';
 import { isFullCache, type ServerMemory } from '../nodes/memory-limits';
-import type { RestartChange, SettingValues } from '../servers/node-change';
+import type { RollingRestartChange, SettingValues } from '../servers/node-change';
 import { describeStillMigrating } from '../slots/plans/moves';
 import {
   type ApplyPlan,
   type ApplyStep,
-  CannotChangeInPlace,
-  type SizeStep,
+  CannotChangeInPlaceFailure,
+  type ResizeStep,
   type SpecDifference,
 } from './apply-plan';
-import { findSpecDifferences, goalOf } from './differences';
-import { planSize, releasedNodes, withoutReleased } from './plan-size';
+import { applyGoalOf, findSpecDifferences } from './differences';
+import { nodesPendingRemoval, planResizeSteps, withoutNodesPendingRemoval } from './plan-size';
 import { nodesToRestart } from './rolling-restart/restart-plan';
 import {
   changedExtraDirectives,
   describeMemoryLoss,
   FIELD_OF_DIRECTIVE,
   isLowerMemoryLimit,
-  SENTINEL_OPTIONS,
+  SENTINEL_SET_OPTIONS,
   type WantedSetting,
-  wantedValue,
+  wantedSettingValue,
 } from './settings';
 import type { ApplyGoal, ApplyRequest } from './wanted-spec';
 
@@ -43,18 +43,19 @@ export interface RunningSettings {
 }
 
 /** Resolves a request that can be carried out now. @throws CannotChangeInPlace, Failure */
-export function resolveGoal(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
+export function resolveApplyGoal(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
   const { name, origin, state, spec } = topology;
   if (origin !== 'created')
     throw new Failure(text('{0} was created elsewhere, so it cannot be changed here', name), {
       next: text('Change it with the tool that created it.'),
     });
   if (state !== 'complete' || !spec) throw new Failure(text('{0} is incomplete', name));
-  const goal = goalOf(topology, request);
-  const impossible = findSpecDifferences(topology, goal).filter(({ inPlace }) => !inPlace);
-  if (impossible.length > 0) throw new CannotChangeInPlace(goal.wanted, impossible);
+  const goal = applyGoalOf(topology, request);
+  const impossibleDifferences = findSpecDifferences(topology, goal).filter(({ inPlace }) => !inPlace);
+  if (impossibleDifferences.length > 0)
+    throw new CannotChangeInPlaceFailure(goal.wanted, impossibleDifferences);
   // An interrupted restart begins by starting its node, and then checks the others.
-  if (!topology.unfinishedChange?.restarting) assertStable(topology);
+  if (!topology.unfinishedChange?.restarting) assertAllNodesReady(topology);
   if (!topology.unfinishedChange) assertNothingUnfinished(topology);
   return goal;
 }
@@ -64,20 +65,21 @@ function assertNothingUnfinished(topology: TopologySnapshot): void {
   const joiningNames = topology.joining?.map(({ name }) => name).join(', ');
   if (joiningNames)
     throw new Failure(text('{0} is still being added. First finish adding it, or remove it', joiningNames));
-  const open = openSlots(topology);
-  if (open.length > 0) throw new Failure(describeStillMigrating(open));
+  const migratingSlots = openSlots(topology);
+  if (migratingSlots.length > 0) throw new Failure(describeStillMigrating(migratingSlots));
 }
 
 /** A node that missed a change would bring the old state back. @throws Failure */
-export function assertStable(topology: TopologySnapshot): void {
-  const { name, nodes, shape } = withoutReleased(topology);
-  const loading = nodes.find(isLoadingData);
-  if (loading)
-    throw new Failure(text('{0} is loading its data', loading.name), {
+export function assertAllNodesReady(topology: TopologySnapshot): void {
+  const { name, nodes, shape } = withoutNodesPendingRemoval(topology);
+  const loadingNode = nodes.find(isLoadingData);
+  if (loadingNode)
+    throw new Failure(text('{0} is loading its data', loadingNode.name), {
       next: text('Wait until it is ready.'),
       remedies: ['retry'],
     });
-  const unresponsiveName = nodes.find((node) => !observedRole(node))?.name ?? machineToWaitFor(topology);
+  const unresponsiveName =
+    nodes.find((node) => !observedRole(node))?.name ?? findMachineBlockingChange(topology);
   if (unresponsiveName !== undefined)
     throw new Failure(text('{0} cannot be changed while {1} is not responding', name, unresponsiveName), {
       next: lacksDockerContext(topology, unresponsiveName)
@@ -85,80 +87,91 @@ export function assertStable(topology: TopologySnapshot): void {
             'Nodes of this topology may be on {0}. Create a Docker context for that machine, then try again.',
             unresponsiveName,
           )
-        : text('Use {0}, then try again.', userAction('startAll')),
+        : text('Use {0}, then try again.', userActionTitle('startAll')),
     });
   const masterCount = nodes.filter((node) => observedRole(node) === 'master').length;
   if (shape !== 'cluster' && masterCount !== 1)
     throw new Failure(
       text('{0} nodes claim to be master, but there must be exactly one master', masterCount),
       {
-        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+        next: text('Use {0} to see what is wrong.', userActionTitle('showStatus')),
       },
     );
 }
 
 /** The directives that a request is about. All others stay as they are, also if they were set by hand. */
-export function concernedDirectives(
+export function directivesCoveredByGoal(
   topology: TopologySnapshot,
   { current, wanted, coversField }: ApplyGoal,
 ): string[] {
   const fieldDirectives = [...FIELD_OF_DIRECTIVE]
     .filter(([, field]) => coversField(field) && (field !== 'nodeTimeoutMs' || wanted.shape === 'cluster'))
     .map(([directive]) => directive);
-  const extra = coversField('extraConfig') ? [...current.extraConfig, ...wanted.extraConfig] : [];
-  return directiveNamesIn([...fieldDirectives, ...extra, ...(topology.unfinishedChange?.directives ?? [])]);
+  const extraConfigLines = coversField('extraConfig') ? [...current.extraConfig, ...wanted.extraConfig] : [];
+  return directiveNamesIn([
+    ...fieldDirectives,
+    ...extraConfigLines,
+    ...(topology.unfinishedChange?.directives ?? []),
+  ]);
 }
 
 /**
  * Plans the steps from the running settings to the wanted ones.
- * @param testedSettings the wanted state of the {@link concernedDirectives}
+ * @param testedSettings the wanted state of the {@link directivesCoveredByGoal}
  */
 export function planApply(
   running: RunningSettings,
   goal: ApplyGoal,
   testedSettings: readonly WantedSetting[],
 ): ApplyPlan {
-  const settings = testedSettings.filter(({ isIgnored }) => !isIgnored);
+  const settings = testedSettings.filter(({ isIgnoredByServer }) => !isIgnoredByServer);
   const { topology } = running;
   const specDifferences = findSpecDifferences(topology, goal);
   // A node may have the wanted value without having saved it.
-  const edited = editedDirectives(topology, goal);
+  const editedDirectiveNames = editedDirectives(topology, goal);
   const isInSpecDifferences = ({ name }: WantedSetting): boolean =>
-    edited.includes(name) || specDifferences.some(({ field }) => field === FIELD_OF_DIRECTIVE.get(name));
-  const differing = settings.filter((setting) =>
-    differsOnAnyNode(running.data, setting.name, wantedValue(setting)),
+    editedDirectiveNames.includes(name) ||
+    specDifferences.some(({ field }) => field === FIELD_OF_DIRECTIVE.get(name));
+  const differingSettings = settings.filter((setting) =>
+    differsOnAnyNode(running.data, setting.name, wantedSettingValue(setting)),
   );
-  const liveValues: SettingValues = new Map(
+  const runtimeValues: SettingValues = new Map(
     settings
-      .filter((setting) => setting.isLive && (isInSpecDifferences(setting) || differing.includes(setting)))
-      .map((setting) => [setting.name, wantedValue(setting)]),
+      .filter(
+        (setting) =>
+          setting.canChangeAtRuntime && (isInSpecDifferences(setting) || differingSettings.includes(setting)),
+      )
+      .map((setting) => [setting.name, wantedSettingValue(setting)]),
   );
   const isResumed = topology.unfinishedChange?.restarting;
   const restartSettings = settings.filter(
     (setting) =>
-      !setting.isLive && (differing.includes(setting) || (isResumed && isInSpecDifferences(setting))),
+      !setting.canChangeAtRuntime &&
+      (differingSettings.includes(setting) || (isResumed && isInSpecDifferences(setting))),
   );
 
-  const remaining = withoutReleased(topology);
-  const sizeSteps = planSize(remaining, goal);
-  const lateNames = lateSettings(running, liveValues, sizeSteps);
-  const configureSteps = (isLate: boolean): ApplyStep[] => {
-    const values = new Map([...liveValues].filter(([name]) => lateNames.includes(name) === isLate));
+  const remainingTopology = withoutNodesPendingRemoval(topology);
+  const sizeSteps = planResizeSteps(remainingTopology, goal);
+  const namesToSetAfterResize = settingsToSetAfterResize(running, runtimeValues, sizeSteps);
+  const configureSteps = (isAfterResize: boolean): ApplyStep[] => {
+    const values = new Map(
+      [...runtimeValues].filter(([name]) => namesToSetAfterResize.includes(name) === isAfterResize),
+    );
     return values.size > 0 ? [{ kind: 'configure', values }] : [];
   };
   const optionChanges = sentinelOptionChanges(running, goal);
   const sentinelValues: SettingValues = new Map(optionChanges.map(({ option, to }) => [option, to]));
   const steps: ApplyStep[] = [
-    ...leftoverSteps(topology),
-    ...restartSteps(remaining, goal, restartSettings),
+    ...leftoverCleanupSteps(topology),
+    ...restartSteps(remainingTopology, goal, restartSettings),
     ...configureSteps(false),
     ...(optionChanges.length > 0 ? [{ kind: 'configureSentinels' as const, values: sentinelValues }] : []),
     ...announceSteps(topology, goal, specDifferences),
     ...(sizeSteps.length > 0 ? [{ kind: 'resize' as const, steps: sizeSteps }] : []),
     ...configureSteps(true),
   ];
-  const drifted = [
-    ...differing
+  const driftDifferences = [
+    ...differingSettings
       .filter((setting) => !isInSpecDifferences(setting))
       .map((setting) => driftOf(running, setting)),
     ...optionChanges
@@ -174,21 +187,23 @@ export function planApply(
     topology,
     goal,
     settings: testedSettings,
-    differences: [...specDifferences, ...drifted],
+    differences: [...specDifferences, ...driftDifferences],
     steps,
-    losses: lossesOf(running, sizeSteps, liveValues),
+    losses: predictMemoryLosses(running, sizeSteps, runtimeValues),
   };
 }
 
 /** The settings that would stop writes or evict keys until the new nodes are there. */
-function lateSettings(
+function settingsToSetAfterResize(
   { data }: RunningSettings,
   wanted: SettingValues,
-  sizeSteps: readonly SizeStep[],
+  sizeSteps: readonly ResizeStep[],
 ): string[] {
   const ifStricter = (name: string, isStricter: (to: number, from: number) => boolean): string[] =>
     data.some((values) => isStricter(Number(wanted.get(name)), Number(values.get(name)))) ? [name] : [];
-  const spreadsSlots = sizeSteps.some((step) => step.kind === 'moveSlots' && step.drained.length === 0);
+  const spreadsSlots = sizeSteps.some(
+    (step) => step.kind === 'moveSlots' && step.drainedMasters.length === 0,
+  );
   const gainsReplicas = sizeSteps.some(({ kind }) => kind === 'addReplica' || kind === 'addShard');
   const minReplicaSettings = gainsReplicas ? ['min-replicas-to-write', 'min-slaves-to-write'] : [];
   return [
@@ -207,18 +222,18 @@ const describeValues = (nodes: readonly SettingValues[], name: string): string =
 const driftOf = ({ data }: RunningSettings, setting: WantedSetting): SpecDifference => ({
   field: FIELD_OF_DIRECTIVE.get(setting.name) ?? 'extraConfig',
   from: `${setting.name} ${describeValues(data, setting.name)}`,
-  to: `${setting.name} ${wantedValue(setting) || '""'}`,
+  to: `${setting.name} ${wantedSettingValue(setting) || '""'}`,
   inPlace: true,
 });
 
 /** The steps that clean up what an interrupted change has left half done. */
-function leftoverSteps(topology: TopologySnapshot): ApplyStep[] {
+function leftoverCleanupSteps(topology: TopologySnapshot): ApplyStep[] {
   const { unfinishedChange, joining = [] } = topology;
   if (!unfinishedChange) return [];
   const steps: ApplyStep[] = [];
   if (joining.length > 0) steps.push({ kind: 'discardAdditions', nodes: joining });
   if (unfinishedChange.rebalance && openSlots(topology).length > 0) steps.push({ kind: 'finishMigration' });
-  const nodes = releasedNodes(topology);
+  const nodes = nodesPendingRemoval(topology);
   return nodes.length > 0 ? [...steps, { kind: 'remove', nodes }] : steps;
 }
 
@@ -229,14 +244,14 @@ function restartSteps(
 ): ApplyStep[] {
   // The containers alone do not tell: once a tag has moved on, the engine lists them with an image id.
   const isNewImage = wanted.image !== current.image || topology.unfinishedChange?.image !== undefined;
-  const change: RestartChange = {
+  const change: RollingRestartChange = {
     ...(isNewImage && { image: wanted.image }),
     ...(settings.length > 0 && {
       config: { remove: settings.map(({ name }) => name), add: settings.flatMap(({ lines }) => lines) },
     }),
   };
-  const isDue = topology.unfinishedChange?.restarting || nodesToRestart(topology, change).length > 0;
-  return isDue ? [{ kind: 'restart', change }] : [];
+  const needsRestart = topology.unfinishedChange?.restarting || nodesToRestart(topology, change).length > 0;
+  return needsRestart ? [{ kind: 'restart', change }] : [];
 }
 
 function sentinelOptionChanges(
@@ -245,8 +260,10 @@ function sentinelOptionChanges(
 ): { field: string; option: string; to: string }[] {
   if (wanted.shape !== 'sentinel') return [];
   // A higher quorum could not be reached until the new sentinels are there, so their addition sets it.
-  const grows = wanted.sentinels > sentinels.length;
-  return SENTINEL_OPTIONS.filter(([field]) => coversField(field) && !(grows && field === 'quorum'))
+  const addsSentinels = wanted.sentinels > sentinels.length;
+  return SENTINEL_SET_OPTIONS.filter(
+    ([field]) => coversField(field) && !(addsSentinels && field === 'quorum'),
+  )
     .map(([field, option]) => ({ field, option, to: String(wanted[field]) }))
     .filter(({ option, to }) => differsOnAnyNode(sentinels, option, to));
 }
@@ -262,9 +279,9 @@ function announceSteps(
 }
 
 /** Assumes that the data ends up evenly spread if slots move. Each step checks again with the real figures. */
-function lossesOf(
+function predictMemoryLosses(
   { memory }: RunningSettings,
-  sizeSteps: readonly SizeStep[],
+  sizeSteps: readonly ResizeStep[],
   values: SettingValues,
 ): Text[] {
   const move = sizeSteps.find((step) => step.kind === 'moveSlots');
@@ -272,7 +289,7 @@ function lossesOf(
   const incomingBytes = (usage: ServerMemory): number =>
     move && !isFullCache(usage, [...memory.values()]) ? total / move.masters - usage.data : 0;
   return [...memory]
-    .filter(([name]) => !move?.drained.some((node) => node.name === name))
+    .filter(([name]) => !move?.drainedMasters.some((node) => node.name === name))
     .flatMap(([name, usage]) => describeMemoryLoss(name, usage, values, incomingBytes(usage)) ?? []);
 }
 

@@ -1,29 +1,29 @@
 import { nothingChangedFailure } from '../../core/model/failure';
-import { LossRefused } from '../../core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { remainingNodes } from '../nodes/node-handle';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import { respondingNodeHandles } from '../nodes/node-handle';
 import type { Work } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { assertRoomForAdditions } from '../scaling/allocate-addresses';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import { assertFreeAddressesForAdditions } from '../scaling/allocate-addresses';
 import { FULL_SYNC_TIMEOUT_MS } from '../scaling/join-cluster';
-import type { AdditionRequest } from '../scaling/plan-addition';
+import type { NodeAdditionRequest } from '../scaling/plan-addition';
 import { isMigratingAtomically } from '../slots/atomic';
-import { checkMoves, checkNonKeyDataPreserved } from '../slots/check-moves';
+import { checkNonKeyDataPreserved, checkSlotMoves } from '../slots/check-moves';
 import { planNonKeyDataCopy } from '../slots/copy-non-key-data';
 import { countKeysOfMoves } from '../slots/count-keys';
 import { checkWithMigrationNodes } from '../slots/migration-node';
-import { chooseMoveMethod } from '../slots/plans/migration-method';
+import { chooseSupportedMigrationMethod } from '../slots/plans/migration-method';
 import { slotMoveObstacle, slotsByMaster } from '../slots/plans/moves';
 import { NON_KEY_DATA_LOSS_ADVICE } from '../slots/plans/plan-non-key-data';
-import { describeCompactionRuleLoss, RULE_LOSS_ADVICE } from '../slots/time-series-rules';
-import { type ApplyPlan, type ApplyStep, allApplySteps, nodesRemovedBy, type SizeStep } from './apply-plan';
-import { concernedDirectives, planApply, resolveGoal } from './plan-apply';
-import { planEqualShares } from './plan-size';
-import { readRunningSettings, trySettings } from './read-settings';
+import { COMPACTION_RULE_LOSS_ADVICE, describeCompactionRuleLoss } from '../slots/time-series-rules';
+import { type ApplyPlan, type ApplyStep, allApplySteps, nodesRemovedBy, type ResizeStep } from './apply-plan';
+import { directivesCoveredByGoal, planApply, resolveApplyGoal } from './plan-apply';
+import { planEqualSlotShares } from './plan-size';
+import { readRunningSettings, testSettingsOnTrialServer } from './read-settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /**
@@ -39,12 +39,12 @@ export async function prepareApply(
 ): Promise<ApplyPlan> {
   const { monitor } = work;
   await monitor.relist();
-  const queried = await monitor.query(topologyId, { retry: true });
-  const topology = queried.unfinishedChange?.rebalance
-    ? await waitForSlotsToSettle(work, topologyId)
-    : queried;
-  const goal = resolveGoal(topology, request);
-  const directives = concernedDirectives(topology, goal);
+  const queriedTopology = await monitor.query(topologyId, { retry: true });
+  const topology = queriedTopology.unfinishedChange?.rebalance
+    ? await waitForSlotMovesToFinish(work, topologyId)
+    : queriedTopology;
+  const goal = resolveApplyGoal(topology, request);
+  const directives = directivesCoveredByGoal(topology, goal);
   const canReuseSettings =
     earlierPlan &&
     deepEqual(
@@ -53,28 +53,28 @@ export async function prepareApply(
     );
   const settings = canReuseSettings
     ? earlierPlan.settings
-    : await trySettings({ ...work, topology }, goal.wanted, directives);
+    : await testSettingsOnTrialServer({ ...work, topology }, goal.wanted, directives);
   const plan = planApply(await readRunningSettings(monitor, topology, settings), goal, settings);
-  const losses = await checkSize(work, plan);
+  const losses = await precheckResize(work, plan);
   return {
     ...plan,
     losses: [...plan.losses, ...losses.map(({ what }) => what)],
-    avoidLosses: losses[0]?.next,
+    lossAvoidanceAdvice: losses[0]?.next,
   };
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
-export function waitForSlotsToSettle(
-  { monitor, operation: { signal, step } }: Work<ServerAccess>,
+export function waitForSlotMovesToFinish(
+  { monitor, operation: { signal, step } }: Work<RedisServerAccess>,
   topologyId: string,
 ): Promise<TopologySnapshot> {
   const what = text('Waiting for the servers to finish moving slots');
-  const notYet = (reason: string): NotYet => {
+  const notYet = (reason: string): ConditionNotMet => {
     step(what);
-    return new NotYet(reason);
+    return new ConditionNotMet(reason);
   };
-  const poll = async (): Promise<TopologySnapshot | NotYet> => {
-    const nodes = await remainingNodes(monitor, await monitor.query(topologyId, { retry: true }));
+  const poll = async (): Promise<TopologySnapshot | ConditionNotMet> => {
+    const nodes = await respondingNodeHandles(monitor, await monitor.query(topologyId, { retry: true }));
     for (const { name, role, connection } of nodes)
       if (role === 'master' && (await isMigratingAtomically(connection)))
         return notYet(`${name} is migrating slots`);
@@ -86,13 +86,13 @@ export function waitForSlotsToSettle(
   return waitUntil(what, poll, { signal, timeoutMs: FULL_SYNC_TIMEOUT_MS, everyMs: 250 });
 }
 
-type SizeLoss = Pick<LossRefused, 'what' | 'next'>;
+type ResizeLoss = Pick<LossNotAcceptedFailure, 'what' | 'next'>;
 
-type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;
+type AdditionStep = Extract<ResizeStep, { kind: `add${string}` }>;
 
-const isAddition = (step: ApplyStep | SizeStep): step is AdditionStep => step.kind.startsWith('add');
+const isAddition = (step: ApplyStep | ResizeStep): step is AdditionStep => step.kind.startsWith('add');
 
-export function additionRequestOf(step: AdditionStep): AdditionRequest {
+export function additionRequestOf(step: AdditionStep): NodeAdditionRequest {
   if (step.kind === 'addReplica') return { kind: 'replica', of: step.master.id };
   if (step.kind === 'addShard') return { kind: 'shard', replicas: step.replicas };
   return { kind: 'sentinels', count: step.count, quorum: step.quorum };
@@ -104,29 +104,29 @@ export function additionRequestOf(step: AdditionStep): AdditionRequest {
  * @returns the losses that moving slots and removing masters would cause
  * @throws Failure, Cancelled
  */
-async function checkSize({ monitor, operation }: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
+async function precheckResize({ monitor, operation }: Work, plan: ApplyPlan): Promise<ResizeLoss[]> {
   const { topology } = plan;
   const additions = allApplySteps(plan).filter(isAddition).map(additionRequestOf);
-  await assertRoomForAdditions(await monitor.connect(), topology, additions);
-  const refusingLoss = { ...operation, acceptLoss: false };
+  await assertFreeAddressesForAdditions(await monitor.connect(), topology, additions);
+  const operationRefusingLoss = { ...operation, acceptLoss: false };
   return [
     ...(await lossesRefusedBy(
-      checkNonKeyDataPreserved({ monitor, topology, operation: refusingLoss }, nodesRemovedBy(plan)),
+      checkNonKeyDataPreserved({ monitor, topology, operation: operationRefusingLoss }, nodesRemovedBy(plan)),
     )),
-    ...(await lossesOfMoves({ monitor, operation: refusingLoss }, plan)),
+    ...(await lossesOfMoves({ monitor, operation: operationRefusingLoss }, plan)),
   ];
 }
 
-const lossesRefusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
+const lossesRefusedBy = (check: Promise<void>): Promise<ResizeLoss[]> =>
   check.then(
     () => [],
     (error: unknown) => {
-      if (error instanceof LossRefused) return [error];
+      if (error instanceof LossNotAcceptedFailure) return [error];
       throw error;
     },
   );
 
-async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
+async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<ResizeLoss[]> {
   const { monitor, operation } = work;
   const { topology } = plan;
   const steps = allApplySteps(plan);
@@ -144,18 +144,18 @@ async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   const newMasters = steps
     .filter(({ kind }) => kind === 'addShard')
     .map((_, i) => ({ id: `new-${i}`, name: '', slots: [] }));
-  const shares = planEqualShares([...slotsByMaster(topology), ...newMasters], move.drained);
-  if (shares.kind !== 'move') return [];
+  const movePlan = planEqualSlotShares([...slotsByMaster(topology), ...newMasters], move.drainedMasters);
+  if (movePlan.kind !== 'move') return [];
   if (newMasters.length === 0 && !changesServers)
-    return lossesRefusedBy(checkMoves({ ...work, topology }, shares.moves));
+    return lossesRefusedBy(checkSlotMoves({ ...work, topology }, movePlan.moves));
   return checkWithMigrationNodes(monitor, topology, async (nodes) => {
-    const countedMoves = await countKeysOfMoves(shares.moves, async (id) => nodes.of(id));
-    const { method } = chooseMoveMethod(topology, shares.moves);
+    const countedMoves = await countKeysOfMoves(movePlan.moves, async (id) => nodes.of(id));
+    const { method } = chooseSupportedMigrationMethod(topology, movePlan.moves);
     const newIds = newMasters.map(({ id }) => id);
-    const rules = await describeCompactionRuleLoss(nodes, countedMoves, operation.signal);
-    const { losses } = await planNonKeyDataCopy(nodes, shares.moves, method, newIds);
+    const compactionRuleLosses = await describeCompactionRuleLoss(nodes, countedMoves, operation.signal);
+    const { losses } = await planNonKeyDataCopy(nodes, movePlan.moves, method, newIds);
     return [
-      ...rules.map((what) => ({ what, next: RULE_LOSS_ADVICE })),
+      ...compactionRuleLosses.map((what) => ({ what, next: COMPACTION_RULE_LOSS_ADVICE })),
       ...losses.map((what) => ({ what, next: NON_KEY_DATA_LOSS_ADVICE })),
     ];
   });

@@ -8,32 +8,32 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { isDataHandle, type NodeHandle, remainingNodes } from '../nodes/node-handle';
-import { readMemory } from '../nodes/read-memory';
-import { failWith, wrapServerError } from '../nodes/server-errors';
+import { isDataNodeHandle, type NodeHandle, respondingNodeHandles } from '../nodes/node-handle';
+import { readServerMemory } from '../nodes/read-memory';
+import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { withBusSetting } from '../server-config/cluster-bus';
+import { withBusProtectedModeAdapted } from '../server-config/cluster-bus';
 import { dataAuthLines } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
 import { isDataNode, type SettingValues } from '../servers/node-change';
 import { readConfigValues, utf8AsLatin1 } from '../servers/node-config';
-import { runningImage } from '../servers/running-image';
+import { readContainerImageName } from '../servers/running-image';
 import {
   TRIAL_OVERRIDDEN_DIRECTIVES,
-  TrialExited,
+  TrialServerExitFailure,
   UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../servers/trial-server';
 import type { RunningSettings } from './plan-apply';
-import { withoutReleased } from './plan-size';
-import { settingLines, type WantedSetting } from './settings';
+import { withoutNodesPendingRemoval } from './plan-size';
+import { configLinesForDirectives, type WantedSetting } from './settings';
 
 /** @throws NoRoute, NoReply, ServerError */
-export const readMonitorOptions = async (
+export const readSentinelMasterOptions = async (
   connection: NodeConnection,
   masterName: string,
 ): Promise<SettingValues> =>
@@ -41,41 +41,46 @@ export const readMonitorOptions = async (
 
 /** Reads what the responding nodes have for these settings. @throws Failure */
 export async function readRunningSettings(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   settings: readonly WantedSetting[],
 ): Promise<RunningSettings> {
   const engine = await monitor.connect();
-  const nodes = await remainingNodes(monitor, withoutReleased(topology));
+  const nodes = await respondingNodeHandles(monitor, withoutNodesPendingRemoval(topology));
   const names = settings.map(({ name }) => name);
-  const unreported = settings.filter(({ value }) => value === undefined);
+  const settingsMissingFromConfigGet = settings.filter(({ value }) => value === undefined);
   const readDataNode = async ({ connection, containerId }: NodeHandle): Promise<SettingValues> => {
     const values = new Map(await readConfigValues(connection, names));
     const file =
-      unreported.length > 0 ? await readContainerFile(engine, containerId, DATA_CONF_PATH) : undefined;
-    for (const setting of unreported)
+      settingsMissingFromConfigGet.length > 0
+        ? await readContainerFile(engine, containerId, DATA_CONF_PATH)
+        : undefined;
+    for (const setting of settingsMissingFromConfigGet)
       values.set(setting.name, directiveValue(setting.name, String(file ?? '')));
     return values;
   };
   const readSentinel = ({ connection }: NodeHandle): Promise<SettingValues> =>
-    readMonitorOptions(connection, monitoredMasterName(topology));
+    readSentinelMasterOptions(connection, monitoredMasterName(topology));
   const readEach = <T>(
     targets: readonly NodeHandle[],
     read: (node: NodeHandle) => Promise<T>,
   ): Promise<T[]> =>
     settleAll(
       targets.map((node) =>
-        read(node).catch(failWith(text('The settings of {0} could not be read', node.name))),
+        read(node).catch(rethrowAsFailure(text('The settings of {0} could not be read', node.name))),
       ),
     );
   const masters = nodes.filter(({ role }) => role === 'master');
-  const sentinels = nodes.filter((node) => !isDataHandle(node));
+  const sentinels = nodes.filter((node) => !isDataNodeHandle(node));
   return {
     topology,
-    data: await readEach(nodes.filter(isDataHandle), readDataNode),
+    data: await readEach(nodes.filter(isDataNodeHandle), readDataNode),
     sentinels: await readEach(sentinels, readSentinel),
     memory: new Map(
-      await readEach(masters, async ({ name, connection }) => [name, await readMemory(connection)] as const),
+      await readEach(
+        masters,
+        async ({ name, connection }) => [name, await readServerMemory(connection)] as const,
+      ),
     ),
   };
 }
@@ -85,7 +90,7 @@ export async function readRunningSettings(
  * every version: which values are valid, how they are reported, what the defaults are, and what can change at run time.
  * @throws Failure with the server's message if it rejects a line; Cancelled
  */
-export async function trySettings(
+export async function testSettingsOnTrialServer(
   { monitor, topology, operation }: Task,
   spec: Spec,
   directives: readonly string[],
@@ -95,11 +100,13 @@ export async function trySettings(
   const { signal } = operation;
   const engine = await monitor.connect();
   const keepsImage = spec.image === topology.spec?.image && topology.unfinishedChange?.image === undefined;
-  const image = keepsImage ? await runningImage(engine, requireContainer(node).id, signal) : spec.image;
+  const image = keepsImage
+    ? await readContainerImageName(engine, requireContainer(node).id, signal)
+    : spec.image;
   await ensureImage(engine, image, operation);
   operation.step(text('Trying the settings on a temporary server'));
   const version = await readServerVersion(engine, image, signal);
-  const lines = settingLines(spec, version, directives);
+  const lines = configLinesForDirectives(spec, version, directives);
   const conf = [
     (await readImageStartOptions(engine, image, signal)).moduleConf,
     ...dataAuthLines(spec, await monitor.credentials.secretsOf(topology.id), version),
@@ -107,14 +114,22 @@ export async function trySettings(
     ...(spec.shape === 'cluster' ? ['cluster-enabled yes'] : []),
     ...lines,
   ].join('\n');
-  const trial = { topology, node, image, config: { conf: utf8AsLatin1(withBusSetting(conf, version)) } };
+  const trial = {
+    topology,
+    node,
+    image,
+    config: { conf: utf8AsLatin1(withBusProtectedModeAdapted(conf, version)) },
+  };
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
     const settings: WantedSetting[] = [];
     for (const name of directives)
       settings.push(await probeSetting(connection, name, directiveLines(name, lines)));
-    return settings.map((setting) => (isObsolete(setting) ? { ...setting, isIgnored: true } : setting));
+    return settings.map((setting) =>
+      isObsolete(setting) ? { ...setting, isIgnoredByServer: true } : setting,
+    );
   }).catch((error: unknown) => {
-    if (error instanceof TrialExited && !keepsImage) throw withUntestedVersionAdvice(error, image, version);
+    if (error instanceof TrialServerExitFailure && !keepsImage)
+      throw withUntestedVersionAdvice(error, image, version);
     throw wrapServerError(UNTESTED_CHANGE_MESSAGE, error);
   });
 }
@@ -135,8 +150,8 @@ async function probeSetting(
   if (name === 'loglevel')
     await connection.run(['CONFIG', 'SET', name, directiveValue(name, lines.slice(-1)) || 'notice']);
   else if (TRIAL_OVERRIDDEN_DIRECTIVES.includes(name))
-    return { name, lines, value: undefined, isLive: false };
+    return { name, lines, value: undefined, canChangeAtRuntime: false };
   const value = (await readConfigValues(connection, [name])).get(name);
   const [reply] = value === undefined ? [] : await connection.batch([['CONFIG', 'SET', name, value]]);
-  return { name, lines, value, isLive: value !== undefined && !(reply instanceof ServerError) };
+  return { name, lines, value, canChangeAtRuntime: value !== undefined && !(reply instanceof ServerError) };
 }

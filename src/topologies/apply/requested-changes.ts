@@ -4,24 +4,24 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, render, type Text, type Translate, text } from '../../core/model/text';
 import { queryTopology } from '../find-topologies';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { readDifferences } from './apply';
-import { type ApplyResult, describeDifference, type SpecDifference } from './apply-plan';
+import { readSpecDifferences } from './apply';
+import { type ApplySpecResult, describeDifference, type SpecDifference } from './apply-plan';
 import type { ApplyRequest } from './wanted-spec';
 
 // Helpers that the editor, the command line, the library, the API and the tools share when they apply changes.
 
 /** Fields that only matter when a topology is created. */
-export const CREATION_FIELDS: readonly string[] = ['name', 'firstPort', 'firstSentinelPort', 'seed'];
+export const CREATION_ONLY_FIELDS: readonly string[] = ['name', 'firstPort', 'firstSentinelPort', 'seed'];
 
-export const fileRequest = (fields: TopologyFields): ApplyRequest => ({ fields, omitted: 'default' });
+export const applyRequestForFile = (fields: TopologyFields): ApplyRequest => ({ fields, omitted: 'default' });
 
 /**
  * A request to change some fields and keep the others.
  * @param options `forCopy` allows ports, which a new topology can have
  * @throws Failure for a field that would have no effect
  */
-export function changeRequest(fields: TopologyFields, { forCopy = false } = {}): ApplyRequest {
-  const creationOnlyFields = CREATION_FIELDS.filter((field) => !(forCopy && field.endsWith('Port')));
+export function applyRequestForFields(fields: TopologyFields, { forCopy = false } = {}): ApplyRequest {
+  const creationOnlyFields = CREATION_ONLY_FIELDS.filter((field) => !(forCopy && field.endsWith('Port')));
   // Callers without types may pass anything, which the planner reports.
   const refusedField = creationOnlyFields.find((field) => fields?.[field] !== undefined);
   if (refusedField) throw new Failure(text('“{0}” can only be set when a topology is created', refusedField));
@@ -39,7 +39,7 @@ export async function describeFileDifferences(
 ): Promise<Text | undefined> {
   const topology = await queryTopology(app, id);
   try {
-    const differences = await readDifferences(app, topology, fileRequest(fields));
+    const differences = await readSpecDifferences(app, topology, applyRequestForFile(fields));
     const list = joinTexts(differences.map(describeDifference), '; ');
     return list && text('{0} differs from its topology file ({1}).', topology.name, list);
   } catch (error) {
@@ -51,13 +51,16 @@ export async function describeFileDifferences(
   }
 }
 
-/** Warns that a topology may only share its name with the one that a file means. @param mark identifies the file */
-export const otherFileWarning = ({ name, file }: TopologySnapshot, mark: string): Text | undefined =>
-  file === undefined || file === mark
+/** Warns that a topology may only share its name with the one that a file means. @param fileId identifies the file */
+export const createdFromOtherFileWarning = (
+  { name, file }: TopologySnapshot,
+  fileId: string,
+): Text | undefined =>
+  file === undefined || file === fileId
     ? undefined
     : text('{0} was created from another topology file, or this file has been moved since then.', name);
 
-export interface PlainApplyResult {
+export interface ApplyResultJson {
   readonly changed: boolean;
   readonly differences: readonly Omit<SpecDifference, 'inPlace'>[];
   readonly summary: string;
@@ -66,13 +69,13 @@ export interface PlainApplyResult {
 }
 
 /** Converts a result to the plain data that other programs get. */
-export const toPlainApplyResult = (result: ApplyResult, translate?: Translate): PlainApplyResult => ({
+export const toApplyResultJson = (result: ApplySpecResult, translate?: Translate): ApplyResultJson => ({
   changed: result.changed,
-  differences: toPlainDifferences(result.differences),
+  differences: toDifferencesJson(result.differences),
   summary: render(result.summary, translate),
   notes: result.remarks.map((remark) => render(remark, translate)),
   backup: result.backup,
 });
 
-export const toPlainDifferences = (differences: readonly SpecDifference[]): PlainApplyResult['differences'] =>
+export const toDifferencesJson = (differences: readonly SpecDifference[]): ApplyResultJson['differences'] =>
   differences.map(({ field, from, to }) => ({ field, from, to }));

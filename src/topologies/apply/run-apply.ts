@@ -1,59 +1,64 @@
 import type { MigrationRegistry } from '../../core/activity/running-migrations';
-import { assertChecks } from '../../core/model/checks';
+import { assertChecksPassed } from '../../core/model/checks';
 import { addChangesToFailure, Cancelled, Failure, throwIfCancelled } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
 import type { OperationContext } from '../../core/model/operation-context';
-import { LossRefused, refuseLoss } from '../../core/model/refuse-loss';
-import { idsOf } from '../../core/model/rules/rule';
+import { assertLossAccepted, LossNotAcceptedFailure } from '../../core/model/refuse-loss';
+import { nodeIdsOf } from '../../core/model/rules/rule';
 import { describeMigrationProgress, type MigrationResult } from '../../core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { masterNameOf } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import { VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
-import { removeUnwantedSnapshots } from '../data-files/discard-sync-snapshots';
+import { removeDumpsUnlessSavePoints } from '../data-files/discard-sync-snapshots';
 import { currentSpecOf } from '../export/current-spec';
 import { setAnnouncedEndpoints } from '../nodes/announce-endpoints';
-import { isDataHandle, type NodeHandle, remainingNodes } from '../nodes/node-handle';
+import { isDataNodeHandle, type NodeHandle, respondingNodeHandles } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
-import { addNodes, prepareAddition, removeAddition } from '../scaling/add-nodes';
+import { addNodes, prepareNodeAddition, removeUnfinishedAddition } from '../scaling/add-nodes';
 import { missingIndexRemarks } from '../scaling/copy-settings';
 import { withoutReplicaMigration } from '../scaling/keep-roles';
-import type { AdditionRequest } from '../scaling/plan-addition';
-import { removeSpareNodes } from '../scaling/remove-node';
-import { finishMigration } from '../slots/close-migration';
+import type { NodeAdditionRequest } from '../scaling/plan-addition';
+import { removeUnneededNodes } from '../scaling/remove-node';
+import { finishOpenSlotMoves } from '../slots/close-migration';
 import { moveSlots } from '../slots/move-slots';
 import { slotsByMaster } from '../slots/plans/moves';
-import { checkTopology } from '../verify/verify-topology';
-import { type ApplyPlan, type ApplyStep, describeDifference, type SizeStep } from './apply-plan';
-import { ChangeRecord } from './change-record';
-import { changeSentinelSettings, configureDataNodes, SettingsRestored } from './change-settings';
+import { runReadinessChecks } from '../verify/verify-topology';
+import { type ApplyPlan, type ApplyStep, describeDifference, type ResizeStep } from './apply-plan';
+import { ApplyProgressRecorder } from './change-record';
+import { changeSentinelSettings, configureDataNodes, SettingsRolledBackFailure } from './change-settings';
 import { describeApplySteps } from './describe-plan';
-import { assertStable, planApply } from './plan-apply';
-import { planEqualShares, planSize, releasedNodes, withoutReleased } from './plan-size';
-import { additionRequestOf, waitForSlotsToSettle } from './prepare-apply';
+import { assertAllNodesReady, planApply } from './plan-apply';
+import {
+  nodesPendingRemoval,
+  planEqualSlotShares,
+  planResizeSteps,
+  withoutNodesPendingRemoval,
+} from './plan-size';
+import { additionRequestOf, waitForSlotMovesToFinish } from './prepare-apply';
 import { readRunningSettings } from './read-settings';
-import { ChangeRolledBack } from './rolling-restart/restart-all';
-import type { RestartCheck } from './rolling-restart/restart-plan';
+import { ChangeRolledBackFailure } from './rolling-restart/restart-all';
+import type { RestartTestResult } from './rolling-restart/restart-plan';
 import { rollingRestart } from './rolling-restart/rolling-restart';
-import { AVOID_MEMORY_LOSS } from './settings';
+import { MEMORY_LOSS_ADVICE } from './settings';
 import { withSettingsOf } from './wanted-spec';
 
 interface ApplyOptions {
-  readonly monitor: Provisioner;
+  readonly monitor: NodeProvisioner;
   readonly migrations: MigrationRegistry;
   /** Limit for moving slots; see moveSlots. */
-  readonly budgetMs: number;
+  readonly blockBudgetMs: number;
   /** The check of the plan's restart, if it has one. */
-  readonly restartCheck: RestartCheck | undefined;
+  readonly restartCheck: RestartTestResult | undefined;
   /** Kept in the record, for the case that this process dies. */
-  readonly resumable: Pick<UnfinishedChange, 'creator' | 'request'>;
+  readonly resumeInfo: Pick<UnfinishedChange, 'creator' | 'request'>;
 }
 
 interface ApplyRun extends ApplyOptions {
   readonly plan: ApplyPlan;
-  readonly record: ChangeRecord;
+  readonly progressRecorder: ApplyProgressRecorder;
   readonly operation: OperationContext;
   backup?: string | undefined;
   /** Whether a step has been carried out, also one within another. */
@@ -69,24 +74,24 @@ export async function runApply(
   plan: ApplyPlan,
   operation: OperationContext,
 ): Promise<{ remarks: Text[]; backup: string | undefined }> {
-  refuseLoss(operation, plan.losses, plan.avoidLosses ?? AVOID_MEMORY_LOSS);
+  assertLossAccepted(operation, plan.losses, plan.lossAvoidanceAdvice ?? MEMORY_LOSS_ADVICE);
   throwIfCancelled(operation.signal);
-  const record = new ChangeRecord(options.monitor, plan, operation);
-  const run: ApplyRun = { ...options, plan, record, operation };
+  const progressRecorder = new ApplyProgressRecorder(options.monitor, plan, operation);
+  const run: ApplyRun = { ...options, plan, progressRecorder, operation };
   const remarks: Text[] = [];
-  await record.recordProgress(options.resumable);
-  await record.removeOrphanedVolumes();
+  await progressRecorder.recordProgress(options.resumeInfo);
+  await progressRecorder.removeOrphanedVolumes();
   for (const step of plan.steps) {
     try {
       remarks.push(...(await runStep(run, step)));
       run.hasChanged = true;
     } catch (error) {
       const isUndone =
-        error instanceof SettingsRestored ||
-        error instanceof ChangeRolledBack ||
-        (error instanceof LossRefused && step.kind === 'configure');
-      if (isUndone && step === plan.steps[0]) await record.withdraw();
-      else await record.markAbandoned();
+        error instanceof SettingsRolledBackFailure ||
+        error instanceof ChangeRolledBackFailure ||
+        (error instanceof LossNotAcceptedFailure && step.kind === 'configure');
+      if (isUndone && step === plan.steps[0]) await progressRecorder.restorePreviousRecord();
+      else await progressRecorder.markAbandoned();
       const partialProgress = text(
         'Earlier steps of the change are done. Fix the cause, then apply the change again to continue.',
       );
@@ -97,25 +102,27 @@ export async function runApply(
     }
   }
   await verifyApplied(run);
-  await record.finish();
+  await progressRecorder.recordFinished();
   return { remarks, backup: run.backup };
 }
 
 /** @returns remarks */
-async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<readonly Text[]> {
-  const { monitor, migrations, budgetMs, plan, record, operation } = run;
+async function runStep(run: ApplyRun, step: ApplyStep | ResizeStep): Promise<readonly Text[]> {
+  const { monitor, migrations, blockBudgetMs, plan, progressRecorder, operation } = run;
   const { id } = plan.topology;
   throwIfCancelled(operation.signal);
   switch (step.kind) {
     case 'discardAdditions':
       for (const addition of new Set(step.nodes.map((node) => node.addition)))
-        await removeAddition({ ...run, topology: plan.topology }, addition);
+        await removeUnfinishedAddition({ ...run, topology: plan.topology }, addition);
       await monitor.relist();
       return [];
     case 'finishMigration':
-      return withMigrationProgress(run, () => finishMigration(monitor, migrations, id, operation, budgetMs));
+      return withMigrationProgress(run, () =>
+        finishOpenSlotMoves(monitor, migrations, id, operation, blockBudgetMs),
+      );
     case 'restart': {
-      await record.recordProgress({ restarting: true, image: step.change.image });
+      await progressRecorder.recordProgress({ restarting: true, image: step.change.image });
       const { backup, notes } = await rollingRestart(
         { monitor, operation },
         id,
@@ -123,23 +130,26 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
         run.restartCheck,
       );
       run.backup = backup?.name;
-      await record.recordProgress({ restarting: false, image: undefined }, { image: plan.goal.wanted.image });
+      await progressRecorder.recordProgress(
+        { restarting: false, image: undefined },
+        { image: plan.goal.wanted.image },
+      );
       return notes;
     }
     case 'configure': {
-      const nodes = (await queryAllNodes(run)).filter(isDataHandle);
+      const nodes = (await queryAllNodes(run)).filter(isDataNodeHandle);
       const losses = await configureDataNodes(nodes, step.values, operation);
       // With `save ""`, an existing dump.rdb is no longer updated, but the next start would still load it.
-      if (step.values.get('save') === '') await removeUnwantedSnapshots(monitor, nodes);
+      if (step.values.get('save') === '') await removeDumpsUnlessSavePoints(monitor, nodes);
       return losses;
     }
     case 'configureSentinels': {
-      const sentinels = (await queryAllNodes(run)).filter((node) => !isDataHandle(node));
+      const sentinels = (await queryAllNodes(run)).filter((node) => !isDataNodeHandle(node));
       await changeSentinelSettings(sentinels, monitoredMasterName(plan.topology), step.values, operation);
       return [];
     }
     case 'announce':
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       await setAnnouncedEndpoints(monitor, id, step.clients, operation);
       return [];
     case 'resize':
@@ -151,13 +161,16 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
     case 'moveSlots': {
       // After an interruption, only this record tells that a master without slots, or one that has become a replica of
       // another, was to be removed.
-      await record.recordProgress({ leaving: volumesOf(step.drained) });
-      const shares = planEqualShares(slotsByMaster(await waitForSlotsToSettle(run, id)), step.drained);
-      if (shares.kind === 'cannot') throw new Failure(shares.why);
-      if (shares.kind === 'nothing') return [];
-      return withoutReplicaMigration(monitor, step.drained, () =>
+      await progressRecorder.recordProgress({ leaving: volumesOf(step.drainedMasters) });
+      const movePlan = planEqualSlotShares(
+        slotsByMaster(await waitForSlotMovesToFinish(run, id)),
+        step.drainedMasters,
+      );
+      if (movePlan.kind === 'cannot') throw new Failure(movePlan.why);
+      if (movePlan.kind === 'nothing') return [];
+      return withoutReplicaMigration(monitor, step.drainedMasters, () =>
         withMigrationProgress(run, () =>
-          moveSlots({ monitor, operation }, migrations, id, shares.moves, { budgetMs }),
+          moveSlots({ monitor, operation }, migrations, id, movePlan.moves, { blockBudgetMs }),
         ),
       );
     }
@@ -168,22 +181,25 @@ async function runStep(run: ApplyRun, step: ApplyStep | SizeStep): Promise<reado
 
 async function resize(run: ApplyRun): Promise<Text[]> {
   const topology = await run.monitor.query(run.plan.topology.id, { retry: true });
-  assertStable(topology);
+  assertAllNodesReady(topology);
   // Finishing a migration may have emptied another shard.
-  const released = releasedNodes(topology);
-  if (released.length > 0) {
-    const removalRemarks = await runRemoval(run, released);
+  const pendingNodes = nodesPendingRemoval(topology);
+  if (pendingNodes.length > 0) {
+    const removalRemarks = await runRemoval(run, pendingNodes);
     run.hasChanged = true;
     return [...removalRemarks, ...(await resize(run))];
   }
-  const steps = planSize(topology, run.plan.goal);
-  await run.record.recordProgress({ leaving: [], rebalance: steps.some(({ kind }) => kind === 'moveSlots') });
+  const steps = planResizeSteps(topology, run.plan.goal);
+  await run.progressRecorder.recordProgress({
+    leaving: [],
+    rebalance: steps.some(({ kind }) => kind === 'moveSlots'),
+  });
   const remarks: Text[] = [];
   for (const step of steps) {
     remarks.push(...(await runStep(run, step)));
     run.hasChanged = true;
   }
-  if (!steps.some((step) => step.kind === 'moveSlots' && step.drained.length === 0)) return remarks;
+  if (!steps.some((step) => step.kind === 'moveSlots' && step.drainedMasters.length === 0)) return remarks;
   const [oldest, ...others] = (await queryAllNodes(run)).filter(({ role }) => role === 'master');
   for (const master of others) if (oldest) remarks.push(...(await missingIndexRemarks(oldest, master)));
   return remarks;
@@ -191,16 +207,16 @@ async function resize(run: ApplyRun): Promise<Text[]> {
 
 async function runAddition(
   { monitor, plan, operation }: ApplyRun,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
 ): Promise<Text[]> {
-  const addition = await prepareAddition(monitor, plan.topology.id, request);
+  const addition = await prepareNodeAddition(monitor, plan.topology.id, request);
   // The topology has the old spec until the end, but new nodes start with the new settings.
   const spec = withSettingsOf(plan.goal.wanted, addition.spec);
-  return addNodes({ monitor, operation }, { ...addition, spec }, { slotsFollow: true });
+  return addNodes({ monitor, operation }, { ...addition, spec }, { willReceiveSlots: true });
 }
 
 async function runRemoval(
-  { monitor, plan, record, operation }: ApplyRun,
+  { monitor, plan, progressRecorder, operation }: ApplyRun,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
   const { id } = plan.topology;
@@ -208,9 +224,9 @@ async function runRemoval(
   const otherVolumes = (monitor.store.get(id)?.unfinishedChange?.leaving ?? []).filter(
     (name) => !volumes.includes(name),
   );
-  await record.recordProgress({ leaving: [...otherVolumes, ...volumes] });
-  const remarks = await removeSpareNodes({ monitor, operation }, id, idsOf(nodes));
-  await record.recordProgress({ leaving: otherVolumes });
+  await progressRecorder.recordProgress({ leaving: [...otherVolumes, ...volumes] });
+  const remarks = await removeUnneededNodes({ monitor, operation }, id, nodeIdsOf(nodes));
+  await progressRecorder.recordProgress({ leaving: otherVolumes });
   return remarks;
 }
 
@@ -240,8 +256,8 @@ async function withMigrationProgress(
  */
 async function queryAllNodes({ monitor, plan }: ApplyRun): Promise<NodeHandle[]> {
   const topology = await monitor.query(plan.topology.id, { retry: true });
-  assertStable(topology);
-  return remainingNodes(monitor, withoutReleased(topology));
+  assertAllNodesReady(topology);
+  return respondingNodeHandles(monitor, withoutNodesPendingRemoval(topology));
 }
 
 /** The change is complete if the topology works, and planning it again finds nothing to do. @throws Failure */
@@ -252,17 +268,23 @@ async function verifyApplied(run: ApplyRun): Promise<void> {
   operation.step(text('Checking {0}', name));
   const expected = { shape: goal.wanted.shape, name: masterNameOf(goal.wanted) };
   // Without test writes, which the new settings may rule out.
-  assertChecks(
-    await checkTopology(expected, await queryAllNodes(run), VERIFICATION_TIMEOUT_MS, operation.signal, false),
+  assertChecksPassed(
+    await runReadinessChecks(
+      expected,
+      await queryAllNodes(run),
+      VERIFICATION_TIMEOUT_MS,
+      operation.signal,
+      false,
+    ),
   );
   const topology = {
     ...(await monitor.query(id, { retry: true })),
     spec: goal.wanted,
     unfinishedChange: undefined,
   };
-  assertStable(topology);
-  const running = await readRunningSettings(monitor, topology, settings);
-  const remainingPlan = planApply(running, { ...goal, current: currentSpecOf(topology) }, settings);
+  assertAllNodesReady(topology);
+  const runningSettings = await readRunningSettings(monitor, topology, settings);
+  const remainingPlan = planApply(runningSettings, { ...goal, current: currentSpecOf(topology) }, settings);
   const remainingLines =
     remainingPlan.differences.length > 0
       ? remainingPlan.differences.map(describeDifference)

@@ -10,7 +10,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { ServerMemory } from '../nodes/memory-limits';
-import { dataNodeConf, SENTINEL_TIMINGS } from '../server-config/server-config';
+import { dataNodeConf, SENTINEL_OPTIONS_BY_SPEC_FIELD } from '../server-config/server-config';
 import type { SettingValues } from '../servers/node-change';
 
 /** The lines and the value that a directive would have on a new node. */
@@ -21,9 +21,9 @@ export interface WantedSetting {
   /** As CONFIG GET reports it. Undefined if only the file shows it, as with `rename-command`. */
   readonly value: string | undefined;
   /** Whether a running server can change it. */
-  readonly isLive: boolean;
+  readonly canChangeAtRuntime: boolean;
   /** Servers accept it for compatibility, and do nothing with it. */
-  readonly isIgnored?: boolean;
+  readonly isIgnoredByServer?: boolean;
 }
 
 /** The directives that the fields of a topology set on data nodes. */
@@ -35,27 +35,31 @@ export const FIELD_OF_DIRECTIVE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The options of SENTINEL SET, by field. */
-export const SENTINEL_OPTIONS = [['quorum', 'quorum'], ...SENTINEL_TIMINGS] as const;
+export const SENTINEL_SET_OPTIONS = [['quorum', 'quorum'], ...SENTINEL_OPTIONS_BY_SPEC_FIELD] as const;
 
 /** The lines that a new data node would have for some directives. */
-export function settingLines(spec: Spec, server: ServerVersion, directives: readonly string[]): string[] {
+export function configLinesForDirectives(
+  spec: Spec,
+  server: ServerVersion,
+  directives: readonly string[],
+): string[] {
   const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const conf = dataNodeConf(spec, spec.firstPort, { password: undefined }, server, timeout);
   return conf.split('\n').filter((line) => setsDirective(line, directives));
 }
 
 /** A guess at what a server reports for a directive, which is right for the usual spellings. */
-export function guessSetting(name: string, allLines: readonly string[]): WantedSetting {
+export function guessWantedSetting(name: string, allLines: readonly string[]): WantedSetting {
   const lines = directiveLines(name, allLines);
   const rawValue = parseDirectives(lines.join('\n'))
     .flatMap(([, ...values]) => values)
     .join(' ')
     .trim();
   const value = rawValue.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
-  return { name, lines, value: name === 'maxmemory' ? value || '0' : value, isLive: true };
+  return { name, lines, value: name === 'maxmemory' ? value || '0' : value, canChangeAtRuntime: true };
 }
 
-export const wantedValue = ({ name, value, lines }: WantedSetting): string =>
+export const wantedSettingValue = ({ name, value, lines }: WantedSetting): string =>
   value ?? directiveValue(name, lines);
 
 /** The directives whose extra lines were added, changed or removed. */
@@ -73,22 +77,22 @@ const FULL_RATIO = 0.95;
 
 /** The keys or writes that a master loses under new settings; undefined if its data fits, or if it is no worse off. */
 export function describeMemoryLoss(
-  node: string,
+  nodeName: string,
   memory: ServerMemory,
   wanted: SettingValues,
   incomingBytes = 0,
 ): Text | undefined {
   const limit = Number(wanted.get('maxmemory') ?? memory.limit);
-  const policy = wanted.get('maxmemory-policy') ?? memory.policy;
+  const policy = wanted.get('maxmemory-policy') ?? memory.evictionPolicy;
   const evictionRank = (name: string): number =>
     ['noeviction', 'volatile', 'allkeys'].findIndex((kind) => name.startsWith(kind));
   const used = memory.used + incomingBytes;
   const isWorse =
     incomingBytes > 0 ||
     isLowerMemoryLimit(limit, memory.limit) ||
-    evictionRank(policy) > evictionRank(memory.policy);
+    evictionRank(policy) > evictionRank(memory.evictionPolicy);
   if (!isWorse || limit === 0 || used <= limit * FULL_RATIO) return undefined;
-  const sizes = [node, formatBytes(used), formatBytes(limit)];
+  const sizes = [nodeName, formatBytes(used), formatBytes(limit)];
   return policy === 'noeviction'
     ? text('{0} needs about {1} of memory. With a limit of {2}, it would reject writes.', ...sizes)
     : text(
@@ -98,4 +102,4 @@ export function describeMemoryLoss(
       );
 }
 
-export const AVOID_MEMORY_LOSS: Text = text('Choose a higher memory limit, or delete keys first.');
+export const MEMORY_LOSS_ADVICE: Text = text('Choose a higher memory limit, or delete keys first.');

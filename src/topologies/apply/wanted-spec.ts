@@ -3,10 +3,19 @@ import type { ApplyRequest } from '../../core/model/observed/unfinished-change';
 import { majorityOf } from '../../core/model/sizes';
 import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { impliedByOlderFile } from '../../core/stored/topology-file';
-import { normalizeFields, specFromFields, type TopologyFields } from '../topology-file/topology-fields';
+import { legacyFileDefaults } from '../../core/stored/topology-file';
+import {
+  normalizeTopologyFields,
+  specFromFields,
+  type TopologyFields,
+} from '../topology-file/topology-fields';
 import type { ParsedTopologyFile } from '../topology-file/topology-file';
-import { SHAPE_NAMES, SHAPE_SCHEMAS, SIZE_FIELDS, topologySchema } from '../topology-file/topology-schema';
+import {
+  SHAPE_NAMES,
+  SHAPE_SCHEMAS,
+  TOPOLOGY_SIZE_FIELDS,
+  topologySchema,
+} from '../topology-file/topology-schema';
 
 export type { ApplyRequest };
 
@@ -22,23 +31,23 @@ export interface ApplyGoal {
  * Fields that stay as they are even if a file omits them. The default image changes with our releases, and the others may
  * have been decided at creation: by a password that was given, or by what the engine can reach.
  */
-const DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
+const FIELDS_DECIDED_AT_CREATION = ['image', 'auth', 'clients'];
 
 /** Ports that were taken have been replaced by others, the name only selects, and a seed is loaded only once. */
-export const NEVER_COMPARED = ['name', ...PORT_FIELDS, 'seeded'];
+export const UNCOMPARED_FIELDS = ['name', ...PORT_FIELDS, 'seeded'];
 
 /** The spec that a request asks for. @throws Failure that says which fields are wrong and why */
-export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
+export function specForApplyRequest(current: Spec, { fields, omitted }: ApplyRequest): Spec {
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
     throw new Failure(text('The changes must be an object, such as {0}.', '{ "replicas": 3 }'));
-  const requested = normalizeFields(fields);
+  const requested = normalizeTopologyFields(fields);
   const shape = SHAPE_NAMES.find((one) => one === requested.shape) ?? current.shape;
-  const pick = (isKept: (field: string) => boolean): Record<string, unknown> =>
+  const pickCurrentFields = (isKept: (field: string) => boolean): Record<string, unknown> =>
     Object.fromEntries(
       Object.entries(current).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape && isKept(field)),
     );
-  const keptFields = pick(
-    (field) => DECIDED_AT_CREATION.includes(field) || (omitted === 'keep' && fields[field] !== null),
+  const keptFields = pickCurrentFields(
+    (field) => FIELDS_DECIDED_AT_CREATION.includes(field) || (omitted === 'keep' && fields[field] !== null),
   );
   if (shape === 'cluster' && ('replicas' in requested || 'replicasPerMaster' in requested)) {
     delete keptFields.replicas;
@@ -48,8 +57,8 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
   if (omitted === 'keep' && shape === 'sentinel' && typeof requested.sentinels === 'number')
     keptFields.quorum = quorumFor(current, requested.sentinels);
   if (omitted === 'default' && shape === 'sentinel')
-    Object.assign(keptFields, impliedByOlderFile(current, requested));
-  const fixedFields = pick((field) => NEVER_COMPARED.includes(field));
+    Object.assign(keptFields, legacyFileDefaults(current, requested));
+  const fixedFields = pickCurrentFields((field) => UNCOMPARED_FIELDS.includes(field));
   const { seed: _loaded, ...changes } = requested;
   // A misspelled field has to be refused even if its value is null.
   const unknownFields = Object.keys(fields).filter(
@@ -60,9 +69,9 @@ export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Sp
   return { ...wanted, ...(current.seeded && { seeded: true }) };
 }
 
-/** Like {@link wantedSpec}, for a new topology, which can have the ports that are asked for. */
+/** Like {@link specForApplyRequest}, for a new topology, which can have the ports that are asked for. */
 export function specOfClone(current: Spec, request: ApplyRequest): Spec {
-  const wanted = wantedSpec(current, request);
+  const wanted = specForApplyRequest(current, request);
   const ports = PORT_FIELDS.filter((field) => field in wanted && typeof request.fields[field] === 'number');
   return { ...wanted, ...Object.fromEntries(ports.map((field) => [field, request.fields[field]])) };
 }
@@ -84,7 +93,7 @@ function quorumFor(current: Spec, sentinels: number): number {
   return Math.max(1, isCustom ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
 }
 
-const LAYOUT_FIELDS = [...SIZE_FIELDS, ...NEVER_COMPARED];
+const LAYOUT_FIELDS = [...TOPOLOGY_SIZE_FIELDS, ...UNCOMPARED_FIELDS];
 
 /** A spec on the way to the wanted one: its own shape, sizes and ports, but the wanted settings. */
 export function withSettingsOf(wanted: Spec, spec: Spec): Spec {

@@ -1,30 +1,30 @@
 import { readReplicationLogs } from '../../core/activity/replication-logs';
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { throwIfCancelled, warnOnError } from '../../core/model/failure';
-import { knownForks } from '../../core/model/losses/replication-log';
+import { streamForksInLogsAndInfo } from '../../core/model/losses/replication-log';
 import {
-  forksInReplies,
   lastSharedOffset,
   type StreamFork,
+  streamForksInInfo,
   streamPositionOf,
 } from '../../core/model/losses/stream-forks';
 import type { ReplicatedWrite, UnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
-import { hasNeverReplicated, type Info } from '../../core/model/parse/info';
+import { hasNeverReplicated, type InfoFields } from '../../core/model/parse/info';
 import { parseKeyPositions } from '../../core/model/slots/key-positions';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
 import { asArray } from '../../core/model/util/json';
-import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { BacklogReader } from '../../core/redis/replication-stream';
 import { NoReply } from '../../core/redis/reply';
 import { ProtocolError } from '../../core/redis/tokenizer';
 import { timeLimits } from '../../core/time-limits';
-import { keyCounts } from '../nodes/keyspace';
-import { openDedicatedConnection, targetOf } from '../nodes/node-handle';
+import { keyCountsByDatabase } from '../nodes/keyspace';
+import { openDedicatedConnection, serverTargetOf } from '../nodes/node-handle';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
-import { WriteList } from './write-list';
+import { ReplicatedWriteCollector } from './write-list';
 
 /**
  * Writes are paused while the backlog is read. Otherwise, they could push its beginning out, and the reader would satisfy
@@ -36,7 +36,7 @@ const PAUSE_DURATIONS_MS = [300, 2000] as const;
 const MAX_READ_BYTES = 64 * 1024 * 1024;
 
 /** Another node, and the last offset that it has in common with the master. */
-interface RelatedNode {
+interface NodeWithSharedHistory {
   readonly node: NodeSnapshot;
   readonly offset: number;
 }
@@ -49,7 +49,7 @@ interface RelatedNode {
  * @throws Failure, Cancelled
  */
 export async function readUnreplicatedWrites(
-  task: Task<ServerAccess>,
+  task: Task<RedisServerAccess>,
   master: NodeSnapshot,
   { isPaused = false }: { readonly isPaused?: boolean } = {},
 ): Promise<UnreplicatedWrites | undefined> {
@@ -62,7 +62,7 @@ export async function readUnreplicatedWrites(
 }
 
 async function readBacklog(
-  task: Task<ServerAccess>,
+  task: Task<RedisServerAccess>,
   master: NodeSnapshot,
   pausesMs: readonly number[],
 ): Promise<UnreplicatedWrites | undefined> {
@@ -72,7 +72,7 @@ async function readBacklog(
     connection.run(['COMMAND'], timeLimits.slowReply),
     findForks(task, master),
   ]);
-  using reader = await BacklogReader.open(targetOf(monitor, master));
+  using reader = await BacklogReader.open(serverTargetOf(monitor, master));
   throwIfCancelled(operation.signal);
   const info = await readPausedInfo(reader, pausesMs);
   if (info.get('role') !== 'master') return undefined;
@@ -82,13 +82,13 @@ async function readBacklog(
   };
   // A stream that begins with what was loaded from disk may have writes that no offset counts.
   const trustedForks = forks.filter(({ node }) => node !== master.id || !hasNeverReplicated(info));
-  const relatedNodes = findRelatedNodes(task, master, endPosition, trustedForks);
-  const isReadable = ({ offset }: RelatedNode): boolean =>
+  const relatedNodes = findNodesWithSharedHistory(task, master, endPosition, trustedForks);
+  const isReadable = ({ offset }: NodeWithSharedHistory): boolean =>
     info.get('repl_backlog_active') === '1' &&
     offset + 1 >= Number(info.get('repl_backlog_first_byte_offset')) &&
     endPosition.offset - offset <= MAX_READ_BYTES;
   const furthestBehind = relatedNodes.find(isReadable);
-  const list = new WriteList(
+  const writeCollector = new ReplicatedWriteCollector(
     parseKeyPositions(commandTable),
     Number(info.get('expired_keys')) > 0,
     serverTime(info),
@@ -99,14 +99,14 @@ async function readBacklog(
       endPosition.replicationId,
       furthestBehind.offset,
       endPosition.offset,
-      (command, offset) => list.add(command, offset),
+      (command, offset) => writeCollector.add(command, offset),
     );
-  await resolveKeys(connection, list);
+  await resolveKeys(connection, writeCollector);
   const expiries = furthestBehind
-    ? await findDeletionsMissingOn(task, furthestBehind.node, list.possibleExpiries)
+    ? await findDeletionsMissingOn(task, furthestBehind.node, writeCollector.possibleExpiries)
     : new Set();
-  const writes = list.writes.filter((write) => !expiries.has(write));
-  const after = relatedNodes.map((related) => ({
+  const writes = writeCollector.writes.filter((write) => !expiries.has(write));
+  const missingWritesByNode = relatedNodes.map((related) => ({
     node: related.node.id,
     offset: related.offset,
     count: isReadable(related) ? writes.filter(({ offset }) => offset > related.offset).length : undefined,
@@ -115,11 +115,16 @@ async function readBacklog(
   const hasOverflowed = relatedNodes.some(
     (one) => !isReadable(one) && endPosition.offset - one.offset > backlogSize,
   );
-  return { end: endPosition, after, writes, ...(hasOverflowed && { overflowedBacklog: backlogSize }) };
+  return {
+    end: endPosition,
+    after: missingWritesByNode,
+    writes,
+    ...(hasOverflowed && { overflowedBacklog: backlogSize }),
+  };
 }
 
 /** @throws NoReply if even the longest pause may lapse before the backlog is asked for */
-async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]): Promise<Info> {
+async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]): Promise<InfoFields> {
   for (const pauseMs of pausesMs) {
     const sentAt = performance.now();
     const info = await reader.readInfo(pauseMs);
@@ -131,20 +136,20 @@ async function readPausedInfo(reader: BacklogReader, pausesMs: readonly number[]
 /** INFO reports only each master's last promotion. The logs are read if that does not lead to another master. */
 async function findForks(task: Task<TopologyReader>, master: NodeSnapshot): Promise<StreamFork[]> {
   const { monitor, topology } = task;
-  const forks = forksInReplies(topology);
+  const forks = streamForksInInfo(topology);
   const position = streamPositionOf(master);
-  const relatedNodes = position ? findRelatedNodes(task, master, position, forks) : [];
+  const relatedNodes = position ? findNodesWithSharedHistory(task, master, position, forks) : [];
   if (relatedNodes.some(({ node }) => observedRole(node) === 'master')) return forks;
-  return knownForks(topology, await readReplicationLogs(monitor, topology));
+  return streamForksInLogsAndInfo(topology, await readReplicationLogs(monitor, topology));
 }
 
 /** The nodes that share history with the master. The node that lacks the most comes first. */
-function findRelatedNodes(
+function findNodesWithSharedHistory(
   { topology }: Task<TopologyReader>,
   master: NodeSnapshot,
   endPosition: StreamPosition,
   forks: readonly StreamFork[],
-): RelatedNode[] {
+): NodeWithSharedHistory[] {
   return dataNodes(topology)
     .flatMap((node) => {
       const position = node.id === master.id ? undefined : streamPositionOf(node);
@@ -154,38 +159,41 @@ function findRelatedNodes(
     .sort((a, b) => a.offset - b.offset);
 }
 
-const serverTime = (info: Info): number => Number(info.get('server_time_usec')) / 1000;
+const serverTime = (info: InfoFields): number => Number(info.get('server_time_usec')) / 1000;
 
-function onlyDatabase(info: Info): number | undefined {
-  const [first = 0, ...others] = keyCounts(info).keys();
+function onlyDatabase(info: InfoFields): number | undefined {
+  const [first = 0, ...others] = keyCountsByDatabase(info).keys();
   return others.length === 0 ? first : undefined;
 }
 
-async function resolveKeys(connection: NodeConnection, { unresolved }: WriteList): Promise<void> {
-  const commands = unresolved.map(({ args }) => ['COMMAND', 'GETKEYS', ...args.map(bytesOf)]);
+async function resolveKeys(
+  connection: NodeConnection,
+  { writesWithUnknownKeys }: ReplicatedWriteCollector,
+): Promise<void> {
+  const commands = writesWithUnknownKeys.map(({ args }) => ['COMMAND', 'GETKEYS', ...args.map(bytesOf)]);
   const replies = await connection.batchBytes(commands, timeLimits.slowReply);
   // A command without keys gets an error.
-  for (const [i, { write }] of unresolved.entries())
+  for (const [i, { write }] of writesWithUnknownKeys.entries())
     write.keys = asArray(replies[i]).flatMap((key) => (Buffer.isBuffer(key) ? key.toString('latin1') : []));
 }
 
 /** The deletions of keys that the other node lacks too. Nothing is lost with them, whether they are expiries or not. */
 async function findDeletionsMissingOn(
-  { monitor }: Task<ServerAccess>,
+  { monitor }: Task<RedisServerAccess>,
   otherNode: NodeSnapshot,
   deletions: readonly ReplicatedWrite[],
 ): Promise<Set<ReplicatedWrite>> {
   const expiries = new Set<ReplicatedWrite>();
   using connection = openDedicatedConnection(monitor, otherNode);
-  for (const [database, inDatabase] of Map.groupBy(deletions, (write) => write.database)) {
+  for (const [database, deletionsInDatabase] of Map.groupBy(deletions, (write) => write.database)) {
     if (database === undefined) continue;
-    const commands = inDatabase.map(({ keys }) => ['EXISTS', ...keys.map(bytesOf)]);
+    const commands = deletionsInDatabase.map(({ keys }) => ['EXISTS', ...keys.map(bytesOf)]);
     // Only a cluster knows READONLY. Its error elsewhere does no harm.
     const replies = await connection.batchBytes(
       [['READONLY'], ['SELECT', String(database)], ...commands],
       timeLimits.slowReply,
     );
-    for (const [i, write] of inDatabase.entries()) if (replies[i + 2] === 0) expiries.add(write);
+    for (const [i, write] of deletionsInDatabase.entries()) if (replies[i + 2] === 0) expiries.add(write);
   }
   return expiries;
 }

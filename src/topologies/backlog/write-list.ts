@@ -1,7 +1,7 @@
 import {
-  expiryIn,
+  expiryTimeIn,
   isReplicatedWrite,
-  looksLikeExpiry,
+  looksLikeKeyExpiry,
   type ReplicatedWrite,
 } from '../../core/model/losses/unreplicated-writes';
 import {
@@ -12,15 +12,15 @@ import {
 } from '../../core/model/slots/key-positions';
 
 /** A write whose keys only COMMAND GETKEYS can tell. */
-export interface UnresolvedWrite {
+export interface WriteWithUnknownKeys {
   readonly write: { keys: ReplicatedWrite['keys'] };
   readonly args: readonly string[];
 }
 
 /** Collects the writes of a replication stream. It keeps their keys, and none of their values. */
-export class WriteList {
+export class ReplicatedWriteCollector {
   readonly writes: ReplicatedWrite[] = [];
-  readonly unresolved: UnresolvedWrite[] = [];
+  readonly writesWithUnknownKeys: WriteWithUnknownKeys[] = [];
   /** Deletions of keys that are older than this part of the stream. Each may be an expiry. */
   readonly possibleExpiries: ReplicatedWrite[] = [];
   /** When each key that was written here expires, by database and key. */
@@ -33,7 +33,7 @@ export class WriteList {
    * @param database the database that the stream is in until its first SELECT
    */
   constructor(
-    private readonly positions: KeyPositionTable,
+    private readonly keyPositions: KeyPositionTable,
     private readonly hasExpiredKeys: boolean,
     private readonly now: number,
     database: number | undefined,
@@ -42,11 +42,11 @@ export class WriteList {
   }
 
   add(command: CommandArgs, offset: number): void {
-    if (command.name === 'SELECT') this.#database = Number(command.word(1));
+    if (command.name === 'SELECT') this.#database = Number(command.argAt(1));
     if (!isReplicatedWrite(command)) return;
-    const keys = commandKeysOf(command, this.positions);
+    const keys = commandKeysOf(command, this.keyPositions);
     const write = { offset, database: this.#database, command: command.name, keys: keys ?? [] };
-    if (!keys) this.unresolved.push({ write, args: sliceArgs(command, 0) });
+    if (!keys) this.writesWithUnknownKeys.push({ write, args: sliceArgs(command, 0) });
     if (this.hasExpiredKeys && this.#trackExpiry(command, write)) return;
     this.writes.push(write);
   }
@@ -56,15 +56,15 @@ export class WriteList {
     const keyIds = write.keys.map((key) => `${write.database} ${key}`);
     const [firstKeyId = ''] = keyIds;
     const knownExpiry = this.#expiries.get(firstKeyId);
-    if (looksLikeExpiry(command)) {
+    if (looksLikeKeyExpiry(command)) {
       this.#expiries.set(firstKeyId, Number.POSITIVE_INFINITY);
       if (knownExpiry === undefined) this.possibleExpiries.push(write);
       return knownExpiry !== undefined && knownExpiry <= this.now;
     }
-    const clearsExpiry = /^(?:M?SET|PERSIST)$/.test(command.name) && !/^KEEPTTL$/i.test(command.word(3));
+    const clearsExpiry = /^(?:M?SET|PERSIST)$/.test(command.name) && !/^KEEPTTL$/i.test(command.argAt(3));
     for (const id of keyIds) {
       const previousExpiry = clearsExpiry ? undefined : this.#expiries.get(id);
-      this.#expiries.set(id, expiryIn(command) ?? previousExpiry ?? Number.POSITIVE_INFINITY);
+      this.#expiries.set(id, expiryTimeIn(command) ?? previousExpiry ?? Number.POSITIVE_INFINITY);
     }
     return false;
   }

@@ -18,16 +18,16 @@ export function backupNameProblem(name: string, takenNames: readonly string[]): 
 export const safetyBackupPrefix = (source: string): string => `${source.slice(0, 60)} before `;
 
 /** The name of the backup that keeps data which is about to be replaced. @param now ms since 1970 */
-export function safetyBackupName(topology: string, now: number, backups: readonly Backup[]): string {
+export function safetyBackupName(topologyName: string, now: number, backups: readonly Backup[]): string {
   const time = new Date(now).toISOString().slice(0, 19).replace('T', ' ');
-  return suggestedBackupName(safetyBackupPrefix(topology) + time, backups);
+  return suggestedBackupName(safetyBackupPrefix(topologyName) + time, backups);
 }
 
 export const describeSafetyBackup = (safetyBackup: string): Text =>
   text('The previous data is kept as "{0}".', safetyBackup);
 
 /** Ends a result with the name of its safety backup. Only a warning has remarks, and so ends with a full stop. */
-export function withSafetyBackup(
+export function withSafetyBackupNote(
   { severity, what }: { readonly severity: ActivitySeverity; readonly what: Text },
   name: string | undefined,
 ): Text {
@@ -36,9 +36,9 @@ export function withSafetyBackup(
 }
 
 /** An unused backup name: the topology's own, with a number appended if taken. */
-export function suggestedBackupName(topology: string, backups: readonly Backup[]): string {
+export function suggestedBackupName(baseName: string, backups: readonly Backup[]): string {
   return findFreeName(
-    topology,
+    baseName,
     backups.map(({ name }) => name),
   );
 }
@@ -46,7 +46,7 @@ export function suggestedBackupName(topology: string, backups: readonly Backup[]
 /** Snapshot files in a volume: those of a backup, or imported ones. */
 export interface SnapshotFiles extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
   /** Set for imported files: whether the user named each of them, or they were found in a folder. */
-  readonly imported?: 'named' | 'found';
+  readonly importedAs?: 'named' | 'found';
 }
 
 /** The snapshot file that a server loads by default. */
@@ -59,17 +59,17 @@ export const APPEND_ONLY_FILE = 'appendonly.aof';
 export const isRdbName = (name: string): boolean => /^[^.].*\.rdb$/i.test(name);
 
 /** A folder name that is valid on every platform. The suffix also avoids names that Windows reserves, such as `aux`. */
-export const exportFolderName = ({ name }: Pick<Backup, 'name'>): string =>
+export const backupExportFolderName = ({ name }: Pick<Backup, 'name'>): string =>
   `${name.slice(0, 60).replace(/[^\p{L}\p{N}_]+/gu, '-')}-backup`;
 
 /** Where the backup's volume is mounted in helper containers. */
 export const BACKUP_MOUNT_DIR = '/saved';
 
-export const shardFolder = (index: number) => `shard-${index}`;
+export const backupShardFolder = (index: number) => `shard-${index}`;
 
 /** A shard's file in a helper container. */
-export const shardPath = ({ file }: Pick<BackupShard, 'file'>, index: number): string =>
-  `${BACKUP_MOUNT_DIR}/${shardFolder(index)}/${file}`;
+export const backupShardPath = ({ file }: Pick<BackupShard, 'file'>, index: number): string =>
+  `${BACKUP_MOUNT_DIR}/${backupShardFolder(index)}/${file}`;
 
 /**
  * The volume with the data files. A second volume holds the record that describes them. The record is created last: a
@@ -78,6 +78,7 @@ export const shardPath = ({ file }: Pick<BackupShard, 'file'>, index: number): s
 export const backupVolumeName = ({ id, topology }: Pick<Backup, 'id' | 'topology'>) =>
   `${topology.name.replace(/[^a-zA-Z0-9_.-]/g, '-')}-saved-${id.slice(0, 8)}`;
 
-export const totalKeys = ({ shards }: SnapshotFiles) => shards.reduce((sum, shard) => sum + shard.keys, 0);
+export const totalBackupKeys = ({ shards }: SnapshotFiles) =>
+  shards.reduce((sum, shard) => sum + shard.keys, 0);
 
-export const totalBytes = ({ shards }: Backup) => shards.reduce((sum, shard) => sum + shard.bytes, 0);
+export const totalBackupBytes = ({ shards }: Backup) => shards.reduce((sum, shard) => sum + shard.bytes, 0);

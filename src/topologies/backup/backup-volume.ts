@@ -1,10 +1,10 @@
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles } from '../../core/docker/files/files';
+import { writeContainerFiles } from '../../core/docker/files/files';
 import { hasVolume } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { BACKUP_MOUNT_DIR, backupVolumeName, type SnapshotFiles, shardFolder } from './backup-layout';
+import { BACKUP_MOUNT_DIR, backupShardFolder, backupVolumeName, type SnapshotFiles } from './backup-layout';
 
 /** Does nothing until its input closes. */
 export const IDLE_SCRIPT = 'exec cat > /dev/null';
@@ -14,7 +14,7 @@ interface BackupMount {
   readonly image: string;
   readonly volume: string;
   /** The number of shards to create folders for. Without it, the volume is read-only. */
-  readonly newShards?: number;
+  readonly newShardCount?: number;
 }
 
 /**
@@ -23,13 +23,13 @@ interface BackupMount {
  */
 export async function withBackupVolume<T>(
   engine: Engine,
-  { image, volume, newShards = 0 }: BackupMount,
+  { image, volume, newShardCount = 0 }: BackupMount,
   signal: AbortSignal,
   action: (containerId: string) => Promise<T>,
 ): Promise<T> {
-  const readOnly = newShards === 0;
-  const folders = Array.from({ length: newShards }, (_, i) => ({
-    path: shardFolder(i),
+  const readOnly = newShardCount === 0;
+  const folders = Array.from({ length: newShardCount }, (_, i) => ({
+    path: backupShardFolder(i),
     mode: 0o755,
     uid: 0,
     gid: 0,
@@ -37,7 +37,7 @@ export async function withBackupVolume<T>(
   const helper = await startHelperContainer(
     engine,
     { image, script: IDLE_SCRIPT, volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly } },
-    readOnly ? undefined : (id) => putFiles(engine, id, BACKUP_MOUNT_DIR, [], { folders, signal }),
+    readOnly ? undefined : (id) => writeContainerFiles(engine, id, BACKUP_MOUNT_DIR, [], { folders, signal }),
     signal,
   );
   try {

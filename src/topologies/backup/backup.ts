@@ -1,27 +1,27 @@
 import type { Application } from '../../core/application';
 import type { Backup } from '../../core/model/backup';
 import { assertActionPossible } from '../../core/model/conditions';
-import { requireExisting } from '../../core/model/failure';
+import { requireTopologyExists } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { loadDataEffects } from '../../core/model/health/effects';
+import { dataLoadEffects } from '../../core/model/health/effects';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { waitForPortsOrNotify } from '../create/published-ports';
+import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { waitForLoadedTopology } from '../loaded-topology';
 import type { Work } from '../nodes/task';
 import { outcomeWithRemarks } from '../operations/activity-entry';
 import { runOperation } from '../run-operation';
-import { totalBytes, totalKeys, withSafetyBackup } from './backup-layout';
+import { totalBackupBytes, totalBackupKeys, withSafetyBackupNote } from './backup-layout';
 import { createBackup, deleteBackup } from './create-backup';
-import { findKeyHolders } from './data-masters';
+import { findMastersHoldingKeys } from './data-masters';
 import { findImportData } from './data-sources';
 import { importData } from './import-data';
-import { loadSeed } from './load-seed';
-import { oneShardRemarks, refuseOneShard } from './one-shard';
-import { createAndRestore, type RestoreOutcome, restoreBackup } from './restore-backup';
+import { tryLoadSeedDirectly } from './load-seed';
+import { assertBackupCanReplaceData, singleShardBackupWarnings } from './one-shard';
+import { createTopologyFromBackup, type RestoreOutcome, restoreBackup } from './restore-backup';
 
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function backUpTopology(
@@ -33,24 +33,24 @@ export async function backUpTopology(
   assertActionPossible(
     await waitForLoadedTopology(
       app,
-      await app.forId(topology.id).monitor.query(topology.id),
+      await app.forEngineHosting(topology.id).monitor.query(topology.id),
       'backUp',
       operation,
     ),
     'backUp',
   );
   const doing = text('Backing up the data of {0}', topology.name);
-  const operationOptions = { doing, effects: {}, leavesNothing: true };
+  const operationOptions = { progressTitle: doing, effects: {}, leavesNoUserChanges: true };
   const backup = await runOperation(app, topology, operationOptions, operation, async (context) =>
     createBackup(
       { monitor: app.monitor, operation: context },
       topology.id,
       name,
-      await findKeyHolders(app.monitor, topology.id),
+      await findMastersHoldingKeys(app.monitor, topology.id),
     ),
   );
-  const keys = formatCount(totalKeys(backup));
-  const bytes = formatBytes(totalBytes(backup));
+  const keys = formatCount(totalBackupKeys(backup));
+  const bytes = formatBytes(totalBackupBytes(backup));
   const what = text('Backed up as "{0}": {1} keys, {2}', backup.name, keys, bytes);
   app.activity.addEvent(topology.id, { severity: 'info', topic: 'data', what, nodes: [] });
   return what;
@@ -80,16 +80,16 @@ const restoreInto = (
   backup: Backup,
   topology: TopologySnapshot,
   operation: OperationContext,
-  isNew: boolean,
+  isNewTopology: boolean,
 ): Promise<RestoreOutcome> =>
   runOperation(
     app,
     topology,
-    { doing: text('Restoring data into {0}', topology.name), effects: loadDataEffects(topology) },
+    { progressTitle: text('Restoring data into {0}', topology.name), effects: dataLoadEffects(topology) },
     operation,
     async (context) => {
-      refuseOneShard(backup, await app.monitor.query(topology.id));
-      const keepsSafetyBackup = !isNew && outlivesRuns(app, topology.id);
+      assertBackupCanReplaceData(backup, await app.monitor.query(topology.id));
+      const keepsSafetyBackup = !isNewTopology && isPermanentTopology(app, topology.id);
       return restoreBackup(app.monitor, backup, topology.id, { ...context, keepsSafetyBackup });
     },
   );
@@ -98,7 +98,7 @@ const restoreInto = (
  * Whether a topology stays after runs have ended. A run, also one of the test library, leaves nothing behind. Call this
  * within the operation, which adopts what runs have left.
  */
-const outlivesRuns = ({ monitor }: Application, topologyId: string): boolean =>
+const isPermanentTopology = ({ monitor }: Application, topologyId: string): boolean =>
   monitor.store.get(topologyId)?.temporary === undefined;
 
 /**
@@ -112,10 +112,10 @@ export async function restoreAsNewTopology(
   operation: OperationContext,
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
-  const { id, restored } = await createAndRestore({ monitor, operation }, backup, name, (createdId) =>
-    restoreInto(app, backup, requireExisting(monitor.store.get(createdId)), operation, true),
+  const { id, restored } = await createTopologyFromBackup({ monitor, operation }, backup, name, (createdId) =>
+    restoreInto(app, backup, requireTopologyExists(monitor.store.get(createdId)), operation, true),
   );
-  await waitForPortsOrNotify(app, id, operation);
+  await waitForPublishedPortsOrNotify(app, id, operation);
   return { id, what: reportRestore(app, id, backup, restored) };
 }
 
@@ -132,7 +132,7 @@ function reportRestore(app: Application, id: string, backup: Backup, restored: R
         );
   return reportResult(app, id, what, {
     ...restored,
-    remarks: [...oneShardRemarks(backup), ...(restored.remarks ?? [])],
+    remarks: [...singleShardBackupWarnings(backup), ...(restored.remarks ?? [])],
   });
 }
 
@@ -144,7 +144,7 @@ function reportResult(
   { remarks = [], safetyBackup }: RestoreOutcome,
 ): Text {
   const outcome = outcomeWithRemarks(summary)(remarks);
-  const what = withSafetyBackup(outcome, safetyBackup);
+  const what = withSafetyBackupNote(outcome, safetyBackup);
   activity.addEvent(id, { severity: outcome.severity, topic: 'data', what, nodes: [] });
   return what;
 }
@@ -160,30 +160,33 @@ export async function importIntoTopology(
   paths: readonly string[],
   topology: TopologySnapshot,
   operation: OperationContext,
-  seed?: { readonly isExpendable: boolean },
+  seed?: { readonly mayRecreateTopology: boolean },
 ): Promise<RestoreResult> {
   const data = await findImportData(paths);
   const doing = text('Importing data into {0}', topology.name);
-  const imported = await runOperation(
+  const importOutcome = await runOperation(
     app,
     topology,
-    { doing, effects: loadDataEffects(topology) },
+    { progressTitle: doing, effects: dataLoadEffects(topology) },
     operation,
     async (context) =>
-      (seed?.isExpendable &&
-        (await loadSeed({ monitor: app.monitor, operation: context }, data, topology.id))) ||
+      (seed?.mayRecreateTopology &&
+        (await tryLoadSeedDirectly({ monitor: app.monitor, operation: context }, data, topology.id))) ||
       importData(app.monitor, data, topology.id, {
         ...context,
-        keepsSafetyBackup: !seed && outlivesRuns(app, topology.id),
+        keepsSafetyBackup: !seed && isPermanentTopology(app, topology.id),
       }),
   );
   const names = joinNames(data.sources);
-  const keys = formatCount(imported.keys);
+  const keys = formatCount(importOutcome.keys);
   const what =
-    imported.expired === 0
+    importOutcome.expired === 0
       ? text('Imported {0}: {1} keys', names, keys)
-      : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(imported.expired));
-  return { what: reportResult(app, topology.id, what, imported), safetyBackup: imported.safetyBackup };
+      : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(importOutcome.expired));
+  return {
+    what: reportResult(app, topology.id, what, importOutcome),
+    safetyBackup: importOutcome.safetyBackup,
+  };
 }
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */

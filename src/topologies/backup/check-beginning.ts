@@ -4,7 +4,7 @@
  */
 
 import type { Engine } from '../../core/docker/engine';
-import { putFiles } from '../../core/docker/files/files';
+import { writeContainerFiles } from '../../core/docker/files/files';
 import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -14,9 +14,9 @@ import { hasRejectedSnapshot, snapshotLoadFailure } from '../nodes/load-failure'
 import { readServerVersion } from '../servers/inspect-image';
 import { startTemporaryServer } from '../servers/temporary-server';
 import { DUMP_FILE } from './backup-layout';
-import { readFileStart, VERSION_HEADER_BYTES } from './data-file';
-import { mastersImage } from './data-masters';
-import type { DataSource } from './data-sources';
+import { RDB_VERSION_HEADER_BYTES, readFileStart } from './data-file';
+import { oldestOrNewestMasterImage } from './data-masters';
+import type { ImportSource } from './data-sources';
 
 /** How much of a file the server gets. A shorter file is simply loaded. */
 const TRIAL_HEAD_BYTES = 1024 * 1024;
@@ -29,22 +29,28 @@ const LARGE_FILE_BYTES = 100 * 1024 * 1024;
  * judges that: only it knows which versions, types and opcodes it can read.
  * @throws Failure, Cancelled
  */
-export async function checkSnapshotHeads(
+export async function assertSnapshotHeadsLoadable(
   engine: Engine,
   masters: readonly NodeSnapshot[],
-  sources: readonly DataSource[],
+  sources: readonly ImportSource[],
   signal: AbortSignal,
 ): Promise<void> {
   for (const { name, parts, bytes } of sources) {
     const [file] = parts;
     // A frame that is cut off does not decode to a beginning of its content.
-    if (file?.content !== 'snapshot' || file.hasEnvelope) continue;
+    if (file?.content !== 'snapshot' || file.hasValkeyCompression) continue;
     // A read error is ignored here: the file is read again as a whole, which reports it.
     const head = Buffer.from(await readFileStart(file, TRIAL_HEAD_BYTES).catch(() => ''), 'latin1');
     if (head.length < TRIAL_HEAD_BYTES) continue;
-    const mayBeLarge = file.isCompressed || bytes >= LARGE_FILE_BYTES;
+    const mayBeLarge = file.isGzipped || bytes >= LARGE_FILE_BYTES;
     if (mayBeLarge || !masters.every((master) => supportsWriterVersion(master, head)))
-      await tryLoadingHead(engine, await mastersImage(engine, masters, 'oldest'), name, head, signal);
+      await tryLoadingHead(
+        engine,
+        await oldestOrNewestMasterImage(engine, masters, 'oldest'),
+        name,
+        head,
+        signal,
+      );
   }
 }
 
@@ -52,9 +58,10 @@ export async function checkSnapshotHeads(
 function supportsWriterVersion({ answer }: NodeSnapshot, head: Buffer): boolean {
   const server = answer.kind === 'data' ? serverVersionOf(answer.server) : undefined;
   if (!server) return false;
-  const version = readRdbAuxField(head.subarray(0, VERSION_HEADER_BYTES), `${server.product}-ver`);
-  const writer = version === undefined ? undefined : serverVersionOf({ product: server.product, version });
-  return writer !== undefined && isVersionAtLeast(server, writer.major, writer.minor);
+  const version = readRdbAuxField(head.subarray(0, RDB_VERSION_HEADER_BYTES), `${server.product}-ver`);
+  const writerVersion =
+    version === undefined ? undefined : serverVersionOf({ product: server.product, version });
+  return writerVersion !== undefined && isVersionAtLeast(server, writerVersion.major, writerVersion.minor);
 }
 
 async function tryLoadingHead(
@@ -66,21 +73,21 @@ async function tryLoadingHead(
 ): Promise<void> {
   const { product } = await readServerVersion(engine, image, signal);
   const password = generatePassword();
-  const owner = { mode: 0o600, uid: 0, gid: 0 };
+  const filePermissions = { mode: 0o600, uid: 0, gid: 0 };
   let truncationFailure: unknown;
   const options = {
     name,
     image,
     setup: 'cd /',
     command: `${product}-server /beginning.conf`,
-    waitingFor: text('Loading the backup of {0}', name),
+    waitMessage: text('Loading the backup of {0}', name),
     fill: (id: string, port: number) => {
       const conf = `port ${port}\nrequirepass ${password}\ndatabases 1024\nsave ""\n`;
       const files = [
-        { ...owner, path: 'beginning.conf', content: conf },
-        { ...owner, path: DUMP_FILE, content: head },
+        { ...filePermissions, path: 'beginning.conf', content: conf },
+        { ...filePermissions, path: DUMP_FILE, content: head },
       ];
-      return putFiles(engine, id, '/', files, { signal });
+      return writeContainerFiles(engine, id, '/', files, { signal });
     },
     login: async () => ({ password }),
     failure: (output: string) => {

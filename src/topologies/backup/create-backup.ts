@@ -4,9 +4,9 @@ import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
 import {
   copyBetweenContainers,
-  putFiles,
   readFileBeginning,
   readFileSize,
+  writeContainerFiles,
 } from '../../core/docker/files/files';
 import {
   createVolume,
@@ -15,12 +15,12 @@ import {
   removeVolume,
 } from '../../core/docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../core/model/backup';
-import { peersOf, slotsOfShard } from '../../core/model/cluster-facts';
+import { clusterPeersOf, slotsOfShard } from '../../core/model/cluster-facts';
 import {
-  causedBy,
+  causeOptionsOf,
   errorMessage,
   Failure,
-  requireExisting,
+  requireTopologyExists,
   throwIfCancelled,
   warnOnError,
 } from '../../core/model/failure';
@@ -33,20 +33,20 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { backupFilesLabels, backupRecordLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
-import { createWriteListFile } from '../../core/stored/write-list-file';
+import { createUnreplicatedWritesFile } from '../../core/stored/write-list-file';
 import { readUnreplicatedWrites } from '../backlog/read-own-writes';
 import {
   assertNoNewerSnapshot,
-  type DumpFile,
+  type DumpFileLocation,
   readDumpFileLocation,
-  removeUnwantedSnapshot,
+  removeDumpUnlessSavePoints,
   retryFailedSave,
-  type SavingMaster,
-  saveConsistently,
+  type SnapshotServer,
+  startSimultaneousSnapshots,
   waitForSnapshot,
   waitUntilNotSaving,
 } from '../data-files/consistent-save';
@@ -59,17 +59,17 @@ import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary
 import {
   BACKUP_MOUNT_DIR,
   backupNameProblem,
+  backupShardFolder,
+  backupShardPath,
   backupVolumeName,
   DUMP_FILE,
   safetyBackupName,
-  shardFolder,
-  shardPath,
 } from './backup-layout';
 import { withBackupVolume } from './backup-volume';
-import { type DataMasters, findDataMasters, mastersImage } from './data-masters';
-import { withLoadedServers } from './restore/loaded-server';
+import { findDataMasters, oldestOrNewestMasterImage, type TopologyWithMasters } from './data-masters';
+import { withLoadedBackupServers } from './restore/loaded-server';
 import { readLoadedModules } from './restore/modules';
-import { findForeignSlots } from './restore/overlap';
+import { findUnownedSlotsWithKeys } from './restore/overlap';
 
 /**
  * Saves the data of a topology at a single moment into a volume on its engine. Writes only wait while the masters fork.
@@ -92,8 +92,15 @@ export async function createBackup(
   const id = randomUUID();
   try {
     const shards = await copyDumpFiles(work, engine, masters, { id, name: name.trim() });
-    const ownWrites = sources?.ownWrites && summarizeUnreplicatedWrites(sources.ownWrites);
-    const backup = toBackupRecord(masters, { id, name: name.trim(), at: monitor.now(), shards, ownWrites });
+    const unreplicatedWrites =
+      sources?.unreplicatedWrites && summarizeUnreplicatedWrites(sources.unreplicatedWrites);
+    const backup = toBackupRecord(masters, {
+      id,
+      name: name.trim(),
+      at: monitor.now(),
+      shards,
+      ownWrites: unreplicatedWrites,
+    });
     // Created last: a backup without its record is unfinished.
     await createVolume(
       engine,
@@ -103,11 +110,11 @@ export async function createBackup(
     return backup;
   } catch (error) {
     operation.step(text('Removing the incomplete backup'));
-    await discardBackup(monitor, engine, { id, name });
-    for (const master of sources?.standIn ? [] : masters.masters)
+    await tryDeleteBackup(monitor, engine, { id, name });
+    for (const master of sources?.temporaryServer ? [] : masters.masters)
       if (await stillRefusesWrites(monitor, master))
         throw new Failure(text('{0} refuses writes until it can save its data', master.name), {
-          ...causedBy(error),
+          ...causeOptionsOf(error),
           next: text('A full disk is the usual cause. The node’s log has the exact error.'),
           remedies: ['showLog'],
         });
@@ -121,37 +128,41 @@ export async function createBackup(
  * @throws Failure, Cancelled
  */
 export async function backUpNode(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   operation: OperationContext,
-  { standIn, isPaused, ownWrites }: Pick<BackupSources, 'standIn' | 'isPaused' | 'ownWrites'> = {},
+  {
+    temporaryServer,
+    areWritesPaused,
+    unreplicatedWrites,
+  }: Pick<BackupSources, 'temporaryServer' | 'areWritesPaused' | 'unreplicatedWrites'> = {},
 ): Promise<Backup> {
-  const { saved } = await listBackups(await monitor.connect(), operation.signal);
-  const name = safetyBackupName(node.name, monitor.now(), saved);
-  const source = standIn
-    ? { ...node, container: { ...requireContainer(node), id: standIn.containerId } }
+  const { saved: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
+  const name = safetyBackupName(node.name, monitor.now(), existingBackups);
+  const source = temporaryServer
+    ? { ...node, container: { ...requireContainer(node), id: temporaryServer.containerId } }
     : node;
   return createBackup({ monitor, operation }, topology.id, name, {
     topology,
     masters: [source],
-    standIn,
-    isPaused,
-    ownWrites:
-      ownWrites ??
-      (isPaused && !standIn
-        ? await readUnreplicatedWrites({ monitor, topology, operation }, node, { isPaused })
+    temporaryServer,
+    areWritesPaused,
+    unreplicatedWrites:
+      unreplicatedWrites ??
+      (areWritesPaused && !temporaryServer
+        ? await readUnreplicatedWrites({ monitor, topology, operation }, node, { isPaused: areWritesPaused })
         : undefined),
   });
 }
 
-interface BackupSources extends DataMasters {
+interface BackupSources extends TopologyWithMasters {
   /** A temporary server that answers in place of the only node. */
-  readonly standIn?: TemporaryServer | undefined;
+  readonly temporaryServer?: TemporaryServer | undefined;
   /** The caller has paused the nodes' writes, which must stay paused. */
-  readonly isPaused?: boolean | undefined;
+  readonly areWritesPaused?: boolean | undefined;
   /** The writes of the only node that other nodes lack. */
-  readonly ownWrites?: UnreplicatedWrites | undefined;
+  readonly unreplicatedWrites?: UnreplicatedWrites | undefined;
   /** Opens a connection that can read the data, while the usual login cannot. */
   readonly connect?: (node: NodeSnapshot) => NodeConnection;
 }
@@ -161,7 +172,7 @@ interface BackupSources extends DataMasters {
  * writes.
  * @returns whether it still does
  */
-async function stillRefusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<boolean> {
+async function stillRefusesWrites(monitor: RedisServerAccess, { id, name }: NodeSnapshot): Promise<boolean> {
   try {
     const master = { name, connection: await monitor.connectionTo(id) };
     const { hasSavePoints } = await readDumpFileLocation(master);
@@ -174,7 +185,7 @@ async function stillRefusesWrites(monitor: ServerAccess, { id, name }: NodeSnaps
 }
 
 function toBackupRecord(
-  { topology, masters }: DataMasters,
+  { topology, masters }: TopologyWithMasters,
   fields: Pick<Backup, 'id' | 'name' | 'at' | 'shards' | 'ownWrites'>,
 ): Backup {
   const answer = masters[0]?.answer;
@@ -187,27 +198,27 @@ function toBackupRecord(
 
 /** A node's own view also counts the masters that are down, and counts a replaced master and its successor once. */
 const countSlotOwners = (node: NodeSnapshot): number =>
-  peersOf(node).filter(({ slots }) => slots.length > 0).length;
+  clusterPeersOf(node).filter(({ slots }) => slots.length > 0).length;
 
 /**
  * Makes the masters snapshot their data at the same moment, and copies the files into a new volume.
  * @throws Failure, Cancelled; the caller removes the volume
  */
 async function copyDumpFiles(
-  { monitor, operation }: Work<ServerAccess>,
+  { monitor, operation }: Work<RedisServerAccess>,
   engine: Engine,
-  { topology, masters, standIn, isPaused, ownWrites, connect }: BackupSources,
+  { topology, masters, temporaryServer, areWritesPaused, unreplicatedWrites, connect }: BackupSources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
 ): Promise<BackupShard[]> {
   const { signal } = operation;
   const savingMasters = masters.map(
-    (node): SavingMaster => ({
+    (node): SnapshotServer => ({
       name: node.name,
-      connection: standIn?.connection ?? connect?.(node) ?? openDedicatedConnection(monitor, node),
-      needsNoPause: isPaused || observedRole(node) === 'replica',
+      connection: temporaryServer?.connection ?? connect?.(node) ?? openDedicatedConnection(monitor, node),
+      needsNoPause: areWritesPaused || observedRole(node) === 'replica',
     }),
   );
-  let files: DumpFile[] = [];
+  let files: DumpFileLocation[] = [];
   // The user may need the files of discovered servers. Those that we created only have them from synchronizing replicas.
   let keepsDumpFile = masters.map(() => topology.origin === 'discovered');
   try {
@@ -225,28 +236,28 @@ async function copyDumpFiles(
     }
     // A single file has no key twice.
     const foreignSlotsByMaster = await Promise.all(
-      masters.map((node) => (masters.length > 1 ? findForeignSlots(monitor, node) : [])),
+      masters.map((node) => (masters.length > 1 ? findUnownedSlotsWithKeys(monitor, node) : [])),
     );
-    const { savedKeyCounts, pausedMs } = await saveConsistently(savingMasters, monitor.log, signal);
+    const { savedKeyCounts, pausedMs } = await startSimultaneousSnapshots(savingMasters, monitor.log, signal);
     monitor.log.info(`${topology.name}: writes were paused for ${Math.round(pausedMs)} ms`);
     operation.step(text('Waiting for the snapshots to be written'));
     const writeTimes = savingMasters.map((savingMaster) => waitForSnapshot(savingMaster, signal));
     const copyShard = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
-      const writtenAt = await requireExisting(writeTimes[i]);
-      const file = requireExisting(files[i]);
+      const writtenAt = await requireTopologyExists(writeTimes[i]);
+      const file = requireTopologyExists(files[i]);
       const sourceContainerId = requireContainer(master).id;
       const path = `${file.folder}/${file.file}`;
       const bytes = await readFileSize(engine, sourceContainerId, path, signal);
       operation.step(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
-      const destination = { container: helperId, folder: `${BACKUP_MOUNT_DIR}/${shardFolder(i)}` };
+      const destination = { container: helperId, folder: `${BACKUP_MOUNT_DIR}/${backupShardFolder(i)}` };
       await copyBetweenContainers(engine, { container: sourceContainerId, path }, destination, signal);
-      await assertNoNewerSnapshot(requireExisting(savingMasters[i]), writtenAt);
+      await assertNoNewerSnapshot(requireTopologyExists(savingMasters[i]), writtenAt);
       // A server's own name for the file may have characters that a backup's record does not allow.
       if (file.file !== DUMP_FILE)
         await execInContainer(engine, helperId, [
           'mv',
-          shardPath(file, i),
-          shardPath({ file: DUMP_FILE }, i),
+          backupShardPath(file, i),
+          backupShardPath({ file: DUMP_FILE }, i),
         ]);
       const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
       const foreignSlots = foreignSlotsByMaster[i] ?? [];
@@ -264,12 +275,12 @@ async function copyDumpFiles(
     /** Checks that the copies are intact. */
     const verifyCopies = async (helperId: string, image: string, shards: BackupShard[]): Promise<void> => {
       operation.step(text('Reading back {0}', name));
-      const passed = await settleAll(
+      const rdbCheckResults = await settleAll(
         shards.map((shard, i) => passesRdbCheck(engine, helperId, shard, i, signal)),
       );
-      if (passed.every(Boolean)) return;
+      if (rdbCheckResults.every(Boolean)) return;
       const modules = savingMasters[0] ? await readLoadedModules(savingMasters[0]) : [];
-      await withLoadedServers(
+      await withLoadedBackupServers(
         engine,
         { image, modules },
         { id, name, topology, shards },
@@ -284,19 +295,19 @@ async function copyDumpFiles(
         { name: volume, labels: backupFilesLabels(id, name, topology.name) },
         signal,
       );
-      const image = await mastersImage(engine, masters, 'newest');
+      const image = await oldestOrNewestMasterImage(engine, masters, 'newest');
       return withBackupVolume(
         engine,
-        { image, volume, newShards: masters.length },
+        { image, volume, newShardCount: masters.length },
         signal,
         async (helperId) => {
           const shards = await settleAll(masters.map((master, i) => copyShard(helperId, master, i)));
-          if (ownWrites)
-            await putFiles(
+          if (unreplicatedWrites)
+            await writeContainerFiles(
               engine,
               helperId,
               BACKUP_MOUNT_DIR,
-              [await createWriteListFile(ownWrites.writes)],
+              [await createUnreplicatedWritesFile(unreplicatedWrites.writes)],
               { signal },
             );
           await verifyCopies(helperId, image, shards);
@@ -305,17 +316,23 @@ async function copyDumpFiles(
       );
     };
     // The volume is prepared while the servers write. If both fail, the server's failure is the one to report.
-    const storing = storeInVolume();
-    await settleAll<unknown>([...writeTimes, storing]);
+    const storedShards = storeInVolume();
+    await settleAll<unknown>([...writeTimes, storedShards]);
     throwIfCancelled(signal);
-    return await storing;
+    return await storedShards;
   } finally {
     await Promise.all(
       masters.map(async (master, i) => {
         const savingMaster = savingMasters[i];
         const file = files[i];
         if (savingMaster && file && !keepsDumpFile[i])
-          await removeUnwantedSnapshot(engine, requireContainer(master).id, savingMaster, file, monitor.log);
+          await removeDumpUnlessSavePoints(
+            engine,
+            requireContainer(master).id,
+            savingMaster,
+            file,
+            monitor.log,
+          );
       }),
     );
     for (const { connection } of savingMasters) connection.close();
@@ -330,13 +347,13 @@ async function copyDumpFiles(
 export async function deleteBackup(engine: Engine, id: string): Promise<void> {
   const volumes = (await listBackupVolumes(engine)).filter(({ labels }) => labels[LABEL.saved] === id);
   for (const { name } of volumes) await removeUnstartedHelpersOfVolume(engine, name);
-  const isRecord = ({ labels }: (typeof volumes)[number]) => labels[LABEL.savedRecord] !== undefined;
+  const isRecord = ({ labels }: (typeof volumes)[number]) => labels[LABEL.backupRecord] !== undefined;
   for (const { name } of [...volumes.filter(isRecord), ...volumes.filter((v) => !isRecord(v))])
     await removeVolume(engine, name);
 }
 
 /** Deletes a backup that is no longer needed. If that fails, it stays in the list, where the user can delete it. */
-export async function discardBackup(
+export async function tryDeleteBackup(
   { log }: Pick<TopologyReader, 'log'>,
   engine: Engine,
   { id, name }: Pick<Backup, 'id' | 'name'>,
@@ -358,7 +375,7 @@ async function passesRdbCheck(
   index: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const command = ['sh', '-c', CHECK_RDB_SCRIPT, shardPath(shard, index)];
+  const command = ['sh', '-c', CHECK_RDB_SCRIPT, backupShardPath(shard, index)];
   const { exitCode, stdout } = await execInContainer(engine, containerId, command, {
     signal,
     timeoutMs: DATA_LOAD_TIMEOUT_MS,

@@ -2,9 +2,13 @@ import { createReadStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causeOptionsOf, Failure, throwIfCancelled } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { type CompressionFrame, hasEnvelope, parseCompressionFrame } from '../data-files/compressed-snapshot';
+import {
+  type CompressionFrame,
+  hasCompressionEnvelope,
+  parseCompressionFrame,
+} from '../data-files/compressed-snapshot';
 
 /**
  * The kind of data that a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot`
@@ -18,14 +22,14 @@ export interface LocalDataFile {
   /** Its size on disk. */
   readonly bytes: number;
   /** Whether it is compressed with gzip, which we undo. */
-  readonly isCompressed: boolean;
+  readonly isGzipped: boolean;
   /** It begins with a snapshot that Valkey has compressed as a whole. That stays so, and the server verifies it. */
-  readonly hasEnvelope: boolean;
+  readonly hasValkeyCompression: boolean;
   readonly content: DataFileKind;
 }
 
 /** The version is the first field of a snapshot. */
-export const VERSION_HEADER_BYTES = 64;
+export const RDB_VERSION_HEADER_BYTES = 64;
 /** Enough for the header of a tar archive. */
 const HEADER_BYTES = 512;
 
@@ -43,24 +47,25 @@ export async function inspectDataFile(path: string): Promise<LocalDataFile> {
   const uncompressedFile: LocalDataFile = {
     path,
     bytes: stats.size,
-    isCompressed: false,
-    hasEnvelope: false,
+    isGzipped: false,
+    hasValkeyCompression: false,
     content: 'other',
   };
   if (!stats.isFile()) return uncompressedFile;
   const rawHeader = await readFileStart(uncompressedFile, HEADER_BYTES);
-  const file = { ...uncompressedFile, isCompressed: rawHeader.startsWith('\x1f\x8b') };
-  const header = file.isCompressed ? await readFileStart(file, HEADER_BYTES) : rawHeader;
-  if (hasEnvelope(Buffer.from(header, 'latin1'))) return { ...file, hasEnvelope: true, content: 'snapshot' };
+  const file = { ...uncompressedFile, isGzipped: rawHeader.startsWith('\x1f\x8b') };
+  const header = file.isGzipped ? await readFileStart(file, HEADER_BYTES) : rawHeader;
+  if (hasCompressionEnvelope(Buffer.from(header, 'latin1')))
+    return { ...file, hasValkeyCompression: true, content: 'snapshot' };
   return { ...file, content: KIND_BY_HEADER.find(([pattern]) => pattern.test(header))?.[1] ?? 'other' };
 }
 
 /** A file's uncompressed content. What is appended after it was inspected is left out. */
-export async function* readDataChunks({ path, bytes, isCompressed }: LocalDataFile): AsyncGenerator<Buffer> {
+export async function* readDataChunks({ path, bytes, isGzipped }: LocalDataFile): AsyncGenerator<Buffer> {
   if (bytes === 0) return;
   const file = createReadStream(path, { end: bytes - 1 });
   // An error ends both streams, and is thrown by the last.
-  yield* isCompressed ? pipeline(file, createGunzip(), () => {}) : file;
+  yield* isGzipped ? pipeline(file, createGunzip(), () => {}) : file;
   if (file.bytesRead < bytes) throw new Error('the file changed while it was being read');
 }
 
@@ -87,8 +92,8 @@ export async function measureDataFile(
   file: LocalDataFile,
   signal: AbortSignal,
 ): Promise<{ bytes: number; isSnapshot: boolean; hasChecksum: boolean }> {
-  const { bytes, end } = await (file.isCompressed ? readCompressedEnd(file, signal) : readEnd(file));
-  if (file.hasEnvelope) {
+  const { bytes, end } = await (file.isGzipped ? readCompressedEnd(file, signal) : readFileEnd(file));
+  if (file.hasValkeyCompression) {
     const frame = parseCompressionFrame(Buffer.from(await readFileStart(file, HEADER_BYTES), 'latin1'));
     // Loaded as a snapshot, a file would silently lose the commands after its frame. In doubt, it is an append-only file.
     const trailingBytes = frame && bytes - (await findFrameEnd(file, frame, signal));
@@ -130,7 +135,7 @@ async function findFrameEnd(
   return Number.POSITIVE_INFINITY;
 }
 
-async function readEnd({ path, bytes }: LocalDataFile): Promise<{ bytes: number; end: Buffer }> {
+async function readFileEnd({ path, bytes }: LocalDataFile): Promise<{ bytes: number; end: Buffer }> {
   const end = Buffer.alloc(Math.min(bytes, END_BYTES));
   const handle = await open(path);
   await handle.read(end, 0, end.length, bytes - end.length).finally(() => handle.close());
@@ -152,7 +157,7 @@ async function readCompressedEnd(
   } catch (error) {
     throwIfCancelled(signal);
     throw new Failure(text('{0} could not be read', file.path), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next: text('The file is truncated or damaged.'),
     });
   }

@@ -1,18 +1,18 @@
 import type { Engine } from '../../core/docker/engine';
-import { clusterViewOf, ownSlots } from '../../core/model/cluster-facts';
-import { Failure, requireExisting } from '../../core/model/failure';
-import { describeMissing } from '../../core/model/health/describe-missing';
+import { claimedSlotsOf, clusterViewOf } from '../../core/model/cluster-facts';
+import { Failure, requireTopologyExists } from '../../core/model/failure';
+import { describeMissingParts } from '../../core/model/health/describe-missing';
 import { withoutPatchNumber } from '../../core/model/images/server-version';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, topologyStructure } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import type { TopologyReader } from '../../core/monitor/roles';
-import { runningImage } from '../servers/running-image';
+import { readContainerImageName } from '../servers/running-image';
 
 /** A topology and the masters that hold its data, as they have just reported. */
-export interface DataMasters {
+export interface TopologyWithMasters {
   readonly topology: TopologySnapshot;
   readonly masters: readonly NodeSnapshot[];
 }
@@ -23,29 +23,36 @@ const MAX_QUERY_ATTEMPTS = 3;
  * Finds the masters that serve all data of a topology, for work that sends each key to the owner of its slot.
  * @throws Failure when a shard has no responding master, or slots are open
  */
-export async function findDataMasters(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
-  const { topology, masters } = await findKeyHolders(monitor, topologyId);
+export async function findDataMasters(
+  monitor: TopologyReader,
+  topologyId: string,
+): Promise<TopologyWithMasters> {
+  const { topology, masters } = await findMastersHoldingKeys(monitor, topologyId);
   if (openSlots(topology).length > 0)
     throw new Failure(text('Slots of {0} are being migrated', topology.name), {
-      next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
+      next: text('If the migration was interrupted, finish it with {0}.', userActionTitle('repair')),
       remedies: ['finishMigration'],
       about: topology.id,
     });
-  const owners = topology.shape === 'cluster' ? masters.filter((m) => ownSlots(m).length > 0) : masters;
-  return { topology, masters: owners };
+  const slotOwningMasters =
+    topology.shape === 'cluster' ? masters.filter((m) => claimedSlotsOf(m).length > 0) : masters;
+  return { topology, masters: slotOwningMasters };
 }
 
 /** A master without slots has keys only while it imports its first ones, or if that has failed. */
 function mayHoldKeys(master: NodeSnapshot): boolean {
   const { open = [], peers = [] } = clusterViewOf(master) ?? {};
-  return ownSlots(master).length > 0 || open.length > 0 || (keyCountOf(master) > 0 && peers.length > 1);
+  return claimedSlotsOf(master).length > 0 || open.length > 0 || (keyCountOf(master) > 0 && peers.length > 1);
 }
 
 /**
  * Finds the masters that together hold all keys of a topology, including those of slots that are partly migrated.
  * @throws Failure when a shard has no responding master
  */
-export async function findKeyHolders(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
+export async function findMastersHoldingKeys(
+  monitor: TopologyReader,
+  topologyId: string,
+): Promise<TopologyWithMasters> {
   const topology = await queryUntilMastersAnswer(monitor, topologyId);
   const { shards } = topologyStructure(topology);
   const missingMasterFailure = (what: Text): Failure =>
@@ -59,18 +66,18 @@ export async function findKeyHolders(monitor: TopologyReader, topologyId: string
       text('{0} has no responding master', masterlessShard?.replicas[0]?.name ?? topology.name),
     );
   if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0)
-    throw missingMasterFailure(describeMissing(topology.name, topology.missing));
+    throw missingMasterFailure(describeMissingParts(topology.name, topology.missing));
   const masters = shards.flatMap(({ master }) => master ?? []);
-  const holders = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
-  if (topology.shape !== 'cluster' && holders.length > 1)
+  const mastersWithKeys = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
+  if (topology.shape !== 'cluster' && mastersWithKeys.length > 1)
     throw new Failure(
-      text('{0} has {1} masters, so it is unclear which data to use', topology.name, holders.length),
+      text('{0} has {1} masters, so it is unclear which data to use', topology.name, mastersWithKeys.length),
       {
         next: text('Repair it first.'),
         remedies: ['openDashboard'],
       },
     );
-  return { topology, masters: holders };
+  return { topology, masters: mastersWithKeys };
 }
 
 /** Asks up to three times: on a busy machine a server may respond too late once. */
@@ -80,7 +87,7 @@ async function queryUntilMastersAnswer(
 ): Promise<TopologySnapshot> {
   await monitor.relist();
   for (let attempt = 1; ; attempt++) {
-    const topology = requireExisting(await monitor.queryNodes(topologyId));
+    const topology = requireTopologyExists(await monitor.queryNodes(topologyId));
     const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
     if (allAnswer || attempt === MAX_QUERY_ATTEMPTS) return topology;
   }
@@ -97,7 +104,7 @@ export const haveMixedReleases = (masters: readonly NodeSnapshot[]): boolean =>
  * The image that one of the masters runs. The newest reads what all of them write; all read what the oldest writes.
  * @throws Failure
  */
-export function mastersImage(
+export function oldestOrNewestMasterImage(
   engine: Engine,
   masters: readonly NodeSnapshot[],
   which: 'oldest' | 'newest',
@@ -105,5 +112,5 @@ export function mastersImage(
   const sorted = masters.toSorted((a, b) =>
     releaseOf(a).localeCompare(releaseOf(b), 'en', { numeric: true }),
   );
-  return runningImage(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container?.id ?? '');
+  return readContainerImageName(engine, sorted.at(which === 'oldest' ? 0 : -1)?.container?.id ?? '');
 }

@@ -2,7 +2,7 @@
 
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { causedBy, Failure } from '../../core/model/failure';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
 import {
   DEFAULT_IMAGE,
   NEWEST_REDIS_IMAGE,
@@ -17,11 +17,11 @@ import { type Text, text } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
 import { parseDirectives } from '../../core/startup/configuration';
 import { sum } from '../nodes/keyspace';
-import { inspectDataFile, type LocalDataFile, readFileStart, VERSION_HEADER_BYTES } from './data-file';
-import { hasNoKeys } from './restore/empty-data';
+import { inspectDataFile, type LocalDataFile, RDB_VERSION_HEADER_BYTES, readFileStart } from './data-file';
+import { areDataFilesEmpty } from './restore/empty-data';
 
 /** The data of one server. */
-export interface DataSource {
+export interface ImportSource {
   /** The path of its file, or of the folder of an append-only file that has several parts. */
   readonly path: string;
   readonly name: string;
@@ -31,10 +31,10 @@ export interface DataSource {
   readonly bytes: number;
 }
 
-export interface FoundData {
-  readonly sources: readonly DataSource[];
+export interface ImportData {
+  readonly sources: readonly ImportSource[];
   /** Whether a folder held several sources, so that taking them for shards is only a guess. */
-  readonly isGuess: boolean;
+  readonly areShardsGuessed: boolean;
   /** Remarks on the files that were left out or added, in whole sentences. */
   readonly remarks: readonly Text[];
 }
@@ -44,9 +44,9 @@ export interface FoundData {
  * @param paths files or folders
  * @throws Failure if one is missing or holds no data
  */
-export async function findImportData(paths: readonly string[]): Promise<FoundData> {
+export async function findImportData(paths: readonly string[]): Promise<ImportData> {
   if (paths.length === 0) throw new Failure(text('Choose at least one RDB file.'));
-  const results: FoundData[] = [];
+  const results: ImportData[] = [];
   for (const path of paths) {
     try {
       results.push(
@@ -54,28 +54,28 @@ export async function findImportData(paths: readonly string[]): Promise<FoundDat
       );
     } catch (error) {
       if (error instanceof Failure) throw error;
-      throw new Failure(text('{0} could not be read', path), causedBy(error));
+      throw new Failure(text('{0} could not be read', path), causeOptionsOf(error));
     }
   }
-  return mergeFoundData(results);
+  return mergeImportData(results);
 }
 
 /** Merges results. Sources of the same name are told apart by their folders. */
-function mergeFoundData(results: readonly FoundData[]): FoundData {
+function mergeImportData(results: readonly ImportData[]): ImportData {
   const allSources = results.flatMap((one) => one.sources);
   const sources = distinctBy(allSources, ({ path }) => path);
-  const isAmbiguous = ({ name }: DataSource) => sources.filter((other) => other.name === name).length > 1;
+  const isAmbiguous = ({ name }: ImportSource) => sources.filter((other) => other.name === name).length > 1;
   const remarks = results.flatMap((one) => one.remarks);
   return {
     sources: sources.map((source) =>
       isAmbiguous(source) ? { ...source, name: `${basename(dirname(source.path))}/${source.name}` } : source,
     ),
-    isGuess: results.some(({ isGuess }) => isGuess),
+    areShardsGuessed: results.some(({ areShardsGuessed }) => areShardsGuessed),
     remarks: distinctBy(remarks, (remark) => JSON.stringify(remark)),
   };
 }
 
-const sourceOf = (path: string, parts: readonly LocalDataFile[]): DataSource => ({
+const sourceOf = (path: string, parts: readonly LocalDataFile[]): ImportSource => ({
   path,
   name: basename(path),
   parts,
@@ -86,7 +86,7 @@ const holdsData = ({ content }: LocalDataFile): boolean => content === 'snapshot
 
 const nameWithoutGz = ({ path }: LocalDataFile): string => basename(path).replace(/\.gz$/i, '');
 
-function toDataSource(file: LocalDataFile): DataSource {
+function toDataSource(file: LocalDataFile): ImportSource {
   if (holdsData(file)) return sourceOf(file.path, [file]);
   if (file.content === 'archive')
     throw new Failure(text('{0} is an archive', file.path), {
@@ -100,11 +100,11 @@ function toDataSource(file: LocalDataFile): DataSource {
 /** How servers name the parts of an append-only file. */
 const AOF_PART_PATTERN = /\.\d+\.(base|incr)\.(rdb|aof)$/;
 
-async function findDataInFile(path: string): Promise<FoundData> {
+async function findDataInFile(path: string): Promise<ImportData> {
   const file = await inspectDataFile(path);
-  const singleSource = (source: DataSource, ...remarks: Text[]) => ({
+  const singleSource = (source: ImportSource, ...remarks: Text[]) => ({
     sources: [source],
-    isGuess: false,
+    areShardsGuessed: false,
     remarks,
   });
   if (file.content === 'manifest') return singleSource(await sourceFromManifest(file));
@@ -117,14 +117,14 @@ async function findDataInFile(path: string): Promise<FoundData> {
     );
   }
   const source = toDataSource(file);
-  const aofName = await findAppendOnlyBeside(path);
+  const aofName = await findSiblingAppendOnlyFile(path);
   return aofName
     ? singleSource(source, text('{0} in the same folder may be newer, but is not loaded.', aofName))
     : singleSource(source);
 }
 
 /** The name of the append-only file beside a dump.rdb, if both have their usual names. */
-export async function findAppendOnlyBeside(path: string): Promise<string | undefined> {
+export async function findSiblingAppendOnlyFile(path: string): Promise<string | undefined> {
   if (basename(path) !== 'dump.rdb') return undefined;
   const names = await readdir(dirname(path));
   return ['appendonlydir', 'appendonly.aof'].find((name) => names.includes(name));
@@ -134,7 +134,7 @@ export async function findAppendOnlyBeside(path: string): Promise<string | undef
 const MAX_TEXT_BYTES = 1024 * 1024;
 
 /** A server loads the base, then the increments. Parts of type `h` are history. */
-async function sourceFromManifest(manifest: LocalDataFile): Promise<DataSource> {
+async function sourceFromManifest(manifest: LocalDataFile): Promise<ImportSource> {
   const folder = dirname(manifest.path);
   const content = Buffer.from(await readFileStart(manifest, MAX_TEXT_BYTES), 'latin1').toString();
   const lines = content
@@ -206,12 +206,13 @@ async function manifestsIn(folder: string): Promise<LocalDataFile[]> {
   return manifests;
 }
 
-async function findDataInFolder(folder: string): Promise<FoundData> {
+async function findDataInFolder(folder: string): Promise<ImportData> {
   const topLevel = await findServerData(folder);
   if (topLevel.sources.length > 0) return topLevel;
   // One data folder for each node.
-  const inSubfolders = mergeFoundData(await Promise.all((await foldersIn(folder)).map(findServerData)));
-  if (inSubfolders.sources.length > 0) return { ...inSubfolders, isGuess: inSubfolders.sources.length > 1 };
+  const inSubfolders = mergeImportData(await Promise.all((await foldersIn(folder)).map(findServerData)));
+  if (inSubfolders.sources.length > 0)
+    return { ...inSubfolders, areShardsGuessed: inSubfolders.sources.length > 1 };
   throw new Failure(text('The folder {0} contains no .rdb file and no append-only file', folder));
 }
 
@@ -219,7 +220,7 @@ async function findDataInFolder(folder: string): Promise<FoundData> {
  * The data that a server would load from a folder: its append-only file, unless its configuration turns that off. If
  * the preferred form has no keys and the other form does, the other form is chosen.
  */
-async function findServerData(folder: string): Promise<FoundData> {
+async function findServerData(folder: string): Promise<ImportData> {
   const [manifest] = await manifestsIn(folder);
   const manifestParts = manifest && (await sourceFromManifest(manifest)).parts.map(({ path }) => path);
   const isPart = (file: LocalDataFile) =>
@@ -241,12 +242,12 @@ async function findServerData(folder: string): Promise<FoundData> {
   );
   const rankedPaths = isAppendOnly ? [...aofPaths, ...snapshotPaths] : [...snapshotPaths, ...aofPaths];
   const otherPaths = dataFiles.map(({ path }) => path).filter((path) => !rankedPaths.flat().includes(path));
-  const firstOf = (ranked: readonly string[][]): string[] => {
+  const firstNonEmptyGroup = (ranked: readonly string[][]): string[] => {
     const candidates = ranked.find((paths) => paths.length > 0) ?? [];
     const configured = candidates.filter((path) => configuration.names.includes(basename(path)));
     return configured.length > 0 ? configured : candidates;
   };
-  const toSources = (paths: readonly string[]): Promise<DataSource[]> =>
+  const toSources = (paths: readonly string[]): Promise<ImportSource[]> =>
     Promise.all(
       paths.map(async (path) => {
         const matchingManifest = manifests.find((one) => dirname(one.path) === path);
@@ -256,20 +257,20 @@ async function findServerData(folder: string): Promise<FoundData> {
       }),
     );
 
-  const preferred = firstOf([...rankedPaths, otherPaths]);
-  const prefersAof = aofPaths.flat().some((path) => preferred.includes(path));
-  const alternative = firstOf(prefersAof ? [...snapshotPaths, otherPaths] : aofPaths);
+  const preferredPaths = firstNonEmptyGroup([...rankedPaths, otherPaths]);
+  const prefersAof = aofPaths.flat().some((path) => preferredPaths.includes(path));
+  const alternativePaths = firstNonEmptyGroup(prefersAof ? [...snapshotPaths, otherPaths] : aofPaths);
   const takesAlternative =
-    alternative.length > 0 &&
-    (await areEmpty(await toSources(preferred))) &&
-    !(await areEmpty(await toSources(alternative)));
-  const chosen = takesAlternative ? alternative : preferred;
-  const sources = await toSources(chosen);
+    alternativePaths.length > 0 &&
+    (await areEmpty(await toSources(preferredPaths))) &&
+    !(await areEmpty(await toSources(alternativePaths)));
+  const chosenPaths = takesAlternative ? alternativePaths : preferredPaths;
+  const sources = await toSources(chosenPaths);
   for (const { path, parts } of sources) if (parts[0]?.path === path) toDataSource(parts[0]);
 
   const namesIn = (paths: readonly string[]): string => paths.map((path) => basename(path)).join(', ');
   const skippedPaths = [...rankedPaths.flat(), ...otherPaths].filter(
-    (path) => ![...preferred, ...chosen].includes(path),
+    (path) => ![...preferredPaths, ...chosenPaths].includes(path),
   );
   const skippedRemark =
     prefersAof && isAppendOnly && !takesAlternative
@@ -283,18 +284,18 @@ async function findServerData(folder: string): Promise<FoundData> {
       ? [
           text(
             'There are no keys in {0}, so {1} is loaded instead.',
-            namesIn(preferred),
-            namesIn(alternative),
+            namesIn(preferredPaths),
+            namesIn(alternativePaths),
           ),
         ]
       : []),
     ...(skippedPaths.length > 0 ? [skippedRemark] : []),
   ];
-  return { sources, isGuess: sources.length > 1, remarks };
+  return { sources, areShardsGuessed: sources.length > 1, remarks };
 }
 
-async function areEmpty(sources: readonly DataSource[]): Promise<boolean> {
-  for (const { parts } of sources) if (!(await hasNoKeys(parts))) return false;
+async function areEmpty(sources: readonly ImportSource[]): Promise<boolean> {
+  for (const { parts } of sources) if (!(await areDataFilesEmpty(parts))) return false;
   return true;
 }
 
@@ -313,9 +314,9 @@ async function readDataSettings([file, ...others]: readonly LocalDataFile[]): Pr
 }
 
 /** The default image, unless a newer Redis wrote one of the snapshots: a server cannot load a newer format than its own. */
-export async function imageForSources(sources: readonly DataSource[]): Promise<string> {
+export async function imageForImportSources(sources: readonly ImportSource[]): Promise<string> {
   const snapshots = sources.flatMap(({ parts }) => parts).filter(({ content }) => content === 'snapshot');
-  const headers = await Promise.all(snapshots.map((file) => readFileStart(file, VERSION_HEADER_BYTES)));
+  const headers = await Promise.all(snapshots.map((file) => readFileStart(file, RDB_VERSION_HEADER_BYTES)));
   const [newest] = headers
     .flatMap((header) => readRdbAuxField(Buffer.from(header, 'latin1'), 'redis-ver') ?? [])
     .flatMap((version) => serverVersionOf({ product: 'redis', version }) ?? [])

@@ -3,10 +3,10 @@ import { createReadStream } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
-import { downloadFile, fileChecksum } from '../../core/docker/files/file-streams';
+import { downloadFile, readFileChecksum } from '../../core/docker/files/file-streams';
 import { listLocalImages } from '../../core/docker/images/images';
 import type { Backup } from '../../core/model/backup';
-import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causeOptionsOf, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -14,10 +14,10 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import type { EngineAccess } from '../../core/monitor/roles';
 import type { Work } from '../nodes/task';
 import { ensureImage } from '../servers/inspect-image';
-import { backupVolumeName, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
+import { backupShardPath, backupVolumeName, DUMP_FILE, isRdbName, totalBackupBytes } from './backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
-import { oneShardRemarks } from './one-shard';
-import { copyProgress } from './restore/progress';
+import { singleShardBackupWarnings } from './one-shard';
+import { createCopyProgressReporter } from './restore/progress';
 
 /**
  * Writes the snapshots of a backup into a folder on this machine, one RDB file for each shard. They get their names
@@ -31,35 +31,40 @@ export async function exportBackup(
   folder: string,
 ): Promise<{ readonly files: readonly string[]; readonly what: Text }> {
   const engine = await monitor.connect();
-  let staging: string | undefined;
+  let stagingFolder: string | undefined;
   try {
     await assertBackupVolumeExists(engine, backup);
     await mkdir(folder, { recursive: true });
-    await refuseOtherFiles(folder);
-    staging = await mkdtemp(join(folder, '.exporting-'));
-    const stagedPaths = await downloadShards(engine, backup, staging, operation);
-    await refuseOtherFiles(folder);
+    await assertNoRdbFiles(folder);
+    stagingFolder = await mkdtemp(join(folder, '.exporting-'));
+    const stagedPaths = await downloadShards(engine, backup, stagingFolder, operation);
+    await assertNoRdbFiles(folder);
     const finalPath = (path: string): string => resolve(folder, basename(path));
     for (const path of stagedPaths) await rename(path, finalPath(path));
-    const summary = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
+    const summary = text(
+      'Exported "{0}" to {1}: {2}',
+      backup.name,
+      folder,
+      formatBytes(totalBackupBytes(backup)),
+    );
     return {
       files: stagedPaths.map(finalPath),
-      what: joinTexts([summary, ...oneShardRemarks(backup)], '. ') ?? summary,
+      what: joinTexts([summary, ...singleShardBackupWarnings(backup)], '. ') ?? summary,
     };
   } catch (error) {
     throwIfCancelled(operation.signal);
     if (error instanceof Failure) throw error;
     throw new Failure(text('"{0}" could not be exported to {1}', backup.name, folder), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       remedies: ['retry'],
     });
   } finally {
-    if (staging) await rm(staging, { recursive: true, force: true });
+    if (stagingFolder) await rm(stagingFolder, { recursive: true, force: true });
   }
 }
 
 /** Files with other names are in the way too, because importing the folder would take them for shards. */
-async function refuseOtherFiles(folder: string): Promise<void> {
+async function assertNoRdbFiles(folder: string): Promise<void> {
   const name = (await readdir(folder)).find(isRdbName);
   if (name)
     throw new Failure(text('{0} already contains {1}', folder, name), {
@@ -74,13 +79,13 @@ async function downloadShards(
   operation: OperationContext,
 ): Promise<string[]> {
   const { signal } = operation;
-  const withProgress = copyProgress(operation, backup.name, totalBytes(backup));
+  const withProgress = createCopyProgressReporter(operation, backup.name, totalBackupBytes(backup));
   const mount = { image: await findHelperImage(engine, backup, operation), volume: backupVolumeName(backup) };
   return withBackupVolume(engine, mount, signal, async (id) => {
     const paths: string[] = [];
     for (const [i, shard] of backup.shards.entries()) {
       const name = backup.shards.length === 1 ? DUMP_FILE : `shard-${i + 1}.rdb`;
-      const source = shardPath(shard, i);
+      const source = backupShardPath(shard, i);
       const path = join(folder, name);
       await downloadFile(engine, id, source, signal, (content) => writeFile(path, withProgress(content)));
       operation.step(text('Reading back {0}', name));
@@ -89,7 +94,7 @@ async function downloadShards(
       for await (const chunk of file) hash.update(chunk);
       if (
         file.bytesRead !== shard.bytes ||
-        hash.digest('hex') !== (await fileChecksum(engine, id, source, signal))
+        hash.digest('hex') !== (await readFileChecksum(engine, id, source, signal))
       )
         throw new Error(`${name} differs from what was backed up`);
       paths.push(path);
@@ -105,9 +110,9 @@ export async function findHelperImage(
   operation: OperationContext,
 ): Promise<string> {
   const images = await listLocalImages(engine, operation.signal);
-  const official = /^(docker\.io\/)?((library\/)?redis|valkey\/valkey):/;
+  const officialImagePattern = /^(docker\.io\/)?((library\/)?redis|valkey\/valkey):/;
   const localImage =
-    images.find((image) => image === spec?.image) ?? images.find((image) => official.test(image));
+    images.find((image) => image === spec?.image) ?? images.find((image) => officialImagePattern.test(image));
   if (localImage) return localImage;
   const image = spec?.image ?? DEFAULT_IMAGE;
   await ensureImage(engine, image, operation);

@@ -5,30 +5,30 @@ import { uploadFile } from '../../core/docker/files/file-streams';
 import { createVolume } from '../../core/docker/volumes/volumes';
 import { takeWorkLease } from '../../core/locks/work-lease';
 import type { BackupShard } from '../../core/model/backup';
-import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { causeOptionsOf, Failure, throwIfCancelled } from '../../core/model/failure';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { backupFilesLabels } from '../../core/stored/backup-record';
 import { LABEL } from '../../core/stored/labels';
 import { sum } from '../nodes/keyspace';
 import {
   APPEND_ONLY_FILE,
+  backupShardPath,
   backupVolumeName,
   DUMP_FILE,
   type SnapshotFiles,
-  shardPath,
 } from './backup-layout';
 import { withBackupVolume } from './backup-volume';
-import { checkSnapshotHeads } from './check-beginning';
-import { discardBackup } from './create-backup';
+import { assertSnapshotHeadsLoadable } from './check-beginning';
+import { tryDeleteBackup } from './create-backup';
 import { measureDataFile, readDataChunks } from './data-file';
-import { findDataMasters, mastersImage } from './data-masters';
-import type { DataSource, FoundData } from './data-sources';
-import { copyProgress } from './restore/progress';
+import { findDataMasters, oldestOrNewestMasterImage } from './data-masters';
+import type { ImportData, ImportSource } from './data-sources';
+import { createCopyProgressReporter } from './restore/progress';
 import { type RestoreContext, type RestoreOutcome, restoreBackup } from './restore-backup';
 
 /**
@@ -37,12 +37,12 @@ import { type RestoreContext, type RestoreOutcome, restoreBackup } from './resto
  * @throws what {@link restoreBackup} throws
  */
 export async function importData(
-  monitor: NodeControl,
-  data: FoundData,
+  monitor: ServerAndContainerAccess,
+  data: ImportData,
   topologyId: string,
   operation: RestoreContext,
 ): Promise<RestoreOutcome> {
-  const restored = await withUpload(monitor, data, topologyId, operation, (upload) =>
+  const restored = await withFilesUploadedToVolume(monitor, data, topologyId, operation, (upload) =>
     restoreBackup(monitor, upload, topologyId, operation),
   );
   return data.remarks.length === 0
@@ -54,9 +54,9 @@ export async function importData(
  * Keeps a copy of the files in a volume while `action` runs.
  * @throws what `action` throws; Failure, Cancelled
  */
-export async function withUpload<T>(
-  monitor: NodeControl,
-  { sources, isGuess }: FoundData,
+export async function withFilesUploadedToVolume<T>(
+  monitor: ServerAndContainerAccess,
+  { sources, areShardsGuessed }: ImportData,
   topologyId: string,
   operation: OperationContext,
   action: (upload: SnapshotFiles) => Promise<T>,
@@ -64,11 +64,11 @@ export async function withUpload<T>(
   const engine = await monitor.connect();
   const { topology, masters } = await findDataMasters(monitor, topologyId);
   assertCanDecompress(masters, sources);
-  await checkSnapshotHeads(engine, masters, sources, operation.signal);
+  await assertSnapshotHeadsLoadable(engine, masters, sources, operation.signal);
   const shards: BackupShard[] = [];
-  for (const source of sources) shards.push(await shardFor(source, operation));
-  const imported = isGuess ? 'found' : 'named';
-  const upload: SnapshotFiles = { id: randomUUID(), name: joinNames(sources), topology, shards, imported };
+  for (const source of sources) shards.push(await toBackupShard(source, operation));
+  const importedAs = areShardsGuessed ? 'found' : 'named';
+  const upload: SnapshotFiles = { id: randomUUID(), name: joinNames(sources), topology, shards, importedAs };
   const volume = backupVolumeName(upload);
   const { signal } = operation;
   const workLease = await takeWorkLease(engine, topologyId, monitor.log);
@@ -78,17 +78,27 @@ export async function withUpload<T>(
       [LABEL.creator]: workLease.creator,
     };
     await createVolume(engine, { name: volume, labels }, signal);
-    const mount = { image: await mastersImage(engine, masters, 'oldest'), volume, newShards: sources.length };
+    const mount = {
+      image: await oldestOrNewestMasterImage(engine, masters, 'oldest'),
+      volume,
+      newShardCount: sources.length,
+    };
     await withBackupVolume(engine, mount, signal, async (containerId) => {
       for (const [i, shard] of shards.entries()) {
         const source = sources[i];
         if (source)
-          await uploadSource(engine, containerId, source, { ...shard, path: shardPath(shard, i) }, operation);
+          await uploadImportSource(
+            engine,
+            containerId,
+            source,
+            { ...shard, path: backupShardPath(shard, i) },
+            operation,
+          );
       }
     });
     return await action(upload);
   } finally {
-    await discardBackup(monitor, engine, upload);
+    await tryDeleteBackup(monitor, engine, upload);
     await workLease.release();
   }
 }
@@ -97,12 +107,17 @@ export async function withUpload<T>(
  * An older server would only say that the signature is wrong, or that the append-only file is damaged.
  * @throws Failure if Valkey has compressed a file as a whole, and a master cannot read that
  */
-export function assertCanDecompress(masters: readonly NodeSnapshot[], sources: readonly DataSource[]): void {
-  const compressed = sources.find(({ parts }) => parts.some(({ hasEnvelope }) => hasEnvelope));
+export function assertCanDecompress(
+  masters: readonly NodeSnapshot[],
+  sources: readonly ImportSource[],
+): void {
+  const compressed = sources.find(({ parts }) =>
+    parts.some(({ hasValkeyCompression }) => hasValkeyCompression),
+  );
   for (const { name, answer } of masters) {
     if (!compressed || answer.kind !== 'data') continue;
     const { product, version } = answer.server;
-    if (supports(answer.server, 'lz4Snapshots')) continue;
+    if (serverSupports(answer.server, 'lz4Snapshots')) continue;
     throw new Failure(
       text('{0} is compressed in a way that only Valkey 9.2 or later can load', compressed.name),
       {
@@ -114,25 +129,25 @@ export function assertCanDecompress(masters: readonly NodeSnapshot[], sources: r
 }
 
 /** One after another, the parts of an append-only file are what servers before 7.0 wrote, and all servers still load. */
-async function shardFor(
-  { name, parts }: DataSource,
+async function toBackupShard(
+  { name, parts }: ImportSource,
   { signal, step }: OperationContext,
 ): Promise<BackupShard> {
-  if (parts.some(({ isCompressed }) => isCompressed)) step(text('Unpacking {0}', name));
+  if (parts.some(({ isGzipped }) => isGzipped)) step(text('Unpacking {0}', name));
   const sizes = await Promise.all(parts.map((part) => measureDataFile(part, signal)));
   const file = sizes.length === 1 && sizes[0]?.isSnapshot ? DUMP_FILE : APPEND_ONLY_FILE;
   return { node: name, file, bytes: sum(sizes.map(({ bytes }) => bytes)), keys: 0 };
 }
 
 /** Streams a source into one file of a running container. @throws Failure, Cancelled */
-export async function uploadSource(
+export async function uploadImportSource(
   engine: Engine,
   containerId: string,
-  { path, name, parts }: DataSource,
+  { path, name, parts }: ImportSource,
   destination: { readonly path: string; readonly bytes: number },
   operation: OperationContext,
 ): Promise<void> {
-  const withProgress = copyProgress(operation, name, destination.bytes);
+  const withProgress = createCopyProgressReporter(operation, name, destination.bytes);
   async function* chunks(): AsyncGenerator<Buffer> {
     for (const part of parts) yield* withProgress(readDataChunks(part));
   }
@@ -146,7 +161,7 @@ export async function uploadSource(
   } catch (error) {
     throwIfCancelled(operation.signal);
     throw new Failure(text('{0} could not be copied to the engine', path), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next: text('Nothing was changed.'),
       remedies: ['retry'],
     });

@@ -1,41 +1,41 @@
 import {
-  abandonRestore,
-  beginRestore,
-  finishRestores,
+  markRestoreRecordAbandoned,
   type RestoreRecord,
   readRestoreRecords,
+  removeRestoreRecords,
+  writeRestoreRecord,
 } from '../../core/docker/records/restore-records';
 import { listBackups, removeVolume } from '../../core/docker/volumes/volumes';
 import { takeWorkLease } from '../../core/locks/work-lease';
 import type { Backup } from '../../core/model/backup';
 import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
-import { SENDER_KEY } from '../../core/model/sample-traffic';
+import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
+import { TRAFFIC_SENDER_ID_KEY } from '../../core/model/sample-traffic';
 import { type Text, text } from '../../core/model/text';
-import { withAllowedSizes } from '../../core/model/validate-spec';
-import type { NodeControl, Provisioner } from '../../core/monitor/roles';
-import { hasData } from '../compare-data/non-key-data';
-import { choosePorts } from '../create/choose-ports';
+import { withMinimumNodeCounts } from '../../core/model/validate-spec';
+import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/roles';
+import { hasKeysFunctionsOrIndexes } from '../compare-data/non-key-data';
+import { withFreePortRanges } from '../create/choose-ports';
 import { createTopology } from '../create/create-topology';
 import { generatePassword } from '../create/new-secrets';
 import { sum } from '../nodes/keyspace';
 import { wrapServerError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
-import { removeByLabel } from '../removal/remove-topology';
+import { removeTopologyResources } from '../removal/remove-topology';
 import { stopTrafficForRestore } from '../traffic/restore-exclusion';
-import { type SnapshotFiles, safetyBackupName, totalKeys } from './backup-layout';
-import { createBackup, discardBackup } from './create-backup';
-import { findDataMasters, haveMixedReleases, mastersImage } from './data-masters';
-import { withLoadedServers } from './restore/loaded-server';
-import { type LockoutPlan, planLockout, withLockout } from './restore/lock-out-clients';
+import { type SnapshotFiles, safetyBackupName, totalBackupKeys } from './backup-layout';
+import { createBackup, tryDeleteBackup } from './create-backup';
+import { findDataMasters, haveMixedReleases, oldestOrNewestMasterImage } from './data-masters';
+import { withLoadedBackupServers } from './restore/loaded-server';
+import { type ClientLockoutPlan, planClientLockout, withClientsLockedOut } from './restore/lock-out-clients';
 import { readLoadedModules } from './restore/modules';
-import { type Overlap, removeHiddenDuplicates, removeOverlap } from './restore/overlap';
+import { type KeyOverlap, removeDuplicateKeys, removeDuplicatesInUnownedSlots } from './restore/overlap';
 import { MIN_SNAPSHOT_LOAD_BYTES } from './restore/prepare-loading';
 import { findRestoreMemoryProblems, prepareRestore, type RestorePlan } from './restore/prepare-restore';
-import { type ReplaceDataResult, replaceData } from './restore/replace-data';
+import { type ReplaceDataResult, replaceTopologyData } from './restore/replace-data';
 import { openRestoreTarget, type RestoreWork } from './restore/restore-target';
-import { type StagedShard, type Staging, withStagedSnapshots } from './restore/stage-snapshots';
+import { type PendingStagedShards, type StagedShard, withStagedSnapshots } from './restore/stage-snapshots';
 
 export interface RestoreOutcome {
   readonly keys: number;
@@ -63,7 +63,7 @@ export interface RestoreContext extends OperationContext {
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
 export function restoreBackup(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   backup: SnapshotFiles,
   topologyId: string,
   operation: RestoreContext,
@@ -74,7 +74,10 @@ export function restoreBackup(
     backup,
     topologyId,
     async ({ restore, plan, overlapRemarks, lockout: { nodes } }) => {
-      await stopTrafficForRestore(restore.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
+      await stopTrafficForRestore(
+        restore.to.masterOfKey(Buffer.from(TRAFFIC_SENDER_ID_KEY)).connection,
+        operation,
+      );
       const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
       const origin = { source: backup.name, creator };
       const { result: replaced, problems } = await withStagedSnapshots(
@@ -83,20 +86,20 @@ export function restoreBackup(
         minSnapshotLoadBytes,
         (staging) => {
           const lockout = { ...origin, nodes };
-          return withLockout(restore, lockout, () =>
-            replaceSafely(restore, plan, origin, staging, operation),
+          return withClientsLockedOut(restore, lockout, () =>
+            replaceDataWithSafetyBackup(restore, plan, origin, staging, operation),
           );
         },
       ).finally(release);
       const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
       // Imported files come without a number of keys.
-      const expiredBefore = Math.max(
-        totalKeys(backup) - plan.keys,
+      const expiredBeforeLoading = Math.max(
+        totalBackupKeys(backup) - plan.keys,
         sum(plan.from.map((server) => server.expired)),
       );
       return {
         keys: replaced.keys,
-        expired: expiredBefore + replaced.expired,
+        expired: expiredBeforeLoading + replaced.expired,
         ...(remarks.length > 0 && { remarks }),
         ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
       };
@@ -105,8 +108,8 @@ export function restoreBackup(
 }
 
 /** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
-export function checkRestore(
-  monitor: NodeControl,
+export function assertBackupRestorable(
+  monitor: ServerAndContainerAccess,
   backup: SnapshotFiles,
   topologyId: string,
   operation: OperationContext,
@@ -119,7 +122,7 @@ interface CheckedRestore {
   readonly restore: RestoreWork;
   readonly plan: RestorePlan;
   readonly overlapRemarks: readonly Text[];
-  readonly lockout: LockoutPlan;
+  readonly lockout: ClientLockoutPlan;
 }
 
 async function withCheckedPlan<T>(
@@ -132,22 +135,22 @@ async function withCheckedPlan<T>(
   try {
     operation.step(text('Loading {0}', backup.name));
     const restore = { monitor, to: target, operation };
-    return await withPlan(restore, backup, async (plan, overlaps) => {
+    return await withRestorePlan(restore, backup, async (plan, overlaps) => {
       // If the user names a.rdb and b.rdb, they may be meant to be merged.
       // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
-      const isDoubtful = ({ differs, isComplete }: Overlap) =>
-        differs || (backup.imported === 'found' && !isComplete);
-      const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
+      const isRiskyOverlap = ({ hasDifferentValues, hasIdenticalKeySets }: KeyOverlap) =>
+        hasDifferentValues || (backup.importedAs === 'found' && !hasIdenticalKeySets);
+      const riskyOverlapRemarks = overlaps.filter(isRiskyOverlap).map(({ what }) => what);
       const memoryProblems = await findRestoreMemoryProblems(restore, plan);
       const defaultAdvice =
-        doubts.length > 0
+        riskyOverlapRemarks.length > 0
           ? text('Nothing was changed. Choose only the file that you want.')
           : text('Nothing was changed.');
       const advice = memoryProblems.length > 0 ? text('Raise the memory limit.') : defaultAdvice;
-      const lockout = await planLockout(monitor, target.topology);
-      const losses = [...doubts, ...plan.losses, ...lockout.losses];
-      refuseLoss(operation, [...losses, ...memoryProblems], advice);
-      const overlapRemarks = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
+      const lockout = await planClientLockout(monitor, target.topology);
+      const losses = [...riskyOverlapRemarks, ...plan.losses, ...lockout.losses];
+      assertLossAccepted(operation, [...losses, ...memoryProblems], advice);
+      const overlapRemarks = overlaps.filter((one) => !isRiskyOverlap(one)).map(({ what }) => what);
       return action({ restore, plan: { ...plan, losses }, overlapRemarks, lockout });
     });
   } catch (error) {
@@ -160,10 +163,10 @@ async function withCheckedPlan<T>(
 }
 
 /** Keeps a backup loaded while `action` runs. Without a backup, the plan leaves the target empty. */
-async function withPlan<T>(
+async function withRestorePlan<T>(
   restore: RestoreWork,
   backup: SnapshotFiles | undefined,
-  action: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
+  action: (plan: RestorePlan, overlaps: readonly KeyOverlap[]) => Promise<T>,
 ): Promise<T> {
   const { masters } = restore.to;
   const { signal } = restore.operation;
@@ -171,11 +174,11 @@ async function withPlan<T>(
   if (!backup) return action(await prepareRestore(restore, [], modules, []), []);
   const engine = await restore.monitor.connect();
   const nodes = masters.map(({ node }) => node);
-  const image = await mastersImage(engine, nodes, 'oldest');
-  return withLoadedServers(engine, { image, modules }, backup, signal, async (loadedServers) => {
-    const { from: sources, overlaps } = backup.imported
-      ? await removeOverlap(loadedServers, signal)
-      : await removeHiddenDuplicates(loadedServers, backup.shards, signal);
+  const image = await oldestOrNewestMasterImage(engine, nodes, 'oldest');
+  return withLoadedBackupServers(engine, { image, modules }, backup, signal, async (loadedServers) => {
+    const { from: sources, overlaps } = backup.importedAs
+      ? await removeDuplicateKeys(loadedServers, signal)
+      : await removeDuplicatesInUnownedSlots(loadedServers, backup.shards, signal);
     return action(await prepareRestore(restore, sources, modules, backup.shards), overlaps);
   });
 }
@@ -186,8 +189,8 @@ async function withPlan<T>(
  * @param restore restores into the new topology, by its id
  * @throws Failure, Cancelled
  */
-export async function createAndRestore(
-  { monitor, operation }: Work<Provisioner>,
+export async function createTopologyFromBackup(
+  { monitor, operation }: Work<NodeProvisioner>,
   backup: Backup,
   name: string,
   restore = (id: string) => restoreBackup(monitor, backup, id, operation),
@@ -200,15 +203,15 @@ export async function createAndRestore(
       },
     );
   const engine = await monitor.connect();
-  const spec = await choosePorts(engine, { ...withAllowedSizes(backup.spec), name });
+  const spec = await withFreePortRanges(engine, { ...withMinimumNodeCounts(backup.spec), name });
   const secrets = spec.auth === 'password' ? { password: generatePassword() } : {};
   const { id } = await createTopology(monitor, spec, secrets, operation);
   try {
     return { id, restored: await restore(id) };
   } catch (error) {
-    if (error instanceof LockLost) throw error;
+    if (error instanceof LockLostFailure) throw error;
     operation.step(text('Cleaning up'));
-    await removeByLabel(engine, id);
+    await removeTopologyResources(engine, id);
     await monitor.relist();
     throw error;
   }
@@ -217,22 +220,23 @@ export async function createAndRestore(
 /**
  * Replaces the data of a topology. The current data is backed up first, and restored on failure. That safety backup is
  * deleted only if all of the previous data was put back, or if it is not wanted and all of the new data has arrived.
- * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
+ * @throws what {@link replaceTopologyData} throws, once the data is restored; Failure naming the backup if that was not possible
  */
-async function replaceSafely(
+async function replaceDataWithSafetyBackup(
   restore: RestoreWork,
   plan: RestorePlan,
   origin: Pick<RestoreRecord, 'source' | 'creator'>,
-  staging: Staging,
+  pendingStagedShards: PendingStagedShards,
   { keepsSafetyBackup }: RestoreContext,
 ): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackup'>> {
   const { monitor, operation } = restore;
   const { topology, masters, connect } = restore.to;
   const engine = await monitor.connect();
-  const { saved } = await listBackups(engine, operation.signal);
-  const name = safetyBackupName(topology.name, monitor.now(), saved);
+  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
   const needsSafetyBackup =
-    plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
+    plan.moduleData.kind !== 'flush' ||
+    (await Promise.all(masters.map(hasKeysFunctionsOrIndexes))).includes(true);
   const safetyBackup = needsSafetyBackup
     ? await createBackup({ monitor, operation }, topology.id, name, {
         ...(await findDataMasters(monitor, topology.id)),
@@ -242,40 +246,40 @@ async function replaceSafely(
   const waitForStaging = async (): Promise<readonly StagedShard[]> => {
     // The snapshots of the newer masters may be unreadable for the others, and then could not be put back.
     if (safetyBackup && haveMixedReleases(masters.map(({ node }) => node)))
-      await withPlan(restore, safetyBackup, async () => {});
-    return staging;
+      await withRestorePlan(restore, safetyBackup, async () => {});
+    return pendingStagedShards;
   };
-  const staged = await waitForStaging().catch(async (error: unknown) => {
-    if (safetyBackup) await discardBackup(monitor, engine, safetyBackup);
+  const stagedShards = await waitForStaging().catch(async (error: unknown) => {
+    if (safetyBackup) await tryDeleteBackup(monitor, engine, safetyBackup);
     throw error;
   });
   // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
   const followsInterruption = (await readRestoreRecords(engine)).some((one) => one.topology === topology.id);
-  const record = await beginRestore(engine, topology, {
+  const record = await writeRestoreRecord(engine, topology, {
     ...origin,
     backup: safetyBackup?.name,
     at: monitor.now(),
   });
-  const replaced = await replaceData(restore, plan, staged).catch(async (error: unknown) => {
+  const replaced = await replaceTopologyData(restore, plan, stagedShards).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
     const { isComplete } = await restorePreviousData(restore, safetyBackup, error).catch(
       async (undoError: unknown) => {
-        await abandonRestore(engine, topology, record).catch(
+        await markRestoreRecordAbandoned(engine, topology, record).catch(
           warnOnError(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
         );
         throw undoError;
       },
     );
     await removeVolume(engine, record.volume);
-    if (safetyBackup && isComplete) await discardBackup(monitor, engine, safetyBackup);
+    if (safetyBackup && isComplete) await tryDeleteBackup(monitor, engine, safetyBackup);
     throw error;
   });
-  await finishRestores(engine, topology.id);
+  await removeRestoreRecords(engine, topology.id);
   if (!safetyBackup) return replaced;
   if (keepsSafetyBackup || !replaced.isComplete || followsInterruption)
     return { ...replaced, safetyBackup: name };
-  await discardBackup(monitor, engine, safetyBackup);
+  await tryDeleteBackup(monitor, engine, safetyBackup);
   return replaced;
 }
 
@@ -295,8 +299,8 @@ async function restorePreviousData(
   };
   const undo = { monitor, to: target, operation: undoOperation };
   try {
-    return await withPlan(undo, safetyBackup, async (plan) => {
-      const replaced = await replaceData(undo, plan);
+    return await withRestorePlan(undo, safetyBackup, async (plan) => {
+      const replaced = await replaceTopologyData(undo, plan);
       // As much as possible is put back before the rest is reported.
       const [loss] = plan.losses;
       if (loss) throw new Failure(loss);

@@ -2,7 +2,7 @@ import type { Application } from '../../core/application';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { loadDataEffects } from '../../core/model/health/effects';
+import { dataLoadEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type Spec } from '../../core/model/spec';
@@ -10,19 +10,19 @@ import { type Text, text } from '../../core/model/text';
 import { topologyNameProblem } from '../../core/model/validate-spec';
 import { copyManualSettings, readManualSettings } from '../apply/copy-manual-settings';
 import { suggestedBackupName } from '../backup/backup-layout';
-import { createBackup, discardBackup } from '../backup/create-backup';
+import { createBackup, tryDeleteBackup } from '../backup/create-backup';
 import { findDataMasters } from '../backup/data-masters';
 import { type RestoreOutcome, restoreBackup } from '../backup/restore-backup';
 import { setUpTopology, withFreePorts } from '../create/create';
 import { queryTopology } from '../find-topologies';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { movedTagRemarks } from '../servers/running-image';
-import { proposeCreation } from '../up/propose-creation';
+import { movedImageTagRemarks } from '../servers/running-image';
+import { proposeTopologyCreation } from '../up/propose-creation';
 
 export interface CloneRequest {
   /** The spec that the source could not be changed to. It still has the source's name. */
-  readonly wanted: Spec;
+  readonly wantedSpec: Spec;
   readonly name: string;
   /** The password that applications log in with; by default, that of the source, or else a generated one. */
   readonly password?: string | undefined;
@@ -46,7 +46,7 @@ export interface CloneResult {
 export async function proposeClone(
   app: Application,
   source: TopologySnapshot,
-  { wanted, name, password: requestedPassword, mark }: CloneRequest,
+  { wantedSpec, name, password: requestedPassword, mark: fileId }: CloneRequest,
 ): Promise<Proposal<CloneResult>> {
   const { monitor, activity } = app;
   if (source.origin === 'discovered')
@@ -58,11 +58,12 @@ export async function proposeClone(
   if (problem) throw new Failure(text('{0} cannot be created', name), { next: problem });
   await findDataMasters(monitor, source.id);
   // With the same master name and password, programs only need the new ports.
-  const masterName = wanted.shape === 'sentinel' && source.shape === 'sentinel' && masterNameOf(wanted);
-  const spec = await withFreePorts(app, { ...wanted, name, ...(masterName && { masterName }) });
+  const masterName =
+    wantedSpec.shape === 'sentinel' && source.shape === 'sentinel' && masterNameOf(wantedSpec);
+  const spec = await withFreePorts(app, { ...wantedSpec, name, ...(masterName && { masterName }) });
   const password = requestedPassword ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
-  const { remarks, lines } = await proposeCreation(app, spec, password);
-  const imageRemarks = await movedTagRemarks(monitor, source, wanted.image);
+  const { remarks, lines } = await proposeTopologyCreation(app, spec, password);
+  const imageRemarks = await movedImageTagRemarks(monitor, source, wantedSpec.image);
   const sourceKeepsRunning = text(
     '{0} keeps running. Data that programs write to it after the snapshot is not copied.',
     source.name,
@@ -74,9 +75,9 @@ export async function proposeClone(
     async run(operation) {
       let restored: RestoreOutcome = { keys: 0, expired: 0 };
       let settingsRemarks: Text[] = [];
-      const manualSettings = await readManualSettings(monitor, source.id, wanted, operation.signal);
+      const manualSettings = await readManualSettings(monitor, source.id, wantedSpec, operation.signal);
       const id = await setUpTopology(app, spec, password, operation, undefined, {
-        file: mark,
+        file: fileId,
         async loadData(targetId) {
           await monitor.relist();
           const target = await queryTopology(app, targetId);
@@ -97,7 +98,7 @@ export async function proposeClone(
         what: summary,
         nodes: [],
       });
-      const renameRemarks = mark
+      const renameRemarks = fileId
         ? [text('To use the topology file with the copy, set “name” in the file to “{0}”.', name)]
         : [];
       return {
@@ -125,25 +126,31 @@ async function copyData(
 ): Promise<RestoreOutcome> {
   const { monitor } = app;
   const engine = await monitor.connect();
-  const { saved } = await listBackups(engine, operation.signal);
-  const operationOptions = { doing: text('Copying the data of {0} to {1}', source.name, target.name) };
+  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const operationOptions = {
+    progressTitle: text('Copying the data of {0} to {1}', source.name, target.name),
+  };
   const backup = await runOperation(
     app,
     source,
-    { ...operationOptions, leavesNothing: true },
+    { ...operationOptions, leavesNoUserChanges: true },
     operation,
     (context) =>
-      createBackup({ monitor, operation: context }, source.id, suggestedBackupName(source.name, saved)),
+      createBackup(
+        { monitor, operation: context },
+        source.id,
+        suggestedBackupName(source.name, existingBackups),
+      ),
   );
   try {
     return await runOperation(
       app,
       target,
-      { ...operationOptions, effects: loadDataEffects(target) },
+      { ...operationOptions, effects: dataLoadEffects(target) },
       operation,
       (context) => restoreBackup(monitor, backup, target.id, context),
     );
   } finally {
-    await discardBackup(monitor, engine, backup);
+    await tryDeleteBackup(monitor, engine, backup);
   }
 }

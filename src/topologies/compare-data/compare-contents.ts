@@ -4,12 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { type ConnectedServer, queryInfo, scanKeys } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 import { createKeyComparer } from './compare-keys';
-import { type FunctionLibraries, listSearchIndexes, readLibraries } from './non-key-data';
+import { type FunctionLibraries, listSearchIndexes, readFunctionLibraryCode } from './non-key-data';
 
 /**
  * Whether two servers have the same keys in all databases, with the same values and expiry times, the same functions, and
@@ -29,7 +29,7 @@ export async function haveSameContents(
 }
 
 /** Whether a server has all keys and functions of another one. @throws Failure, Cancelled, and connection errors */
-export async function hasContentsOf(
+export async function containsAllDataOf(
   server: ConnectedServer | undefined,
   other: ConnectedServer | undefined,
   signal: AbortSignal,
@@ -57,7 +57,7 @@ async function readLibrariesAndIndexes(
 ): Promise<{ libraries: FunctionLibraries; indexes: string[] }> {
   if (!server) return { libraries: new Map(), indexes: [] };
   const indexes = hasSearchModule(await queryInfo(server)) ? await listSearchIndexes(server) : [];
-  return { libraries: await readLibraries(server), indexes };
+  return { libraries: await readFunctionLibraryCode(server), indexes };
 }
 
 /**
@@ -98,8 +98,8 @@ export async function countUnmatchedKeys(
 }
 
 /** Runs `read` on a node. A node whose cluster is down allows reads only for as long as that takes. */
-export async function withReadAccess<T>(
-  monitor: NodeControl,
+export async function withReadableConnection<T>(
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   read: (server: ConnectedServer) => Promise<T>,
 ): Promise<T> {

@@ -1,31 +1,31 @@
 /** The one way to compare keys: each server digests them, and only those that differ are looked at again. */
 
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { parseServerFacts } from '../../core/model/parse/info';
 import { ServerError } from '../../core/redis/reply';
 import {
   type ConnectedServer,
+  type EvalCommandName,
   queryInfo,
   replyItems,
-  type ScriptCommand,
   tryInDatabase,
 } from '../nodes/keyspace';
 import {
-  type ComparisonSide,
+  type ComparedServer,
   type DigestRequest,
   type KeyDigest,
   NO_KEY_DIGEST,
   readScriptDigests,
 } from './key-digests';
-import { readDumpDigests, readPlainDigests } from './plain-digests';
+import { readDigestsWithoutScript, readDumpDigests } from './plain-digests';
 
 /**
  * How a copy has a key of the original. `extra`: only the copy has it. `changing`: it has changed on the original meanwhile.
  * `unchecked`: type and expiry are the same, and the values may be.
  */
-export type KeyVerdict = 'same' | 'missing' | 'extra' | 'different' | 'changing' | 'unchecked';
+export type KeyComparisonVerdict = 'same' | 'missing' | 'extra' | 'different' | 'changing' | 'unchecked';
 
-export interface CompareOptions {
+export interface KeyCompareOptions {
   readonly signal: AbortSignal;
   /** Whether writes may be paused. Before Redis 7.0, a script would wait for the end of such a pause. */
   readonly mayWritesBePaused?: boolean;
@@ -36,19 +36,19 @@ export interface CompareOptions {
 }
 
 /** @throws Failure, Cancelled, and connection errors */
-export type KeyComparer = (db: number, keys: readonly Buffer[]) => Promise<KeyVerdict[]>;
+export type KeyComparer = (db: number, keys: readonly Buffer[]) => Promise<KeyComparisonVerdict[]>;
 
 /** Before Redis 7, a replica counts a time to live from when it gets the command. In ms. */
 const DEFAULT_EXPIRY_TOLERANCE_MS = 2000;
 
 /** Finds out which commands a server offers for a comparison. @throws connection errors */
-export async function probeComparisonSide(
+export async function probeComparedServer(
   server: ConnectedServer,
   mayWritesBePaused: boolean,
-): Promise<ComparisonSide> {
+): Promise<ComparedServer> {
   const facts = parseServerFacts(await queryInfo(server, 'server'));
-  const hasExactExpiry = supports(facts, 'pexpireTime');
-  const commands: ScriptCommand[] = supports(facts, 'evalReadOnly') ? ['EVAL_RO'] : [];
+  const hasExactExpiry = serverSupports(facts, 'pexpireTime');
+  const commands: EvalCommandName[] = serverSupports(facts, 'evalReadOnly') ? ['EVAL_RO'] : [];
   if (!mayWritesBePaused) commands.push('EVAL');
   for (const command of commands) {
     const [reply] = await tryInDatabase(server, 0, [[command, 'return 1', '0']]);
@@ -58,14 +58,20 @@ export async function probeComparisonSide(
 }
 
 /** @param toleranceMs by how much the times of expiry may differ */
-export function compareDigests(original: KeyDigest, copy: KeyDigest, toleranceMs: number): KeyVerdict {
+export function compareKeyDigests(
+  original: KeyDigest,
+  copy: KeyDigest,
+  toleranceMs: number,
+): KeyComparisonVerdict {
   if (original.kind === 'refused') return 'unchecked';
   const isAbsent = copy.kind === 'none' || copy.kind === 'refused';
   if (original.kind === 'none') return isAbsent ? 'same' : 'extra';
   if (isAbsent) return 'missing';
   const isSameExpiry =
-    original.expires === copy.expires ||
-    (original.expires > 0 && copy.expires > 0 && Math.abs(original.expires - copy.expires) <= toleranceMs);
+    original.expiresAt === copy.expiresAt ||
+    (original.expiresAt > 0 &&
+      copy.expiresAt > 0 &&
+      Math.abs(original.expiresAt - copy.expiresAt) <= toleranceMs);
   if (original.kind !== copy.kind || !isSameExpiry) return 'different';
   if (original.value === copy.value) return 'same';
   return original.isOpaque || copy.isOpaque ? 'unchecked' : 'different';
@@ -75,7 +81,7 @@ export function compareDigests(original: KeyDigest, copy: KeyDigest, toleranceMs
 export async function createKeyComparer(
   original: ConnectedServer,
   copy: ConnectedServer,
-  options: CompareOptions,
+  options: KeyCompareOptions,
 ): Promise<KeyComparer> {
   const {
     signal,
@@ -84,60 +90,63 @@ export async function createKeyComparer(
     waitForCopy,
   } = options;
   const [originalSide, copySide] = await Promise.all([
-    probeComparisonSide(original, mayWritesBePaused),
-    probeComparisonSide(copy, mayWritesBePaused),
+    probeComparedServer(original, mayWritesBePaused),
+    probeComparedServer(copy, mayWritesBePaused),
   ]);
   const toleranceMs = originalSide.hasExactExpiry && copySide.hasExactExpiry ? 0 : expiryToleranceMs;
-  const readDigests = async (side: ComparisonSide, request: DigestRequest): Promise<KeyDigest[]> => {
+  const readDigests = async (side: ComparedServer, request: DigestRequest): Promise<KeyDigest[]> => {
     const digests = await (side.command && originalSide.command && copySide.command
       ? readScriptDigests(side, side.command, request)
-      : readPlainDigests(side, request));
-    return digests.map((one) => (one.expires > 0 && one.expires <= request.horizon ? NO_KEY_DIGEST : one));
+      : readDigestsWithoutScript(side, request));
+    return digests.map((one) =>
+      one.expiresAt > 0 && one.expiresAt <= request.expiryCutoff ? NO_KEY_DIGEST : one,
+    );
   };
-  const verdictOf = (a = NO_KEY_DIGEST, b = NO_KEY_DIGEST): KeyVerdict => compareDigests(a, b, toleranceMs);
+  const verdictOf = (a = NO_KEY_DIGEST, b = NO_KEY_DIGEST): KeyComparisonVerdict =>
+    compareKeyDigests(a, b, toleranceMs);
 
   /** Keys and fields expire and change between two replies, so a difference counts only if the original stays as it was. */
   const compareByDigest: KeyComparer = async (db, keys) => {
-    const request = { db, keys, horizon: 0, signal };
+    const request = { db, keys, expiryCutoff: 0, signal };
     const [firstOriginals, copies] = await Promise.all([
       readDigests(originalSide, request),
       readDigests(copySide, request),
     ]);
     const verdicts = keys.map((_, i) => verdictOf(firstOriginals[i], copies[i]));
-    return recheckDiffering(keys, verdicts, async (suspects, indexes) => {
+    return recheckDiffering(keys, verdicts, async (differingKeys, indexes) => {
       await waitForCopy?.();
-      const horizon = Math.max(...(await Promise.all([original, copy].map(readServerTime))));
-      const secondRequest = { ...request, keys: suspects, horizon };
+      const expiryCutoff = Math.max(...(await Promise.all([original, copy].map(readServerTime))));
+      const secondRequest = { ...request, keys: differingKeys, expiryCutoff };
       const secondCopies = await readDigests(copySide, secondRequest);
       const secondOriginals = await readDigests(originalSide, secondRequest);
       return indexes.map((index, i) => {
         const verdict = verdictOf(secondOriginals[i], secondCopies[i]);
-        const isSettled =
+        const isConclusive =
           verdict === 'same' ||
           verdict === 'unchecked' ||
           verdictOf(firstOriginals[index], secondOriginals[i]) === 'same';
-        return isSettled ? verdict : 'changing';
+        return isConclusive ? verdict : 'changing';
       });
     });
   };
   if (originalSide.command && copySide.command) return compareByDigest;
   return async (db, keys) => {
-    const request = { db, keys, horizon: 0, signal };
+    const request = { db, keys, expiryCutoff: 0, signal };
     const [originals, copies] = await Promise.all([
       readDumpDigests(originalSide, request),
       readDumpDigests(copySide, request),
     ]);
     const verdicts = keys.map((_, i) => verdictOf(originals[i], copies[i]));
-    return recheckDiffering(keys, verdicts, (suspects) => compareByDigest(db, suspects));
+    return recheckDiffering(keys, verdicts, (differingKeys) => compareByDigest(db, differingKeys));
   };
 }
 
 /** The verdicts, after comparing once more the keys that were not the same. */
 async function recheckDiffering(
   keys: readonly Buffer[],
-  verdicts: KeyVerdict[],
-  recheck: (suspects: Buffer[], indexes: number[]) => Promise<KeyVerdict[]>,
-): Promise<KeyVerdict[]> {
+  verdicts: KeyComparisonVerdict[],
+  recheck: (differingKeys: Buffer[], indexes: number[]) => Promise<KeyComparisonVerdict[]>,
+): Promise<KeyComparisonVerdict[]> {
   const indexes = [...verdicts.keys()].filter((i) => verdicts[i] !== 'same');
   if (indexes.length === 0) return verdicts;
   const secondVerdicts = await recheck(

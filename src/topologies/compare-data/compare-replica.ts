@@ -4,12 +4,12 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { type ConnectedServer, queryInfo, runInDatabase, scanKeys, tryInDatabase } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { createKeyComparer, type KeyComparer, type KeyVerdict } from './compare-keys';
-import { readLibraries } from './non-key-data';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import { createKeyComparer, type KeyComparer, type KeyComparisonVerdict } from './compare-keys';
+import { readFunctionLibraryCode } from './non-key-data';
 
 export type ReplicaComparison =
   | { readonly kind: 'same' }
@@ -17,7 +17,7 @@ export type ReplicaComparison =
   | { readonly kind: 'different'; readonly example: string }
   | { readonly kind: 'unchecked'; readonly remark: Text };
 
-type NodeName = Pick<NodeSnapshot, 'id' | 'name'>;
+type NodeIdAndName = Pick<NodeSnapshot, 'id' | 'name'>;
 
 interface ReplicaPair {
   readonly master: ConnectedServer;
@@ -41,10 +41,10 @@ const CLOCK_SKEW_TOLERANCE_MS = 5000;
  * written, evicted or expires at that moment is not judged.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function compareReplica(
-  monitor: ServerAccess,
-  masterNode: NodeName,
-  replicaNode: NodeName,
+export async function compareReplicaWithMaster(
+  monitor: RedisServerAccess,
+  masterNode: NodeIdAndName,
+  replicaNode: NodeIdAndName,
   operation: OperationContext,
 ): Promise<ReplicaComparison> {
   using masterConnection = openDedicatedConnection(monitor, masterNode);
@@ -71,10 +71,10 @@ export async function compareReplica(
 }
 
 async function findDifferingLibrary(pair: ReplicaPair): Promise<string | undefined> {
-  const before = await readLibraries(pair.master);
+  const before = await readFunctionLibraryCode(pair.master);
   await waitUntilCaughtUp(pair);
-  const onReplica = await readLibraries(pair.replica);
-  const after = await readLibraries(pair.master);
+  const onReplica = await readFunctionLibraryCode(pair.replica);
+  const after = await readFunctionLibraryCode(pair.master);
   const [name] =
     [...before].find(([one, code]) => after.get(one) === code && onReplica.get(one) !== code) ?? [];
   return name && `FUNCTION ${name}`;
@@ -116,18 +116,18 @@ async function scanForDifferingKey(
     }
     const verdicts = await compare(db, keys);
     for (const [i, key] of keys.entries())
-      if (isDifference(verdicts[i]) && (await differsAtRest(pair, compare, db, key)))
+      if (isDifference(verdicts[i]) && (await differsWhileUnmodified(pair, compare, db, key)))
         return `db${db} ${JSON.stringify(String(key).slice(0, 100))}`;
     comparedCount += keys.length;
   }
   return undefined;
 }
 
-const isDifference = (verdict: KeyVerdict | undefined): boolean =>
+const isDifference = (verdict: KeyComparisonVerdict | undefined): boolean =>
   verdict === 'different' || verdict === 'missing' || verdict === 'extra';
 
 /** Whether a key differs although nothing happens to it meanwhile. WATCH also notices a change that is undone again. */
-async function differsAtRest(
+async function differsWhileUnmodified(
   pair: ReplicaPair,
   compare: KeyComparer,
   db: number,
@@ -149,7 +149,7 @@ async function differsAtRest(
 async function waitUntilCaughtUp({ master, replica, operation: { signal } }: ReplicaPair): Promise<void> {
   const masterInfo = await queryInfo(master, 'replication');
   const what = text('{0} could not be compared with {1}', replica.name, master.name);
-  const poll = async (): Promise<true | NotYet> => {
+  const poll = async (): Promise<true | ConditionNotMet> => {
     const replicaInfo = await queryInfo(replica, 'replication');
     if (
       replicaInfo.get('role') !== 'slave' ||
@@ -158,7 +158,7 @@ async function waitUntilCaughtUp({ master, replica, operation: { signal } }: Rep
       throw new Failure(what, { why: 'it no longer follows that master', remedies: ['retry'] });
     const missingBytes =
       Number(masterInfo.get('master_repl_offset')) - Number(replicaInfo.get('slave_repl_offset'));
-    return missingBytes <= 0 || new NotYet(`${replica.name} lacks ${missingBytes} bytes`);
+    return missingBytes <= 0 || new ConditionNotMet(`${replica.name} lacks ${missingBytes} bytes`);
   };
   await waitUntil(what, poll, { signal, timeoutMs: CATCH_UP_TIMEOUT_MS, everyMs: 1 });
 }

@@ -13,62 +13,64 @@ const CONTENT_OFFSET = 16;
  * Keys of one database, left in the buffer in which they arrived. With objects for each key, a large restore made V8
  * grow its heap by 150 MB.
  */
-export class KeyBatch {
+export class DumpedKeyBatch {
   private constructor(
     readonly db: number,
     private readonly records: Buffer,
-    private readonly starts: readonly number[],
+    private readonly recordOffsets: readonly number[],
   ) {}
 
-  static of(db: number, records: Buffer): KeyBatch {
+  static of(db: number, records: Buffer): DumpedKeyBatch {
     const starts: number[] = [];
-    const batch = new KeyBatch(db, records, starts);
+    const batch = new DumpedKeyBatch(db, records, starts);
     for (let offset = 0; offset < records.length; offset = batch.#recordEnd(offset)) starts.push(offset);
     return batch;
   }
 
   get count(): number {
-    return this.starts.length;
+    return this.recordOffsets.length;
   }
 
   keys(): Buffer[] {
-    return this.starts.map((offset) => this.#keyAt(offset));
+    return this.recordOffsets.map((offset) => this.#keyAt(offset));
   }
 
-  groupBy<T>(groupOf: (key: Buffer) => T): [T, KeyBatch][] {
-    const groups = Map.groupBy(this.starts, (offset) => groupOf(this.#keyAt(offset)));
-    return [...groups].map(([group, starts]) => [group, new KeyBatch(this.db, this.records, starts)]);
+  groupBy<T>(groupOf: (key: Buffer) => T): [T, DumpedKeyBatch][] {
+    const groups = Map.groupBy(this.recordOffsets, (offset) => groupOf(this.#keyAt(offset)));
+    return [...groups].map(([group, starts]) => [group, new DumpedKeyBatch(this.db, this.records, starts)]);
   }
 
   /** The keys from this position on, or up to `end`. */
-  slice(start: number, end?: number): KeyBatch {
-    return new KeyBatch(this.db, this.records, this.starts.slice(start, end));
+  slice(start: number, end?: number): DumpedKeyBatch {
+    return new DumpedKeyBatch(this.db, this.records, this.recordOffsets.slice(start, end));
   }
 
   /** The records of its keys, for a script. */
-  packed(): Buffer {
-    return Buffer.concat(this.starts.map((offset) => this.records.subarray(offset, this.#recordEnd(offset))));
+  packRecords(): Buffer {
+    return Buffer.concat(
+      this.recordOffsets.map((offset) => this.records.subarray(offset, this.#recordEnd(offset))),
+    );
   }
 
   /** A DUMP begins with its format, which is 6 or 7 for the values of modules (rdb.h). */
   hasModuleValues(): boolean {
-    return this.starts.some((offset) =>
+    return this.recordOffsets.some((offset) =>
       [6, 7].includes(this.records[this.#keyEnd(offset) + CONTENT_OFFSET] ?? 0),
     );
   }
 
   /**
    * An encoded SELECT, and a RESTORE for each key.
-   * @param readParkedDump reads a DUMP that is parked on the server
+   * @param readDumpFromScratchKey reads a DUMP that is parked on the server
    */
   async *restoreCommands(
-    readParkedDump: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
+    readDumpFromScratchKey: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
   ): AsyncGenerator<Buffer> {
     const { records } = this;
     const commands = Buffer.alloc(this.#totalBytes() + (this.count + 1) * FRAMING_BYTES);
     let length = commands.write(`*2\r\n${bulkString('SELECT')}${bulkString(String(this.db))}`);
     let yieldedUntil = 0;
-    for (const offset of this.starts) {
+    for (const offset of this.recordOffsets) {
       const keyEnd = this.#keyEnd(offset);
       const contentStart = keyEnd + CONTENT_OFFSET;
       const end = this.#recordEnd(offset);
@@ -81,7 +83,7 @@ export class KeyBatch {
       else {
         yield commands.subarray(yieldedUntil, length);
         yieldedUntil = length;
-        yield* readParkedDump(records.subarray(contentStart + 1, end), bytes);
+        yield* readDumpFromScratchKey(records.subarray(contentStart + 1, end), bytes);
       }
       length += commands.write(RESTORE_SUFFIX, length);
     }
@@ -102,7 +104,7 @@ export class KeyBatch {
   }
 
   #totalBytes(): number {
-    return this.starts.reduce((sum, offset) => sum + this.#recordEnd(offset) - offset, 0);
+    return this.recordOffsets.reduce((sum, offset) => sum + this.#recordEnd(offset) - offset, 0);
   }
 }
 

@@ -3,14 +3,14 @@
 import { throwIfCancelled } from '../../core/model/failure';
 import {
   type ConnectedServer,
-  LAST_ARRAY_INDEX,
-  LATEST_EXPIRY,
+  type EvalCommandName,
+  MAX_EXPIRY_TIMESTAMP,
+  MAX_REDIS_ARRAY_INDEX,
   replyItems,
   runInDatabase,
-  type ScriptCommand,
-  type ScriptServer,
+  type ScriptingServer,
 } from '../nodes/keyspace';
-import { type KeyPage, packStrings } from './key-pages';
+import { encodeMsgpackStrings, type KeyPage } from './key-pages';
 
 /** Unlike a DUMP, a digest depends neither on the server's version nor on its encodings. */
 export interface KeyDigest {
@@ -24,10 +24,10 @@ export interface KeyDigest {
   /** Whether an equal value can have another digest, as those of modules and sparse HyperLogLogs can. */
   readonly isOpaque: boolean;
   /** In ms since 1970; 0: never. */
-  readonly expires: number;
+  readonly expiresAt: number;
 }
 
-export const NO_KEY_DIGEST: KeyDigest = { kind: 'none', value: '', isOpaque: false, expires: 0 };
+export const NO_KEY_DIGEST: KeyDigest = { kind: 'none', value: '', isOpaque: false, expiresAt: 0 };
 
 /** How much is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
 export const DIGEST_PAGE_BYTES = 2 ** 19;
@@ -43,7 +43,7 @@ export const HYPERLOGLOG_HEADER_BYTES = 16;
  * The digest of a value is the sum of those of its pages. Hashes and sets have no fixed order, so there it is the sum over
  * their elements. All other pages begin at the same elements on every server, because their size follows from the data.
  */
-export const DIGEST_FUNCTIONS = `
+export const DIGEST_LUA_FUNCTIONS = `
 local call, try, sha = redis.call, redis.pcall, redis.sha1hex
 local byte, sub, number, format = string.byte, string.sub, tonumber, string.format
 local exact, horizon, read, high, low, canExpire = redis.REDIS_VERSION_NUM ~= nil, number(ARGV[1]), 0, 0, 0, {}
@@ -109,11 +109,11 @@ local pages = {
     return #items == count and part .. ',' .. items[count][1] or tostring(part + 1)
   end,
   array = function(key, at, count)
-    local items = call('ARSCAN', key, at, '${LAST_ARRAY_INDEX}', 'LIMIT', count)
+    local items = call('ARSCAN', key, at, '${MAX_REDIS_ARRAY_INDEX}', 'LIMIT', count)
     local last = #items == count and items[count][1]
     -- Higher indexes are not exact in Lua, so a page cannot begin there.
     if last and not (type(last) == 'number' and last >= 0 and last < 2 ^ 53) then
-      items, last = call('ARSCAN', key, at, '${LAST_ARRAY_INDEX}'), false
+      items, last = call('ARSCAN', key, at, '${MAX_REDIS_ARRAY_INDEX}'), false
     end
     ordered(at, {items, call('ARNEXT', key)})
     return last and format('%.0f', last + 1)
@@ -123,7 +123,7 @@ local function expiryOf(key)
   local value = call(exact and 'PEXPIRETIME' or 'PTTL', key)
   if value < 0 then return '0' end
   local now = exact and {0, 0} or call('TIME')
-  return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${LATEST_EXPIRY}))
+  return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${MAX_EXPIRY_TIMESTAMP}))
 end
 local function digestOf(key, state, content)
   local kind = content and 'string' or try('TYPE', key).ok or 'refused'
@@ -159,7 +159,7 @@ const KEYS_PER_MGET = 100;
  * ARGV[2] is where the last call stopped in the first key, ARGV[3] has the keys, and ARGV[4] is `mget` if strings are read that way.
  * Returns a line for each key that it has finished, where it has stopped in the next one, and the number of lines.
  */
-const DIGESTS_SCRIPT = `${DIGEST_FUNCTIONS}
+const DIGESTS_SCRIPT = `${DIGEST_LUA_FUNCTIONS}
 local lines, resumed = {}, ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
 local keys, usesMget, strings = cmsgpack.unpack(ARGV[3]), ARGV[4] == 'mget' and not resumed, {}
 for i = 1, #keys do
@@ -173,7 +173,7 @@ end
 return {table.concat(lines, '\\n'), '', #lines}`;
 
 /** One of two servers that are compared. */
-export interface ComparisonSide extends ScriptServer {
+export interface ComparedServer extends ScriptingServer {
   /** Whether it tells the time of expiry, and not only the time that is left. */
   readonly hasExactExpiry: boolean;
 }
@@ -182,24 +182,25 @@ export interface DigestRequest {
   readonly db: number;
   readonly keys: readonly Buffer[];
   /** Fields and members that expire up to this time are left out. In ms since 1970. */
-  readonly horizon: number;
+  readonly expiryCutoff: number;
   readonly signal: AbortSignal;
 }
 
 /** A digest as the script writes it: kind, value and expiry, with spaces between them. */
 export type DigestLine = string;
 
-export const digestLine = ({ kind, value, expires }: KeyDigest): DigestLine => `${kind} ${value} ${expires}`;
+export const formatDigestLine = ({ kind, value, expiresAt }: KeyDigest): DigestLine =>
+  `${kind} ${value} ${expiresAt}`;
 
-export function parseDigest(line: DigestLine): KeyDigest {
+export function parseDigestLine(line: DigestLine): KeyDigest {
   const firstSpace = line.indexOf(' ');
   const lastSpace = line.lastIndexOf(' ');
   const value = line.slice(firstSpace + 1, lastSpace);
   const expires = Number(line.slice(lastSpace + 1));
-  return { kind: line.slice(0, firstSpace), value, isOpaque: value.startsWith('?'), expires };
+  return { kind: line.slice(0, firstSpace), value, isOpaque: value.startsWith('?'), expiresAt: expires };
 }
 
-interface LinesRequest extends Pick<DigestRequest, 'horizon' | 'signal'> {
+interface DigestLinesRequest extends Pick<DigestRequest, 'expiryCutoff' | 'signal'> {
   /** Saves two commands for each string, but reads it whole. Only for small values, on a server that is no cluster node. */
   readonly usesMget?: boolean;
 }
@@ -212,28 +213,30 @@ const LINE_BREAK = Buffer.from('\n');
  */
 export async function readDigestBuffer(
   server: ConnectedServer,
-  command: ScriptCommand,
+  command: EvalCommandName,
   { db, keys }: KeyPage,
-  { horizon, signal, usesMget }: LinesRequest,
+  { expiryCutoff, signal, usesMget }: DigestLinesRequest,
 ): Promise<Buffer> {
   const parts: Buffer[] = [];
-  let stoppedAt: Buffer = Buffer.alloc(0);
+  let resumeState: Buffer = Buffer.alloc(0);
   for (let doneCount = 0; doneCount < keys.length;) {
     throwIfCancelled(signal);
-    const packedKeys = packStrings(keys.slice(doneCount, stoppedAt.length > 0 ? doneCount + 1 : undefined));
+    const packedKeys = encodeMsgpackStrings(
+      keys.slice(doneCount, resumeState.length > 0 ? doneCount + 1 : undefined),
+    );
     const script = [
       command,
       DIGESTS_SCRIPT,
       '0',
-      String(horizon),
-      stoppedAt,
+      String(expiryCutoff),
+      resumeState,
       packedKeys,
       usesMget ? 'mget' : '',
     ];
     const [lines, state, count] = replyItems((await runInDatabase(server, db, [script]))[0]);
     if (!Buffer.isBuffer(lines) || !Buffer.isBuffer(state) || lines.length + state.length === 0)
       throw new Error('the script returned no digest');
-    stoppedAt = state;
+    resumeState = state;
     if (lines.length > 0) parts.push(LINE_BREAK, lines);
     doneCount += Number(count);
   }
@@ -246,11 +249,11 @@ export const digestLinesIn = (buffer: Buffer): DigestLine[] =>
 /** @throws as {@link readDigestBuffer} */
 export async function readScriptDigests(
   server: ConnectedServer,
-  command: ScriptCommand,
+  command: EvalCommandName,
   request: DigestRequest,
 ): Promise<KeyDigest[]> {
   const keys = request.keys.map((key) => key.toString('latin1'));
   return digestLinesIn(await readDigestBuffer(server, command, { db: request.db, keys }, request)).map(
-    parseDigest,
+    parseDigestLine,
   );
 }

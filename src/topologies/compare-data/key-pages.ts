@@ -5,7 +5,7 @@
 
 import { throwIfCancelled } from '../../core/model/failure';
 import type { ByteString } from '../../core/model/slots/key-names';
-import { replyItems, runInDatabase, type ScriptServer } from '../nodes/keyspace';
+import { replyItems, runInDatabase, type ScriptingServer } from '../nodes/keyspace';
 
 /** Keys of one database. */
 export interface KeyPage {
@@ -13,7 +13,7 @@ export interface KeyPage {
   readonly keys: readonly ByteString[];
 }
 
-export const keyBuffer = (key: ByteString): Buffer => Buffer.from(key, 'latin1');
+export const keyToBuffer = (key: ByteString): Buffer => Buffer.from(key, 'latin1');
 
 /** The first bytes of MessagePack's formats. In the `fix` formats, the low bits are the length. */
 const FIX_ARRAY = 0x90;
@@ -36,7 +36,7 @@ const LENGTH_BYTES: Readonly<Record<number, number>> = {
 const HEADER_BYTES = 5;
 
 /** Packs strings so that `cmsgpack.unpack` turns them into a table. */
-export function packStrings(strings: readonly ByteString[]): Buffer {
+export function encodeMsgpackStrings(strings: readonly ByteString[]): Buffer {
   // One write for all strings, with gaps for their headers, takes a fraction of the time of one write for each.
   const gap = ' '.repeat(HEADER_BYTES);
   const packed = Buffer.from([gap].concat(strings).join(gap), 'latin1');
@@ -50,7 +50,7 @@ export function packStrings(strings: readonly ByteString[]): Buffer {
 }
 
 /** Reads what `cmsgpack.pack` makes of a table of strings. */
-export function unpackStrings(packed: Buffer): ByteString[] {
+export function decodeMsgpackStrings(packed: Buffer): ByteString[] {
   const content = packed.toString('latin1');
   let offset = 0;
   const readLength = (): number => {
@@ -75,8 +75,8 @@ const SCAN_COUNT = '2500';
 const SCAN_SCRIPT = `local page = redis.call('SCAN', unpack(ARGV)) return {page[1], cmsgpack.pack(page[2])}`;
 
 /** The keys of some databases, a page at a time. @param pattern a glob, as in SCAN. @throws Failure, Cancelled */
-export async function* scanPages(
-  server: ScriptServer,
+export async function* scanKeyPages(
+  server: ScriptingServer,
   databases: Iterable<number>,
   signal: AbortSignal,
   pattern?: string,
@@ -92,7 +92,7 @@ export async function* scanPages(
       );
       cursor = String(nextCursor);
       const keys = Buffer.isBuffer(keysReply)
-        ? unpackStrings(keysReply)
+        ? decodeMsgpackStrings(keysReply)
         : replyItems(keysReply).flatMap((key) => (Buffer.isBuffer(key) ? [key.toString('latin1')] : []));
       if (keys.length > 0) yield { db, keys };
     } while (cursor !== '0');
@@ -112,13 +112,13 @@ return table.concat(found)`;
  * @throws Failure
  */
 export async function checkKeysExist(
-  server: ScriptServer,
+  server: ScriptingServer,
   { db, keys }: KeyPage,
   mode: 'together' | 'singly',
 ): Promise<boolean[]> {
   if (keys.length === 0) return [];
   const commands = server.command
-    ? [[server.command, EXISTS_SCRIPT, '0', packStrings(keys), mode]]
-    : keys.map((key) => ['EXISTS', keyBuffer(key)]);
+    ? [[server.command, EXISTS_SCRIPT, '0', encodeMsgpackStrings(keys), mode]]
+    : keys.map((key) => ['EXISTS', keyToBuffer(key)]);
   return Array.from((await runInDatabase(server, db, commands)).join(''), (digit) => digit === '1');
 }

@@ -14,5 +14,5 @@ export interface NonKeyData {
    * How another master gets its indexes, if at all. We cannot copy them, because no public command returns a whole
    * definition with its aliases and synonyms.
    */
-  readonly indexesSpreadBy?: 'atomicMigration' | 'coordinator' | undefined;
+  readonly indexPropagation?: 'atomicMigration' | 'coordinator' | undefined;
 }

@@ -5,11 +5,11 @@ import { keyCountIn } from '../../core/model/parse/info';
 import type { RedisCommand } from '../../core/redis/reply';
 import {
   type ConnectedServer,
+  queryConfigValue,
   queryInfo,
-  querySetting,
   replyField,
   replyItems,
-  runIfKnown,
+  runIfSupported,
 } from '../nodes/keyspace';
 import type { FunctionLibrary, NonKeyData } from './libraries-and-indexes';
 
@@ -17,8 +17,8 @@ import type { FunctionLibrary, NonKeyData } from './libraries-and-indexes';
 export type FunctionLibraries = ReadonlyMap<string, string>;
 
 /** Servers before 7.0 have none. */
-export async function listLibraries(server: ConnectedServer): Promise<FunctionLibrary[]> {
-  return replyItems(await runIfKnown(server, ['FUNCTION', 'LIST', 'WITHCODE'])).map((library) => {
+export async function listFunctionLibraries(server: ConnectedServer): Promise<FunctionLibrary[]> {
+  return replyItems(await runIfSupported(server, ['FUNCTION', 'LIST', 'WITHCODE'])).map((library) => {
     const code = replyField(library, 'library_code');
     return {
       name: String(replyField(library, 'library_name')),
@@ -28,14 +28,14 @@ export async function listLibraries(server: ConnectedServer): Promise<FunctionLi
   });
 }
 
-export const readLibraries = async (server: ConnectedServer): Promise<FunctionLibraries> =>
-  new Map((await listLibraries(server)).map(({ name, code }) => [name, code]));
+export const readFunctionLibraryCode = async (server: ConnectedServer): Promise<FunctionLibraries> =>
+  new Map((await listFunctionLibraries(server)).map(({ name, code }) => [name, code]));
 
 export const functionLoadCommands = (libraries: readonly FunctionLibrary[]): RedisCommand[] =>
   libraries.map(({ code }) => ['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
 
 export const listSearchIndexes = async (server: ConnectedServer): Promise<string[]> =>
-  replyItems(await runIfKnown(server, ['FT._LIST']))
+  replyItems(await runIfSupported(server, ['FT._LIST']))
     .map(String)
     .sort();
 
@@ -45,7 +45,7 @@ const MIN_INDEX_MIGRATION_VERSION = 80_390;
 /** Lists only what INFO shows to be there, since a login may lack the right to these commands. */
 export async function readNonKeyData(id: string, server: ConnectedServer): Promise<NonKeyData> {
   const info = await queryInfo(server);
-  const libraries = Number(info.get('number_of_libraries')) > 0 ? await listLibraries(server) : [];
+  const libraries = Number(info.get('number_of_libraries')) > 0 ? await listFunctionLibraries(server) : [];
   const nonKeyData = {
     id,
     name: server.name,
@@ -53,14 +53,14 @@ export async function readNonKeyData(id: string, server: ConnectedServer): Promi
     indexes: hasSearchModule(info) ? await listSearchIndexes(server) : [],
   };
   if (nonKeyData.indexes.length === 0) return nonKeyData;
-  if ((await querySetting(server, 'search.use-coordinator')) === 'yes')
-    return { ...nonKeyData, indexesSpreadBy: 'coordinator' };
+  if ((await queryConfigValue(server, 'search.use-coordinator')) === 'yes')
+    return { ...nonKeyData, indexPropagation: 'coordinator' };
   const [, version] = /^name=search,ver=(\d+)/m.exec(info.get('module') ?? '') ?? [];
   const migratesIndexes = !info.has('valkey_version') && Number(version) >= MIN_INDEX_MIGRATION_VERSION;
-  return migratesIndexes ? { ...nonKeyData, indexesSpreadBy: 'atomicMigration' } : nonKeyData;
+  return migratesIndexes ? { ...nonKeyData, indexPropagation: 'atomicMigration' } : nonKeyData;
 }
 
-export const hasData = async (server: ConnectedServer): Promise<boolean> =>
+export const hasKeysFunctionsOrIndexes = async (server: ConnectedServer): Promise<boolean> =>
   keyCountIn(await queryInfo(server, 'keyspace')) > 0 ||
-  (await readLibraries(server)).size > 0 ||
+  (await readFunctionLibraryCode(server)).size > 0 ||
   (await listSearchIndexes(server)).length > 0;

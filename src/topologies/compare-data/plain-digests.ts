@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { throwIfCancelled } from '../../core/model/failure';
 import { type BytesReply, type RedisCommand, ServerError } from '../../core/redis/reply';
 import {
-  LAST_ARRAY_INDEX,
-  LATEST_EXPIRY,
+  MAX_EXPIRY_TIMESTAMP,
+  MAX_REDIS_ARRAY_INDEX,
   queryInfo,
   replyField,
   replyItems,
@@ -13,7 +13,7 @@ import {
   tryInDatabase,
 } from '../nodes/keyspace';
 import {
-  type ComparisonSide,
+  type ComparedServer,
   DIGEST_PAGE_BYTES,
   type DigestRequest,
   HYPERLOGLOG_HEADER_BYTES,
@@ -34,7 +34,7 @@ const sha1 = (bytes: unknown): string =>
  * @throws Failure, Cancelled, and connection errors
  */
 export async function readDumpDigests(
-  server: ComparisonSide,
+  server: ComparedServer,
   { db, keys, signal }: DigestRequest,
 ): Promise<KeyDigest[]> {
   const { hasExactExpiry } = server;
@@ -57,8 +57,8 @@ export async function readDumpDigests(
         const expires =
           Number(expiry) < 0
             ? 0
-            : Math.min(Number(expiry) + (hasExactExpiry ? 0 : Date.now()), LATEST_EXPIRY);
-        digests.push({ kind: 'dump', value: sha1(dump), isOpaque: true, expires });
+            : Math.min(Number(expiry) + (hasExactExpiry ? 0 : Date.now()), MAX_EXPIRY_TIMESTAMP);
+        digests.push({ kind: 'dump', value: sha1(dump), isOpaque: true, expiresAt: expires });
       }
     }
   }
@@ -69,10 +69,13 @@ export async function readDumpDigests(
  * Like `readScriptDigests`, but its digests have other values.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function readPlainDigests(server: ComparisonSide, request: DigestRequest): Promise<KeyDigest[]> {
+export async function readDigestsWithoutScript(
+  server: ComparedServer,
+  request: DigestRequest,
+): Promise<KeyDigest[]> {
   const digests = await readDumpDigests(server, request);
   const keyspace = [...(await queryInfo(server, 'keyspace')).values()].join();
-  const horizon = /(subexpiry|volatile_items)=[1-9]/.test(keyspace) ? request.horizon : undefined;
+  const expiryCutoff = /(subexpiry|volatile_items)=[1-9]/.test(keyspace) ? request.expiryCutoff : undefined;
   for (const [i, key] of request.keys.entries()) {
     const dumpDigest = digests[i];
     if (dumpDigest?.kind !== 'dump') continue;
@@ -85,7 +88,7 @@ export async function readPlainDigests(server: ComparisonSide, request: DigestRe
       throw reply;
     };
     const kind = String((await runInDatabase(server, request.db, [['TYPE', key]]))[0]);
-    digests[i] = { ...dumpDigest, kind, ...(await digestOfValue(kind, { key, run, horizon })) };
+    digests[i] = { ...dumpDigest, kind, ...(await digestOfValue(kind, { key, run, expiryCutoff })) };
   }
   return digests;
 }
@@ -94,7 +97,7 @@ export async function readPlainDigests(server: ComparisonSide, request: DigestRe
 interface ValueReader {
   readonly key: Buffer;
   /** Undefined if no field or member expires. */
-  readonly horizon: number | undefined;
+  readonly expiryCutoff: number | undefined;
   run(...command: RedisCommand): Promise<BytesReply>;
 }
 
@@ -119,7 +122,7 @@ async function digestOfValue(kind: string, reader: ValueReader): Promise<Partial
 
 async function* elementsOf(
   kind: 'hash' | 'set',
-  { key, run, horizon }: ValueReader,
+  { key, run, expiryCutoff }: ValueReader,
 ): AsyncGenerator<unknown> {
   const [scan, expiry, keyword] =
     kind === 'hash' ? ['HSCAN', 'HPEXPIRETIME', 'FIELDS'] : ['SSCAN', 'SPEXPIRETIME', 'MEMBERS'];
@@ -129,13 +132,13 @@ async function* elementsOf(
     const [nextCursor, page] = replyItems(await run(scan, key, cursor, 'COUNT', String(PAGE_SIZE)));
     const items = replyItems(page).filter(Buffer.isBuffer);
     const names = items.filter((_, i) => i % width === 0);
-    const canExpire = horizon !== undefined && names.length > 0;
+    const canExpire = expiryCutoff !== undefined && names.length > 0;
     const expiries = canExpire
       ? replyItems(await run(expiry, key, keyword, String(names.length), ...names))
       : [];
     for (const i of names.keys()) {
       const expires = Number(expiries[i] ?? -1);
-      if (expires === -1 || expires > (horizon ?? 0))
+      if (expires === -1 || expires > (expiryCutoff ?? 0))
         yield [...items.slice(i * width, (i + 1) * width).map(sha1), expires];
     }
     cursor = String(nextCursor);
@@ -199,6 +202,6 @@ const PAGE_READERS: Readonly<Record<string, (reader: ValueReader) => AsyncGenera
   },
   async *array({ key, run }) {
     // High indexes are not exact as numbers, so an array is not read in pages.
-    yield [await run('ARNEXT', key), await run('ARSCAN', key, '0', String(LAST_ARRAY_INDEX))];
+    yield [await run('ARNEXT', key), await run('ARSCAN', key, '0', String(MAX_REDIS_ARRAY_INDEX))];
   },
 };

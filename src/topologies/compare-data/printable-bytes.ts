@@ -8,25 +8,25 @@ const SPECIAL_BYTES_PATTERN =
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** Text stays as it is. Invisible characters and other bytes are escaped as in redis-cli, so no two keys look the same. */
-export const printableBytes = (bytes: ByteString): string =>
+export const toPrintableText = (bytes: ByteString): string =>
   bytes.replace(SPECIAL_BYTES_PATTERN, (special) => {
     const buffer = Buffer.from(special, 'latin1');
     const isVisible = isUtf8(buffer) && !/[\p{C}\p{Z}]/u.test(String(buffer));
     return ESCAPES[special] ?? (isVisible ? String(buffer) : buffer.toString('hex').replace(/../g, '\\x$&'));
   });
 
-/** Like {@link printableBytes}, with `…` in place of what follows the first `maxBytes` bytes. */
-export function printableStart(bytes: ByteString, maxBytes: number): string {
-  if (bytes.length <= maxBytes) return printableBytes(bytes);
+/** Like {@link toPrintableText}, with `…` in place of what follows the first `maxBytes` bytes. */
+export function toPrintablePrefix(bytes: ByteString, maxBytes: number): string {
+  if (bytes.length <= maxBytes) return toPrintableText(bytes);
   // The cut must not fall inside a character, which has at most three continuation bytes.
   const splitCharacter = /[\xc2-\xf4][\x80-\xbf]{1,3}$/.exec(bytes.slice(0, maxBytes + 1));
-  return `${printableBytes(bytes.slice(0, splitCharacter?.index ?? maxBytes))}…`;
+  return `${toPrintableText(bytes.slice(0, splitCharacter?.index ?? maxBytes))}…`;
 }
 
 const MAX_KEY_BYTES = 100;
 
 /** A key for a list. The quotes show spaces at its ends, and an empty name. */
-export function shortKey(key: ByteString): string {
-  const printable = printableStart(key, MAX_KEY_BYTES);
+export function formatKeyName(key: ByteString): string {
+  const printable = toPrintablePrefix(key, MAX_KEY_BYTES);
   return /^$|^[ "]| $/.test(printable) ? `"${printable}"` : printable;
 }

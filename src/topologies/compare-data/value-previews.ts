@@ -3,10 +3,10 @@
 import { throwIfCancelled } from '../../core/model/failure';
 import type { ByteString } from '../../core/model/slots/key-names';
 import type { BytesReply } from '../../core/redis/reply';
-import { LATEST_EXPIRY, replyItems, runInDatabase } from '../nodes/keyspace';
-import type { ComparisonSide } from './key-digests';
-import { type KeyPage, keyBuffer, packStrings } from './key-pages';
-import { printableStart } from './printable-bytes';
+import { MAX_EXPIRY_TIMESTAMP, replyItems, runInDatabase } from '../nodes/keyspace';
+import type { ComparedServer } from './key-digests';
+import { encodeMsgpackStrings, type KeyPage, keyToBuffer } from './key-pages';
+import { toPrintablePrefix } from './printable-bytes';
 
 export interface ValuePreview {
   /** The reply to TYPE. */
@@ -52,19 +52,19 @@ for i, key in ipairs(cmsgpack.unpack(ARGV[1])) do
     if j > ${2 * MAX_ELEMENTS} then break end
     items[j] = item:sub(1, ${MAX_STRING_BYTES + 1})
   end
-  found[i] = {kind, math.min(call(ARGV[2], key), ${LATEST_EXPIRY}), sizes[kind] and call(sizes[kind], key) or false, items}
+  found[i] = {kind, math.min(call(ARGV[2], key), ${MAX_EXPIRY_TIMESTAMP}), sizes[kind] and call(sizes[kind], key) or false, items}
 end
 return found`;
 
 /** @returns undefined for a key that does not exist @throws Failure, Cancelled, and connection errors */
 export async function readValuePreviews(
-  server: ComparisonSide,
+  server: ComparedServer,
   { db, keys }: KeyPage,
   signal: AbortSignal,
 ): Promise<(ValuePreview | undefined)[]> {
   const expiryCommand = server.hasExactExpiry ? 'PEXPIRETIME' : 'PTTL';
   const readWithoutScript = async (name: ByteString): Promise<BytesReply> => {
-    const key = keyBuffer(name);
+    const key = keyToBuffer(name);
     const [type = null, expires = null] = await runInDatabase(server, db, [
       ['TYPE', key],
       [expiryCommand, key],
@@ -84,7 +84,7 @@ export async function readValuePreviews(
       ? replyItems(
           (
             await runInDatabase(server, db, [
-              [server.command, PREVIEWS_SCRIPT, '0', packStrings(page), expiryCommand],
+              [server.command, PREVIEWS_SCRIPT, '0', encodeMsgpackStrings(page), expiryCommand],
             ])
           )[0],
         )
@@ -108,8 +108,8 @@ function parsePreview(reply: BytesReply, since: number): ValuePreview | undefine
 }
 
 function formatValueStart(type: string, items: readonly ByteString[], size: number): string {
-  if (type === 'string') return printableStart(items[0] ?? '', MAX_STRING_BYTES);
-  const texts = items.map((item) => printableStart(item, MAX_ELEMENT_BYTES));
+  if (type === 'string') return toPrintablePrefix(items[0] ?? '', MAX_STRING_BYTES);
+  const texts = items.map((item) => toPrintablePrefix(item, MAX_ELEMENT_BYTES));
   const elements =
     type === 'list' || type === 'set'
       ? texts

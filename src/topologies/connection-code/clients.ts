@@ -1,9 +1,9 @@
 import type { Application } from '../../core/application';
 import {
   type Address,
+  buildConnectionInfo,
   type ClientLocation,
   type ConnectionInfo,
-  connectionInfo,
   connectionThroughEndpoint,
 } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
@@ -20,7 +20,7 @@ import { redissonCode } from './redisson';
 import { springBootCode } from './spring-boot';
 import { stackExchangeCode } from './stack-exchange';
 
-export interface CodeGenerator {
+export interface ConnectionCodeGenerator {
   readonly name: string;
   /** Language id for the editor. */
   readonly language: string;
@@ -28,7 +28,7 @@ export interface CodeGenerator {
 }
 
 /** The supported clients, most popular first. */
-export const CODE_GENERATORS: readonly CodeGenerator[] = [
+export const CONNECTION_CODE_GENERATORS: readonly ConnectionCodeGenerator[] = [
   { name: 'ioredis (Node.js)', language: 'javascript', code: ioredisCode },
   { name: 'node-redis (Node.js)', language: 'javascript', code: nodeRedisCode },
   { name: 'redis-py (Python)', language: 'python', code: redisPyCode },
@@ -44,8 +44,8 @@ export const CODE_GENERATORS: readonly CodeGenerator[] = [
 ];
 
 /** The generators by their client's name without the language, such as `ioredis`. */
-export const CODE_GENERATORS_BY_ID: ReadonlyMap<string, CodeGenerator> = new Map(
-  CODE_GENERATORS.map((client) => [
+export const CONNECTION_CODE_GENERATORS_BY_ID: ReadonlyMap<string, ConnectionCodeGenerator> = new Map(
+  CONNECTION_CODE_GENERATORS.map((client) => [
     client.name.replace(' (PowerShell)', '-powershell').replace(/ .*/, '').toLowerCase(),
     client,
   ]),
@@ -62,15 +62,15 @@ export interface ConnectionCode {
  * @param endpoint the address of an open endpoint that it is to use
  * @throws Failure if clients cannot reach it from there
  */
-export async function connectionCode(
+export async function generateConnectionCode(
   { monitor }: Application,
   topology: TopologySnapshot,
-  client: CodeGenerator,
+  client: ConnectionCodeGenerator,
   location: ClientLocation,
   endpoint?: Address,
 ): Promise<ConnectionCode> {
   const hasPassword = (await monitor.credentials.loginOf(topology.id, 'app')) !== undefined;
-  const directInfo = connectionInfo(topology, location, hasPassword);
+  const directInfo = buildConnectionInfo(topology, location, hasPassword);
   const info = endpoint ? connectionThroughEndpoint(directInfo, endpoint) : directInfo;
   if ((info.shape === 'sentinel' ? info.sentinels : info.nodes).length > 0)
     return { code: client.code(info), info };

@@ -4,27 +4,30 @@ import { type Address, type ConnectionInfo, formatHostPort } from '../../core/mo
 import type { ClientLibrary } from './libraries/client-library';
 
 /** Indents lines, skipping absent ones. */
-export const indented = (spaces: number, lines: readonly (string | undefined | false)[]): string[] =>
+export const indentLines = (spaces: number, lines: readonly (string | undefined | false)[]): string[] =>
   lines.filter((line): line is string => typeof line === 'string').map((line) => ' '.repeat(spaces) + line);
 
 export const joinCodeLines = (...lines: readonly (string | undefined | false)[]): string =>
   `${lines.filter((line): line is string => typeof line === 'string').join('\n')}\n`;
 
 /** The master, or where a cluster client begins. */
-export const firstNode = ({ nodes }: ConnectionInfo): Address =>
+export const firstNodeAddress = ({ nodes }: ConnectionInfo): Address =>
   nodes[0] ?? { host: '127.0.0.1', port: 6379 };
 
-export const urlOf = ({ tls }: ConnectionInfo, address: Address): string =>
+export const redisUrlOf = ({ tls }: ConnectionInfo, address: Address): string =>
   `${tls ? 'rediss' : 'redis'}://${formatHostPort(address)}`;
 
 /** The options with which a client follows a failover: the same lines that a drill advises. */
-export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: ConnectionInfo): string[] {
-  const { leaveOldMaster, timeout, endpoint } = library;
-  const lines = isEndpoint
+export function clientFailoverOptions(
+  library: ClientLibrary,
+  { shape, isMasterEndpoint }: ConnectionInfo,
+): string[] {
+  const { leaveOldMasterCode, timeout, endpoint } = library;
+  const lines = isMasterEndpoint
     ? [endpoint?.timeout, endpoint?.readOnly]
     : shape === 'replication'
       ? []
-      : [leaveOldMaster[shape], timeout];
+      : [leaveOldMasterCode[shape], timeout];
   return lines.filter((line) => typeof line === 'string');
 }
 
@@ -45,17 +48,17 @@ export function failoverComments(options: readonly string[], marker = '//'): str
  * @param marker the characters that begin a comment
  */
 export function failoverOptionLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
-  const options = failoverOptions(library, info);
+  const options = clientFailoverOptions(library, info);
   return [...failoverComments(options, marker), ...options.map((option) => `${option},`)];
 }
 
 /** Whether a replica can take over without a change to the code. */
-export const hasFailover = ({ shape, isEndpoint }: ConnectionInfo): boolean =>
-  isEndpoint || shape !== 'replication';
+export const hasFailover = ({ shape, isMasterEndpoint }: ConnectionInfo): boolean =>
+  isMasterEndpoint || shape !== 'replication';
 
 /** For a client that no option makes leave an old connection to an endpoint: the code that does, as a comment. */
-export function handlerComment({ isEndpoint }: ConnectionInfo, handler: string): string[] {
-  if (!isEndpoint) return [];
+export function errorHandlerCommentLines({ isMasterEndpoint }: ConnectionInfo, handler: string): string[] {
+  if (!isMasterEndpoint) return [];
   return [
     'After a failover, connections can stay with the old master. Where you catch the errors of commands, add:',
     ...handler.split('\n'),

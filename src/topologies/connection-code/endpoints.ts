@@ -3,15 +3,15 @@ import type { ClientLocation } from '../../core/model/connection-info';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { announceCommands, setAnnouncedEndpoints } from '../nodes/announce-endpoints';
+import { announceEndpointCommands, setAnnouncedEndpoints } from '../nodes/announce-endpoints';
 import { runOperation } from '../run-operation';
 
 /**
  * The commands, as typed in redis-cli, that make a cluster node announce an address reachable from the clients'
  * location.
  */
-export const endpointCommands = (location: ClientLocation): string[] =>
-  announceCommands(location).map((args) => args.map((word) => word || '""').join(' '));
+export const announceEndpointCliCommands = (location: ClientLocation): string[] =>
+  announceEndpointCommands(location).map((args) => args.map((word) => word || '""').join(' '));
 
 /**
  * Makes the nodes of a cluster announce addresses reachable from where the clients run. Nothing is restarted.
@@ -29,7 +29,7 @@ export function announceEndpoints(
       ? text('Nodes announce addresses for clients on this machine')
       : text('Nodes announce addresses for clients in containers');
   const operationOptions = {
-    doing: text('Updating the endpoints of {0}', topology.name),
+    progressTitle: text('Updating the endpoints of {0}', topology.name),
     entry: {
       nodes: [],
       stepActions: [],

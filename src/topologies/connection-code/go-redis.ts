@@ -1,7 +1,11 @@
-import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  CA_FILE_VARIABLE,
+  GENERATED_CLIENT_NAME,
+  PASSWORD_VARIABLE,
+} from '../../core/model/client-environment';
 import { allAddressMappings, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, hasFailover, indented, joinCodeLines } from './common';
+import { firstNodeAddress, hasFailover, indentLines, joinCodeLines } from './common';
 import { GO_REDIS } from './libraries/go-library';
 
 /**
@@ -18,14 +22,14 @@ export function goRedisCode(info: ConnectionInfo): string {
     info.password && `Password: os.Getenv("${PASSWORD_VARIABLE}"),`,
     hasNatMap && 'Dialer:   dial,',
     info.tls && !hasNatMap && 'TLSConfig: trusted(),',
-    `${GO_REDIS.name}: ${doubleQuoted(CLIENT_NAME)},`,
+    `${GO_REDIS.name}: ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
     ...timeoutLines,
   ];
   return joinCodeLines(
     'package main',
     '',
     'import (',
-    ...indented(4, [
+    ...indentLines(4, [
       '"context"',
       info.tls && '"crypto/tls"',
       info.tls && '"crypto/x509"',
@@ -42,9 +46,9 @@ export function goRedisCode(info: ConnectionInfo): string {
     ...(hasNatMap ? dialerLines(info) : []),
     'func main() {',
     '    ctx := context.Background()',
-    ...indented(4, clientLines(info, commonOptions)),
+    ...indentLines(4, clientLines(info, commonOptions)),
     '    defer client.Close()',
-    ...indented(4, info.shape === 'cluster' ? RELOAD_LINES : []),
+    ...indentLines(4, info.shape === 'cluster' ? CLUSTER_RELOAD_LINES : []),
     ...(info.readOnly ? [] : WRITE_LINES),
     '    fmt.Println(client.Get(ctx, "greeting").Val())',
     '}',
@@ -57,9 +61,9 @@ const TIMEOUT_LINES = [
   `${GO_REDIS.timeout},`,
 ];
 
-const RELOAD_LINES = [
+const CLUSTER_RELOAD_LINES = [
   '// Without this, the client can take a minute to find a new master.',
-  ...GO_REDIS.leaveOldMaster.cluster.split('\n'),
+  ...GO_REDIS.leaveOldMasterCode.cluster.split('\n'),
 ];
 
 const WRITE_LINES = [
@@ -75,9 +79,9 @@ function clientLines(info: ConnectionInfo, commonOptions: readonly (string | fal
       return [
         'client := redis.NewClusterClient(&redis.ClusterOptions{',
         '    Addrs: []string{',
-        ...indented(8, quoteEach(info.nodes.map(formatHostPort))),
+        ...indentLines(8, quoteEach(info.nodes.map(formatHostPort))),
         '    },',
-        ...indented(4, commonOptions),
+        ...indentLines(4, commonOptions),
         '})',
       ];
     case 'sentinel':
@@ -85,19 +89,22 @@ function clientLines(info: ConnectionInfo, commonOptions: readonly (string | fal
         'client := redis.NewFailoverClient(&redis.FailoverOptions{',
         `    MasterName: ${doubleQuoted(info.masterName)},`,
         '    SentinelAddrs: []string{',
-        ...indented(8, quoteEach(info.sentinels.map(formatHostPort))),
+        ...indentLines(8, quoteEach(info.sentinels.map(formatHostPort))),
         '    },',
-        ...indented(4, [
+        ...indentLines(4, [
           info.user && `SentinelUsername: ${doubleQuoted(info.user)},`,
           info.user && `SentinelPassword: os.Getenv("${PASSWORD_VARIABLE}"),`,
         ]),
-        ...indented(4, commonOptions),
+        ...indentLines(4, commonOptions),
         '})',
       ];
     case 'replication':
       return [
         'client := redis.NewClient(&redis.Options{',
-        ...indented(4, [`Addr:     ${doubleQuoted(formatHostPort(firstNode(info)))},`, ...commonOptions]),
+        ...indentLines(4, [
+          `Addr:     ${doubleQuoted(formatHostPort(firstNodeAddress(info)))},`,
+          ...commonOptions,
+        ]),
         '})',
       ];
   }

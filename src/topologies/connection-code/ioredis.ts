@@ -1,15 +1,15 @@
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverOptionLines, firstNode, indented, joinCodeLines } from './common';
+import { failoverOptionLines, firstNodeAddress, indentLines, joinCodeLines } from './common';
 import {
-  clientOptions,
   JS_CA_EXPRESSION,
   JS_PASSWORD_EXPRESSION,
-  jsAddressList,
-  jsAddressMap,
+  jsAddressLines,
+  jsAddressMapLines,
+  jsClientOptions,
   jsPreamble,
 } from './javascript';
-import { IOREDIS, IOREDIS_REOPEN } from './libraries/client-libraries';
+import { IOREDIS, IOREDIS_RECONNECT_CODE } from './libraries/client-libraries';
 
 const usageLines = ({ readOnly, shape }: ConnectionInfo) => [
   '',
@@ -27,11 +27,14 @@ export function ioredisCode(info: ConnectionInfo): string {
         ...importLines('Cluster', info),
         'const redis = new Cluster(',
         '  [',
-        ...indented(4, jsAddressList(info.nodes)),
+        ...indentLines(4, jsAddressLines(info.nodes)),
         '  ],',
         '  {',
-        ...indented(4, [`redisOptions: { ${ioredisOptions(info)} },`, ...failoverOptionLines(IOREDIS, info)]),
-        ...indented(4, jsAddressMap('natMap', info)),
+        ...indentLines(4, [
+          `redisOptions: { ${ioredisOptions(info)} },`,
+          ...failoverOptionLines(IOREDIS, info),
+        ]),
+        ...indentLines(4, jsAddressMapLines('natMap', info)),
         '  },',
         ');',
         ...usageLines(info),
@@ -42,30 +45,30 @@ export function ioredisCode(info: ConnectionInfo): string {
         'const redis = new Redis({',
         `  name: ${singleQuoted(info.masterName)},`,
         '  sentinels: [',
-        ...indented(4, jsAddressList(info.sentinels)),
+        ...indentLines(4, jsAddressLines(info.sentinels)),
         '  ],',
-        ...indented(2, [
+        ...indentLines(2, [
           `${ioredisOptions(info)},`,
           ...sentinelOptions(info),
           ...failoverOptionLines(IOREDIS, info),
         ]),
-        ...indented(2, jsAddressMap('natMap', info)),
+        ...indentLines(2, jsAddressMapLines('natMap', info)),
         '});',
         "redis.on('error', (error) => {",
         '  console.error(error.message);',
         '  // With failoverDetector, a failover while ioredis is reconnecting closes the client for good.',
-        ...indented(2, IOREDIS_REOPEN.split('\n')),
+        ...indentLines(2, IOREDIS_RECONNECT_CODE.split('\n')),
         '});',
         ...usageLines(info),
       );
     case 'replication': {
-      const master = firstNode(info);
+      const master = firstNodeAddress(info);
       const [, replica] = info.nodes;
-      if (info.isEndpoint)
+      if (info.isMasterEndpoint)
         return joinCodeLines(
           ...importLines('Redis', info),
           'const redis = new Redis({',
-          ...indented(2, [
+          ...indentLines(2, [
             `host: ${singleQuoted(master.host)},`,
             `port: ${master.port},`,
             `${ioredisOptions(info)},`,
@@ -94,7 +97,7 @@ export function ioredisCode(info: ConnectionInfo): string {
 const importLines = (className: string, info: ConnectionInfo): string[] =>
   jsPreamble(info, `import { ${className} } from 'ioredis';`, `const tls = { ca: ${JS_CA_EXPRESSION} };`);
 
-const ioredisOptions = (info: ConnectionInfo): string => clientOptions(IOREDIS, info, 'tls');
+const ioredisOptions = (info: ConnectionInfo): string => jsClientOptions(IOREDIS, info, 'tls');
 
 const sentinelOptions = ({ user, tls }: ConnectionInfo) => [
   ...(user

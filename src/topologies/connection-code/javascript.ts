@@ -1,4 +1,8 @@
-import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  CA_FILE_VARIABLE,
+  GENERATED_CLIENT_NAME,
+  PASSWORD_VARIABLE,
+} from '../../core/model/client-environment';
 import { type Address, allAddressMappings, type ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
 import type { ClientLibrary } from './libraries/client-library';
@@ -14,10 +18,11 @@ export const jsPreamble = ({ tls }: ConnectionInfo, importLine: string, tlsDecla
 
 const addressLiteral = ({ host, port }: Address) => `{ host: ${singleQuoted(host)}, port: ${port} }`;
 
-export const jsAddressList = (addresses: readonly Address[]) => addresses.map((a) => `${addressLiteral(a)},`);
+export const jsAddressLines = (addresses: readonly Address[]) =>
+  addresses.map((a) => `${addressLiteral(a)},`);
 
 /** Includes the sentinels: ioredis (`updateSentinels`) and node-redis (sentinel/index.ts) ask one for the others. */
-export function jsAddressMap(option: string, info: ConnectionInfo): string[] {
+export function jsAddressMapLines(option: string, info: ConnectionInfo): string[] {
   const map = allAddressMappings(info);
   if (map.length === 0) return [];
   return [
@@ -31,7 +36,7 @@ export function jsAddressMap(option: string, info: ConnectionInfo): string[] {
 }
 
 /** Login and TLS options of a client; empty if it needs neither. */
-export function accessOptions({ user, password, tls }: ConnectionInfo, tlsOption?: string): string {
+export function jsLoginAndTlsOptions({ user, password, tls }: ConnectionInfo, tlsOption?: string): string {
   const parts = [
     user && `username: ${singleQuoted(user)}`,
     password && `password: ${JS_PASSWORD_EXPRESSION}`,
@@ -40,6 +45,8 @@ export function accessOptions({ user, password, tls }: ConnectionInfo, tlsOption
   return parts.filter((part) => part).join(', ');
 }
 
-/** Like {@link accessOptions}, after the client's name. */
-export const clientOptions = ({ name }: ClientLibrary, info: ConnectionInfo, tlsOption?: string): string =>
-  [`${name}: ${singleQuoted(CLIENT_NAME)}`, accessOptions(info, tlsOption)].filter((part) => part).join(', ');
+/** Like {@link jsLoginAndTlsOptions}, after the client's name. */
+export const jsClientOptions = ({ name }: ClientLibrary, info: ConnectionInfo, tlsOption?: string): string =>
+  [`${name}: ${singleQuoted(GENERATED_CLIENT_NAME)}`, jsLoginAndTlsOptions(info, tlsOption)]
+    .filter((part) => part)
+    .join(', ');

@@ -1,8 +1,14 @@
-import { CA_FILE_VARIABLE, CLIENT_NAME } from '../../core/model/client-environment';
+import { CA_FILE_VARIABLE, GENERATED_CLIENT_NAME } from '../../core/model/client-environment';
 import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, handlerComment, hasFailover, indented, joinCodeLines } from './common';
-import { commaSeparated, JAVA_PASSWORD_EXPRESSION, javaAddressMap } from './java';
+import {
+  errorHandlerCommentLines,
+  firstNodeAddress,
+  hasFailover,
+  indentLines,
+  joinCodeLines,
+} from './common';
+import { JAVA_PASSWORD_EXPRESSION, javaAddressMapLines, withSeparatingCommas } from './java';
 import { JEDIS } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `new HostAndPort(${doubleQuoted(host)}, ${port})`;
@@ -24,7 +30,7 @@ export function jedisCode(info: ConnectionInfo): string {
     'import redis.clients.jedis.*;',
     '',
     ...configLines(info),
-    ...handlerComment(info, JEDIS.endpoint.onReadOnly),
+    ...errorHandlerCommentLines(info, JEDIS.endpoint.onReadOnly),
     ...clientLines(info),
     !info.readOnly && '    redis.set("greeting", "hello");',
     '    System.out.println(redis.get("greeting"));',
@@ -38,24 +44,24 @@ function clientLines(info: ConnectionInfo): string[] {
     case 'cluster':
       return [
         'try (RedisClusterClient redis = RedisClusterClient.builder()',
-        ...setOf('nodes', info.nodes),
+        ...addressSetCallLines('nodes', info.nodes),
         '        .clientConfig(config)',
         '        .build()) {',
       ];
     case 'sentinel':
       return [
         'JedisClientConfig sentinelConfig = DefaultJedisClientConfig.builder()',
-        ...indented(4, [info.tls && '.ssl(true)', info.user !== undefined && loginCalls(info)]),
+        ...indentLines(4, [info.tls && '.ssl(true)', info.user !== undefined && loginCalls(info)]),
         '    .build();',
         'try (RedisSentinelClient redis = RedisSentinelClient.builder()',
         `        .masterName(${doubleQuoted(info.masterName)})`,
-        ...setOf('sentinels', info.sentinels),
+        ...addressSetCallLines('sentinels', info.sentinels),
         '        .clientConfig(config)',
         '        .sentinelClientConfig(sentinelConfig)',
         '        .build()) {',
       ];
     case 'replication': {
-      const master = firstNode(info);
+      const master = firstNodeAddress(info);
       return [
         'try (RedisClient redis = RedisClient.builder()',
         `        .hostAndPort(${doubleQuoted(master.host)}, ${master.port})`,
@@ -66,9 +72,9 @@ function clientLines(info: ConnectionInfo): string[] {
   }
 }
 
-const setOf = (method: string, addresses: readonly Address[]) => [
+const addressSetCallLines = (method: string, addresses: readonly Address[]) => [
   `        .${method}(Set.of(`,
-  ...indented(12, commaSeparated(addresses.map(hostAndPort))),
+  ...indentLines(12, withSeparatingCommas(addresses.map(hostAndPort))),
   '        ))',
 ];
 
@@ -87,14 +93,14 @@ const BLOCKING_TIMEOUT_LINES = [
 
 function configLines(info: ConnectionInfo): string[] {
   return [
-    ...javaAddressMap(info, hostAndPort),
+    ...javaAddressMapLines(info, hostAndPort),
     ...(info.tls ? TRUST_STORE_COMMENT : []),
     'JedisClientConfig config = DefaultJedisClientConfig.builder()',
-    ...indented(4, [
+    ...indentLines(4, [
       info.tls && '.ssl(true)',
       loginCalls(info),
       info.natMap.length > 0 && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
-      `.${JEDIS.name}(${doubleQuoted(CLIENT_NAME)})`,
+      `.${JEDIS.name}(${doubleQuoted(GENERATED_CLIENT_NAME)})`,
       ...(hasFailover(info) ? BLOCKING_TIMEOUT_LINES : []),
     ]),
     '    .build();',

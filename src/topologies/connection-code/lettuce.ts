@@ -1,17 +1,22 @@
-import { CLIENT_NAME } from '../../core/model/client-environment';
+import { GENERATED_CLIENT_NAME } from '../../core/model/client-environment';
 import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
 import {
+  clientFailoverOptions,
+  errorHandlerCommentLines,
   failoverComments,
-  failoverOptions,
-  firstNode,
-  handlerComment,
+  firstNodeAddress,
   hasFailover,
-  indented,
+  indentLines,
   joinCodeLines,
 } from './common';
-import { commaSeparated, JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION, javaAddressMap } from './java';
-import { LETTUCE, LETTUCE_ERRORS, lettuceReconnectCode } from './libraries/java-libraries';
+import {
+  JAVA_CA_FILE_EXPRESSION,
+  JAVA_PASSWORD_EXPRESSION,
+  javaAddressMapLines,
+  withSeparatingCommas,
+} from './java';
+import { LETTUCE, LETTUCE_ERROR_CONDITIONS, lettuceReconnectCode } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
 
@@ -38,14 +43,14 @@ export function lettuceCode(info: ConnectionInfo): string {
   const uris = info.shape === 'cluster' ? 'uris' : 'uri';
   return joinCodeLines(
     ...imports,
-    ...javaAddressMap(info, hostAndPort),
+    ...javaAddressMapLines(info, hostAndPort),
     ...(info.natMap.length > 0 ? RESOLVER_LINES : []),
-    ...failoverComments(failoverOptions(LETTUCE, info)),
+    ...failoverComments(clientFailoverOptions(LETTUCE, info)),
     ...uriLines(info),
     `${clientClass} client = ${clientClass}.create(${resources}${uris});`,
     ...optionLines(info),
-    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leaveOldMaster.sentinel : 'client.connect()'};`,
-    ...handlerComment(info, lettuceReconnectCode(...Object.values(LETTUCE_ERRORS))),
+    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leaveOldMasterCode.sentinel : 'client.connect()'};`,
+    ...errorHandlerCommentLines(info, lettuceReconnectCode(...Object.values(LETTUCE_ERROR_CONDITIONS))),
     // The resource of a `try` could not be replaced by a new connection.
     'try {',
     !info.readOnly && '    connection.sync().set("greeting", "hello");',
@@ -68,14 +73,14 @@ function loginCalls({ user, password }: ConnectionInfo): string {
 
 const sslCall = ({ tls }: ConnectionInfo) => (tls ? '.withSsl(true)' : '');
 
-const CLIENT_NAME_CALL = `.withClientName(${doubleQuoted(CLIENT_NAME)})`;
+const CLIENT_NAME_CALL = `.withClientName(${doubleQuoted(GENERATED_CLIENT_NAME)})`;
 
 function optionLines({ shape, tls }: ConnectionInfo): string[] {
   if (shape !== 'cluster' && !tls) return [];
   return [
     `client.setOptions(${shape === 'cluster' ? 'ClusterClientOptions' : 'ClientOptions'}.builder()`,
-    ...indented(4, [
-      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leaveOldMaster.cluster})`,
+    ...indentLines(4, [
+      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leaveOldMasterCode.cluster})`,
       tls && `.sslOptions(SslOptions.builder().trustManager(new File(${JAVA_CA_FILE_EXPRESSION})).build())`,
       '.build());',
     ]),
@@ -89,7 +94,7 @@ function uriLines(info: ConnectionInfo): string[] {
     case 'cluster':
       return [
         'List<RedisURI> uris = List.of(',
-        ...indented(4, commaSeparated(info.nodes.map((a) => uriOf(a)))),
+        ...indentLines(4, withSeparatingCommas(info.nodes.map((a) => uriOf(a)))),
         ');',
       ];
     case 'sentinel': {
@@ -97,7 +102,7 @@ function uriLines(info: ConnectionInfo): string[] {
         // Sentinels that need a login or TLS must each be given as a URI.
         return [
           'RedisURI uri = RedisURI.builder()',
-          ...indented(4, [
+          ...indentLines(4, [
             ...info.sentinels.map((a) => `.withSentinel(${uriOf(a, info.user !== undefined)})`),
             `.withSentinelMasterId(${doubleQuoted(info.masterName)})`,
             sslCall(info) || false,
@@ -108,11 +113,11 @@ function uriLines(info: ConnectionInfo): string[] {
           '    .build();',
         ];
       }
-      const [first = { host: '127.0.0.1', port: 26379 }, ...more] = info.sentinels;
+      const [first = { host: '127.0.0.1', port: 26379 }, ...otherSentinels] = info.sentinels;
       return [
         `RedisURI uri = RedisURI.Builder.sentinel(${doubleQuoted(first.host)}, ${first.port}, ${doubleQuoted(info.masterName)})`,
-        ...indented(4, [
-          ...more.map(({ host, port }) => `.withSentinel(${doubleQuoted(host)}, ${port})`),
+        ...indentLines(4, [
+          ...otherSentinels.map(({ host, port }) => `.withSentinel(${doubleQuoted(host)}, ${port})`),
           info.password && loginCalls(info),
           CLIENT_NAME_CALL,
           LETTUCE.timeout,
@@ -121,7 +126,7 @@ function uriLines(info: ConnectionInfo): string[] {
       ];
     }
     case 'replication':
-      return [`RedisURI uri = ${uriOf(firstNode(info))};`];
+      return [`RedisURI uri = ${uriOf(firstNodeAddress(info))};`];
   }
 }
 

@@ -1,24 +1,28 @@
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverComments, firstNode, indented, joinCodeLines, urlOf } from './common';
+import { failoverComments, firstNodeAddress, indentLines, joinCodeLines, redisUrlOf } from './common';
 import {
-  accessOptions,
-  clientOptions,
   JS_CA_EXPRESSION,
-  jsAddressList,
-  jsAddressMap,
+  jsAddressLines,
+  jsAddressMapLines,
+  jsClientOptions,
+  jsLoginAndTlsOptions,
   jsPreamble,
 } from './javascript';
 import { NODE_REDIS } from './libraries/client-libraries';
-import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './libraries/node-redis-watchdogs';
+import {
+  NODE_REDIS_CLUSTER_WATCHDOG_CODE,
+  nodeRedisPingOptions,
+  nodeRedisPingWatchdogCode,
+} from './libraries/node-redis-watchdogs';
 
-const optionsCode = (info: ConnectionInfo): string => clientOptions(NODE_REDIS, info, 'socket');
+const optionsCode = (info: ConnectionInfo): string => jsClientOptions(NODE_REDIS, info, 'socket');
 
 /** The options of a connection that is to time out. They share `socket` with those for TLS. */
 function optionsWithTimeout(info: ConnectionInfo): string[] {
-  const { client, socket } = pingOptions(0);
+  const { client, socket } = nodeRedisPingOptions(0);
   return [
-    `${clientOptions(NODE_REDIS, info)},`,
+    `${jsClientOptions(NODE_REDIS, info)},`,
     ...failoverComments([client, socket]),
     `${client},`,
     `socket: { ${info.tls ? '...socket, ' : ''}${socket} },`,
@@ -42,16 +46,16 @@ const usageLines = ({ readOnly }: ConnectionInfo) => [
   'await client.close();',
 ];
 
-const LEAVE_OLD_MASTER = [
+const LEAVE_OLD_MASTER_LINES = [
   '// Each command starts socketTimeout again, so this reconnects when a ping has taken 2 s.',
-  pingWatchdog(0),
+  nodeRedisPingWatchdogCode(0),
   '// After a failover, writes can get READONLY. Where you catch the errors of commands, add:',
   `// ${NODE_REDIS.endpoint?.onReadOnly}`,
 ];
 
 /** Sentinels require a password only in topologies with users. */
 const sentinelAccessOptions = (info: ConnectionInfo) =>
-  accessOptions({ ...info, password: info.user !== undefined }, 'socket');
+  jsLoginAndTlsOptions({ ...info, password: info.user !== undefined }, 'socket');
 
 /**
  * Code for node-redis 5.11 and later, the first version whose `createSentinel` has an address map
@@ -67,18 +71,18 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         ...importLines('createCluster', info),
         'const client = createCluster({',
         '  rootNodes: [',
-        ...indented(
+        ...indentLines(
           4,
-          info.nodes.map((a) => `{ url: ${singleQuoted(urlOf(info, a))} },`),
+          info.nodes.map((a) => `{ url: ${singleQuoted(redisUrlOf(info, a))} },`),
         ),
         '    // Without a timeout, connect() would hang on a root node that does not answer.',
         '  ].map(({ url }) => ({ url, socket: { socketTimeout: 2000 } })),',
         `  defaults: { ${optionsCode(info)} },`,
-        ...indented(2, jsAddressMap('nodeAddressMap', info)),
+        ...indentLines(2, jsAddressMapLines('nodeAddressMap', info)),
         '});',
         '// node-redis keeps using a master that has stopped answering. This asks another one whether it',
         '// has been replaced. It uses _slots, which node-redis does not document.',
-        CLUSTER_WATCHDOG,
+        NODE_REDIS_CLUSTER_WATCHDOG_CODE,
         ...usageLines(info),
       );
     case 'sentinel':
@@ -87,13 +91,13 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         'const client = createSentinel({',
         `  name: ${singleQuoted(info.masterName)},`,
         '  sentinelRootNodes: [',
-        ...indented(4, jsAddressList(info.sentinels)),
+        ...indentLines(4, jsAddressLines(info.sentinels)),
         '  ],',
-        ...indented(2, [
+        ...indentLines(2, [
           `nodeClientOptions: { ${optionsCode(info)} },`,
           sentinelAccessOptions(info) !== '' && `sentinelClientOptions: { ${sentinelAccessOptions(info)} },`,
         ]),
-        ...indented(2, jsAddressMap('nodeAddressMap', info)),
+        ...indentLines(2, jsAddressMapLines('nodeAddressMap', info)),
         '});',
         ...usageLines(info),
       );
@@ -101,10 +105,10 @@ export function nodeRedisCode(info: ConnectionInfo): string {
       return joinCodeLines(
         ...importLines('createClient', info),
         'const client = createClient({',
-        `  url: ${singleQuoted(urlOf(info, firstNode(info)))},`,
-        ...indented(2, info.isEndpoint ? optionsWithTimeout(info) : [`${optionsCode(info)},`]),
+        `  url: ${singleQuoted(redisUrlOf(info, firstNodeAddress(info)))},`,
+        ...indentLines(2, info.isMasterEndpoint ? optionsWithTimeout(info) : [`${optionsCode(info)},`]),
         '});',
-        ...(info.isEndpoint ? LEAVE_OLD_MASTER : []),
+        ...(info.isMasterEndpoint ? LEAVE_OLD_MASTER_LINES : []),
         ...usageLines(info),
       );
   }

@@ -1,18 +1,22 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { publishedAt } from '../../core/model/addresses/addresses';
-import { CA_FILE_VARIABLE, clientEnvironmentOf, natMapVariable } from '../../core/model/client-environment';
-import { type ConnectionInfo, connectionInfo } from '../../core/model/connection-info';
-import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import { findPublishedAddress } from '../../core/model/addresses/addresses';
+import {
+  CA_FILE_VARIABLE,
+  clientEnvironmentOf,
+  natMapEnvironment,
+} from '../../core/model/client-environment';
+import { buildConnectionInfo, type ConnectionInfo } from '../../core/model/connection-info';
+import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { hasBridge } from '../../core/redis/dial';
+import { hasLocalBridgeInterface } from '../../core/redis/dial';
 import { scaleTimeout } from '../../core/time-limits';
-import { explainUnprovenAddress } from '../create/published-port';
+import { whyAddressIsUnverified } from '../create/published-port';
 import { FIRST_PORT_TIMEOUT_MS } from '../create/published-ports';
 
 /** Programs on this machine cannot connect to a topology, although it may work. */
@@ -31,7 +35,7 @@ function assertPublishedLocally(machine: string | undefined): void {
     {
       next: text(
         'Create the topology again with {0} set to 0.0.0.0. Everyone who can reach that machine can then connect, so protect the topology with a password.',
-        userAction('publishOn'),
+        userActionTitle('publishOn'),
       ),
     },
   );
@@ -42,7 +46,7 @@ export async function assertNewTopologiesReachable(monitor: EngineMonitor): Prom
   const { id, machines } = await monitor.connect();
   const { publishOn } = monitor.containerSettings();
   assertPublishedLocally(
-    publishedAt(id, { publishedPort: 0, publishedOn: publishOn, machine: machines[0] })?.onlyOn,
+    findPublishedAddress(id, { publishedPort: 0, publishedOn: publishOn, machine: machines[0] })?.onlyOn,
   );
 }
 
@@ -52,7 +56,7 @@ export async function assertNewTopologiesReachable(monitor: EngineMonitor): Prom
  * here, or to another server.
  * @throws NotConnectableFailure, Failure
  */
-export async function assertConnectable(
+export async function assertReachableFromThisMachine(
   monitor: EngineMonitor,
   { name, engine, nodes }: TopologySnapshot,
   info: ConnectionInfo,
@@ -65,15 +69,15 @@ export async function assertConnectable(
     });
   assertPublishedLocally(info.onlyOn);
   // Docker publishes ports on the machine that has its bridges.
-  if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
+  if (nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
   // All ports are published on the same machine, so checking one port is enough. `waitForPorts` waits for the others.
   const publishedNodes = nodes.filter(({ container }) => container?.publishedPort !== undefined);
-  const node = requireExisting(publishedNodes.find(observedRole) ?? publishedNodes[0]);
-  const publishedAddress = requireExisting(publishedAt(engine, node.container));
-  const target = requireExisting(monitor.targetTo(node.id));
+  const node = requireTopologyExists(publishedNodes.find(observedRole) ?? publishedNodes[0]);
+  const publishedAddress = requireTopologyExists(findPublishedAddress(engine, node.container));
+  const target = requireTopologyExists(monitor.targetTo(node.id));
   for (const deadline = performance.now() + scaleTimeout(FIRST_PORT_TIMEOUT_MS); ; await sleep(100)) {
     const isLastAttempt = performance.now() >= deadline;
-    const why = await explainUnprovenAddress(target, publishedAddress);
+    const why = await whyAddressIsUnverified(target, publishedAddress);
     if (why === undefined) return;
     if (isLastAttempt)
       throw new NotConnectableFailure(
@@ -94,7 +98,7 @@ export async function assertConnectable(
 }
 
 /** How programs on this machine connect to a topology. */
-export interface ProgramAccess {
+export interface ProgramConnectionSettings {
   readonly info: ConnectionInfo;
   readonly password: string | undefined;
   /** Environment variables for programs, the password included. */
@@ -106,21 +110,21 @@ export interface ProgramAccess {
  * @param folder where to write the topology's CA certificate, if it uses TLS
  * @throws NotConnectableFailure, Failure
  */
-export async function prepareProgramAccess(
+export async function prepareProgramConnectionSettings(
   monitor: EngineMonitor,
   topologyId: string,
   folder: string,
-): Promise<ProgramAccess> {
+): Promise<ProgramConnectionSettings> {
   const topology = await monitor.query(topologyId);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
-  const info = connectionInfo(topology, 'host', password !== undefined);
-  await assertConnectable(monitor, topology, info);
+  const info = buildConnectionInfo(topology, 'host', password !== undefined);
+  await assertReachableFromThisMachine(monitor, topology, info);
   const caFile = await writeCaFile(monitor, topology.id, folder);
   const variables = {
     // With the topology's name, programs can request a failover, or have a node killed.
     REDIS_TOPOLOGY: topology.name,
     ...clientEnvironmentOf(info, password),
-    ...natMapVariable(info),
+    ...natMapEnvironment(info),
     ...(caFile !== undefined && { [CA_FILE_VARIABLE]: caFile }),
   };
   return { info, password, variables };

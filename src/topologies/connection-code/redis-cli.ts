@@ -1,7 +1,7 @@
 import { CA_FILE_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
 import { type Address, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
-import { powerShellString, quoteShellArg } from '../../core/model/quoting';
-import { firstNode, joinCodeLines } from './common';
+import { quotePowerShellString, quoteShellArg } from '../../core/model/quoting';
+import { firstNodeAddress, joinCodeLines } from './common';
 
 const hostOptions = ({ host, port }: Address): string => `-h ${quoteShellArg(host)} -p ${port}`;
 
@@ -17,7 +17,7 @@ export function redisCliCode(info: ConnectionInfo): string {
   if (!sentinel || info.shape !== 'sentinel')
     return joinCodeLines(
       authLine,
-      `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${hostOptions(firstNode(info))}`,
+      `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${hostOptions(firstNodeAddress(info))}`,
     );
   // Without users, sentinels answer without a password, and reject one that is sent.
   const sentinelCli = info.user ? cli : `REDISCLI_AUTH= redis-cli${tls}`;
@@ -37,23 +37,23 @@ export function redisCliCode(info: ConnectionInfo): string {
 /** The commands of {@link redisCliCode}, for PowerShell. */
 export function redisCliPowerShellCode(info: ConnectionInfo): string {
   const powerShellHostOptions = ({ host, port }: Address): string =>
-    `-h ${powerShellString(host)} -p ${port}`;
+    `-h ${quotePowerShellString(host)} -p ${port}`;
   const authLine = info.password && `$env:REDISCLI_AUTH = $env:${PASSWORD_VARIABLE}`;
   const tls = info.tls ? ` --tls --cacert $env:${CA_FILE_VARIABLE}` : '';
-  const cli = `redis-cli${tls}${info.user ? ` --user ${powerShellString(info.user)}` : ''}`;
+  const cli = `redis-cli${tls}${info.user ? ` --user ${quotePowerShellString(info.user)}` : ''}`;
   const [sentinel] = info.sentinels;
   if (!sentinel)
     return joinCodeLines(
       authLine,
-      `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${powerShellHostOptions(firstNode(info))}`,
+      `${cli}${info.shape === 'cluster' ? ' -c' : ''} ${powerShellHostOptions(firstNodeAddress(info))}`,
     );
   return joinCodeLines(
     info.user ? authLine : '$env:REDISCLI_AUTH = $null',
-    `$address, $port = ${cli} ${powerShellHostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${powerShellString(info.masterName)}`,
+    `$address, $port = ${cli} ${powerShellHostOptions(sentinel)} SENTINEL GET-MASTER-ADDR-BY-NAME ${quotePowerShellString(info.masterName)}`,
     info.natMap.length > 0 && "switch ($address + ':' + $port) {",
     ...info.natMap.map(
       ({ inside, outside }) =>
-        `  ${powerShellString(`${inside.host}:${inside.port}`)} { $address, $port = ${powerShellString(outside.host)}, ${outside.port} }`,
+        `  ${quotePowerShellString(`${inside.host}:${inside.port}`)} { $address, $port = ${quotePowerShellString(outside.host)}, ${outside.port} }`,
     ),
     info.natMap.length > 0 && '}',
     !info.user && authLine,

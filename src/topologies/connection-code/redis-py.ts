@@ -1,7 +1,17 @@
-import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  CA_FILE_VARIABLE,
+  GENERATED_CLIENT_NAME,
+  PASSWORD_VARIABLE,
+} from '../../core/model/client-environment';
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverOptionLines, failoverOptions, firstNode, indented, joinCodeLines } from './common';
+import {
+  clientFailoverOptions,
+  failoverOptionLines,
+  firstNodeAddress,
+  indentLines,
+  joinCodeLines,
+} from './common';
 import { REDIS_PY } from './libraries/client-libraries';
 
 const PASSWORD_FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
@@ -9,7 +19,7 @@ const PASSWORD_FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
 const TLS_OPTIONS = `ssl=True, ssl_ca_certs=os.environ['${CA_FILE_VARIABLE}']`;
 
 /** Login and TLS options of a client; undefined if it needs neither. */
-function accessArguments({ password, user, tls }: ConnectionInfo): string | undefined {
+function loginAndTlsArguments({ password, user, tls }: ConnectionInfo): string | undefined {
   const parts = [
     user && `username=${singleQuoted(user)}`,
     password && `password=${PASSWORD_FROM_ENV}`,
@@ -24,13 +34,13 @@ function accessArguments({ password, user, tls }: ConnectionInfo): string | unde
  * own, sentinel connections do not inherit the client's timeout.
  */
 function sentinelKwargs(info: ConnectionInfo): string | undefined {
-  const access = accessArguments({ ...info, password: info.user !== undefined });
-  return access && `sentinel_kwargs=dict(${access} ${failoverOptions(REDIS_PY, info).join(', ')}),`;
+  const access = loginAndTlsArguments({ ...info, password: info.user !== undefined });
+  return access && `sentinel_kwargs=dict(${access} ${clientFailoverOptions(REDIS_PY, info).join(', ')}),`;
 }
 
 const optionLines = (info: ConnectionInfo): (string | undefined)[] => [
-  accessArguments(info),
-  `${REDIS_PY.name}=${singleQuoted(CLIENT_NAME)},`,
+  loginAndTlsArguments(info),
+  `${REDIS_PY.name}=${singleQuoted(GENERATED_CLIENT_NAME)},`,
   'decode_responses=True,',
   ...failoverOptionLines(REDIS_PY, info, '#'),
 ];
@@ -53,12 +63,12 @@ export function redisPyCode(info: ConnectionInfo): string {
 }
 
 function replicationLines(info: ConnectionInfo): string[] {
-  const master = firstNode(info);
+  const master = firstNodeAddress(info);
   return [
     'import redis',
     '',
     'client = redis.Redis(',
-    ...indented(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...optionLines(info)]),
+    ...indentLines(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...optionLines(info)]),
     ')',
   ];
 }
@@ -83,12 +93,12 @@ function clusterLines(info: ConnectionInfo): string[] {
     ...(hasAddressMap ? addressMapLines(info) : []),
     'client = RedisCluster(',
     '    startup_nodes=[',
-    ...indented(
+    ...indentLines(
       8,
       info.nodes.map((a) => `ClusterNode(${singleQuoted(a.host)}, ${a.port}),`),
     ),
     '    ],',
-    ...indented(4, [
+    ...indentLines(4, [
       hasAddressMap && 'address_remap=lambda address: REACHED_AT.get(address, address),',
       ...optionLines(info),
     ]),
@@ -119,12 +129,12 @@ function sentinelLines(info: ConnectionInfo): string[] {
       : []),
     `sentinel = ${className}(`,
     '    [',
-    ...indented(
+    ...indentLines(
       8,
       info.sentinels.map((a) => `(${singleQuoted(a.host)}, ${a.port}),`),
     ),
     '    ],',
-    ...indented(4, [sentinelKwargs(info), ...optionLines(info)]),
+    ...indentLines(4, [sentinelKwargs(info), ...optionLines(info)]),
     ')',
     `client = sentinel.master_for(${singleQuoted(info.masterName)})`,
   ];

@@ -1,4 +1,4 @@
-import { CLIENT_NAME } from '../../core/model/client-environment';
+import { GENERATED_CLIENT_NAME } from '../../core/model/client-environment';
 import {
   type Address,
   allAddressMappings,
@@ -6,15 +6,15 @@ import {
   formatHostPort,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, indented, joinCodeLines, urlOf } from './common';
-import { commaSeparated, JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION } from './java';
+import { firstNodeAddress, indentLines, joinCodeLines, redisUrlOf } from './common';
+import { JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION, withSeparatingCommas } from './java';
 import { REDISSON } from './libraries/java-libraries';
 
 /** Code for Redisson 4, which takes the login and the trusted certificates in `Config`. */
 export function redissonCode(info: ConnectionInfo): string {
   return joinCodeLines(
     ...(info.tls ? TRUST_STORE_IMPORTS : []),
-    ...(info.isEndpoint ? HOOK_IMPORTS : []),
+    ...(info.isMasterEndpoint ? HOOK_IMPORTS : []),
     allAddressMappings(info).length > 0 && 'import java.util.Map;',
     'import org.redisson.Redisson;',
     'import org.redisson.api.*;',
@@ -27,9 +27,9 @@ export function redissonCode(info: ConnectionInfo): string {
     info.user !== undefined && `config.setUsername(${doubleQuoted(info.user)});`,
     info.password && `config.setPassword(${JAVA_PASSWORD_EXPRESSION});`,
     info.tls && 'config.setSslTrustManagerFactory(trust);',
-    ...(info.isEndpoint ? CLOSE_ON_READONLY_LINES : []),
+    ...(info.isMasterEndpoint ? CLOSE_ON_READONLY_LINES : []),
     ...serverConfigLines(info),
-    `    .setClientName(${doubleQuoted(CLIENT_NAME)});`,
+    `    .setClientName(${doubleQuoted(GENERATED_CLIENT_NAME)});`,
     'RedissonClient redisson = Redisson.create(config);',
     'try {',
     '    // The default codec writes a binary format that other clients cannot read.',
@@ -70,13 +70,13 @@ function natMapperLines(info: ConnectionInfo): string[] {
   return [
     'HostPortNatMapper reachedAt = new HostPortNatMapper();',
     'reachedAt.setHostsPortMap(Map.ofEntries(',
-    ...indented(4, commaSeparated(entries)),
+    ...indentLines(4, withSeparatingCommas(entries)),
     '));',
   ];
 }
 
 /** Sentinel and cluster clients need no option: they keep asking who is master. */
-const LEAVE_OLD_MASTER = [
+const LEAVE_OLD_MASTER_LINES = [
   '// Lets the client leave a master that has failed. By default, it checks its pooled connections only every 30 s.',
   REDISSON.endpoint.timeout,
 ];
@@ -96,7 +96,7 @@ const HOOK_IMPORTS = [
 
 /** Begins a chain of calls, which the client's name ends. */
 function serverConfigLines(info: ConnectionInfo): string[] {
-  const url = (address: Address): string => doubleQuoted(urlOf(info, address));
+  const url = (address: Address): string => doubleQuoted(redisUrlOf(info, address));
   const commonLines = [
     allAddressMappings(info).length > 0 && '.setNatMapper(reachedAt)',
     '// By default, Redisson reads from replicas, which may not have the latest write yet.',
@@ -106,12 +106,12 @@ function serverConfigLines(info: ConnectionInfo): string[] {
     case 'cluster':
       return [
         'config.useClusterServers()',
-        ...indented(4, [...info.nodes.map((node) => `.addNodeAddress(${url(node)})`), ...commonLines]),
+        ...indentLines(4, [...info.nodes.map((node) => `.addNodeAddress(${url(node)})`), ...commonLines]),
       ];
     case 'sentinel':
       return [
         'config.useSentinelServers()',
-        ...indented(4, [
+        ...indentLines(4, [
           `.setMasterName(${doubleQuoted(info.masterName)})`,
           ...info.sentinels.map((sentinel) => `.addSentinelAddress(${url(sentinel)})`),
           // Sentinels require a login only in topologies with users.
@@ -125,9 +125,9 @@ function serverConfigLines(info: ConnectionInfo): string[] {
     case 'replication':
       return [
         'config.useSingleServer()',
-        ...indented(4, [
-          `.setAddress(${url(firstNode(info))})`,
-          ...(info.isEndpoint ? LEAVE_OLD_MASTER : []),
+        ...indentLines(4, [
+          `.setAddress(${url(firstNodeAddress(info))})`,
+          ...(info.isMasterEndpoint ? LEAVE_OLD_MASTER_LINES : []),
         ]),
       ];
   }

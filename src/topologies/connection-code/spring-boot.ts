@@ -1,8 +1,12 @@
-import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  CA_FILE_VARIABLE,
+  GENERATED_CLIENT_NAME,
+  PASSWORD_VARIABLE,
+} from '../../core/model/client-environment';
 import { type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
-import { failoverComments, failoverOptions, firstNode, joinCodeLines } from './common';
+import { clientFailoverOptions, failoverComments, firstNodeAddress, joinCodeLines } from './common';
 import { LETTUCE } from './libraries/java-libraries';
-import { SPRING_WATCHDOG, springProperties } from './libraries/spring-boot-settings';
+import { SPRING_WATCHDOG_BEAN_CODE, springPropertiesForLettuceCode } from './libraries/spring-boot-settings';
 
 /** A properties file is read as Latin-1, and Spring would expand `${…}` as a placeholder. */
 const escapePropertyValue = (value: string): string =>
@@ -19,7 +23,7 @@ const propertyLine = (name: string, value: string): string =>
  * DataRedisProperties and PemSslBundleProperties in https://github.com/spring-projects/spring-boot.
  */
 export function springBootCode(info: ConnectionInfo): string {
-  const failover = failoverOptions(LETTUCE, info);
+  const failoverSettings = clientFailoverOptions(LETTUCE, info);
   return joinCodeLines(
     '# application.properties for Spring Boot 3.5 and later.',
     ...(info.natMap.length > 0 ? NO_ADDRESS_MAP_COMMENT : []),
@@ -29,16 +33,16 @@ export function springBootCode(info: ConnectionInfo): string {
     ...(info.shape === 'sentinel' && info.user ? loginProperties(info, 'sentinel.') : []),
     info.tls && propertyLine('ssl.bundle', 'redis'),
     info.tls && `spring.ssl.bundle.pem.redis.truststore.certificate=file:\${${CA_FILE_VARIABLE}}`,
-    propertyLine('client-name', CLIENT_NAME),
-    ...failoverComments(failover, '#'),
-    ...failover.flatMap(springProperties),
-    ...(info.isEndpoint ? WATCHDOG_COMMENT : []),
+    propertyLine('client-name', GENERATED_CLIENT_NAME),
+    ...failoverComments(failoverSettings, '#'),
+    ...failoverSettings.flatMap(springPropertiesForLettuceCode),
+    ...(info.isMasterEndpoint ? WATCHDOG_COMMENT : []),
   );
 }
 
 const WATCHDOG_COMMENT = [
   'After a failover, the connection can stay with the old master. Add this bean, which replaces it:',
-  ...SPRING_WATCHDOG.split('\n'),
+  ...SPRING_WATCHDOG_BEAN_CODE.split('\n'),
 ].map((line) => `# ${line}`);
 
 const NO_ADDRESS_MAP_COMMENT = [
@@ -62,6 +66,9 @@ function addressProperties(info: ConnectionInfo): string[] {
         propertyLine('sentinel.nodes', sentinels.map(formatHostPort).join(',')),
       ];
     case 'replication':
-      return [propertyLine('host', firstNode(info).host), propertyLine('port', `${firstNode(info).port}`)];
+      return [
+        propertyLine('host', firstNodeAddress(info).host),
+        propertyLine('port', `${firstNodeAddress(info).port}`),
+      ];
   }
 }

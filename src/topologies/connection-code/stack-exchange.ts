@@ -1,5 +1,9 @@
 import { isIpAddress } from '../../core/model/addresses/addresses';
-import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  CA_FILE_VARIABLE,
+  GENERATED_CLIENT_NAME,
+  PASSWORD_VARIABLE,
+} from '../../core/model/client-environment';
 import {
   type Address,
   allAddressMappings,
@@ -7,7 +11,7 @@ import {
   formatHostPort,
 } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { failoverOptionLines, indented, joinCodeLines } from './common';
+import { failoverOptionLines, indentLines, joinCodeLines } from './common';
 import { STACK_EXCHANGE } from './libraries/client-libraries';
 
 /**
@@ -19,13 +23,13 @@ import { STACK_EXCHANGE } from './libraries/client-libraries';
  */
 export function stackExchangeCode(info: ConnectionInfo): string {
   const addressMap = new Map(
-    [...allAddressMappings(info), ...info.containerMap].map((one) => [
+    [...allAddressMappings(info), ...info.containerNatMap].map((one) => [
       formatHostPort(one.inside),
       one.outside,
     ]),
   );
   const hasAddressMap = addressMap.size > 0;
-  const seeds = info.shape === 'sentinel' ? info.sentinels : info.nodes;
+  const seedAddresses = info.shape === 'sentinel' ? info.sentinels : info.nodes;
   return joinCodeLines(
     hasAddressMap && 'using System.Net;',
     hasAddressMap && 'using StackExchange.Redis.Configuration;',
@@ -35,18 +39,18 @@ export function stackExchangeCode(info: ConnectionInfo): string {
     '{',
     '    EndPoints =',
     '    {',
-    ...indented(
+    ...indentLines(
       8,
-      seeds.map(({ host, port }) => `{ ${doubleQuoted(host)}, ${port} },`),
+      seedAddresses.map(({ host, port }) => `{ ${doubleQuoted(host)}, ${port} },`),
     ),
     '    },',
-    ...indented(4, [
+    ...indentLines(4, [
       info.shape === 'sentinel' && `ServiceName = ${doubleQuoted(info.masterName)},`,
       info.user && `User = ${doubleQuoted(info.user)},`,
       info.password && `Password = Environment.GetEnvironmentVariable("${PASSWORD_VARIABLE}"),`,
       info.tls && 'Ssl = true,',
       hasAddressMap && 'Tunnel = new Mapping(),',
-      `${STACK_EXCHANGE.name} = ${doubleQuoted(CLIENT_NAME)},`,
+      `${STACK_EXCHANGE.name} = ${doubleQuoted(GENERATED_CLIENT_NAME)},`,
       ...failoverOptionLines(STACK_EXCHANGE, info),
     ]),
     '};',

@@ -1,5 +1,5 @@
 import type { Engine } from '../../core/docker/engine';
-import { probePort } from '../../core/docker/exec/exec';
+import { probePortFromContainer } from '../../core/docker/exec/exec';
 import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
@@ -8,10 +8,10 @@ import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { firstOnEachMachine } from './placement';
 
-type ProbedNode = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
+type ProbedNode = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'readExitReason'>;
 
 /** Machines learn of each other's containers by gossip, which can take a few seconds. */
-const REACH_TIMEOUT_MS = 15_000;
+const REACHABILITY_TIMEOUT_MS = 15_000;
 
 /**
  * Checks that new nodes can be reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
@@ -32,30 +32,30 @@ export async function checkSwarmNetwork(
     onePerMachine.flatMap((to, i) => {
       const others = [...onePerMachine.slice(i + 1), ...onePerMachine.slice(0, i)].slice(0, 2);
       return newNodes.includes(to)
-        ? others.map((from) => assertReaches(engine, from, to, operation.signal))
+        ? others.map((from) => assertNodeReachesNode(engine, from, to, operation.signal))
         : [];
     }),
   );
 }
 
-async function assertReaches(
+async function assertNodeReachesNode(
   engine: Engine,
   from: ProbedNode,
   to: ProbedNode,
   signal: AbortSignal,
 ): Promise<void> {
   // If a node has exited, the network is not to blame. The next step reports the server's own error.
-  const hasExited = async () => ((await from.postMortem()) ?? (await to.postMortem())) !== undefined;
-  const whyUnreached = async (): Promise<string | undefined> => {
-    const why = await probePort(engine, from.containerId, to.address, to.port, signal).catch(
+  const hasExited = async () => ((await from.readExitReason()) ?? (await to.readExitReason())) !== undefined;
+  const whyUnreachable = async (): Promise<string | undefined> => {
+    const why = await probePortFromContainer(engine, from.containerId, to.address, to.port, signal).catch(
       async (error: unknown) => {
         if (!(await hasExited())) throw error;
       },
     );
     return why === undefined || (await hasExited()) ? undefined : why;
   };
-  const pollOptions = { timeoutMs: REACH_TIMEOUT_MS, everyMs: 250, signal };
-  const why = await poll(whyUnreached, (reason) => reason === undefined, pollOptions);
+  const pollOptions = { timeoutMs: REACHABILITY_TIMEOUT_MS, everyMs: 250, signal };
+  const why = await poll(whyUnreachable, (reason) => reason === undefined, pollOptions);
   if (why === undefined) return;
   throw new Failure(
     text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),

@@ -1,11 +1,11 @@
 import type { Engine } from '../../core/docker/engine';
 import { isHostPortFree, listTakenPorts } from '../../core/docker/networks/ports';
-import { holderPortsOf, requireNetworkHolder } from '../../core/docker/networks/shared-network';
+import { networkHolderPortsOf, requireNetworkHolder } from '../../core/docker/networks/shared-network';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
-import { type SharedPorts, SPARE_PORTS } from '../../core/model/config/shared-network';
+import { type NetworkHolderPorts, SPARE_PORT_COUNTS } from '../../core/model/config/shared-network';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { dataNodeCount, type Shape, type Spec } from '../../core/model/spec';
+import { dataNodeCount, type Spec, type TopologyShape } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
@@ -13,16 +13,22 @@ import type { AddressAllocation } from './address-allocation';
 import type { PlannedNode } from './plan-topology';
 
 /** The highest port a server can use. A cluster node also listens on its port + 10000. */
-export const highestPort = (shape: Shape): number => (shape === 'cluster' ? 55_535 : 65_535);
+export const highestUsablePort = (shape: TopologyShape): number => (shape === 'cluster' ? 55_535 : 65_535);
 
 /**
  * Moves a spec's first ports up to where all ports are free, on the engine and on this host.
  * @throws Failure when there is no such range
  */
-export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
+export async function withFreePortRanges(engine: Engine, spec: Spec): Promise<Spec> {
   const usedPorts = await listTakenPorts(engine);
-  const highest = highestPort(spec.shape);
-  const firstPort = await firstFreePort(engine, spec.firstPort, dataNodeCount(spec), highest, usedPorts);
+  const highest = highestUsablePort(spec.shape);
+  const firstPort = await findFreePortRangeStart(
+    engine,
+    spec.firstPort,
+    dataNodeCount(spec),
+    highest,
+    usedPorts,
+  );
   if (spec.shape !== 'sentinel') return { ...spec, firstPort };
   const usedWithDataPorts = new Set([
     ...usedPorts,
@@ -31,7 +37,7 @@ export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
   return {
     ...spec,
     firstPort,
-    firstSentinelPort: await firstFreePort(
+    firstSentinelPort: await findFreePortRangeStart(
       engine,
       spec.firstSentinelPort,
       spec.sentinels,
@@ -48,7 +54,7 @@ export async function choosePorts(engine: Engine, spec: Spec): Promise<Spec> {
  * @returns the first port of the range
  * @throws Failure when there is no such range
  */
-export async function firstFreePort(
+export async function findFreePortRangeStart(
   engine: Engine,
   from: number,
   count: number,
@@ -84,7 +90,7 @@ export async function findFreePorts(
   const usedPorts = await listTakenPorts(engine);
   const freePortByRequested = new Map<number, number>();
   for (const port of [...ports].sort((a, b) => a - b)) {
-    const freePort = await firstFreePort(engine, port, 1, highest, usedPorts);
+    const freePort = await findFreePortRangeStart(engine, port, 1, highest, usedPorts);
     usedPorts.add(freePort);
     freePortByRequested.set(port, freePort);
   }
@@ -92,23 +98,23 @@ export async function findFreePorts(
 }
 
 /** The ports of the planned nodes, and spare ones after them. @throws Failure when too few are free */
-export async function chooseSharedPorts(
+export async function chooseSharedNetworkPorts(
   engine: Engine,
   nodes: readonly Pick<PlannedNode, 'role' | 'port'>[],
-): Promise<SharedPorts> {
+): Promise<NetworkHolderPorts> {
   const usedPorts = new Set([...(await listTakenPorts(engine)), ...nodes.map(({ port }) => port)]);
-  const withSpare = async (kind: keyof SharedPorts): Promise<number[]> => {
+  const portsWithSpares = async (kind: keyof NetworkHolderPorts): Promise<number[]> => {
     const ports = nodes
       .filter(({ role }) => (role === 'sentinel') === (kind === 'sentinels'))
       .map(({ port }) => port);
-    for (let i = 0; i < SPARE_PORTS[kind] && ports.length > 0; i++) {
-      const port = await firstFreePort(engine, Math.max(...ports), 1, 65_535, usedPorts);
+    for (let i = 0; i < SPARE_PORT_COUNTS[kind] && ports.length > 0; i++) {
+      const port = await findFreePortRangeStart(engine, Math.max(...ports), 1, 65_535, usedPorts);
       usedPorts.add(port);
       ports.push(port);
     }
     return ports;
   };
-  return { data: await withSpare('data'), sentinels: await withSpare('sentinels') };
+  return { data: await portsWithSpares('data'), sentinels: await portsWithSpares('sentinels') };
 }
 
 /** Lima checks its ports every three seconds. */
@@ -120,7 +126,7 @@ const PORT_RELEASE_TIMEOUT_MS = 5000;
  * needs it next reports it, or takes another.
  * @throws Failure, Cancelled
  */
-export async function releasePorts(
+export async function removeAndWaitForPortRelease(
   engine: Engine,
   removeContainers: () => Promise<unknown>,
   signal: AbortSignal,
@@ -144,7 +150,7 @@ export async function allocateSparePorts(
   kind: 'data' | 'sentinels',
   count: number,
 ): Promise<AddressAllocation> {
-  const publishedPorts = holderPortsOf(await requireNetworkHolder(engine, { topology: id, name }));
+  const publishedPorts = networkHolderPortsOf(await requireNetworkHolder(engine, { topology: id, name }));
   const assignedPorts = new Set([...nodes, ...joining, ...(missing?.nodes ?? [])].map(({ port }) => port));
   const freePorts = publishedPorts[kind].filter((port) => !assignedPorts.has(port));
   if (freePorts.length < count)

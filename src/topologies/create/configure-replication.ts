@@ -1,13 +1,13 @@
-import { KILLED_REPORT } from '../../core/docker/containers/logs';
+import { KILLED_EXIT_REPORT } from '../../core/docker/containers/logs';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
-import { isLoading, NoReply, NotRedis } from '../../core/redis/reply';
+import { isLoadingError, NoReply, NotRedis } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 
 const LINK_TIMEOUT_MS = 30_000;
 
@@ -19,7 +19,7 @@ export async function configureReplication(
   nodes: readonly NodeHandle[],
   operation: OperationContext,
 ): Promise<void> {
-  const dataNodes = nodes.filter(isDataHandle);
+  const dataNodes = nodes.filter(isDataNodeHandle);
   const master = dataNodes.find((node) => node.role === 'master');
   if (!master) return;
   const masterUp = waitForServer(master, operation.signal);
@@ -62,14 +62,14 @@ export async function waitForLinkUp(
   timeoutMs = LINK_TIMEOUT_MS,
   master?: NodeHandle,
 ): Promise<void> {
-  const assertProgress = master && createSyncLoopCheck(replica, master);
+  const assertNoSyncLoop = master && createSyncLoopCheck(replica, master);
   await waitUntil(
     text('{0}: waiting for the link to its master', replica.name),
     async () => {
       const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'])));
       if (info.get('role') === 'slave' && info.get('master_link_status') === 'up') return true;
-      await assertProgress?.();
-      return new NotYet(
+      await assertNoSyncLoop?.();
+      return new ConditionNotMet(
         `${replica.name}: role ${info.get('role')}, link ${info.get('master_link_status') ?? 'none'}`,
       );
     },
@@ -110,7 +110,7 @@ function createSyncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Pro
 const SERVER_START_TIMEOUT_MS = 30_000;
 
 /** A server exited while being waited for; `why` has its last output. */
-export class ServerExited extends Failure {}
+export class ServerExitedFailure extends Failure {}
 
 /**
  * Waits until a node's server answers PING.
@@ -130,14 +130,16 @@ export async function waitForServer(
       } catch (error) {
         // The engine accepts connections to a published port even while no server is behind it, and then breaks them.
         const isTransient =
-          [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoading(error);
+          [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoadingError(error);
         if (!isTransient) throw error;
-        const why = await node.postMortem();
-        if (why === undefined) return new NotYet(`${node.name}: ${errorMessage(error)}`);
-        throw new ServerExited(text('{0}: its server exited', node.name), {
+        const why = await node.readExitReason();
+        if (why === undefined) return new ConditionNotMet(`${node.name}: ${errorMessage(error)}`);
+        throw new ServerExitedFailure(text('{0}: its server exited', node.name), {
           why,
           next:
-            why === KILLED_REPORT ? undefined : text('Check the options and the extra configuration lines.'),
+            why === KILLED_EXIT_REPORT
+              ? undefined
+              : text('Check the options and the extra configuration lines.'),
           remedies: ['showLog'],
         });
       }

@@ -5,9 +5,9 @@ import { masterNameOf, type SentinelSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../server-config/server-config';
+import { isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import { SENTINEL_OPTIONS_BY_SPEC_FIELD, sentinelAuthCommand } from '../server-config/server-config';
 import { waitForServer } from './configure-replication';
 
 const DISCOVERY_TIMEOUT_MS = 30_000;
@@ -34,14 +34,20 @@ export async function configureSentinels(
   await Promise.all(
     sentinels.map(async (sentinel) => {
       await waitForServer(sentinel, operation.signal);
-      await monitorMaster(sentinel, master, { ...spec, name }, login);
+      await makeSentinelMonitorMaster(sentinel, master, { ...spec, name }, login);
     }),
   );
-  await introduceSentinels(sentinels, master, nodes.filter(isDataHandle).length - 1, name, operation.signal);
+  await introduceSentinels(
+    sentinels,
+    master,
+    nodes.filter(isDataNodeHandle).length - 1,
+    name,
+    operation.signal,
+  );
 }
 
 /** Makes a sentinel monitor the master with these settings. If it already does, only the settings are applied. */
-export async function monitorMaster(
+export async function makeSentinelMonitorMaster(
   sentinel: NodeHandle,
   master: Pick<NodeHandle, 'address' | 'port'>,
   spec: SentinelMonitorSettings,
@@ -53,7 +59,7 @@ export async function monitorMaster(
   if (masterReply instanceof ServerError)
     commands.push(['SENTINEL', 'MONITOR', name, master.address, String(master.port), String(quorum)]);
   if (login) commands.push(sentinelAuthCommand(name, login));
-  for (const [field, option] of SENTINEL_TIMINGS)
+  for (const [field, option] of SENTINEL_OPTIONS_BY_SPEC_FIELD)
     commands.push(['SENTINEL', 'SET', name, option, String(spec[field])]);
   await sentinel.connection.runAll(commands);
 }
@@ -103,18 +109,18 @@ export async function introduceSentinels(
   await waitUntil(
     text('waiting for the sentinels to discover each other'),
     async () => {
-      const gaps = (
+      const missingPeerMessages = (
         await Promise.all(
           sentinels.map((sentinel) =>
             describeMissingPeers(sentinel, masterName, replicaCount, sentinels.length - 1),
           ),
         )
-      ).filter((l) => l !== undefined);
-      if (gaps.length === 0) return true;
+      ).filter((message) => message !== undefined);
+      if (missingPeerMessages.length === 0) return true;
       // A sentinel that has not subscribed yet misses the hello messages, which is likely only at first.
       if (round < 10 || round % 8 === 0) await master.connection.batch(hellos);
       round++;
-      return new NotYet(gaps.join('; '));
+      return new ConditionNotMet(missingPeerMessages.join('; '));
     },
     { signal, timeoutMs: DISCOVERY_TIMEOUT_MS, everyMs: 15 },
   );
@@ -136,7 +142,7 @@ async function describeMissingPeers(
 
 /** Settings that SENTINEL MASTER reports and SENTINEL SET accepts. */
 const PRESERVED_OPTIONS = [
-  ...SENTINEL_TIMINGS.map(([, option]) => option),
+  ...SENTINEL_OPTIONS_BY_SPEC_FIELD.map(([, option]) => option),
   'notification-script',
   'client-reconfig-script',
 ];

@@ -5,7 +5,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { Spec } from '../../core/model/spec';
 import type { NodeHandle } from '../nodes/node-handle';
-import { configureReplication, ServerExited, waitForServer } from './configure-replication';
+import { configureReplication, ServerExitedFailure, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
 import { formCluster, formWithClusterMeet } from './form-cluster';
 
@@ -42,7 +42,7 @@ export async function configureServers(
         await formCluster(nodes, spec, operation);
       } catch (error) {
         // A server rejects the file in various ways, up to crashing. If it exited for another reason, it will do so again.
-        if (!(error instanceof ServerExited)) throw error;
+        if (!(error instanceof ServerExitedFailure)) throw error;
         log.warn(`${error.message}: forming the cluster by commands`);
         await formWithClusterMeet(engine, nodes, spec, operation);
         await formCluster(nodes, spec, operation);

@@ -1,59 +1,59 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../core/docker/engine';
-import { connectionProblemOf } from '../../core/docker/engine-errors';
-import { putFiles } from '../../core/docker/files/files';
+import { engineConnectionProblemOf } from '../../core/docker/engine-errors';
+import { writeContainerFiles } from '../../core/docker/files/files';
 import { createNetwork, createTopologyNetwork } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
-import { markTemporary } from '../../core/docker/records/temporary-marks';
+import { createTemporaryMarkerVolume } from '../../core/docker/records/temporary-marks';
 import { LeaseLost } from '../../core/locks/lease';
 import { takeWorkLease, type WorkLease } from '../../core/locks/work-lease';
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
-import { subnetAddresses } from '../../core/model/addresses/subnets';
-import { assertChecks } from '../../core/model/checks';
+import { createSubnetAddressLookup } from '../../core/model/addresses/subnets';
+import { assertChecksPassed } from '../../core/model/checks';
 import { COMPLETION_MARKER_FILE, DATA_DIR } from '../../core/model/config/node-paths';
 import { Cancelled, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { withUntestedVersionAdvice } from '../../core/model/images/untested-version';
 import {
-  LockLost,
-  lockLostFailure,
+  createLockLostFailure,
+  LockLostFailure,
   NEVER_ABORTED,
   type OperationContext,
 } from '../../core/model/operation-context';
-import { loginAs, type TopologySecrets } from '../../core/model/secrets';
+import { loginForUser, type TopologySecrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
-import { nodeCount, type Spec, sharesNetwork } from '../../core/model/spec';
+import { nodeCount, type Spec, sharesNetworkNamespace } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { specProblems } from '../../core/model/validate-spec';
-import { withReachableClients } from '../../core/monitor/reachability';
-import type { Provisioner, TopologyReader } from '../../core/monitor/roles';
+import { withHostClientsIfNeeded } from '../../core/monitor/reachability';
+import type { NodeProvisioner, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type TopologyLabels, writeTopologyLabels } from '../../core/stored/labels';
-import { createLoaderUser } from '../lockout/lockout';
+import { buildTopologyLabels, type TopologyLabels } from '../../core/stored/labels';
+import { createRestoreLoaderUser } from '../lockout/lockout';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { removeByLabel } from '../removal/remove-topology';
+import { removeTopologyResources } from '../removal/remove-topology';
 import {
   assertImageSupportsTls,
   ensureImage,
-  PRIVATE_FILE,
   readImageStartOptions,
   readServerVersion,
+  SERVER_ONLY_FILE_ATTRIBUTES,
 } from '../servers/inspect-image';
-import { createAuthority, findExternalHosts } from '../tls/authority';
-import { checkTopology } from '../verify/verify-topology';
+import { createCertificateAuthority, findExternalHosts } from '../tls/authority';
+import { runReadinessChecks } from '../verify/verify-topology';
 import { checkSwarmNetwork } from './check-network';
-import { chooseSharedPorts, releasePorts } from './choose-ports';
-import { ServerExited, waitForServer } from './configure-replication';
+import { chooseSharedNetworkPorts, removeAndWaitForPortRelease } from './choose-ports';
+import { ServerExitedFailure, waitForServer } from './configure-replication';
 import { configureServers } from './configure-servers';
-import { type LaunchOptions, launchNodes } from './launch-nodes';
+import { launchNodes, type NodeLaunchOptions } from './launch-nodes';
 import { generateUserPasswords } from './new-secrets';
 import { firstOnEachMachine } from './placement';
 import { planTopology, type TopologyPlan, type TopologyPlanInput } from './plan-topology';
-import { findRejectedLine } from './rejected-line';
-import { canLockOut, endSeedLockout, planWithLockout } from './seed-lockout';
+import { findRejectedConfigLine } from './rejected-line';
+import { canLockOutClients, endSeedLockout, withSeedLockoutInPlan } from './seed-lockout';
 
 /** How long the readiness checks may take to pass once the nodes are connected. */
 export const VERIFICATION_TIMEOUT_MS = 20_000;
@@ -65,10 +65,10 @@ export const VERIFICATION_TIMEOUT_MS = 20_000;
 const LEASE_RENEWAL_INTERVAL_MS = 500;
 
 /** Loads the first data of a new topology. If it throws, the topology is removed. */
-export type LoadData = (topologyId: string, operation: OperationContext) => Promise<void>;
+export type InitialDataLoader = (topologyId: string, operation: OperationContext) => Promise<void>;
 
 /** Loading has left the servers unusable. The topology is created again, and its data is loaded by another method. */
-export class CreationRestartNeeded extends Failure {}
+export class CreationRestartNeededFailure extends Failure {}
 
 /** The new nodes cannot be reached from here, although this machine seemed to be in the engine's networks. */
 class ContainersUnreachable extends Error {
@@ -77,16 +77,16 @@ class ContainersUnreachable extends Error {
   }
 }
 
-export interface CreationOptions extends Pick<LaunchOptions, 'file' | 'temporary' | 'firstPublishedAs'> {
+export interface CreationOptions extends Pick<NodeLaunchOptions, 'file' | 'temporary' | 'firstNodeHostPort'> {
   /** The new topology's id. */
   readonly id?: string;
   /** The machines of a Swarm that get nodes; by default, all that respond. */
   readonly machines?: readonly string[] | undefined;
   /** Only starts the servers, for someone who connects them by hand. */
-  readonly unconnected?: boolean;
+  readonly leavesNodesUnconnected?: boolean;
   /** Gets the topology's id when its network exists, but no container yet. */
   readonly beforeLaunch?: (id: string) => Promise<void>;
-  readonly loadData?: LoadData | undefined;
+  readonly loadData?: InitialDataLoader | undefined;
 }
 
 /**
@@ -96,35 +96,35 @@ export interface CreationOptions extends Pick<LaunchOptions, 'file' | 'temporary
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function createTopology(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   spec: Spec,
   secrets: TopologySecrets,
   operation: OperationContext,
   options: CreationOptions = {},
 ): Promise<{ id: string }> {
-  let chosenSpec = options.unconnected ? spec : await withReachableClients(monitor, spec);
+  let chosenSpec = options.leavesNodesUnconnected ? spec : await withHostClientsIfNeeded(monitor, spec);
   for (let hasStartedOver = false; ;) {
     try {
-      return await createOnce(monitor, chosenSpec, secrets, operation, options);
+      return await attemptCreation(monitor, chosenSpec, secrets, operation, options);
     } catch (error) {
       if (error instanceof ContainersUnreachable) chosenSpec = error.specForHostClients;
-      else if (error instanceof CreationRestartNeeded && !hasStartedOver) hasStartedOver = true;
+      else if (error instanceof CreationRestartNeededFailure && !hasStartedOver) hasStartedOver = true;
       else throw error;
       monitor.log.warn(`creating ${spec.name} again: ${errorMessage(error)}`);
     }
   }
 }
 
-async function createOnce(
-  monitor: Provisioner,
+async function attemptCreation(
+  monitor: NodeProvisioner,
   requestedSpec: Spec,
-  givenSecrets: TopologySecrets,
+  requestedSecrets: TopologySecrets,
   operation: OperationContext,
   {
     id = randomUUID(),
     machines,
     beforeLaunch,
-    unconnected = false,
+    leavesNodesUnconnected = false,
     loadData,
     ...launchOptions
   }: CreationOptions,
@@ -141,9 +141,11 @@ async function createOnce(
   if (spec.tls) await assertImageSupportsTls(engine, spec.image, operation.signal);
   const externalHosts = findExternalHosts(engine, monitor.containerSettings());
   const secrets: TopologySecrets = {
-    ...givenSecrets,
-    ...(spec.auth === 'users' && { users: givenSecrets.users ?? generateUserPasswords() }),
-    ...(spec.tls && { issuer: createAuthority({ id, name: spec.name }, monitor.now(), externalHosts) }),
+    ...requestedSecrets,
+    ...(spec.auth === 'users' && { users: requestedSecrets.users ?? generateUserPasswords() }),
+    ...(spec.tls && {
+      issuer: createCertificateAuthority({ id, name: spec.name }, monitor.now(), externalHosts),
+    }),
   };
   const lease = await takeWorkLease(
     engine,
@@ -152,12 +154,12 @@ async function createOnce(
     temporary ? undefined : LEASE_RENEWAL_INTERVAL_MS,
   );
   const proveLock = async (): Promise<void> => {
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     await assertStillCreator(lease, id, spec.name);
   };
   monitor.beginCreating(id, secrets);
-  const loader = loadData && canLockOut(spec) ? createLoaderUser() : undefined;
-  monitor.credentials.overrideLogin(id, loader);
+  const loaderUser = loadData && canLockOutClients(spec) ? createRestoreLoaderUser() : undefined;
+  monitor.credentials.overrideLogin(id, loaderUser);
   const connections: NodeConnection[] = [];
   const containerSettings = monitor.containerSettings();
   let isVerified = false;
@@ -166,16 +168,16 @@ async function createOnce(
       labels: { topology: id, name: spec.name, file },
       encrypted: containerSettings.encryptNetwork,
     };
-    if (temporary) await markTemporary(engine, network.labels);
+    if (temporary) await createTemporaryMarkerVolume(engine, network.labels);
     // The image is examined while the network is set up.
-    const serverStart = readImageStartOptions(engine, spec.image, operation.signal);
+    const imageStartOptions = readImageStartOptions(engine, spec.image, operation.signal);
     const launch = async (): Promise<NodeHandle[]> => {
-      const layout = { spec, secrets, machines: targetMachines, unconnected };
+      const layout = { spec, secrets, machines: targetMachines, leavesNodesUnconnected };
       const plan = await createNetworkAndPlan(engine, layout, network, operation);
       await beforeLaunch?.(id);
-      if (sharesNetwork(spec)) {
+      if (sharesNetworkNamespace(spec)) {
         const topology = { ...network.labels, machine: targetMachines[0] };
-        const ports = await chooseSharedPorts(engine, plan.nodes);
+        const ports = await chooseSharedNetworkPorts(engine, plan.nodes);
         const { publishOn } = containerSettings;
         await createNetworkHolder(
           engine,
@@ -185,38 +187,38 @@ async function createOnce(
       }
       const fullLaunchOptions = {
         ...launchOptions,
-        ...(loader ? planWithLockout(plan, loader) : plan),
-        loader,
+        ...(loaderUser ? withSeedLockoutInPlan(plan, loaderUser) : plan),
+        loader: loaderUser,
         topologyId: id,
-        start: serverStart,
+        start: imageStartOptions,
         containers: containerSettings,
-        addition: undefined,
+        additionId: undefined,
         creator: lease.creator,
       };
       return launchNodes(engine, fullLaunchOptions, secrets, operation, connections);
     };
-    const [nodes] = await allOrFirstError([launch(), serverStart]);
+    const [nodes] = await allOrFirstError([launch(), imageStartOptions]);
     await checkSwarmNetwork(engine, nodes, [], operation);
     await proveLock();
-    if (unconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
+    if (leavesNodesUnconnected) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
     else {
       if (nodes.length > 1) operation.step(text('Connecting {0} nodes', nodes.length));
-      await configureServers(engine, nodes, spec, loginAs(secrets, 'sentinel'), operation, monitor.log);
+      await configureServers(engine, nodes, spec, loginForUser(secrets, 'sentinel'), operation, monitor.log);
       operation.step(text('Checking that the topology is ready'));
-      assertChecks(await checkTopology(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
+      assertChecksPassed(await runReadinessChecks(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
       const [firstNode] = nodes;
       const address = firstNode && { host: firstNode.address, port: firstNode.port };
-      const reachableSpec = await withReachableClients(monitor, requestedSpec, address);
+      const reachableSpec = await withHostClientsIfNeeded(monitor, requestedSpec, address);
       if (reachableSpec !== requestedSpec) throw new ContainersUnreachable(reachableSpec);
     }
     const createdContainers = nodes.map(({ containerId: id, machine }) => ({ id, machine }));
     await proveLock();
-    await loadData?.(id, { ...operation, proveLock });
-    if (loader) await endSeedLockout(monitor, id, loader);
+    await loadData?.(id, { ...operation, assertLockHeld: proveLock });
+    if (loaderUser) await endSeedLockout(monitor, id, loaderUser);
     // With loaded data, every node gets the mark.
     // Otherwise, removing the first node would remove the only evidence that the loading has finished.
-    if (loadData) for (const node of createdContainers) await markComplete(engine, [node]);
-    else await markComplete(engine, createdContainers);
+    if (loadData) for (const node of createdContainers) await writeCompletionMarker(engine, [node]);
+    else await writeCompletionMarker(engine, createdContainers);
     throwIfCancelled(operation.signal);
     isVerified = true;
     return { id };
@@ -224,18 +226,21 @@ async function createOnce(
     operation.step(text('Cleaning up'));
     const remove = async (): Promise<void> => {
       await assertStillCreator(lease, id, spec.name);
-      const removeAll = () => removeByLabel(engine, id);
+      const removeAll = () => removeTopologyResources(engine, id);
       const needsPortsAgain =
-        error instanceof ContainersUnreachable || error instanceof CreationRestartNeeded;
-      await (needsPortsAgain ? releasePorts(engine, removeAll, NEVER_ABORTED) : removeAll());
+        error instanceof ContainersUnreachable || error instanceof CreationRestartNeededFailure;
+      await (needsPortsAgain ? removeAndWaitForPortRelease(engine, removeAll, NEVER_ABORTED) : removeAll());
     };
     await rollBackCreation(remove, error, {
       what: text('{0} was not created, and parts of it could not be removed', spec.name),
-      next: text('When the engine responds again, remove the rest with {0}.', userAction('removeTopology')),
+      next: text(
+        'When the engine responds again, remove the rest with {0}.',
+        userActionTitle('removeTopology'),
+      ),
     });
-    if (!(error instanceof ServerExited)) throw error;
+    if (!(error instanceof ServerExitedFailure)) throw error;
     throw (
-      findRejectedLine(error, spec) ??
+      findRejectedConfigLine(error, spec) ??
       withUntestedVersionAdvice(error, spec.image, await readServerVersion(engine, spec.image, NEVER_ABORTED))
     );
   } finally {
@@ -252,8 +257,8 @@ async function createOnce(
  * @throws LockLost, Failure
  */
 async function assertStillCreator(lease: WorkLease, id: string, name: string): Promise<void> {
-  await lease.prove().catch((error: unknown) => {
-    throw error instanceof LeaseLost ? lockLostFailure(id, name) : error;
+  await lease.assertHeld().catch((error: unknown) => {
+    throw error instanceof LeaseLost ? createLockLostFailure(id, name) : error;
   });
 }
 
@@ -266,22 +271,22 @@ function assertValidSpec(monitor: TopologyReader, machines: readonly string[], s
 /** Creates the network, and the plan with addresses in it. */
 async function createNetworkAndPlan(
   engine: Engine,
-  layout: Pick<TopologyPlanInput, 'spec' | 'secrets' | 'machines' | 'unconnected'>,
+  layout: Pick<TopologyPlanInput, 'spec' | 'secrets' | 'machines' | 'leavesNodesUnconnected'>,
   { labels, encrypted }: { readonly labels: TopologyLabels; readonly encrypted: boolean | undefined },
   operation: OperationContext,
 ): Promise<TopologyPlan> {
   const { spec } = layout;
   operation.step(text('Creating the network {0}', spec.name));
-  const network = { name: spec.name, labels: writeTopologyLabels(labels), encrypted };
+  const network = { name: spec.name, labels: buildTopologyLabels(labels), encrypted };
   const [addressAt, server] = await allOrFirstError([
-    sharesNetwork(spec)
+    sharesNetworkNamespace(spec)
       ? createNetwork(engine, network).then(() => () => ANNOUNCED_LOOPBACK)
       : createTopologyNetwork(engine, network, operation.signal).then(({ subnet, gateway }) =>
-          subnetAddresses(subnet, gateway),
+          createSubnetAddressLookup(subnet, gateway),
         ),
     readServerVersion(engine, spec.image, operation.signal),
   ]);
-  if (spec.auth === 'users' && !supports(server, 'fineGrainedAcl'))
+  if (spec.auth === 'users' && !serverSupports(server, 'fineGrainedAcl'))
     throw new Failure(text('{0} is too old for users with restricted rights', spec.image), {
       why: server.full,
       next: text('Choose an image with Redis 7.0 or later, or a password instead of users.'),
@@ -318,8 +323,8 @@ export async function rollBackCreation(
       await remove();
       return;
     } catch (error) {
-      if (error instanceof LockLost) throw error;
-      if (attempt < MAX_CLEANUP_ATTEMPTS && connectionProblemOf(error) !== undefined) {
+      if (error instanceof LockLostFailure) throw error;
+      if (attempt < MAX_CLEANUP_ATTEMPTS && engineConnectionProblemOf(error) !== undefined) {
         await sleep(CLEANUP_RETRY_DELAY_MS);
         continue;
       }
@@ -342,10 +347,11 @@ export async function rollBackCreation(
  * while other machines do not respond.
  * @param containers of its nodes, the first one first
  */
-export async function markComplete(
+export async function writeCompletionMarker(
   engine: Engine,
   containers: readonly Pick<ContainerFacts, 'id' | 'machine'>[],
 ): Promise<void> {
-  const mark = { path: COMPLETION_MARKER_FILE, content: 'proven\n', ...PRIVATE_FILE };
-  for (const { id } of firstOnEachMachine(containers)) await putFiles(engine, id, DATA_DIR, [mark]);
+  const markerFile = { path: COMPLETION_MARKER_FILE, content: 'proven\n', ...SERVER_ONLY_FILE_ATTRIBUTES };
+  for (const { id } of firstOnEachMachine(containers))
+    await writeContainerFiles(engine, id, DATA_DIR, [markerFile]);
 }

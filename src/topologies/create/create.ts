@@ -7,18 +7,18 @@ import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
+import { PartialRemovalFailure, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
-import { choosePorts } from './choose-ports';
+import { withFreePortRanges } from './choose-ports';
 import { type CreationOptions, createTopology } from './create-topology';
 import { createSecrets } from './new-secrets';
-import { waitForPortsOrNotify } from './published-ports';
+import { waitForPublishedPortsOrNotify } from './published-ports';
 
 /**
  * The same spec with its first ports moved up until all its ports are free. @throws Failure if there is no such range
  */
 export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Spec> =>
-  choosePorts(await monitor.connect(), spec);
+  withFreePortRanges(await monitor.connect(), spec);
 
 /** Names the topology or container that uses a port of the range; undefined if none does. @throws Failure */
 export const describePortRangeOwner = async (
@@ -35,7 +35,7 @@ export const describePortRangeOwner = async (
  * Creates a topology and waits until it is verified as ready. No lock is taken: nobody else knows the topology yet.
  * @param password the one that applications log in with; generated if omitted
  * @param machines the machines of a Swarm that get nodes; by default, all that respond
- * @param origin the mark of its topology file, and what loads its first data
+ * @param creationOptions the mark of its topology file, and what loads its first data
  * @returns the topology's id
  * @throws Failure, Cancelled; nothing is left behind in either case
  */
@@ -45,15 +45,15 @@ export async function setUpTopology(
   password: string | undefined,
   operation: OperationContext,
   machines?: readonly string[],
-  origin: Pick<CreationOptions, 'file' | 'loadData'> = {},
+  creationOptions: Pick<CreationOptions, 'file' | 'loadData'> = {},
 ): Promise<string> {
   const { monitor, activity } = app;
   const startedAt = monitor.now();
   const { id } = await createTopology(monitor, spec, createSecrets(spec, password), operation, {
     machines,
-    ...origin,
+    ...creationOptions,
   });
-  await waitForPortsOrNotify(app, id, operation);
+  await waitForPublishedPortsOrNotify(app, id, operation);
   activity.addEvent(id, {
     severity: 'good',
     what: text('{0} was created in {1}', spec.name, formatDuration(monitor.now() - startedAt)),
@@ -64,29 +64,29 @@ export async function setUpTopology(
 
 /**
  * Removes a topology created by this extension, along with its data.
- * @param isRunOver whether it belonged to a run; what is known about the image is then kept, to speed up the next run
+ * @param isEndOfRun whether it belonged to a run; what is known about the image is then kept, to speed up the next run
  * @throws PartlyRemoved if a machine does not respond: the rest is removed when it does; Failure
  */
 export async function tearDownTopology(
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
-  isRunOver = false,
+  isEndOfRun = false,
 ): Promise<void> {
   // A remark such as “it is now kept after its run” is true only if the removal fails.
   const remarks: Text[] = [];
   try {
-    const options = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
+    const options = { progressTitle: text('Removing {0}', topology.name), effects: { removesAll: true } };
     const onRemark = (what: Text): void => void remarks.push(what);
     await runOperation(app, topology, options, { ...operation, onRemark }, (innerOperation) =>
       removeTopology(app.monitor, topology.id, innerOperation),
     );
   } catch (error) {
     for (const what of remarks) (operation.onRemark ?? app.notify)(what);
-    if (error instanceof PartlyRemoved) removeRestLater(app, topology);
+    if (error instanceof PartialRemovalFailure) removeRestLater(app, topology);
     throw error;
   }
-  if (!isRunOver) await removeUnusedImageRecords(await app.monitor.connect());
+  if (!isEndOfRun) await removeUnusedImageRecords(await app.monitor.connect());
 }
 
 function removeRestLater(app: Application, topology: TopologySnapshot): void {

@@ -1,11 +1,11 @@
 import { startContainer, stopContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles } from '../../core/docker/files/files';
+import { writeContainerFiles } from '../../core/docker/files/files';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure, withAdvice } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
-import { configSignature, respondingPeerIds } from '../../core/model/parse/cluster-nodes';
+import { respondingPeerIds, slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
 import { eachSlot } from '../../core/model/slot-ranges';
 import type { ClusterView } from '../../core/model/snapshot';
 import type { ClusterSpec } from '../../core/model/spec';
@@ -14,11 +14,15 @@ import { asArray } from '../../core/model/util/json';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
-import { refreshTimeSeriesOn } from '../nodes/refresh-time-series';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { allotSlots, commandsAfterForming, mastersStartAsReplicas } from '../server-config/cluster-config';
-import { PRIVATE_FILE } from '../servers/inspect-image';
-import { ServerExited, waitForLinkUp, waitForServer } from './configure-replication';
+import { refreshTimeSeriesClusterMapOn } from '../nodes/refresh-time-series';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import {
+  commandsAfterClusterFormation,
+  mastersStartAsReplicas,
+  splitSlotsEvenly,
+} from '../server-config/cluster-config';
+import { SERVER_ONLY_FILE_ATTRIBUTES } from '../servers/inspect-image';
+import { ServerExitedFailure, waitForLinkUp, waitForServer } from './configure-replication';
 
 /**
  * How long a step may take, in ms. Every node connects to every other one, which delays their replies when many nodes
@@ -41,18 +45,18 @@ export async function formCluster(
     await Promise.all(nodes.map((node) => waitForServer(node, operation.signal, timeoutMs)));
     let epoch = 0;
     const masters = nodes.filter((node) => node.role === 'master');
-    const someTakeOver = masters.length < nodes.length && mastersStartAsReplicas(masters.length);
-    if (someTakeOver) await waitForBusLinks(nodes, operation.signal);
-    for (const node of masters) epoch = await takeOver(node, epoch, timeoutMs, operation.signal);
+    const needsTakeovers = masters.length < nodes.length && mastersStartAsReplicas(masters.length);
+    if (needsTakeovers) await waitForBusLinks(nodes, operation.signal);
+    for (const node of masters) epoch = await takeOverShard(node, epoch, timeoutMs, operation.signal);
     await waitForClusterAgreement(nodes, operation.signal);
     await Promise.all(
       nodes.filter((node) => node.role === 'replica').map((node) => waitForLinkUp(node, operation.signal)),
     );
     await waitForReplicasListed(nodes, operation.signal);
-    await Promise.all(nodes.map((node) => node.connection.runAll(commandsAfterForming(spec))));
-    await Promise.all(nodes.map((node) => refreshTimeSeriesOn(node.connection)));
+    await Promise.all(nodes.map((node) => node.connection.runAll(commandsAfterClusterFormation(spec))));
+    await Promise.all(nodes.map((node) => refreshTimeSeriesClusterMapOn(node.connection)));
   } catch (error) {
-    throw withNeighbourAdvice(error, nodes.length);
+    throw withArpCacheAdvice(error, nodes.length);
   }
 }
 
@@ -87,7 +91,7 @@ async function waitForReplicasListed(nodes: readonly NodeHandle[], signal: Abort
       pendingNodes = pendingNodes.filter((_, i) => (listedCounts[i] ?? 0) < nodes.length);
       return pendingNodes.length === 0
         ? true
-        : new NotYet(`${joinNames(pendingNodes)}: CLUSTER SLOTS does not list all replicas yet`);
+        : new ConditionNotMet(`${joinNames(pendingNodes)}: CLUSTER SLOTS does not list all replicas yet`);
     },
     { signal, timeoutMs: stepTimeoutMs(nodes.length), everyMs: 20 },
   );
@@ -119,14 +123,14 @@ async function waitForBusLinks(clusterNodes: readonly NodeHandle[], signal: Abor
       );
       return pendingNodes.length === 0
         ? true
-        : new NotYet(`${joinNames(pendingNodes)} have not heard from all other nodes yet`);
+        : new ConditionNotMet(`${joinNames(pendingNodes)} have not heard from all other nodes yet`);
     },
     { signal, timeoutMs: stepTimeoutMs(clusterNodes.length), everyMs: 10 },
   );
 }
 
 /** @returns the node's config epoch once it is master */
-async function takeOver(
+async function takeOverShard(
   node: NodeHandle,
   previousEpoch: number,
   timeoutMs: number,
@@ -141,9 +145,11 @@ async function takeOver(
       // The node must have seen a working cluster while still a replica; otherwise it would refuse writes for two
       // seconds as a master.
       if (view.state !== 'ok' || view.currentEpoch < previousEpoch)
-        return new NotYet(`${node.name}: cluster_state ${view.state}, epoch ${view.currentEpoch}`);
+        return new ConditionNotMet(`${node.name}: cluster_state ${view.state}, epoch ${view.currentEpoch}`);
       const reply = (await node.connection.batch([['CLUSTER', 'FAILOVER', 'TAKEOVER']]))[0];
-      return new NotYet(`${node.name}: ${reply instanceof ServerError ? reply.message : 'took over'}`);
+      return new ConditionNotMet(
+        `${node.name}: ${reply instanceof ServerError ? reply.message : 'took over'}`,
+      );
     },
     { signal, timeoutMs, everyMs: 10 },
   );
@@ -158,10 +164,12 @@ export async function waitForClusterAgreement(
     text('waiting for the nodes to agree on the cluster'),
     async () => {
       const views = await Promise.all(nodes.map(readClusterView));
-      const down = nodes.filter((_, i) => views[i]?.state !== 'ok');
-      if (down.length > 0) return new NotYet(`${joinNames(down)}: cluster_state fail`);
-      const signatures = new Set(views.map((v) => `${configSignature(v)} ${replicationSignature(v, views)}`));
-      return signatures.size === 1 ? true : new NotYet(`${signatures.size} different opinions`);
+      const downNodes = nodes.filter((_, i) => views[i]?.state !== 'ok');
+      if (downNodes.length > 0) return new ConditionNotMet(`${joinNames(downNodes)}: cluster_state fail`);
+      const signatures = new Set(
+        views.map((v) => `${slotOwnershipSignature(v)} ${replicationSignature(v, views)}`),
+      );
+      return signatures.size === 1 ? true : new ConditionNotMet(`${signatures.size} different opinions`);
     },
     { signal, timeoutMs: stepTimeoutMs(nodes.length), everyMs: 20 },
   );
@@ -195,7 +203,7 @@ export async function formWithClusterMeet(
   operation.step(text('Forming the cluster with CLUSTER MEET'));
   await Promise.all(nodes.map((node) => restartWithEmptyNodesConf(engine, node, operation.signal)));
   await Promise.all(nodes.map((node) => waitForServer(node, operation.signal)));
-  const slots = allotSlots(spec.masters);
+  const slots = splitSlotsEvenly(spec.masters);
   const masters = nodes.filter((node) => node.role === 'master');
   await Promise.all(
     masters.map(async (node, i) => {
@@ -222,8 +230,8 @@ async function restartWithEmptyNodesConf(
   signal: AbortSignal,
 ): Promise<void> {
   await stopContainer(engine, node.containerId, { timeoutSeconds: 5 }, signal);
-  const empty = { path: 'nodes.conf', content: '', ...PRIVATE_FILE };
-  await putFiles(engine, node.containerId, DATA_DIR, [empty], { signal });
+  const empty = { path: 'nodes.conf', content: '', ...SERVER_ONLY_FILE_ATTRIBUTES };
+  await writeContainerFiles(engine, node.containerId, DATA_DIR, [empty], { signal });
   await startContainer(engine, node.containerId, signal);
 }
 
@@ -242,7 +250,7 @@ async function meetAll(nodes: readonly NodeHandle[], signal: AbortSignal): Promi
       const pendingNodes = nodes.filter((_, i) => (knownCounts[i] ?? 0) < nodes.length);
       return pendingNodes.length === 0
         ? true
-        : new NotYet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
+        : new ConditionNotMet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
     },
     { signal, timeoutMs: MEET_TIMEOUT_MS, everyMs: 50 },
   );
@@ -256,9 +264,13 @@ const NEIGHBOR_CACHE_SIZE = 1024;
  * the neighbor cache of the engine's machine overflows constantly and servers hang; a server that exits has another
  * problem. With gc_thresh1 to 3 raised to 20000, 40000 and 60000, 100 nodes on two cores took about 70 s.
  */
-export function withNeighbourAdvice(error: unknown, nodeCount: number): unknown {
+export function withArpCacheAdvice(error: unknown, nodeCount: number): unknown {
   const neededEntries = nodeCount * (nodeCount - 1);
-  if (!(error instanceof Failure) || error instanceof ServerExited || neededEntries <= NEIGHBOR_CACHE_SIZE)
+  if (
+    !(error instanceof Failure) ||
+    error instanceof ServerExitedFailure ||
+    neededEntries <= NEIGHBOR_CACHE_SIZE
+  )
     return error;
   const next = text(
     'Use fewer nodes. If the engine runs on Linux, you can also raise its neighbor limit: sysctl -w net.ipv4.neigh.default.gc_thresh3={0}',

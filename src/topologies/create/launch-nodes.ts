@@ -3,32 +3,37 @@ import pLimit from 'p-limit';
 import { createContainer, startContainer, toContainerLimits } from '../../core/docker/containers/containers';
 import { readExitReport } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles } from '../../core/docker/files/files';
+import { writeContainerFiles } from '../../core/docker/files/files';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import { requireNetworkHolder, startNewNetworkHolder } from '../../core/docker/networks/shared-network';
-import { TEMPORARY_CONTAINER_LABELS, temporaryMarkFile } from '../../core/docker/records/temporary-marks';
+import { TEMPORARY_CONTAINER_LABELS, temporaryMarkerFile } from '../../core/docker/records/temporary-marks';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import type { ContainerSettings } from '../../core/model/container-settings';
 import type { OperationContext } from '../../core/model/operation-context';
 import { adminLogin, type Login, type TopologySecrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
-import { type Spec, sharesNetwork } from '../../core/model/spec';
+import { type Spec, sharesNetworkNamespace } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { type ReachableNode, serverTarget } from '../../core/monitor/server-target';
+import { buildServerTarget, type ReachableNode } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { preloadIoredis } from '../../core/redis/open-client';
-import { OFF_LOOPBACK_LABELS, writeNodeLabels } from '../../core/stored/labels';
-import { writeVolumeLabels } from '../../core/stored/node-volumes';
+import { buildNodeLabels, OFF_LOOPBACK_LABELS } from '../../core/stored/labels';
+import { buildNodeVolumeLabels } from '../../core/stored/node-volumes';
 import type { NodeHandle } from '../nodes/node-handle';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { type ImageStartOptions, PRIVATE_FILE, SERVER_GID, SERVER_UID } from '../servers/inspect-image';
+import {
+  type ImageStartOptions,
+  SERVER_GID,
+  SERVER_ONLY_FILE_ATTRIBUTES,
+  SERVER_UID,
+} from '../servers/inspect-image';
 import type { PlannedNode } from './plan-topology';
 
 /** The engine sets up networks one at a time, and can create the next few containers meanwhile. */
 const MAX_CONCURRENT_LAUNCHES = 6;
 const MAX_CONCURRENT_CREATIONS = 3;
 
-export interface LaunchOptions {
+export interface NodeLaunchOptions {
   readonly topologyId: string;
   readonly spec: Spec;
   /** Identifies the topology file it is created from, if any. */
@@ -41,13 +46,13 @@ export interface LaunchOptions {
   /** Resource limits of the containers, and the address their ports are published on. */
   readonly containers: ContainerSettings;
   /** Id of the addition to an existing topology; undefined when creating a topology. */
-  readonly addition: string | undefined;
+  readonly additionId: string | undefined;
   /** The lease under which the nodes are created (core/locks/work-lease.ts). */
   readonly creator: string;
   /** Whether the topology belongs to a run. The next run removes it if this process is killed. */
   readonly temporary?: boolean;
   /** The port on which the first node is published, if its own has to stay free on the host. */
-  readonly firstPublishedAs?: number | undefined;
+  readonly firstNodeHostPort?: number | undefined;
   /** The only user who may read and write, if the nodes start with a lockout (seed-lockout.ts). */
   readonly loader?: Login | undefined;
 }
@@ -58,14 +63,14 @@ export interface LaunchOptions {
  */
 export async function launchNodes(
   engine: Engine,
-  options: LaunchOptions,
+  options: NodeLaunchOptions,
   secrets: TopologySecrets,
   operation: OperationContext,
   connections: NodeConnection[],
 ): Promise<NodeHandle[]> {
   const handles = new Map<PlannedNode, NodeHandle>();
   const { id: networkId } = await readNetworkAddresses(engine, options.network, operation.signal);
-  const holder = sharesNetwork(options.spec)
+  const networkHolder = sharesNetworkNamespace(options.spec)
     ? (
         await requireNetworkHolder(
           engine,
@@ -74,17 +79,19 @@ export async function launchNodes(
         )
       ).facts
     : undefined;
-  const publishedOn = holder?.publishedOn ?? options.containers.publishOn;
-  const limitCreation = pLimit(holder ? MAX_CONCURRENT_LAUNCHES : MAX_CONCURRENT_CREATIONS);
+  const publishedOn = networkHolder?.publishedOn ?? options.containers.publishOn;
+  const limitCreation = pLimit(networkHolder ? MAX_CONCURRENT_LAUNCHES : MAX_CONCURRENT_CREATIONS);
   let startedCount = 0;
   // A new holder starts while the containers are created, which then have no network to set up.
-  const holderUp = Promise.resolve(holder && startHolder(engine, holder, options.network, operation.signal));
+  const networkHolderStarted = Promise.resolve(
+    networkHolder && ensureNetworkHolderStarted(engine, networkHolder, options.network, operation.signal),
+  );
   const launched = forEachLimit(options.nodes, MAX_CONCURRENT_LAUNCHES, async (node) => {
     const id = await limitCreation(() => {
       operation.step(text('Starting {0} ({1} of {2})', node.name, ++startedCount, options.nodes.length));
-      return createNode(engine, options, node, holder?.id, operation.signal);
+      return createNodeContainer(engine, options, node, networkHolder?.id, operation.signal);
     });
-    const sharedNetwork = await holderUp;
+    const sharedNetwork = await networkHolderStarted;
     await startContainer(engine, id, operation.signal);
     const { address: ip, container: name } = node;
     const publishedPort = hostPortOverride(options, node) ?? node.port;
@@ -102,14 +109,16 @@ export async function launchNodes(
       ),
     );
   });
-  await settleAll<unknown>([holderUp, launched, preloadIoredis()]);
+  await settleAll<unknown>([networkHolderStarted, launched, preloadIoredis()]);
   return options.nodes.flatMap((node) => handles.get(node) ?? []);
 }
 
-const hostPortOverride = ({ firstPublishedAs }: LaunchOptions, { index }: PlannedNode): number | undefined =>
-  index === 0 ? firstPublishedAs : undefined;
+const hostPortOverride = (
+  { firstNodeHostPort }: NodeLaunchOptions,
+  { index }: PlannedNode,
+): number | undefined => (index === 0 ? firstNodeHostPort : undefined);
 
-async function startHolder(
+async function ensureNetworkHolderStarted(
   engine: Engine,
   { id, name, state, ip }: ContainerFacts,
   network: string,
@@ -127,20 +136,20 @@ type JoiningNodeInfo = Pick<PlannedNode, 'role' | 'shard' | 'machine'> &
 
 /**
  * Connects to a node that is not yet part of a snapshot.
- * @param authority certificate of the topology's certificate authority; undefined: no TLS
+ * @param caCertificate certificate of the topology's certificate authority; undefined: no TLS
  */
 export function connectToNewNode(
   engine: Engine,
   node: JoiningNodeInfo,
   secrets: TopologySecrets,
   connections: NodeConnection[],
-  authority: string | undefined,
-  loader?: Login,
+  caCertificate: string | undefined,
+  loaderUser?: Login,
 ): NodeHandle {
   const { name, role, shard, machine, port, container } = node;
-  const login = loader && role !== 'sentinel' ? loader : adminLogin(secrets, role);
-  const tls = authority === undefined ? undefined : { authority, name: container.name };
-  const target = serverTarget(
+  const login = loaderUser && role !== 'sentinel' ? loaderUser : adminLogin(secrets, role);
+  const tls = caCertificate === undefined ? undefined : { authority: caCertificate, name: container.name };
+  const target = buildServerTarget(
     engine,
     node,
     async () => login,
@@ -157,22 +166,22 @@ export function connectToNewNode(
     port,
     containerId: container.id,
     connection,
-    postMortem: () => readExitReport(engine, container.id),
+    readExitReason: () => readExitReport(engine, container.id),
   };
 }
 
 /** @param holderId the id of the container whose network the node shares, if any */
-async function createNode(
+async function createNodeContainer(
   engine: Engine,
-  options: LaunchOptions,
+  options: NodeLaunchOptions,
   node: PlannedNode,
   holderId: string | undefined,
   signal: AbortSignal,
 ): Promise<string> {
   const { spec, topologyId, network, containers } = options;
-  const start = await options.start;
+  const startOptions = await options.start;
   const topology = { topology: topologyId, name: spec.name, file: options.file, machine: node.machine };
-  const labels = writeNodeLabels({
+  const labels = buildNodeLabels({
     ...topology,
     shape: spec.shape,
     node: node.name,
@@ -181,7 +190,7 @@ async function createNode(
     shard: node.shard,
     port: node.port,
     nodes: options.nodes.length,
-    addition: options.addition,
+    addition: options.additionId,
     creator: options.creator,
     spec,
   });
@@ -203,33 +212,36 @@ async function createNode(
             network: { name: network, ip: node.address, aliases: [node.name] },
             publish: [{ port: node.port, hostIp: containers.publishOn, hostPort }],
           }),
-      ...start.runsAs,
+      ...startOptions.runsAs,
       // Sentinels load no modules.
-      entrypoint: node.role === 'sentinel' ? undefined : start.entryPoint,
+      entrypoint: node.role === 'sentinel' ? undefined : startOptions.entryPoint,
       limits: toContainerLimits(containers),
       volume: {
         name: node.volume,
         target: DATA_DIR,
-        labels: writeVolumeLabels(labels, containers),
+        labels: buildNodeVolumeLabels(labels, containers),
       },
     },
     signal,
   );
   const owner = { uid: SERVER_UID, gid: SERVER_GID };
   // Since Redis 8, the entry point only changes the folder's owner if it contains no configuration file.
-  if (!start.ownsFolder) {
+  if (!startOptions.ownsFolder) {
     const dataFolder = { path: posix.basename(DATA_DIR), mode: 0o755, ...owner };
-    await putFiles(engine, containerId, posix.dirname(DATA_DIR), [], { folders: [dataFolder], signal });
+    await writeContainerFiles(engine, containerId, posix.dirname(DATA_DIR), [], {
+      folders: [dataFolder],
+      signal,
+    });
   }
   const files = node.files.map(({ name, content }) => ({
     path: name,
-    content: name === posix.basename(DATA_CONF_PATH) ? content + start.moduleConf : content,
-    ...PRIVATE_FILE,
+    content: name === posix.basename(DATA_CONF_PATH) ? content + startOptions.moduleConf : content,
+    ...SERVER_ONLY_FILE_ATTRIBUTES,
   }));
   const folders = [...new Set(node.files.map((f) => posix.dirname(f.name)))]
     .filter((path) => path !== '.')
     .map((path) => ({ path, mode: 0o700, ...owner }));
-  const marks = options.temporary ? [temporaryMarkFile(containerId)] : [];
-  await putFiles(engine, containerId, DATA_DIR, [...files, ...marks], { folders, signal });
+  const markerFiles = options.temporary ? [temporaryMarkerFile(containerId)] : [];
+  await writeContainerFiles(engine, containerId, DATA_DIR, [...files, ...markerFiles], { folders, signal });
   return containerId;
 }

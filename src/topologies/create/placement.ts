@@ -1,12 +1,12 @@
 import { isLoopback, isPublicAddress } from '../../core/model/addresses/addresses';
-import { machinesOf, type SwarmMachineInfo } from '../../core/model/machines';
+import { type SwarmMachineInfo, swarmMachinesOf } from '../../core/model/machines';
 import type { IntendedRole, NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 
 /** The properties of a node that decide which machine it gets. */
-interface PlaceableNode {
+interface SchedulableNode {
   readonly role: IntendedRole;
   /** Undefined for sentinels. */
   readonly shard: number | undefined;
@@ -14,26 +14,28 @@ interface PlaceableNode {
 }
 
 /** Whether all traffic of a new topology is encrypted. An encrypted network does not cover published ports. */
-export const isEncrypted = (
+export const isAllTrafficEncrypted = (
   { tls }: Pick<Spec, 'tls'>,
   settings: { readonly encryptNetwork?: boolean | undefined; readonly publishOn: string },
 ): boolean => tls === true || (settings.encryptNetwork === true && isLoopback(settings.publishOn));
 
-/** Warns about the machines that a topology is to be spread over. @param encrypted see {@link isEncrypted} */
-export function machineWarnings(
+/** Warns about the machines that a topology is to be spread over. @param encrypted see {@link isAllTrafficEncrypted} */
+export function swarmMachineWarnings(
   machines: readonly SwarmMachineInfo[],
   encrypted: boolean,
 ): { readonly what: Text; readonly detail: Text }[] {
   if (machines.length < 2) return [];
   const warnings = [];
-  const exposed = machines.filter(({ address }) => isPublicAddress(address)).map(({ name }) => name);
-  if (exposed.length > 0 && !encrypted)
+  const publicMachineNames = machines
+    .filter(({ address }) => isPublicAddress(address))
+    .map(({ name }) => name);
+  if (publicMachineNames.length > 0 && !encrypted)
     warnings.push({
       what: text('Data and passwords may cross the internet unencrypted'),
       detail: text(
         'Use {0}. Machines with a public address: {1}',
-        userAction('enableTls'),
-        exposed.join(', '),
+        userActionTitle('enableTls'),
+        publicMachineNames.join(', '),
       ),
     });
   if (new Set(machines.map(({ version }) => version.split('.')[0])).size > 1)
@@ -55,21 +57,21 @@ type WithMachine<T> = T & { readonly machine?: string | undefined };
  * machines. Without machines, the nodes are returned unchanged.
  * @param existingNodes nodes that have a machine already
  */
-export function placeNodes<T extends PlaceableNode>(
+export function assignNodesToMachines<T extends SchedulableNode>(
   nodes: readonly T[],
   machines: readonly string[],
-  existingNodes: readonly PlaceableNode[] = [],
+  existingNodes: readonly SchedulableNode[] = [],
 ): WithMachine<T>[] {
   const placedNodes: WithMachine<T>[] = [];
   for (const node of nodes) {
-    const costs = machines.map((machine) => {
+    const costsByMachine = machines.map((machine) => {
       const nodesOnMachine = [...existingNodes, ...placedNodes].filter((one) => one.machine === machine);
       const sameShardCount = nodesOnMachine.filter(({ shard }) => shard === node.shard).length;
       const masterCount =
         node.role === 'master' ? nodesOnMachine.filter(({ role }) => role === 'master').length : 0;
       return { machine, order: [sameShardCount, masterCount, nodesOnMachine.length] };
     });
-    const [best] = costs.sort((a, b) => compareLexically(a.order, b.order));
+    const [best] = costsByMachine.sort((a, b) => compareLexically(a.order, b.order));
     placedNodes.push(best ? { ...node, machine: best.machine } : node);
   }
   return placedNodes;
@@ -86,7 +88,7 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
 ): T[] => nodes.filter(({ machine }, i) => nodes.findIndex((one) => one.machine === machine) === i);
 
 /** The machines whose failure would leave fewer than `needed` of the given nodes. */
-export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
+export function singlePointOfFailureMachines(nodes: readonly NodeSnapshot[], minNodeCount: number): string[] {
   const nodesNotOn = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
-  return machinesOf(nodes).filter((machine) => nodesNotOn(machine).length < needed);
+  return swarmMachinesOf(nodes).filter((machine) => nodesNotOn(machine).length < minNodeCount);
 }

@@ -8,10 +8,10 @@ import {
   confFileName,
   dataNodeConf,
   initialSentinelConf,
-  serverCommand,
+  serverStartCommand,
 } from '../server-config/server-config';
 import { tlsFiles } from '../server-config/tls';
-import { placeNodes } from './placement';
+import { assignNodesToMachines } from './placement';
 
 interface PlannedFile {
   readonly name: string;
@@ -45,7 +45,7 @@ interface NodeSpec {
 }
 
 /** The nodes a spec asks for: shard by shard, then the sentinels. */
-export function nodeSpecs(spec: Spec): NodeSpec[] {
+export function nodeSpecsOf(spec: Spec): NodeSpec[] {
   const nodes: NodeSpec[] = [];
   const shardCount = spec.shape === 'cluster' ? spec.masters : 1;
   const replicaCount = spec.shape === 'cluster' ? spec.replicasPerMaster : spec.replicas;
@@ -84,14 +84,14 @@ export interface TopologyPlanInput {
   readonly spec: Spec;
   readonly secrets: TopologySecrets;
   readonly server: ServerVersion;
-  /** One address per node on the topology's network, in the order of {@link nodeSpecs}. */
+  /** One address per node on the topology's network, in the order of {@link nodeSpecsOf}. */
   readonly addresses: readonly string[];
   /** The machines of a Swarm; none for a single engine. */
   readonly machines?: readonly string[];
   /** Returns 40 new random hex digits on each call, for cluster node ids and shard ids. */
   readonly randomId: () => string;
   /** The nodes are to be connected by hand, so those of a cluster start without knowing each other. */
-  readonly unconnected?: boolean | undefined;
+  readonly leavesNodesUnconnected?: boolean | undefined;
 }
 
 /**
@@ -102,14 +102,16 @@ export function planTopology(input: TopologyPlanInput): TopologyPlan {
   const { id, spec, addresses } = input;
   if (addresses.length < nodeCount(spec))
     throw new RangeError(`${addresses.length} addresses for ${nodeCount(spec)} nodes`);
-  const addressedNodes = nodeSpecs(spec).map(
+  const addressedNodes = nodeSpecsOf(spec).map(
     (node, i): AddressedNode => ({ ...node, address: addresses[i] ?? '' }),
   );
-  const placedNodes = placeNodes(addressedNodes, input.machines ?? []);
+  const placedNodes = assignNodesToMachines(addressedNodes, input.machines ?? []);
   const isCluster = spec.shape === 'cluster';
   const confLines =
-    isCluster && !input.unconnected ? newClusterLines(placedNodes, spec.masters, input.randomId) : [];
-  const nodeTimeoutMs = isCluster && input.unconnected ? spec.nodeTimeoutMs : undefined;
+    isCluster && !input.leavesNodesUnconnected
+      ? newClusterLines(placedNodes, spec.masters, input.randomId)
+      : [];
+  const nodeTimeoutMs = isCluster && input.leavesNodesUnconnected ? spec.nodeTimeoutMs : undefined;
   const nodes = placedNodes.map((placedNode, i): PlannedNode => {
     const confLine = confLines[i];
     const node = planNode(placedNode, input, nodeTimeoutMs);
@@ -152,6 +154,6 @@ export function planNode(
       ...(secrets.users ? [{ name: USERS_FILE, content: formatUsersFile(secrets.users) }] : []),
       ...(spec.tls ? tlsFiles(node, secrets.issuer) : []),
     ],
-    command: serverCommand(server, isSentinel),
+    command: serverStartCommand(server, isSentinel),
   };
 }

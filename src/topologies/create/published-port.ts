@@ -12,7 +12,7 @@ import { timeLimits } from '../../core/time-limits';
  * own. The port may be somebody else's, so no login is sent, and an error counts as a reply.
  * @throws Failure if the certificates for TLS are not available
  */
-export async function repliesAt(target: ServerTarget, { host, port }: ServerAddress): Promise<boolean> {
+export async function serverRepliesAt(target: ServerTarget, { host, port }: ServerAddress): Promise<boolean> {
   const identity = await target.tls?.();
   let socket: Duplex | undefined;
   try {
@@ -28,11 +28,11 @@ export async function repliesAt(target: ServerTarget, { host, port }: ServerAddr
 }
 
 /** @returns undefined if the address is proven to lead to this very server; otherwise the cause, which may be empty */
-export async function explainUnprovenAddress(
+export async function whyAddressIsUnverified(
   { address: _, ...target }: ServerTarget,
   address: ServerAddress,
 ): Promise<string | undefined> {
-  using connection = new NodeConnection({ ...target, published: address, proofs: new RouteProofs() });
+  using connection = new NodeConnection({ ...target, published: address, routeProofs: new RouteProofs() });
   try {
     await connection.run(['PING']);
     return connection.route === 'published' ? undefined : '';

@@ -4,17 +4,17 @@
  */
 
 import type { Application } from '../../core/application';
-import { runsInContainerOf } from '../../core/docker/networks/own-container';
-import { type PublishedAddress, publishedAt } from '../../core/model/addresses/addresses';
+import { isThisProcessInContainerOf } from '../../core/docker/networks/own-container';
+import { findPublishedAddress, type PublishedAddress } from '../../core/model/addresses/addresses';
 import { Cancelled, describeWithCause, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
-import { hasBridge, type ServerTarget } from '../../core/redis/dial';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
+import { hasLocalBridgeInterface, type ServerTarget } from '../../core/redis/dial';
 import { scaleTimeout } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
-import { explainUnprovenAddress, repliesAt } from './published-port';
+import { serverRepliesAt, whyAddressIsUnverified } from './published-port';
 
 /** How long the first port may take. Lima checks for new ports every three seconds. */
 export const FIRST_PORT_TIMEOUT_MS = 5000;
@@ -26,7 +26,7 @@ interface PublishedPortProbe {
   readonly target: ServerTarget;
   readonly published: PublishedAddress;
   /** Whether its server has only just started. */
-  readonly isNew: boolean;
+  readonly hasJustStarted: boolean;
 }
 
 /**
@@ -34,24 +34,26 @@ interface PublishedPortProbe {
  * socket may be all that this machine has of it, which `assertConnectable` reports to those who ask for addresses.
  * @throws Failure if only some ports of a topology of ours answer; Cancelled
  */
-export async function waitForPorts(
-  monitor: ServerAccess & EngineAccess,
+export async function waitForPublishedPorts(
+  monitor: RedisServerAccess & EngineAccess,
   topologyId: string,
   { signal, step }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   const nodes = monitor.store.get(topologyId)?.nodes ?? [];
   // Docker itself publishes a port before its container starts.
-  if (!engine.local || nodes.some(({ container }) => hasBridge(container?.networkId))) return;
+  if (!engine.local || nodes.some(({ container }) => hasLocalBridgeInterface(container?.networkId))) return;
   const topology = await monitor.query(topologyId);
   const isCreatedByUs = topology.origin === 'created';
   // Other people's servers need not listen where their ports lead.
-  const ports = publishedPortProbes(monitor, topology).filter(({ isNew }) => isCreatedByUs || isNew);
+  const ports = publishedPortProbes(monitor, topology).filter(
+    ({ hasJustStarted }) => isCreatedByUs || hasJustStarted,
+  );
   let silentPorts = await pollSilentPorts(0, ports, signal);
   if (silentPorts.length === 0) return;
   if (
     silentPorts.length === ports.length &&
-    (ports.some(({ isNew }) => !isNew) || (await runsInContainerOf(engine)))
+    (ports.some(({ hasJustStarted }) => !hasJustStarted) || (await isThisProcessInContainerOf(engine)))
   )
     return;
 
@@ -60,7 +62,7 @@ export async function waitForPorts(
   const answeringPort = ports.find((port) => !silentPorts.includes(port));
   if (silentPorts.length === 0 || !isCreatedByUs || !answeringPort) return;
   // The server that has answered may be a Redis that is installed on this machine.
-  if ((await explainUnprovenAddress(answeringPort.target, answeringPort.published)) !== undefined) return;
+  if ((await whyAddressIsUnverified(answeringPort.target, answeringPort.published)) !== undefined) return;
   silentPorts = await pollSilentPorts(scaleTimeout(OTHER_PORTS_TIMEOUT_MS), silentPorts, signal);
   if (silentPorts.length === 0) return;
   const addresses = silentPorts.map(({ published }) => published.address).join(', ');
@@ -76,14 +78,14 @@ export async function waitForPorts(
   );
 }
 
-/** Like {@link waitForPorts}, after a change that stands either way: a failure is only a notice, and canceling ends the wait. */
-export async function waitForPortsOrNotify(
+/** Like {@link waitForPublishedPorts}, after a change that stands either way: a failure is only a notice, and canceling ends the wait. */
+export async function waitForPublishedPortsOrNotify(
   app: Application,
   topologyId: string,
   operation: OperationContext,
 ): Promise<void> {
   try {
-    await waitForPorts(app.monitor, topologyId, operation);
+    await waitForPublishedPorts(app.monitor, topologyId, operation);
   } catch (error) {
     if (error instanceof Cancelled) return;
     if (!(error instanceof Failure)) throw error;
@@ -92,17 +94,17 @@ export async function waitForPortsOrNotify(
 }
 
 function publishedPortProbes(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { engine, nodes }: TopologySnapshot,
 ): PublishedPortProbe[] {
   return nodes.flatMap(({ id, container, answer }) => {
     const target = monitor.targetTo(id);
-    const published = publishedAt(engine, container);
+    const published = findPublishedAddress(engine, container);
     if (!target || !published || published.onlyOn !== undefined || !('server' in answer)) return [];
     return {
       target,
       published,
-      isNew: (answer.server.uptimeSeconds ?? 0) * 1000 < 2 * scaleTimeout(FIRST_PORT_TIMEOUT_MS),
+      hasJustStarted: (answer.server.uptimeSeconds ?? 0) * 1000 < 2 * scaleTimeout(FIRST_PORT_TIMEOUT_MS),
     };
   });
 }
@@ -117,7 +119,7 @@ async function pollSilentPorts(
   for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(100, signal)) {
     const isLastAttempt = performance.now() >= deadline;
     const replies = await Promise.all(
-      silentPorts.map(({ target, published }) => repliesAt(target, published)),
+      silentPorts.map(({ target, published }) => serverRepliesAt(target, published)),
     );
     silentPorts = silentPorts.filter((_, index) => !replies[index]);
     if (silentPorts.length === 0 || isLastAttempt) return silentPorts;

@@ -7,7 +7,7 @@ import { closestWord } from '../../core/model/util/closest-word';
 import { BUS_PROTECTION_DIRECTIVE } from '../server-config/cluster-bus';
 
 /** Suggests the setting that a line probably means. Only the server can refuse the line: a newer one may know it. */
-export function suggestSpelling(line: string): Text | undefined {
+export function suggestDirectiveSpelling(line: string): Text | undefined {
   const [name = ''] = line.trim().toLowerCase().split(/\s+/);
   const isKnown = KNOWN_SETTINGS.has(name) || isModuleSetting(name) || name === BUS_PROTECTION_DIRECTIVE;
   if (isKnown || !/^[a-z]/.test(name)) return undefined;
@@ -15,22 +15,25 @@ export function suggestSpelling(line: string): Text | undefined {
   return suggestion === undefined ? undefined : text('Did you mean “{0}”?', suggestion);
 }
 
-export class RejectedLine extends Failure {}
+export class RejectedConfigLineFailure extends Failure {}
 
 /** @param exit has the last output of a server, which quotes the line that it stopped at */
-export function findRejectedLine(
+export function findRejectedConfigLine(
   exit: Failure,
   { name, extraConfig }: Pick<Spec, 'name' | 'extraConfig'>,
-): RejectedLine | undefined {
+): RejectedConfigLineFailure | undefined {
   const output = collapseWhitespace(exit.why ?? '');
   const line = extraConfig.find((one) => output.includes(`>>> '${collapseWhitespace(one)}'`));
   if (line === undefined) return undefined;
-  return new RejectedLine(text('A server of {0} rejects the configuration line “{1}”', name, line), {
-    why: exit.why,
-    next: suggestSpelling(line) ?? text('Correct or remove that line.'),
-    remedies: ['retry', 'showLog'],
-    cause: exit,
-  });
+  return new RejectedConfigLineFailure(
+    text('A server of {0} rejects the configuration line “{1}”', name, line),
+    {
+      why: exit.why,
+      next: suggestDirectiveSpelling(line) ?? text('Correct or remove that line.'),
+      remedies: ['retry', 'showLog'],
+      cause: exit,
+    },
+  );
 }
 
 const collapseWhitespace = (value: string): string => value.trim().replace(/\s+/g, ' ');

@@ -6,18 +6,23 @@
 import { posix } from 'node:path';
 import { parseDirectives, requirepassIn } from '../../core/model/config/directives';
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
-import { requireExisting } from '../../core/model/failure';
-import { configString } from '../../core/model/quoting';
+import { requireTopologyExists } from '../../core/model/failure';
+import { quoteConfigString } from '../../core/model/quoting';
 import type { Spec } from '../../core/model/spec';
 import { dataNodes } from '../../core/model/topology';
-import type { Provisioner } from '../../core/monitor/roles';
-import { readAclUsers, runBatches } from '../lockout/admit-clients';
-import { admissionCommands, commandRules, denyDataRules, type LoaderUser } from '../lockout/lockout';
+import type { NodeProvisioner } from '../../core/monitor/roles';
+import { readAclUsers, runCommandBatches } from '../lockout/admit-clients';
+import {
+  aclCommandRules,
+  denyDataRules,
+  endLockoutCommands,
+  type RestoreLoaderUser,
+} from '../lockout/lockout';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import type { TopologyPlan } from './plan-topology';
 
-export const planWithLockout = (plan: TopologyPlan, loader: LoaderUser): TopologyPlan => ({
+export const withSeedLockoutInPlan = (plan: TopologyPlan, loader: RestoreLoaderUser): TopologyPlan => ({
   ...plan,
   nodes: plan.nodes.map((node) => ({
     ...node,
@@ -31,19 +36,19 @@ export const planWithLockout = (plan: TopologyPlan, loader: LoaderUser): Topolog
 
 /** Ends the lockout, also in the configuration files. @throws Failure, NoRoute, NoReply */
 export async function endSeedLockout(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   topologyId: string,
-  loader: LoaderUser,
+  loader: RestoreLoaderUser,
 ): Promise<void> {
   monitor.credentials.overrideLogin(topologyId, undefined);
   await monitor.relist();
   await settleAll(
-    dataNodes(requireExisting(monitor.store.get(topologyId))).map(async (node) => {
+    dataNodes(requireTopologyExists(monitor.store.get(topologyId))).map(async (node) => {
       monitor.resetConnection(node);
       using connection = openDedicatedConnection(monitor, node);
       const server = { name: node.name, connection };
-      const admission = admissionCommands(await readAclUsers(server), loader.user);
-      await runBatches(server, [...admission, [['CONFIG', 'REWRITE']]]);
+      const admission = endLockoutCommands(await readAclUsers(server), loader.user);
+      await runCommandBatches(server, [...admission, [['CONFIG', 'REWRITE']]]);
     }),
   );
   // A query may have been under way on a connection that was closed.
@@ -51,7 +56,7 @@ export async function endSeedLockout(
 }
 
 /** Ending a lockout needs both ACL and CONFIG, so neither may be renamed. */
-export const canLockOut = ({ extraConfig }: Spec): boolean =>
+export const canLockOutClients = ({ extraConfig }: Spec): boolean =>
   !parseDirectives(extraConfig.join('\n')).some(
     ([name, command = '']) => name === 'rename-command' && /^(acl|config)$/i.test(command),
   );
@@ -62,19 +67,19 @@ const ALLOW_ALL_RULES = '~* &* +@all';
 const DENY_RULES = [...denyDataRules(undefined), '+script|kill'].join(' ');
 
 /** Makes a data node's configuration keep applications from the data, and give the loader all rights. */
-function withSeedLockout(conf: string, { auth }: Spec, loader: LoaderUser): string {
+function withSeedLockout(conf: string, { auth }: Spec, loader: RestoreLoaderUser): string {
   const user = auth === 'users' ? 'app' : 'default';
   const lines = conf.trimEnd().split('\n');
   const password = requirepassIn(conf);
   const userLine =
     lines.find((line) => line.startsWith(`user ${user} `)) ??
-    `user ${user} on ${password === undefined ? 'nopass' : configString(`>${password}`)} ${ALLOW_ALL_RULES}`;
+    `user ${user} on ${password === undefined ? 'nopass' : quoteConfigString(`>${password}`)} ${ALLOW_ALL_RULES}`;
   const rules = (parseDirectives(userLine)[0] ?? []).filter((word) => !word.startsWith('>'));
   return [
     ...lines.filter((line) => line !== userLine),
     `${userLine} ${DENY_RULES}`,
     `user ${loader.user} on #${loader.passwordHash} ${ALLOW_ALL_RULES}`,
-    `user ${loader.user}:${user} ${commandRules(rules).join(' ')}`,
+    `user ${loader.user}:${user} ${aclCommandRules(rules).join(' ')}`,
     '',
   ].join('\n');
 }

@@ -1,8 +1,8 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { describeReplicaCount, describeRoles } from '../../core/model/describe-roles';
 import { formatDuration } from '../../core/model/format';
-import { lacks } from '../../core/model/images/server-capabilities';
-import { versionInTag } from '../../core/model/images/server-version';
+import { serverLacks } from '../../core/model/images/server-capabilities';
+import { versionInImageTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import type { AbsentMachine } from '../../core/model/snapshot';
 import {
@@ -21,8 +21,8 @@ import {
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { specProblems } from '../../core/model/validate-spec';
-import { placeNodes } from './placement';
-import { nodeSpecs } from './plan-topology';
+import { assignNodesToMachines } from './placement';
+import { nodeSpecsOf } from './plan-topology';
 
 /** A spec without its name and size, short enough for one line of a quick pick. */
 export const summarizeSpec = (spec: Spec): Text =>
@@ -37,14 +37,14 @@ export function specSummaryParts(spec: Spec): Text[] {
     describePersistence(spec.persistence),
   ];
   if (spec.tls) parts.push(text('TLS required'));
-  if (spec.shape !== 'replication' && spec.clients === 'host') parts.push(describeClients(spec));
+  if (spec.shape !== 'replication' && spec.clients === 'host') parts.push(describeClientLocation(spec));
   if (masterNameOf(spec) !== spec.name) parts.push(text('master name {0}', masterNameOf(spec)));
   if (spec.maxmemoryMb !== undefined) parts.push(describeMemoryLimit(spec));
   if (spec.extraConfig.length > 0) parts.push(describeExtraConfig(spec));
   return parts;
 }
 
-export const describeClients = ({ clients }: Pick<ClusterSpec, 'clients'>): Text =>
+export const describeClientLocation = ({ clients }: Pick<ClusterSpec, 'clients'>): Text =>
   clients === 'host' ? text('clients on this machine') : text('clients in containers');
 
 export function describeAuth({ auth, appRights = DEFAULT_APP_RIGHTS }: Spec): Text {
@@ -101,14 +101,17 @@ export function formatMilliseconds(ms: number): string {
  * @param machines those of a Swarm that it is to be created on
  */
 export function specWarnings(spec: Spec, publishOn: string, machines?: readonly string[]): Text[] {
-  return [...specProblems(spec, [], machines).map(({ what }) => what), ...exposureWarnings(spec, publishOn)];
+  return [
+    ...specProblems(spec, [], machines).map(({ what }) => what),
+    ...networkExposureWarnings(spec, publishOn),
+  ];
 }
 
 /** Warns about what other machines can do without a login. */
-export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
+export function networkExposureWarnings({ auth, shape, image }: Spec, publishOn: string): Text[] {
   if (isLoopback(publishOn)) return [];
   if (auth === 'none') return [text('Open to the network without a password.')];
-  if (shape !== 'sentinel' || !lacks(versionInTag(image), 'sentinelAcl')) return [];
+  if (shape !== 'sentinel' || !serverLacks(versionInImageTag(image), 'sentinelAcl')) return [];
   return [
     text('Anyone on the network can reconfigure these sentinels. To close them, use Redis 6.2 or later.'),
   ];
@@ -136,7 +139,7 @@ const clusterSize = (masters: number, replicasPerMaster: number): TopologySize =
 });
 
 /** The sizes offered in the wizard, the recommended one first. */
-export const SUGGESTED_SIZES: Readonly<Record<Spec['shape'], readonly TopologySize[]>> = {
+export const SUGGESTED_TOPOLOGY_SIZES: Readonly<Record<Spec['shape'], readonly TopologySize[]>> = {
   replication: [
     replicationSize(2),
     replicationSize(1),
@@ -162,7 +165,7 @@ export const SUGGESTED_SIZES: Readonly<Record<Spec['shape'], readonly TopologySi
   ],
 };
 
-export function sizeOf(spec: Spec): TopologySize {
+export function topologySizeOf(spec: Spec): TopologySize {
   switch (spec.shape) {
     case 'replication':
       return replicationSize(spec.replicas);
@@ -174,12 +177,12 @@ export function sizeOf(spec: Spec): TopologySize {
 }
 
 /** The spec with another size. Ignores a size for a different shape. */
-export function withSize(spec: Spec, size: TopologySize): Spec {
+export function withTopologySize(spec: Spec, size: TopologySize): Spec {
   return spec.shape === size.shape ? ({ ...spec, ...size } as Spec) : spec;
 }
 
 /** Describes a size: "3 masters, 1 replica each". */
-export function describeSize(size: TopologySize): Text {
+export function describeTopologySize(size: TopologySize): Text {
   switch (size.shape) {
     case 'replication':
       return size.replicas === 0
@@ -207,12 +210,12 @@ export function describeSize(size: TopologySize): Text {
  * 1 replica each". Empty for a single engine.
  * @param absentMachines the machines of the Swarm that get no nodes
  */
-export function describePlacement(
+export function describeNodesPerMachine(
   spec: Spec,
   machines: readonly string[],
   absentMachines: readonly AbsentMachine[] = [],
 ): Text[] {
-  const nodes = placeNodes(nodeSpecs(spec), machines);
+  const nodes = assignNodesToMachines(nodeSpecsOf(spec), machines);
   const rolesOn = (machine: string): Text =>
     describeRoles(nodes.flatMap((node) => (node.machine === machine ? [node.role] : [])));
   const machineLines = groupBy(machines, (machine) => render(rolesOn(machine))).map(([first, ...others]) =>
@@ -220,10 +223,10 @@ export function describePlacement(
       ? text('{0}: {1}', first, rolesOn(first))
       : text('{0}: {1} each', nameList([first, ...others]), rolesOn(first)),
   );
-  return [...machineLines, ...absentMachines.map(describeAbsence)];
+  return [...machineLines, ...absentMachines.map(describeAbsentMachine)];
 }
 
-const describeAbsence = ({ name, address, state }: AbsentMachine): Text =>
+const describeAbsentMachine = ({ name, address, state }: AbsentMachine): Text =>
   state === 'unreachable'
     ? text(
         '{0}: no nodes, because no working Docker context (such as {1}) points to this machine',
@@ -240,7 +243,7 @@ export function describeSizeRequirements(spec: Spec): Text {
 }
 
 /** Warnings about a size; undefined if there are none. */
-export function sizeWarnings(spec: Spec): Text | undefined {
+export function topologySizeWarnings(spec: Spec): Text | undefined {
   const warnings = specProblems(spec, []).filter((p) => p.severity === 'warning');
   return joinTexts(
     warnings.map((p) => p.what),

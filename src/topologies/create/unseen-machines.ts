@@ -10,11 +10,11 @@ const unlistedServers = (topology: TopologySnapshot): ServerAddress[] =>
   topology.nodes.flatMap(peerAddressesOf).filter(({ ip, port }) => !findNodeAt(topology, ip, port));
 
 /** The machines of a Swarm whose containers could not be listed, if the labels or the servers know of further nodes. */
-export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] {
+export function unlistedMachinesWithNodes(topology: TopologySnapshot): readonly string[] {
   const { unseenMachines, absentMachines = [] } = topology;
   if (unseenMachines) return unseenMachines;
-  const unlisted = absentMachines.filter(({ state }) => state !== 'silent').map(({ name }) => name);
-  return unlisted.length > 0 && unlistedServers(topology).length > 0 ? unlisted : [];
+  const unlistedMachines = absentMachines.filter(({ state }) => state !== 'silent').map(({ name }) => name);
+  return unlistedMachines.length > 0 && unlistedServers(topology).length > 0 ? unlistedMachines : [];
 }
 
 /**
@@ -22,7 +22,7 @@ export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] 
  * port on. The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted
  * machine.
  */
-export function mayBeOwnNode({ spec, nodes }: TopologySnapshot, { port }: ServerAddress): boolean {
+export function mayBeCreatedNode({ spec, nodes }: TopologySnapshot, { port }: ServerAddress): boolean {
   if (!spec) return true;
   const lowestPort = Math.min(
     spec.firstPort,
@@ -39,11 +39,11 @@ export const lacksDockerContext = ({ absentMachines = [] }: TopologySnapshot, ma
  * An unseen machine that a change has to wait for. Outside of a cluster, anyone can attach a replica, which is no reason
  * to wait for a machine that merely has no Docker context.
  */
-export function machineToWaitFor(topology: TopologySnapshot): string | undefined {
-  const mayMissOwnNode =
+export function findMachineBlockingChange(topology: TopologySnapshot): string | undefined {
+  const mayMissCreatedNode =
     topology.shape === 'cluster' ||
-    unlistedServers(topology).some((server) => mayBeOwnNode(topology, server));
-  return unseenMachinesOf(topology).find(
-    (machine) => mayMissOwnNode || !lacksDockerContext(topology, machine),
+    unlistedServers(topology).some((server) => mayBeCreatedNode(topology, server));
+  return unlistedMachinesWithNodes(topology).find(
+    (machine) => mayMissCreatedNode || !lacksDockerContext(topology, machine),
   );
 }

@@ -14,13 +14,16 @@ import { describePortRangeOwner, withFreePorts } from './create';
 import { formatPortRange } from './spec-summary';
 
 /** For a field that is absent, any free ports will do. */
-export type PortNeeds = Partial<Readonly<Record<PortField, 'required' | 'preferred'>>>;
+export type PortRequirements = Partial<Readonly<Record<PortField, 'required' | 'preferred'>>>;
 
 /**
  * A program may have a named port built in, and would talk to whatever has taken it. The ports of a file are only
  * preferred, because parallel jobs share the file.
  */
-export const portNeeds = (namedFields: TopologyFields, fileFields: TopologyFields = {}): PortNeeds =>
+export const portRequirementsOf = (
+  namedFields: TopologyFields,
+  fileFields: TopologyFields = {},
+): PortRequirements =>
   Object.fromEntries(
     PORT_FIELDS.filter((field) => (namedFields[field] ?? fileFields[field]) !== undefined).map((field) => [
       field,
@@ -28,22 +31,30 @@ export const portNeeds = (namedFields: TopologyFields, fileFields: TopologyField
     ]),
   );
 
-export const needsPort = (spec: Spec, needs: PortNeeds, port: number): boolean =>
+export const isPortRequested = (spec: Spec, requirements: PortRequirements, port: number): boolean =>
   PORT_FIELDS.some((field) => {
     const { first, count } = portRangeOf(spec, field);
-    return needs[field] && port >= first && port < first + count;
+    return requirements[field] && port >= first && port < first + count;
   });
 
 /** The named fields for which a topology has other ports. */
-export const movedPortFields = (requestedSpec: Spec, needs: PortNeeds, actualSpec: Spec): PortField[] =>
+export const movedPortFields = (
+  requestedSpec: Spec,
+  requirements: PortRequirements,
+  actualSpec: Spec,
+): PortField[] =>
   PORT_FIELDS.filter(
     (field) =>
-      needs[field] && portRangeOf(requestedSpec, field).first !== portRangeOf(actualSpec, field).first,
+      requirements[field] && portRangeOf(requestedSpec, field).first !== portRangeOf(actualSpec, field).first,
   );
 
 /** Tells which ports a topology has in place of the preferred ones. */
-export const movedPortRemarks = (requestedSpec: Spec, needs: PortNeeds, actualSpec: Spec): Text[] =>
-  movedPortFields(requestedSpec, needs, actualSpec).map((field) => {
+export const movedPortRemarks = (
+  requestedSpec: Spec,
+  requirements: PortRequirements,
+  actualSpec: Spec,
+): Text[] =>
+  movedPortFields(requestedSpec, requirements, actualSpec).map((field) => {
     const requestedRange = portRangeOf(requestedSpec, field);
     return text(
       'The ports in the file ({0}) are not all free, so {1} has {2} instead. A program that has them built in would reach another server.',
@@ -54,22 +65,24 @@ export const movedPortRemarks = (requestedSpec: Spec, needs: PortNeeds, actualSp
   });
 
 /** @throws Failure if one of the required ports is in use */
-export async function assertFreePorts(
+export async function assertRequiredPortsFree(
   app: Pick<Application, 'monitor'>,
   spec: Spec,
-  needs: PortNeeds,
+  requirements: PortRequirements,
 ): Promise<void> {
-  if (Object.values(needs).includes('required'))
-    await assertRequiredPortsKept(app, spec, needs, await withFreePorts(app, spec));
+  if (Object.values(requirements).includes('required'))
+    await assertRequiredPortsKept(app, spec, requirements, await withFreePorts(app, spec));
 }
 
 async function assertRequiredPortsKept(
   app: Pick<Application, 'monitor'>,
   spec: Spec,
-  needs: PortNeeds,
+  requirements: PortRequirements,
   specWithFreePorts: Spec,
 ): Promise<void> {
-  const field = movedPortFields(spec, needs, specWithFreePorts).find((one) => needs[one] === 'required');
+  const field = movedPortFields(spec, requirements, specWithFreePorts).find(
+    (one) => requirements[one] === 'required',
+  );
   if (!field) return;
   const { first, count } = portRangeOf(spec, field);
   const nextFreeHint = text(
@@ -84,28 +97,34 @@ async function assertRequiredPortsKept(
 }
 
 /** The needs that remain if preferred ports are given up. */
-export const withoutPreferredPorts = (needs: PortNeeds, fields: readonly string[] = PORT_FIELDS): PortNeeds =>
+export const withoutPreferredPorts = (
+  requirements: PortRequirements,
+  fields: readonly string[] = PORT_FIELDS,
+): PortRequirements =>
   Object.fromEntries(
-    Object.entries(needs).filter(([field, need]) => need === 'required' || !fields.includes(field)),
+    Object.entries(requirements).filter(([field, need]) => need === 'required' || !fields.includes(field)),
   );
 
 /**
  * The spec of a run, with the named ports where they are free, and otherwise with random ones, so that parallel runs do
  * not get in each other's way.
- * @param avoided first ports that are not chosen at random
+ * @param excludedFirstPorts first ports that are not chosen at random
  * @throws Failure if one of the required ports is in use
  */
 export async function withPortsForRun(
   app: Pick<Application, 'monitor'>,
   spec: Spec,
-  needs: PortNeeds,
-  avoided: readonly number[],
+  requirements: PortRequirements,
+  excludedFirstPorts: readonly number[],
 ): Promise<Spec> {
-  const specWithFreePorts = await withFreePorts(app, withRandomPorts(spec, needs, avoided));
-  const remainingNeeds = withoutPreferredPorts(needs, movedPortFields(spec, needs, specWithFreePorts));
-  if (Object.keys(remainingNeeds).length < Object.keys(needs).length)
-    return withPortsForRun(app, spec, remainingNeeds, avoided);
-  await assertRequiredPortsKept(app, spec, needs, specWithFreePorts);
+  const specWithFreePorts = await withFreePorts(app, withRandomPorts(spec, requirements, excludedFirstPorts));
+  const remainingRequirements = withoutPreferredPorts(
+    requirements,
+    movedPortFields(spec, requirements, specWithFreePorts),
+  );
+  if (Object.keys(remainingRequirements).length < Object.keys(requirements).length)
+    return withPortsForRun(app, spec, remainingRequirements, excludedFirstPorts);
+  await assertRequiredPortsKept(app, spec, requirements, specWithFreePorts);
   return specWithFreePorts;
 }
 
@@ -119,13 +138,17 @@ const PORT_STEP = 16;
 export const randomDataPort = (): number => 10_000 + PORT_STEP * randomInt(600);
 
 /** If the first port is named, the sentinels keep their usual ports, or get the next free ones. */
-function withRandomPorts(spec: Spec, needs: PortNeeds, avoided: readonly number[]): Spec {
-  if (needs.firstPort) return spec;
+function withRandomPorts(
+  spec: Spec,
+  requirements: PortRequirements,
+  excludedFirstPorts: readonly number[],
+): Spec {
+  if (requirements.firstPort) return spec;
   const firstPort = randomDataPort();
-  if (avoided.includes(firstPort)) return withRandomPorts(spec, needs, avoided);
+  if (excludedFirstPorts.includes(firstPort)) return withRandomPorts(spec, requirements, excludedFirstPorts);
   if (spec.shape !== 'sentinel') return { ...spec, firstPort };
-  if (!needs.firstSentinelPort)
+  if (!requirements.firstSentinelPort)
     return { ...spec, firstPort, firstSentinelPort: 30_000 + PORT_STEP * randomInt(160) };
   const mayOverlap = Math.abs(firstPort - spec.firstSentinelPort) < MAX_NODES;
-  return mayOverlap ? withRandomPorts(spec, needs, avoided) : { ...spec, firstPort };
+  return mayOverlap ? withRandomPorts(spec, requirements, excludedFirstPorts) : { ...spec, firstPort };
 }

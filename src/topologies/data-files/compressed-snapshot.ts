@@ -6,7 +6,7 @@
 
 export type SnapshotCodec = 'lz4' | 'zstd';
 
-export const ENVELOPE_BYTES = 7;
+export const COMPRESSION_ENVELOPE_BYTES = 7;
 
 /** The envelope's magic, version, codec, reserved byte and kind of stream, then the magic of the codec's frame. */
 const SIGNATURES: Readonly<Record<SnapshotCodec, string>> = {
@@ -15,7 +15,7 @@ const SIGNATURES: Readonly<Record<SnapshotCodec, string>> = {
 };
 
 /** The envelope, and a frame's header up to its flags. */
-export const SIGNATURE_BYTES = 12;
+export const COMPRESSION_SIGNATURE_BYTES = 12;
 
 const FLAGS_OFFSET = 11;
 
@@ -23,7 +23,7 @@ const FLAGS_OFFSET = 11;
  * Whether a file begins with an envelope, also one of a later version. The version byte is a control character, which
  * rules out texts that begin with the same letters.
  */
-export const hasEnvelope = (beginning: Uint8Array): boolean =>
+export const hasCompressionEnvelope = (beginning: Uint8Array): boolean =>
   String.fromCharCode(...beginning.subarray(0, 3)) === 'VCS' && (beginning[3] ?? 0xff) < 0x09;
 
 /** The facts needed to find the blocks of a frame, and its end. Sizes are in bytes. */
@@ -60,7 +60,7 @@ function lz4Frame(flags: number): CompressionFrame {
     codec: 'lz4',
     hasChecksum: blockChecksum + contentChecksum > 0,
     // The size of blocks and the checksum of the header take a byte each.
-    firstBlockOffset: SIGNATURE_BYTES + 2 + contentSize + dictionaryId,
+    firstBlockOffset: COMPRESSION_SIGNATURE_BYTES + 2 + contentSize + dictionaryId,
     blockHeaderBytes: 4,
     parseBlockHeader: (header) =>
       header === 0
@@ -79,7 +79,7 @@ function zstdFrame(flags: number): CompressionFrame {
   return {
     codec: 'zstd',
     hasChecksum: checksum > 0,
-    firstBlockOffset: SIGNATURE_BYTES + windowSize + dictionaryId + contentSize,
+    firstBlockOffset: COMPRESSION_SIGNATURE_BYTES + windowSize + dictionaryId + contentSize,
     blockHeaderBytes: 3,
     parseBlockHeader(header) {
       const isLast = (header & 1) === 1;

@@ -10,14 +10,14 @@ import {
 } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { type ConnectedServer, keyCounts, sum } from '../nodes/keyspace';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { type ConnectedServer, keyCountsByDatabase, sum } from '../nodes/keyspace';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { pauseWrites, type WritePause } from '../write-pause/pause-writes';
 
-export interface SavingMaster extends ConnectedServer {
+export interface SnapshotServer extends ConnectedServer {
   /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
   readonly needsNoPause?: boolean;
 }
@@ -36,8 +36,8 @@ const FORK_TIMEOUT_MS = 1500;
  * @returns the numbers of keys in the started snapshots, in the order of the masters
  * @throws Failure, Cancelled; writes have been resumed by then
  */
-export async function saveConsistently(
-  masters: readonly SavingMaster[],
+export async function startSimultaneousSnapshots(
+  masters: readonly SnapshotServer[],
   log: Log,
   signal: AbortSignal,
 ): Promise<{ savedKeyCounts: number[]; pausedMs: number }> {
@@ -45,7 +45,7 @@ export async function saveConsistently(
     await Promise.all(masters.map((master) => waitUntilNotSaving(master, signal)));
     throwIfCancelled(signal);
     const startedAt = performance.now();
-    const results = await whileWritesPause(masters, log, () => Promise.all(masters.map(startSnapshot)));
+    const results = await whileWritesArePaused(masters, log, () => Promise.all(masters.map(startSnapshot)));
     const pausedMs = performance.now() - startedAt;
     const savedKeyCounts = results.filter((one) => typeof one === 'number');
     if (savedKeyCounts.length === masters.length) return { savedKeyCounts, pausedMs };
@@ -62,8 +62,8 @@ export async function saveConsistently(
 }
 
 /** Pauses writes on all masters while `action` runs, and always resumes them. */
-async function whileWritesPause<T>(
-  masters: readonly SavingMaster[],
+async function whileWritesArePaused<T>(
+  masters: readonly SnapshotServer[],
   log: Log,
   action: () => Promise<T>,
 ): Promise<T> {
@@ -93,14 +93,14 @@ function assertStillPaused(pauses: readonly WritePause[]): void {
   );
 }
 
-async function startSnapshot({ connection }: SavingMaster): Promise<number | ServerError> {
-  const [answer, info, size] = await connection.batch(
+async function startSnapshot({ connection }: SnapshotServer): Promise<number | ServerError> {
+  const [bgsaveReply, info, size] = await connection.batch(
     [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
     FORK_TIMEOUT_MS,
   );
-  if (answer instanceof ServerError) return answer;
+  if (bgsaveReply instanceof ServerError) return bgsaveReply;
   if (info instanceof ServerError) throw info;
-  const counts = keyCounts(parseInfo(String(info)));
+  const counts = keyCountsByDatabase(parseInfo(String(info)));
   // Redis 8.4 may delete the keys of migrated slots gradually. Meanwhile INFO counts them, but DBSIZE and snapshots do not.
   if (typeof size === 'number') counts.set(0, size);
   return sum(counts.values());
@@ -108,7 +108,7 @@ async function startSnapshot({ connection }: SavingMaster): Promise<number | Ser
 
 /** Waits until a server is neither saving nor rewriting. */
 export async function waitUntilNotSaving(
-  { name, connection }: SavingMaster,
+  { name, connection }: SnapshotServer,
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -116,7 +116,7 @@ export async function waitUntilNotSaving(
     async () => {
       const info = await readPersistenceInfo({ name, connection });
       const busyField = BUSY_FIELDS.find((field) => Number(info.get(field) ?? 0) > 0);
-      return busyField === undefined ? true : new NotYet(`${name}: ${busyField}`);
+      return busyField === undefined ? true : new ConditionNotMet(`${name}: ${busyField}`);
     },
     { signal, timeoutMs: IDLE_TIMEOUT_MS, everyMs: 100 },
   );
@@ -129,7 +129,7 @@ const BUSY_FIELDS = [
   'module_fork_in_progress',
 ];
 
-export const isSaving = (info: ReadonlyMap<string, string>): boolean =>
+export const isSavingOrRewriting = (info: ReadonlyMap<string, string>): boolean =>
   BUSY_FIELDS.some((field) => Number(info.get(field)) > 0);
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
@@ -139,7 +139,7 @@ export const SNAPSHOT_WRITE_TIMEOUT_MS = 900_000;
 const CLEANUP_TIMEOUT_MS = 30_000;
 
 /** The snapshot file of a server. */
-export interface DumpFile {
+export interface DumpFileLocation {
   readonly folder: string;
   readonly file: string;
   /** Whether the server has save points, so that it also writes the file on its own. */
@@ -147,7 +147,7 @@ export interface DumpFile {
 }
 
 /** Where a server saves its snapshot. @throws Failure when it does not report it */
-export async function readDumpFileLocation({ name, connection }: SavingMaster): Promise<DumpFile> {
+export async function readDumpFileLocation({ name, connection }: SnapshotServer): Promise<DumpFileLocation> {
   const settingNames = ['dir', 'dbfilename', 'save'];
   const replies = await connection.batch(settingNames.map((option) => ['CONFIG', 'GET', option]));
   const [folder, file, save] = replies.map((reply) => {
@@ -164,7 +164,7 @@ export async function readDumpFileLocation({ name, connection }: SavingMaster): 
  * @returns when it was, by the server's clock in seconds.
  * @throws Failure, Cancelled
  */
-export async function waitForSnapshot(master: SavingMaster, signal: AbortSignal): Promise<number> {
+export async function waitForSnapshot(master: SnapshotServer, signal: AbortSignal): Promise<number> {
   const info = await waitForBgsaveEnd(master, signal, SNAPSHOT_WRITE_TIMEOUT_MS);
   if (info.get('rdb_last_bgsave_status') === 'ok') return Number(info.get('rdb_last_save_time'));
   throw new Failure(text('{0} could not write its snapshot', master.name), {
@@ -175,17 +175,23 @@ export async function waitForSnapshot(master: SavingMaster, signal: AbortSignal)
 }
 
 /** A server's INFO once it is writing no snapshot. */
-function waitForBgsaveEnd(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Info> {
+function waitForBgsaveEnd(
+  master: SnapshotServer,
+  signal: AbortSignal,
+  timeoutMs: number,
+): Promise<InfoFields> {
   const what = text('{0}: waiting for the snapshot to be written', master.name);
-  const poll = async (): Promise<Info | NotYet> => {
+  const poll = async (): Promise<InfoFields | ConditionNotMet> => {
     const info = await readPersistenceInfo(master);
-    return info.get('rdb_bgsave_in_progress') === '1' ? new NotYet(`${master.name} is still writing`) : info;
+    return info.get('rdb_bgsave_in_progress') === '1'
+      ? new ConditionNotMet(`${master.name} is still writing`)
+      : info;
   };
   return waitUntil(what, poll, { signal, timeoutMs, everyMs: 50 });
 }
 
 /** @throws Failure when the server has saved again since, so that the file is from another moment */
-export async function assertNoNewerSnapshot(master: SavingMaster, writtenAt: number): Promise<void> {
+export async function assertNoNewerSnapshot(master: SnapshotServer, writtenAt: number): Promise<void> {
   const info = await readPersistenceInfo(master);
   if (Number(info.get('rdb_last_save_time')) === writtenAt && info.get('rdb_bgsave_in_progress') === '0')
     return;
@@ -202,11 +208,11 @@ export async function assertNoNewerSnapshot(master: SavingMaster, writtenAt: num
  * Deletes the snapshot file if the server would not have written it on its own. It takes up space, and a server without
  * persistence would load the old data on its next start. Never throws: failures are logged.
  */
-export async function removeUnwantedSnapshot(
+export async function removeDumpUnlessSavePoints(
   engine: Engine,
   containerId: string,
-  master: SavingMaster,
-  { folder, file, hasSavePoints }: DumpFile,
+  master: SnapshotServer,
+  { folder, file, hasSavePoints }: DumpFileLocation,
   log: Log,
 ): Promise<void> {
   if (hasSavePoints) return;
@@ -224,12 +230,12 @@ export async function removeUnwantedSnapshot(
 }
 
 /** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
-export async function trySaving({ connection }: SavingMaster): Promise<void> {
+export async function tryStartSnapshot({ connection }: SnapshotServer): Promise<void> {
   await connection.run(['BGSAVE']).catch(ignoreErrors(isInstanceOf(ServerError)));
 }
 
 /** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
-export const lastSaveSucceeded = async (master: SavingMaster): Promise<boolean> =>
+export const lastSaveSucceeded = async (master: SnapshotServer): Promise<boolean> =>
   (await readPersistenceInfo(master)).get('rdb_last_bgsave_status') === 'ok';
 
 /** How long a server is asked again for a snapshot that fails. One that is being written may take longer. ms */
@@ -240,19 +246,19 @@ const SAVE_RETRY_TIMEOUT_MS = 10_000;
  * @returns whether that was necessary
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function retryFailedSave(master: SavingMaster): Promise<boolean> {
+export async function retryFailedSave(master: SnapshotServer): Promise<boolean> {
   if (await lastSaveSucceeded(master)) return false;
   return waitUntil(
     text('{0}: waiting for the snapshot to be written', master.name),
     async () => {
       await waitUntilNotSaving(master, NEVER_ABORTED);
       if (await lastSaveSucceeded(master)) return true;
-      await trySaving(master);
-      return new NotYet('rdb_last_bgsave_status:err');
+      await tryStartSnapshot(master);
+      return new ConditionNotMet('rdb_last_bgsave_status:err');
     },
     { signal: NEVER_ABORTED, timeoutMs: SAVE_RETRY_TIMEOUT_MS },
   );
 }
 
-const readPersistenceInfo = async ({ connection }: SavingMaster): Promise<Info> =>
+const readPersistenceInfo = async ({ connection }: SnapshotServer): Promise<InfoFields> =>
   parseInfo(String(await connection.run(['INFO', 'persistence'])));

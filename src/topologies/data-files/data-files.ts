@@ -5,10 +5,10 @@ import { Failure } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import type { RedisCommand } from '../nodes/commands';
-import { type ConnectedServer, queryInfo, sendAll } from '../nodes/keyspace';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { type ConnectedServer, queryInfo, sendAllOrThrow } from '../nodes/keyspace';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { readConfigValues } from '../servers/node-config';
-import { type SavingMaster, SNAPSHOT_WRITE_TIMEOUT_MS, waitUntilNotSaving } from './consistent-save';
+import { SNAPSHOT_WRITE_TIMEOUT_MS, type SnapshotServer, waitUntilNotSaving } from './consistent-save';
 
 const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
 
@@ -16,31 +16,40 @@ const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
  * Turns the append-only file, if there is one, into a snapshot, which is what the trial has loaded. Otherwise the next
  * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one
  * whose options it does not know.
- * @param keepPaused commands that keep writes paused, so that no command follows the snapshot
+ * @param pauseCommands commands that keep writes paused, so that no command follows the snapshot
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function compactAppendOnlyFile(
-  server: SavingMaster,
-  keepPaused: readonly RedisCommand[],
+  server: SnapshotServer,
+  pauseCommands: readonly RedisCommand[],
 ): Promise<void> {
   const { connection } = server;
   const values = await readConfigValues(connection, ['appendonly', RDB_PREAMBLE_SETTING]);
   if (values.get('appendonly') !== 'yes') return;
-  const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
+  const configSetCommand = (directive: string, value: string): RedisCommand => [
+    'CONFIG',
+    'SET',
+    directive,
+    value,
+  ];
   const commandInfo = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
   // Turning it on also rewrites it. The old files stay until the new one is complete.
-  const rewrite =
+  const rewriteCommands =
     Array.isArray(commandInfo) && commandInfo[0]
       ? [['BGREWRITEAOF']]
-      : [set('appendonly', 'no'), set('appendonly', 'yes')];
+      : [configSetCommand('appendonly', 'no'), configSetCommand('appendonly', 'yes')];
   await waitUntilNotSaving(server, NEVER_ABORTED);
-  await sendAll(server, [
-    ...keepPaused,
+  await sendAllOrThrow(server, [
+    ...pauseCommands,
     ...(values.get(RDB_PREAMBLE_SETTING) === 'no'
-      ? [set(RDB_PREAMBLE_SETTING, 'yes'), ...rewrite, set(RDB_PREAMBLE_SETTING, 'no')]
-      : rewrite),
+      ? [
+          configSetCommand(RDB_PREAMBLE_SETTING, 'yes'),
+          ...rewriteCommands,
+          configSetCommand(RDB_PREAMBLE_SETTING, 'no'),
+        ]
+      : rewriteCommands),
   ]);
-  await waitUntilPersisted(server, 'aof', NEVER_ABORTED, keepPaused);
+  await waitUntilPersisted(server, 'aof', NEVER_ABORTED, pauseCommands);
 }
 
 /** Waits for a rewrite or snapshot that was asked for. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
@@ -48,23 +57,25 @@ export async function waitUntilPersisted(
   server: ConnectedServer,
   file: 'aof' | 'rdb',
   signal: AbortSignal,
-  keepPaused: readonly RedisCommand[] = [],
+  pauseCommands: readonly RedisCommand[] = [],
 ): Promise<void> {
   const [progressField, statusField] =
     file === 'aof'
       ? ['aof_rewrite_in_progress', 'aof_last_bgrewrite_status']
       : ['rdb_bgsave_in_progress', 'rdb_last_bgsave_status'];
-  const poll = async (): Promise<true | NotYet> => {
-    if (keepPaused.length > 0) await sendAll(server, keepPaused);
+  const poll = async (): Promise<true | ConditionNotMet> => {
+    if (pauseCommands.length > 0) await sendAllOrThrow(server, pauseCommands);
     const info = await queryInfo(server, 'persistence');
-    if (info.get(progressField) === '1') return new NotYet(`${progressField}:1`);
+    if (info.get(progressField) === '1') return new ConditionNotMet(`${progressField}:1`);
     if (info.get(statusField) !== 'ok')
       throw new Failure(text('{0} could not write its data to disk', server.name), {
         why: `${statusField}:${info.get(statusField)}`,
         remedies: ['showLog'],
       });
     return (
-      file === 'rdb' || info.get('aof_rewrite_scheduled') !== '1' || new NotYet('aof_rewrite_scheduled:1')
+      file === 'rdb' ||
+      info.get('aof_rewrite_scheduled') !== '1' ||
+      new ConditionNotMet('aof_rewrite_scheduled:1')
     );
   };
   await waitUntil(text('{0} writes its data to disk', server.name), poll, {
@@ -77,7 +88,7 @@ export async function waitUntilPersisted(
 export async function removeAppendOnlyFile(
   engine: Engine,
   containerId: string,
-  { name, connection }: SavingMaster,
+  { name, connection }: SnapshotServer,
 ): Promise<void> {
   const names = ['appenddirname', 'appendfilename'];
   const values = await readConfigValues(connection, ['dir', ...names]);

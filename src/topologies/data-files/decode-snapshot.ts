@@ -5,17 +5,17 @@ import type { Engine } from '../../core/docker/engine';
 import { readFileBeginning } from '../../core/docker/files/files';
 import { errorMessage } from '../../core/model/failure';
 import {
+  COMPRESSION_ENVELOPE_BYTES,
   type CompressionFrame,
-  ENVELOPE_BYTES,
-  hasEnvelope,
+  hasCompressionEnvelope,
   LZ4_UNCOMPRESSED_BIT,
   parseCompressionFrame,
 } from './compressed-snapshot';
 
 /** The first bytes of a snapshot, uncompressed, or why they are unknown. */
 export type SnapshotHeader =
-  | { readonly bytes: Buffer; readonly unknown?: undefined }
-  | { readonly bytes?: undefined; readonly unknown: string };
+  | { readonly bytes: Buffer; readonly whyUnreadable?: undefined }
+  | { readonly bytes?: undefined; readonly whyUnreadable: string };
 
 /** How many bytes of a snapshot are decoded. The fields take a few hundred. */
 const HEADER_BYTES = 2048;
@@ -36,16 +36,19 @@ export async function readSnapshotHeader(
 
 /** Checksums are not verified: that is up to the server that loads the file. */
 export async function decodeSnapshotHeader(file: Buffer): Promise<SnapshotHeader> {
-  if (!hasEnvelope(file)) return { bytes: file.subarray(0, HEADER_BYTES) };
+  if (!hasCompressionEnvelope(file)) return { bytes: file.subarray(0, HEADER_BYTES) };
   const frame = parseCompressionFrame(file);
-  if (!frame) return { unknown: `its compression is unknown (${file.toString('hex', 0, ENVELOPE_BYTES)})` };
+  if (!frame)
+    return {
+      whyUnreadable: `its compression is unknown (${file.toString('hex', 0, COMPRESSION_ENVELOPE_BYTES)})`,
+    };
   const decode = frame.codec === 'lz4' ? decodeLz4 : decodeZstd;
   try {
     const bytes = await decode(file, frame);
     if (/^(REDIS|VALKEY)\d/.test(bytes.toString('latin1', 0, 7))) return { bytes };
-    return { unknown: `its ${frame.codec} frame contains no snapshot` };
+    return { whyUnreadable: `its ${frame.codec} frame contains no snapshot` };
   } catch (error) {
-    return { unknown: `its ${frame.codec} frame is truncated or damaged: ${errorMessage(error)}` };
+    return { whyUnreadable: `its ${frame.codec} frame is truncated or damaged: ${errorMessage(error)}` };
   }
 }
 
@@ -60,7 +63,7 @@ async function decodeZstd(file: Buffer, frame: CompressionFrame): Promise<Buffer
     isComplete = isLast && end <= file.length;
   }
   const decoder = createZstdDecompress({ chunkSize: HEADER_BYTES, finishFlush: constants.ZSTD_e_flush });
-  decoder.end(file.subarray(ENVELOPE_BYTES, isComplete && frame.hasChecksum ? end - 4 : end));
+  decoder.end(file.subarray(COMPRESSION_ENVELOPE_BYTES, isComplete && frame.hasChecksum ? end - 4 : end));
   const [decoded = Buffer.alloc(0)]: Buffer[] = await decoder.take(1).toArray();
   if (decoded.length < HEADER_BYTES && !isComplete) throw new Error('a block is incomplete');
   return decoded.subarray(0, HEADER_BYTES);

@@ -1,7 +1,7 @@
 /** Loading an append-only file means running its commands, and a server goes on after most of those that fail. */
 
 import { Failure } from '../../core/model/failure';
-import { parseLog } from '../../core/model/parse/parse-log';
+import { parseServerLog } from '../../core/model/parse/parse-log';
 import { type Text, text } from '../../core/model/text';
 
 /**
@@ -26,10 +26,10 @@ const UNKNOWN_COMMAND_PATTERN = /unknown command/i;
 
 const MALFORMED_PATTERN = /Bad file format reading the append only file/i;
 
-const messagesIn = (output: string): string[] => parseLog(output).map(({ message }) => message);
+const messagesIn = (output: string): string[] => parseServerLog(output).map(({ message }) => message);
 
 /** The commands that a started server has left out, according to its output. */
-export function replayLosses(file: string, image: string, output: string): Text[] {
+export function aofReplayLosses(file: string, image: string, output: string): Text[] {
   const rejections = messagesIn(output).flatMap((line) => REJECTED_COMMAND_PATTERN.exec(line)?.[1] ?? []);
   return [
     ...rejections
@@ -49,7 +49,7 @@ export function replayLosses(file: string, image: string, output: string): Text[
 }
 
 /** Why a server exited, if that was because of the commands in the file. */
-export function replayFailure(file: string, image: string, output: string): Failure | undefined {
+export function aofReplayFailure(file: string, image: string, output: string): Failure | undefined {
   const why = messagesIn(output).find(
     (line) => UNKNOWN_COMMAND_PATTERN.test(line) || MALFORMED_PATTERN.test(line),
   );

@@ -1,4 +1,4 @@
-import { parseLog } from '../../core/model/parse/parse-log';
+import { parseServerLog } from '../../core/model/parse/parse-log';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 
 /** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
@@ -18,17 +18,17 @@ const SYNC_TIME_TOLERANCE_MS = 5000;
  * have saved it, or put it there, on purpose.
  * @param beginning the first bytes of the snapshot
  */
-export function isLeftBySync(beginning: Buffer, log: string): boolean {
+export function isSnapshotLeftBySync(beginning: Buffer, log: string): boolean {
   const lines = log.split('\n').filter((line) => SYNC_STARTED_MESSAGE.test(line) || SAVED_MESSAGE.test(line));
-  const entries = parseLog(lines.join('\n'));
+  const entries = parseServerLog(lines.join('\n'));
   const lastSyncIndex = entries.findLastIndex(({ message }) => SYNC_STARTED_MESSAGE.test(message));
-  const sync = entries[lastSyncIndex];
+  const lastSyncEntry = entries[lastSyncIndex];
   const seconds = readRdbAuxField(beginning, 'ctime');
-  if (sync?.at === undefined || seconds === undefined) return false;
+  if (lastSyncEntry?.at === undefined || seconds === undefined) return false;
   const createdAt = Number(seconds) * 1000;
-  const savesForSync = sync.message.includes('BGSAVE') ? 1 : 0;
+  const savesForSync = lastSyncEntry.message.includes('BGSAVE') ? 1 : 0;
   return (
     entries.length - lastSyncIndex - 1 <= savesForSync &&
-    Math.abs(createdAt - sync.at) <= SYNC_TIME_TOLERANCE_MS
+    Math.abs(createdAt - lastSyncEntry.at) <= SYNC_TIME_TOLERANCE_MS
   );
 }

@@ -1,6 +1,6 @@
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
-import { ownSlots } from '../../core/model/cluster-facts';
-import { type AclUserOptions, dataUserLines, sentinelUserLines } from '../../core/model/config/acl';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
+import { type AclUserOptions, dataNodeAclLines, sentinelAclLines } from '../../core/model/config/acl';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import type { BundledModules } from '../../core/model/observed/evidence/engine';
@@ -13,17 +13,17 @@ import {
   networkHolderName,
   type SentinelSpec,
   type Spec,
-  sharesNetwork,
+  sharesNetworkNamespace,
 } from '../../core/model/spec';
 import { dataNodes, requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
-import { allotSlots, type NodesConfLine, nodesConfText } from '../server-config/cluster-config';
-import { dataNodeConf, SENTINEL_TIMINGS } from '../server-config/server-config';
+import { type NodesConfLine, nodesConfText, splitSlotsEvenly } from '../server-config/cluster-config';
+import { dataNodeConf, SENTINEL_OPTIONS_BY_SPEC_FIELD } from '../server-config/server-config';
 import { portConfigLines } from '../server-config/tls';
-import { currentSpecOf, isFullyWired } from './current-spec';
+import { currentSpecOf, isCompleteAndConnected } from './current-spec';
 
 /** A node to create elsewhere. */
-export interface BlueprintNode {
+export interface ExportBlueprintNode {
   readonly name: string;
   readonly image: string;
   readonly role: 'master' | 'replica' | 'sentinel';
@@ -42,12 +42,12 @@ export interface BlueprintNode {
  * A topology as plain data from which files and scripts are generated. Holds no secrets. All names are valid Docker
  * names, so they need no quoting in shells and paths.
  */
-export interface Blueprint {
+export interface ExportBlueprint {
   readonly name: string;
   readonly shape: TopologySnapshot['shape'];
   /** Subnet of its network, such as 10.93.17.0/24. */
   readonly subnet: string;
-  readonly nodes: readonly BlueprintNode[];
+  readonly nodes: readonly ExportBlueprintNode[];
   /** The container that publishes all ports, if the nodes share its network. */
   readonly holder?: { readonly name: string; readonly image: string };
   /** Whether its servers require a password. */
@@ -61,17 +61,17 @@ export interface Blueprint {
   /** Whether servers accept only TLS. */
   readonly tls: boolean;
   readonly server: ServerVersion;
-  readonly sentinel: SentinelSettings;
+  readonly sentinel: ExportedSentinelSettings;
 }
 
-export type SentinelSettings = Required<
+export type ExportedSentinelSettings = Required<
   Pick<SentinelSpec, 'masterName' | 'quorum' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs'>
 >;
 
 /** The facts about a topology that its snapshot does not contain. */
 interface BlueprintOptions
-  extends Pick<Blueprint, 'server' | 'password'>,
-    Partial<Pick<Blueprint, 'name' | 'modules' | 'entryPoint'>> {
+  extends Pick<ExportBlueprint, 'server' | 'password'>,
+    Partial<Pick<ExportBlueprint, 'name' | 'modules' | 'entryPoint'>> {
   /** Replaces {@link blueprintSpec}. */
   readonly spec?: Spec;
   /** New published ports by old ones; ports not listed stay the same. */
@@ -81,36 +81,36 @@ interface BlueprintOptions
 }
 
 export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isFullyWired(snapshot) && snapshot.spec) || currentSpecOf(snapshot);
+  (!isCompleteAndConnected(snapshot) && snapshot.spec) || currentSpecOf(snapshot);
 
 /**
  * The blueprint of a topology in its current state: who is master, who replicates whom, who serves which slots, and
  * which addresses clients are given. Nodes that have yet to be connected get the roles that they were created for.
  */
-export function blueprintOf(snapshot: TopologySnapshot, options: BlueprintOptions): Blueprint {
+export function buildExportBlueprint(snapshot: TopologySnapshot, options: BlueprintOptions): ExportBlueprint {
   const { ports, server, password, modules, entryPoint } = options;
   const { name = toDockerName(snapshot.name), moduleConf = '', spec = blueprintSpec(snapshot) } = options;
   const { shards: currentShards, sentinels } = topologyStructure(snapshot);
-  const plannedShards = isFullyWired(snapshot) ? undefined : intendedShards(snapshot);
+  const plannedShards = isCompleteAndConnected(snapshot) ? undefined : intendedShards(snapshot);
   const shards = plannedShards ?? currentShards;
   const slotsOf = (master: NodeSnapshot) =>
     (snapshot.shape === 'cluster' && plannedShards?.find((shard) => shard.master === master)?.slots) ||
-    ownSlots(master);
+    claimedSlotsOf(master);
   const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const { subnet, address } = subnetForName(name);
   const namesAndPorts = chooseNamesAndPorts(snapshot, name, ports);
   const toBlueprintNode = (
     node: NodeSnapshot,
-    role: BlueprintNode['role'],
+    role: ExportBlueprintNode['role'],
     master?: NodeSnapshot,
-  ): BlueprintNode => {
+  ): ExportBlueprintNode => {
     // `namesAndPorts` has an entry for every node of the snapshot.
     const nameAndPorts = namesAndPorts.get(node) as NodeNameAndPorts;
     return {
       ...nameAndPorts,
       image: requireContainer(node).image,
       role,
-      address: sharesNetwork(spec) ? ANNOUNCED_LOOPBACK : address(snapshot.nodes.indexOf(node)),
+      address: sharesNetworkNamespace(spec) ? ANNOUNCED_LOOPBACK : address(snapshot.nodes.indexOf(node)),
       master: master && namesAndPorts.get(master)?.name,
       slots: role === 'master' ? slotsOf(node) : [],
       conf:
@@ -123,7 +123,7 @@ export function blueprintOf(snapshot: TopologySnapshot, options: BlueprintOption
     name,
     shape: snapshot.shape,
     subnet,
-    ...(sharesNetwork(spec) && { holder: { name: networkHolderName(name), image: spec.image } }),
+    ...(sharesNetworkNamespace(spec) && { holder: { name: networkHolderName(name), image: spec.image } }),
     nodes: [
       ...shards.flatMap(({ master, replicas }) => [
         ...(master ? [toBlueprintNode(master, 'master')] : []),
@@ -137,12 +137,12 @@ export function blueprintOf(snapshot: TopologySnapshot, options: BlueprintOption
     appRights: spec.auth === 'users' ? (spec.appRights ?? DEFAULT_APP_RIGHTS) : undefined,
     tls: spec.tls === true,
     server,
-    sentinel: sentinelSettings(snapshot, spec),
+    sentinel: exportedSentinelSettingsOf(snapshot, spec),
   };
 }
 
 /** Whether its nodes need `cluster-bus-port-protected-mode no` if their image turns out to be Redis 8.12 or later. */
-export const mayNeedBusSetting = ({ shape, tls, server }: Blueprint): boolean =>
+export const mayNeedBusSetting = ({ shape, tls, server }: ExportBlueprint): boolean =>
   shape === 'cluster' && !tls && server.product === 'redis';
 
 /** Turns a name into a valid Docker name. Discovered topologies can have names such as `shop (cache)`. */
@@ -151,7 +151,7 @@ export const toDockerName = (name: string): string =>
     ? name
     : name.replace(/[^\w.-]+/g, '-').replace(/^[^a-z0-9]+|[^a-z0-9]+$/gi, '') || 'topology';
 
-type NodeNameAndPorts = Pick<BlueprintNode, 'name' | 'port' | 'publishedPort'>;
+type NodeNameAndPorts = Pick<ExportBlueprintNode, 'name' | 'port' | 'publishedPort'>;
 
 /**
  * Chooses each node's name and ports. Every node gets its own container, even if several shared one before. A server
@@ -175,10 +175,10 @@ function chooseNamesAndPorts(
           ? newPublishedPort
           : node.port;
       const stem = containerName.replace(new RegExp(`-${node.port}$`), '');
-      const isShared = nodes.some(
+      const sharesContainer = nodes.some(
         (other) => other !== node && other.container?.id === requireContainer(node).id,
       );
-      const baseName = isShared || stem !== containerName ? `${stem}-${port}` : containerName;
+      const baseName = sharesContainer || stem !== containerName ? `${stem}-${port}` : containerName;
       const uniqueName = findFreeName(
         name === oldName ? baseName : replaceNamePrefix(baseName, oldName, name),
         usedNames,
@@ -197,7 +197,7 @@ const replaceNamePrefix = (container: string, from: string, to: string): string 
 export const hostPortOf = ({ port, container }: NodeSnapshot): number | undefined =>
   container?.publishedPort ?? (container?.networkName === 'host' ? port : undefined);
 
-export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
+export function exportedSentinelSettingsOf(snapshot: TopologySnapshot, spec: Spec): ExportedSentinelSettings {
   const view = allSentinelViews(snapshot)[0]?.view;
   const sentinelSpec = spec.shape === 'sentinel' ? spec : undefined;
   return {
@@ -214,8 +214,8 @@ export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): Sentin
  * sentinels their master and its settings, cluster nodes each other and their slots.
  * @param randomId returns 40 new random hex digits on each call
  */
-export function nodeConfigFiles(blueprint: Blueprint, randomId: () => string): ExportedFile[] {
-  const lines = blueprint.shape === 'cluster' ? clusterLines(blueprint, randomId) : [];
+export function exportedNodeConfigFiles(blueprint: ExportBlueprint, randomId: () => string): ExportedFile[] {
+  const lines = blueprint.shape === 'cluster' ? nodesConfLines(blueprint, randomId) : [];
   return blueprint.nodes.flatMap((node): ExportedFile[] => {
     const file = (name: string, content: string) => ({
       path: `conf/${node.name}/${name}`,
@@ -231,15 +231,15 @@ export function nodeConfigFiles(blueprint: Blueprint, randomId: () => string): E
   });
 }
 
-export const blueprintMaster = ({ nodes }: Blueprint): BlueprintNode | undefined =>
+export const blueprintMaster = ({ nodes }: ExportBlueprint): ExportBlueprintNode | undefined =>
   nodes.find((n) => n.role === 'master');
 
-function replicaOfLine(blueprint: Blueprint, node: BlueprintNode): string {
+function replicaOfLine(blueprint: ExportBlueprint, node: ExportBlueprintNode): string {
   const master = blueprint.nodes.find((n) => n.name === node.master);
   return blueprint.shape === 'cluster' || !master ? '' : `replicaof ${master.address} ${master.port}\n`;
 }
 
-export function exportedSentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
+export function exportedSentinelConf(blueprint: ExportBlueprint, node: ExportBlueprintNode): string {
   const { sentinel } = blueprint;
   const masterName = quoteConfigArg(sentinel.masterName);
   const master = blueprintMaster(blueprint);
@@ -248,22 +248,24 @@ export function exportedSentinelConf(blueprint: Blueprint, node: BlueprintNode):
     'protected-mode no',
     'dir /data',
     `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${sentinel.quorum}`,
-    ...SENTINEL_TIMINGS.map(([field, option]) => `sentinel ${option} ${masterName} ${sentinel[field]}`),
+    ...SENTINEL_OPTIONS_BY_SPEC_FIELD.map(
+      ([field, option]) => `sentinel ${option} ${masterName} ${sentinel[field]}`,
+    ),
     '',
   ].join('\n');
 }
 
 /** The configuration lines of a node in a topology with users. @param masterName as it is to be written */
-export function userConfigLines(users: AclUserOptions, isSentinel: boolean, masterName: string): string[] {
-  if (!isSentinel) return dataUserLines(users);
+export function aclUserConfigLines(users: AclUserOptions, isSentinel: boolean, masterName: string): string[] {
+  if (!isSentinel) return dataNodeAclLines(users);
   return [
-    ...sentinelUserLines(users),
+    ...sentinelAclLines(users),
     `sentinel auth-user ${masterName} sentinel`,
     `sentinel auth-pass ${masterName} ${users.passwords.sentinel}`,
   ];
 }
 
-function clusterLines({ nodes }: Blueprint, randomId: () => string): NodesConfLine[] {
+function nodesConfLines({ nodes }: ExportBlueprint, randomId: () => string): NodesConfLine[] {
   const ids = new Map(nodes.map((n) => [n.name, { id: randomId(), shardId: randomId() }]));
   const masters = nodes.filter((n) => n.role === 'master');
   return nodes.map((node) => {
@@ -301,17 +303,17 @@ function subnetForName(name: string): { subnet: string; address(index: number): 
   return { subnet: `${prefix}.0/24`, address: (index) => `${prefix}.${index + 10}` };
 }
 
-export interface WiredShard {
+export interface IntendedShard {
   readonly master: NodeSnapshot;
   readonly replicas: readonly NodeSnapshot[];
   readonly slots: readonly SlotRange[];
 }
 
 /** The roles and slots that the nodes were created for. */
-export function intendedShards(topology: TopologySnapshot): WiredShard[] {
+export function intendedShards(topology: TopologySnapshot): IntendedShard[] {
   const nodes = dataNodes(topology);
   const shardNumbers = [...new Set(nodes.map(({ shard }) => shard))];
-  return allotSlots(shardNumbers.length).flatMap((slots, i) => {
+  return splitSlotsEvenly(shardNumbers.length).flatMap((slots, i) => {
     const shardNodes = nodes.filter(({ shard }) => shard === shardNumbers[i]);
     const master = shardNodes.find(({ intended }) => intended === 'master') ?? shardNodes[0];
     return master ? [{ master, replicas: shardNodes.filter((node) => node !== master), slots: [slots] }] : [];

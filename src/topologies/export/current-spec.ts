@@ -1,6 +1,6 @@
 import { announcedClientLocation } from '../../core/model/connection-info';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
-import { isBeingWired } from '../../core/model/manual-mode';
+import { awaitsManualWiring } from '../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type ClusterSpec, convertToShape, defaultSpec, type Spec } from '../../core/model/spec';
 import { topologyStructure, usesTls } from '../../core/model/topology';
@@ -50,12 +50,12 @@ export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =
     : snapshot;
 
 /** Until its nodes exist and are connected, they do not show what a topology is meant to be. */
-export const isFullyWired = (snapshot: TopologySnapshot): boolean =>
-  snapshot.state === 'complete' && !isBeingWired(snapshot);
+export const isCompleteAndConnected = (snapshot: TopologySnapshot): boolean =>
+  snapshot.state === 'complete' && !awaitsManualWiring(snapshot);
 
 /** Like {@link currentSpecOf}, but for what a topology is meant to be, even if only a part of it exists. */
 export const intendedSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isFullyWired(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
+  (!isCompleteAndConnected(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
 
 /**
  * The field `clients`, if the addresses that the nodes announce have changed since creation; otherwise an empty object.

@@ -2,7 +2,7 @@ import type { ServerVersion } from '../../core/model/images/server-version';
 import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
-import { ALLOW_PLAIN_BUS, protectsBus } from '../server-config/cluster-bus';
+import { DISABLE_BUS_PROTECTION_LINE, hasBusProtectedMode } from '../server-config/cluster-bus';
 
 /**
  * The commands that create the containers of a topology, unconnected, with the same names and addresses. They need no
@@ -16,7 +16,7 @@ export function dockerRunLines(
 ): string[] {
   const commandLine = (...args: string[]): string => args.map(quoteShellArg).join(' ');
   const { product } = server;
-  const busOption = protectsBus(server) ? ` --${ALLOW_PLAIN_BUS}` : '';
+  const busOption = hasBusProtectedMode(server) ? ` --${DISABLE_BUS_PROTECTION_LINE}` : '';
   const clusterOptions =
     spec?.shape === 'cluster'
       ? ` --cluster-enabled yes --cluster-node-timeout ${spec.nodeTimeoutMs}${busOption}`

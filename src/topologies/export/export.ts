@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { hasImage } from '../../core/docker/images/images';
 import { assertActionPossible } from '../../core/model/conditions';
-import { Failure, requireExisting } from '../../core/model/failure';
+import { Failure, requireTopologyExists } from '../../core/model/failure';
 import { slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
@@ -9,20 +9,20 @@ import { text } from '../../core/model/text';
 import { requireContainer, topologyStructure } from '../../core/model/topology';
 import { findFreeName } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { findFreePorts, highestPort } from '../create/choose-ports';
+import { findFreePorts, highestUsablePort } from '../create/choose-ports';
 import type { Task } from '../nodes/task';
-import { readSpecIfUnused } from '../rebuild/unused-remains';
+import { readSpecIfNeverUsed } from '../rebuild/unused-remains';
 import { readImageStartOptions, readServerVersion } from '../servers/inspect-image';
-import { createAuthority } from '../tls/authority';
+import { createCertificateAuthority } from '../tls/authority';
 import {
-  type Blueprint,
-  blueprintOf,
   blueprintSpec,
+  buildExportBlueprint,
+  type ExportBlueprint,
   type ExportedFile,
   hostPortOf,
   toDockerName,
 } from './blueprint';
-import { composeFiles } from './compose';
+import { composeExportFiles } from './compose';
 import { intendedSpec } from './current-spec';
 import { type ExportedSpec, readRunningSpec } from './running-settings';
 
@@ -37,14 +37,14 @@ export type ExportFormat = 'compose' | 'script';
 export async function createComposeExport(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
-  blueprint: Blueprint,
+  blueprint: ExportBlueprint,
   withSecrets: boolean,
 ): Promise<ExportedFile[]> {
   const secrets = withSecrets ? await monitor.credentials.secretsOf(topology.id) : undefined;
   const issuer = blueprint.tls
-    ? createAuthority({ id: randomUUID(), name: topology.name }, monitor.now())
+    ? createCertificateAuthority({ id: randomUUID(), name: topology.name }, monitor.now())
     : undefined;
-  return composeFiles(blueprint, secrets, () => randomBytes(20).toString('hex'), issuer);
+  return composeExportFiles(blueprint, secrets, () => randomBytes(20).toString('hex'), issuer);
 }
 
 /**
@@ -52,18 +52,18 @@ export async function createComposeExport(
  * to the original.
  * @throws Failure if the topology no longer exists, or if a node is not responding, because its role is then unknown
  */
-export async function readBlueprint(
+export async function readExportBlueprint(
   monitor: EngineMonitor,
   topologyId: string,
   signal: AbortSignal,
   format: ExportFormat = 'compose',
-): Promise<Blueprint & Pick<ExportedSpec, 'remarks'>> {
+): Promise<ExportBlueprint & Pick<ExportedSpec, 'remarks'>> {
   const engine = await monitor.connect();
-  const snapshot = requireExisting(await monitor.queryNodes(topologyId));
+  const snapshot = requireTopologyExists(await monitor.queryNodes(topologyId));
   assertActionPossible(snapshot, 'export');
-  const firstNode = requireExisting(snapshot.nodes[0]);
+  const firstNode = requireTopologyExists(snapshot.nodes[0]);
   const topology = withPlaceholderContainers(snapshot, firstNode);
-  const unresponsiveNode = [...snapshot.nodes, ...lostMasters(topology)].find(
+  const unresponsiveNode = [...snapshot.nodes, ...unreplacedMissingMasters(topology)].find(
     (n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel',
   );
   if (unresponsiveNode)
@@ -78,11 +78,11 @@ export async function readBlueprint(
   const { modules, exportedEntryPoint, moduleConf } = await readImageStartOptions(engine, image, signal);
   const publishedPorts = topology.nodes.flatMap((node) => hostPortOf(node) ?? []);
   const { spec, remarks } = await readRunningSpec(monitor, snapshot, blueprintSpec(topology), signal);
-  const blueprint = blueprintOf(topology, {
+  const blueprint = buildExportBlueprint(topology, {
     spec,
     // Compose prefixes everything it creates with the project's name, but a script's containers would clash with these.
     name: format === 'script' ? findFreeName(toDockerName(topology.name), namesInUse(monitor)) : undefined,
-    ports: await findFreePorts(engine, publishedPorts, highestPort(topology.shape)),
+    ports: await findFreePorts(engine, publishedPorts, highestUsablePort(topology.shape)),
     server: await readServerVersion(engine, image, signal),
     modules,
     entryPoint: exportedEntryPoint,
@@ -103,7 +103,7 @@ function withPlaceholderContainers(topology: TopologySnapshot, templateNode: Nod
 }
 
 /** A removed node can be exported as a replica, but not as a master that nothing has replaced: only it knows its slots. */
-function lostMasters(topology: TopologySnapshot): NodeSnapshot[] {
+function unreplacedMissingMasters(topology: TopologySnapshot): NodeSnapshot[] {
   const { shards } = topologyStructure(topology);
   const allShardsHaveMaster = shards.every(({ master }) => master !== undefined);
   if (allShardsHaveMaster && (topology.shape !== 'cluster' || slotOwners(topology).unservedCount === 0))
@@ -119,7 +119,7 @@ export async function specToExport(task: Task<EngineMonitor>): Promise<Spec> {
   // Only the volumes show whether the missing nodes were never created. Reading them is not worth downloading the
   // image.
   const canReadVolumes = spec && state === 'partial' && (await hasImage(await monitor.connect(), spec.image));
-  return (canReadVolumes && (await readSpecIfUnused(task))) || intendedSpec(topology);
+  return (canReadVolumes && (await readSpecIfNeverUsed(task))) || intendedSpec(topology);
 }
 
 /** {@link specToExport}, with the settings that the servers have now. @throws Failure, Cancelled */

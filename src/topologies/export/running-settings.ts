@@ -13,10 +13,10 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readSettings } from '../nodes/server-settings';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { readServerSettings } from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
-import { readBaselineSettings } from '../servers/manual-changes';
+import { readSettingsOfFreshServer } from '../servers/manual-changes';
 
 export interface ExportedSpec {
   readonly spec: Spec;
@@ -37,23 +37,24 @@ function withRunningSettings(
   runningSettings: readonly ServerSettings[],
 ): ExportedSpec {
   const changedNames = new Set(runningSettings.flatMap((node) => differingSettingNames(freshSettings, node)));
-  const differing: string[] = [];
-  const unstorable: string[] = [];
+  const differingNames: string[] = [];
+  const unstorableNames: string[] = [];
   let spec = originalSpec;
   for (const name of [...changedNames].sort()) {
     if (isIdentitySetting(name) || ANNOUNCE_SETTINGS.includes(name)) continue;
     const [value = '', ...otherValues] = new Set(runningSettings.map(({ config }) => config?.get(name)));
     const nextSpec = withSetting(spec, name, value, runningSettings[0]?.config?.get('save') ?? '');
-    if (otherValues.length > 0) differing.push(name);
-    else if (countSpecErrors(nextSpec) > countSpecErrors(spec)) unstorable.push(name);
+    if (otherValues.length > 0) differingNames.push(name);
+    else if (countSpecErrors(nextSpec) > countSpecErrors(spec)) unstorableNames.push(name);
     else spec = nextSpec;
   }
   const remarks = [
-    differing.length > 0 && text('Not included: {0}. The nodes have different values.', differing.join(', ')),
-    unstorable.length > 0 &&
+    differingNames.length > 0 &&
+      text('Not included: {0}. The nodes have different values.', differingNames.join(', ')),
+    unstorableNames.length > 0 &&
       text(
         'Not included: {0}. Such a setting is secret, or cannot be stored with a topology.',
-        unstorable.join(', '),
+        unstorableNames.join(', '),
       ),
   ];
   return { spec, remarks: remarks.filter((remark) => remark !== false) };
@@ -62,24 +63,24 @@ function withRunningSettings(
 const countSpecErrors = (spec: Spec): number =>
   specProblems(spec, []).filter(({ severity }) => severity === 'error').length;
 
-const MB = 2 ** 20;
+const BYTES_PER_MB = 2 ** 20;
 
-/** Uses the setting's own field, if it has one. @param save the nodes' value of that setting */
-function withSetting(spec: Spec, name: string, value: string, save: string): Spec {
+/** Uses the setting's own field, if it has one. @param saveValue the nodes' value of that setting */
+function withSetting(spec: Spec, name: string, value: string, saveValue: string): Spec {
   const extraConfigWithout = (...names: string[]): string[] =>
     spec.extraConfig.filter((line) => !setsDirective(line, names));
   if (name === 'cluster-node-timeout' && spec.shape === 'cluster')
     return { ...spec, nodeTimeoutMs: Number(value) };
   if (name === 'maxmemory') {
     const { maxmemoryMb: _, ...unlimited } = { ...spec, extraConfig: extraConfigWithout(name) };
-    const mb = Number(value) / MB;
+    const mb = Number(value) / BYTES_PER_MB;
     if (Number.isInteger(mb)) return mb === 0 ? unlimited : { ...unlimited, maxmemoryMb: mb };
     return { ...unlimited, extraConfig: [...extraConfigWithout(name), `${name} ${value}`] };
   }
   if (name === 'appendonly') {
-    const persistence = value === 'yes' ? 'aof' : save === '' ? 'none' : 'rdb';
+    const persistence = value === 'yes' ? 'aof' : saveValue === '' ? 'none' : 'rdb';
     // The field sets `save` too.
-    const saveLines = save === '' ? [] : configLinesFor('save', save);
+    const saveLines = saveValue === '' ? [] : configLinesFor('save', saveValue);
     return { ...spec, persistence, extraConfig: [...extraConfigWithout(name, 'save'), ...saveLines] };
   }
   return { ...spec, extraConfig: [...extraConfigWithout(name), ...configLinesFor(name, value)] };
@@ -87,10 +88,11 @@ function withSetting(spec: Spec, name: string, value: string, save: string): Spe
 
 /** Older servers take only one group of values per line of `save` or `client-output-buffer-limit`. */
 function configLinesFor(name: string, value: string): string[] {
-  const groups = (pattern: RegExp): string[] => (value.match(pattern) ?? []).map((one) => `${name} ${one}`);
+  const linePerValueGroup = (pattern: RegExp): string[] =>
+    (value.match(pattern) ?? []).map((one) => `${name} ${one}`);
   // Lines of `save` add up.
-  if (name === 'save') return ['save ""', ...groups(/\d+ \d+/g)];
-  if (name === 'client-output-buffer-limit') return groups(/[a-z]+( \d+){3}/g);
+  if (name === 'save') return ['save ""', ...linePerValueGroup(/\d+ \d+/g)];
+  if (name === 'client-output-buffer-limit') return linePerValueGroup(/[a-z]+( \d+){3}/g);
   const isList = value !== '' && KNOWN_SETTINGS.get(name)?.counts.some((count) => count > 1);
   return [`${name} ${isList ? value : quoteConfigArg(value)}`];
 }
@@ -101,7 +103,7 @@ function configLinesFor(name: string, value: string): string[] {
  * @throws Cancelled
  */
 export async function readRunningSpec(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   spec: Spec,
   signal: AbortSignal,
@@ -123,11 +125,11 @@ export async function readRunningSpec(
     return withoutRunningSettings(text('an operation is running'));
   try {
     const runningSettings = await settleAll(
-      nodes.map(async ({ id }) => readSettings(await monitor.connectionTo(id))),
+      nodes.map(async ({ id }) => readServerSettings(await monitor.connectionTo(id))),
     );
     if (runningSettings.some(({ config }) => !config))
       return withoutRunningSettings(text('a node refuses CONFIG GET'));
-    const freshSettings = await readBaselineSettings(monitor, topology, spec, firstNode, signal, {
+    const freshSettings = await readSettingsOfFreshServer(monitor, topology, spec, firstNode, signal, {
       withLogLevel: true,
     });
     return withRunningSettings(spec, freshSettings, runningSettings);

@@ -1,17 +1,17 @@
-import { ownSlots } from '../../core/model/cluster-facts';
-import { supports } from '../../core/model/images/server-capabilities';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import { isBeingWired } from '../../core/model/manual-mode';
+import { awaitsManualWiring } from '../../core/model/manual-mode';
 import { quoteConfigArg } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { authoritativeMaster, dataNodes, topologyStructure } from '../../core/model/topology';
-import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../server-config/server-config';
-import { intendedShards, type SentinelSettings, type WiredShard } from './blueprint';
+import { SENTINEL_OPTIONS_BY_SPEC_FIELD, sentinelAuthCommand } from '../server-config/server-config';
+import { type ExportedSentinelSettings, type IntendedShard, intendedShards } from './blueprint';
 
 /** One step in connecting servers by hand. */
-export interface WiringStep {
+export interface ManualSetupStep {
   readonly title: Text;
   readonly why: readonly Text[];
   /** Lines for redis-cli, and the nodes to type them on. Words in angle brackets are for the reader to fill in. */
@@ -20,26 +20,26 @@ export interface WiringStep {
   readonly doneWhen?: Text;
 }
 
-export interface Wiring {
+export interface ManualSetupGuide {
   /** Whether the steps lead to the current roles and slots; otherwise to those that the nodes were created for. */
-  readonly isCurrent: boolean;
-  readonly steps: readonly WiringStep[];
+  readonly usesCurrentRoles: boolean;
+  readonly steps: readonly ManualSetupStep[];
 }
 
 /** The commands that turn running servers that do not know each other into this topology. Contains no secrets. */
-export function wiringOf(
+export function buildManualSetupGuide(
   topology: TopologySnapshot,
   server: ServerVersion,
-  settings: SentinelSettings,
-): Wiring {
-  const current = isBeingWired(topology) ? undefined : currentShards(topology);
-  const shards = current ?? intendedShards(topology);
+  settings: ExportedSentinelSettings,
+): ManualSetupGuide {
+  const observedShards = awaitsManualWiring(topology) ? undefined : currentShards(topology);
+  const shards = observedShards ?? intendedShards(topology);
   const steps =
     topology.shape === 'cluster'
       ? clusterSteps(shards, server)
       : shards.flatMap((shard) => [replicationStep(shard), sentinelStep(topology, shard.master, settings)]);
   return {
-    isCurrent: current !== undefined,
+    usesCurrentRoles: observedShards !== undefined,
     steps: steps.filter(({ commands }) =>
       commands.some(({ on, lines }) => on.length > 0 && lines.length > 0),
     ),
@@ -47,14 +47,14 @@ export function wiringOf(
 }
 
 /** Undefined if what the nodes report does not add up to a working topology. */
-function currentShards(topology: TopologySnapshot): WiredShard[] | undefined {
+function currentShards(topology: TopologySnapshot): IntendedShard[] | undefined {
   if (topology.shape !== 'cluster') {
     const master = authoritativeMaster(topology);
     return master && [{ master, replicas: dataNodes(topology).filter((node) => node !== master), slots: [] }];
   }
   const { shards } = topologyStructure(topology);
   const shardsWithMaster = shards.flatMap(({ master, replicas }) =>
-    master ? [{ master, replicas, slots: ownSlots(master) }] : [],
+    master ? [{ master, replicas, slots: claimedSlotsOf(master) }] : [],
   );
   const coveredSlotCount = shardsWithMaster.reduce((sum, { slots }) => sum + countSlots(slots), 0);
   return shardsWithMaster.length === shards.length && coveredSlotCount === SLOT_COUNT
@@ -67,7 +67,7 @@ const namesOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ name 
 const addressArgsOf = ({ name, container, port }: NodeSnapshot): string =>
   `${container?.ip || `<address-of-${name}>`} ${port}`;
 
-function replicationStep({ master, replicas }: WiredShard): WiringStep {
+function replicationStep({ master, replicas }: IntendedShard): ManualSetupStep {
   return {
     title: text('Connect the replicas to {0}', master.name),
     why: [
@@ -83,16 +83,18 @@ function replicationStep({ master, replicas }: WiredShard): WiringStep {
 function sentinelStep(
   { nodes, spec }: TopologySnapshot,
   master: NodeSnapshot,
-  settings: SentinelSettings,
-): WiringStep {
+  settings: ExportedSentinelSettings,
+): ManualSetupStep {
   const sentinels = nodes.filter(({ intended }) => intended === 'sentinel');
-  const name = quoteConfigArg(settings.masterName);
+  const masterName = quoteConfigArg(settings.masterName);
   const auth = spec?.auth ?? 'none';
   const login = { ...(auth === 'users' && { user: 'sentinel' }), password: '<password>' };
   const lines = [
-    `SENTINEL MONITOR ${name} ${addressArgsOf(master)} ${settings.quorum}`,
-    ...(auth === 'none' ? [] : [sentinelAuthCommand(name, login).join(' ')]),
-    ...SENTINEL_TIMINGS.map(([field, option]) => `SENTINEL SET ${name} ${option} ${settings[field]}`),
+    `SENTINEL MONITOR ${masterName} ${addressArgsOf(master)} ${settings.quorum}`,
+    ...(auth === 'none' ? [] : [sentinelAuthCommand(masterName, login).join(' ')]),
+    ...SENTINEL_OPTIONS_BY_SPEC_FIELD.map(
+      ([field, option]) => `SENTINEL SET ${masterName} ${option} ${settings[field]}`,
+    ),
   ];
   return {
     title: text('Let the sentinels monitor {0}', master.name),
@@ -105,7 +107,7 @@ function sentinelStep(
     commands: [{ on: namesOf(sentinels), lines }],
     doneWhen: text(
       'Wait until {0} shows {1} on these nodes.',
-      `SENTINEL CKQUORUM ${name}`,
+      `SENTINEL CKQUORUM ${masterName}`,
       `OK ${sentinels.length} usable Sentinels`,
     ),
   };
@@ -118,7 +120,7 @@ const PASSWORD_HINTS = {
   users: text('Fill in the password of the user “sentinel”.'),
 };
 
-function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): WiringStep[] {
+function clusterSteps(shards: readonly IntendedShard[], server: ServerVersion): ManualSetupStep[] {
   const nodes = shards.flatMap(({ master, replicas }) => [master, ...replicas]);
   return [
     {
@@ -157,7 +159,7 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
       title: text('Assign the slots'),
       why: [
         text('Every key belongs to one of 16384 slots, and every slot needs a master.'),
-        ...(supports(server, 'slotRanges')
+        ...(serverSupports(server, 'slotRanges')
           ? []
           : [
               text(
@@ -174,7 +176,7 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
 }
 
 function addSlotsCommand(server: ServerVersion, slots: readonly SlotRange[]): string {
-  return supports(server, 'slotRanges')
+  return serverSupports(server, 'slotRanges')
     ? `CLUSTER ADDSLOTSRANGE ${slots.flat().join(' ')}`
     : `CLUSTER ADDSLOTS ${slots.map(([first, last]) => `{${first}..${last}}`).join(' ')}`;
 }

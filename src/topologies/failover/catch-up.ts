@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
+import { errorMessage, Failure, throwIfCancelled, withNothingChanged } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 import { cancelableDelay, poll } from '../../core/wait';
-import { positionFromInfo } from '../nodes/master-data';
+import { streamPositionFromInfo } from '../nodes/master-data';
 import type { FailoverNode } from '../nodes/node-handle';
-import { type PauseStrategy, pauseWrites, type WritePause } from '../write-pause/pause-writes';
+import { pauseWrites, type WritePause, type WritePauseStrategy } from '../write-pause/pause-writes';
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset.
@@ -15,7 +15,7 @@ import { type PauseStrategy, pauseWrites, type WritePause } from '../write-pause
  */
 async function waitUntilCaughtUp(
   replica: FailoverNode,
-  goal: { readonly offset: number; readonly replicationId: string },
+  targetPosition: { readonly offset: number; readonly replicationId: string },
   waitMs: number,
 ): Promise<string | undefined> {
   const deadline = performance.now() + waitMs;
@@ -26,10 +26,14 @@ async function waitUntilCaughtUp(
       const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
       const isLinked = info.get('role') === 'slave' && info.get('master_link_status') === 'up';
       const offset = Number(info.get('slave_repl_offset') ?? 0);
-      if (isLinked && positionFromInfo(info).replicationId === goal.replicationId && offset >= goal.offset)
+      if (
+        isLinked &&
+        streamPositionFromInfo(info).replicationId === targetPosition.replicationId &&
+        offset >= targetPosition.offset
+      )
         return undefined;
       lastReason = isLinked
-        ? `${replica.name} lacks ${goal.offset - offset} bytes`
+        ? `${replica.name} lacks ${targetPosition.offset - offset} bytes`
         : `${replica.name}: its link to the master is down`;
     } catch (error) {
       lastReason = `${replica.name}: ${errorMessage(error)}`;
@@ -50,20 +54,22 @@ const NEARLY_SYNCED_TIMEOUT_MS = 8000;
 export async function waitUntilNearlySynced(
   master: FailoverNode,
   replica: FailoverNode,
-  withinMs: number,
+  catchUpTimeoutMs: number,
   signal: AbortSignal,
 ): Promise<void> {
   const catchUp = async (): Promise<string | undefined> => {
     throwIfCancelled(signal);
-    const goal = positionFromInfo(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
-    return waitUntilCaughtUp(replica, goal, withinMs);
+    const goal = streamPositionFromInfo(
+      parseInfo(String(await master.connection.run(['INFO', 'replication']))),
+    );
+    return waitUntilCaughtUp(replica, goal, catchUpTimeoutMs);
   };
   const lagReason = await poll(catchUp, (reason) => reason === undefined, {
     timeoutMs: NEARLY_SYNCED_TIMEOUT_MS,
     everyMs: 50,
   });
   if (lagReason === undefined) return;
-  throw stillMasterFailure(
+  throw masterUnchangedFailure(
     master,
     text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name),
     lagReason,
@@ -84,34 +90,38 @@ const PAUSE_RETRY_DELAY_MS = 250;
 export async function pauseUntilSynced(
   master: FailoverNode,
   replica: FailoverNode,
-  pauseOptions: PauseStrategy,
-  withinMs: number,
+  pauseStrategy: WritePauseStrategy,
+  catchUpTimeoutMs: number,
   signal: AbortSignal,
   log: Log,
 ): Promise<WritePause> {
   for (let attempt = 1; ; attempt++) {
-    await waitUntilNearlySynced(master, replica, withinMs / 2, signal);
-    const pause = await pauseWrites(master, pauseOptions, log);
+    await waitUntilNearlySynced(master, replica, catchUpTimeoutMs / 2, signal);
+    const pause = await pauseWrites(master, pauseStrategy, log);
     let lagReason: string | undefined;
     let keepsPause = false;
     try {
-      lagReason = await waitUntilCaughtUp(replica, pause, withinMs);
+      lagReason = await waitUntilCaughtUp(replica, pause, catchUpTimeoutMs);
       keepsPause = lagReason === undefined && !signal.aborted;
       if (keepsPause) return pause;
     } finally {
       if (!keepsPause) await pause.release();
     }
     throwIfCancelled(signal);
-    log.info(`paused writes for ${withinMs} ms without success: ${lagReason}`);
+    log.info(`paused writes for ${catchUpTimeoutMs} ms without success: ${lagReason}`);
     if (attempt >= MAX_PAUSE_ATTEMPTS) {
-      const what = text('{0} did not catch up within {1} ms, so it was not promoted', replica.name, withinMs);
-      throw stillMasterFailure(master, what, lagReason);
+      const what = text(
+        '{0} did not catch up within {1} ms, so it was not promoted',
+        replica.name,
+        catchUpTimeoutMs,
+      );
+      throw masterUnchangedFailure(master, what, lagReason);
     }
     await cancelableDelay(PAUSE_RETRY_DELAY_MS, signal);
   }
 }
 
-export const stillMasterFailure = (
+export const masterUnchangedFailure = (
   master: FailoverNode,
   what: Text,
   why: string | undefined,
@@ -119,7 +129,7 @@ export const stillMasterFailure = (
 ): Failure =>
   new Failure(what, {
     why,
-    next: nothingChanged(text('{0} is still the master.', master.name)),
+    next: withNothingChanged(text('{0} is still the master.', master.name)),
     remedies: ['retry', 'showLog'],
     cause,
   });

@@ -1,55 +1,55 @@
 import { createHash } from 'node:crypto';
-import { probePort } from '../../core/docker/exec/exec';
-import { nothingChanged, nothingChangedFailure } from '../../core/model/failure';
+import { probePortFromContainer } from '../../core/docker/exec/exec';
+import { nothingChangedFailure, withNothingChanged } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
-import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { compareReplica } from '../compare-data/compare-replica';
+import { compareReplicaWithMaster } from '../compare-data/compare-replica';
 import {
+  countEvictionsBetween,
   describeEvictions,
   describeOutOfMemory,
-  evictedBetween,
   parseServerMemory,
   type ServerMemory,
 } from '../nodes/memory-limits';
-import { connectFailoverNodes, type FailoverNode } from '../nodes/node-handle';
+import { createFailoverNodeResolver, type FailoverNode } from '../nodes/node-handle';
 import { readMemoryAfterEviction } from '../nodes/read-memory';
-import { failWith } from '../nodes/server-errors';
-import { readSettings } from '../nodes/server-settings';
-import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
+import { rethrowAsFailure } from '../nodes/server-errors';
+import { readServerSettings } from '../nodes/server-settings';
+import { describeUnownedSlotKeyLoss } from '../nodes/stranded-keys';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { type FailoverOutcome, nodeByRef } from './failover-plan';
-import { assertAllSentinelsKnown } from './find-sentinels';
+import { type FailoverOutcome, findNodeByRef } from './failover-plan';
+import { assertAllSentinelsNotifiable } from './find-sentinels';
 import {
   describeAccessLosses,
   describeFailoverMemoryLoss,
   describeWriteRejections,
-  differenceRemarks,
   type FailoverParticipant,
-  followProblem,
-  mayStayFull,
+  findReplicationProblem,
+  mayStayOverMaxmemory,
   replicationUser,
+  settingDifferenceRemarks,
 } from './readiness';
-import { describeUnqueriedRisks, unredirectedReplicaRemarks } from './unqueried-nodes';
+import { describeUnreachableNodeRisks, unredirectedReplicaRemarks } from './unqueried-nodes';
 
 interface FailoverRoles<Node = FailoverNode> {
   /** Undefined if the master is lost. */
   readonly master?: Node;
   readonly to: Node;
-  readonly others: readonly Node[];
+  readonly otherReplicas: readonly Node[];
   /** The old master is about to be started as a replica. Until then, min-replicas-to-write loses nothing. */
-  readonly isForStart?: boolean | undefined;
+  readonly isBeforeOldMasterStart?: boolean | undefined;
 }
 
 export interface FailoverReadiness {
   /** The new master's memory before the failover. */
   readonly memory: ServerMemory;
   /** False if the new master may reject writes: the user has accepted that, or the old one was as full. */
-  readonly isWritable: boolean;
+  readonly isNewMasterWritable: boolean;
   /** Replicas that cannot follow the new master, which the user has accepted. */
   readonly strandedReplicas: readonly FailoverNode[];
   readonly remarks: readonly Text[];
@@ -62,23 +62,23 @@ export interface FailoverReadiness {
  */
 export async function checkFailoverReadiness(
   task: Task,
-  { master, to, others, isForStart }: FailoverRoles,
+  { master, to, otherReplicas, isBeforeOldMasterStart }: FailoverRoles,
   predictReplica: (replica: FailoverParticipant) => FailoverParticipant = (replica) => replica,
 ): Promise<FailoverReadiness> {
   const { monitor, topology, operation } = task;
-  await assertAllSentinelsKnown(monitor, topology);
-  const unqueriedLosses = master ? [] : describeUnqueriedRisks(topology, to.ref.id);
+  await assertAllSentinelsNotifiable(monitor, topology);
+  const unreachableNodeRisks = master ? [] : describeUnreachableNodeRisks(topology, to.ref.id);
   const newMaster = predictReplica(await readParticipant(to));
   // Our own nodes share a network, and cluster nodes are connected to each other already.
-  const mustProbe = topology.origin === 'discovered' && topology.shape !== 'cluster';
+  const mustProbeConnection = topology.origin === 'discovered' && topology.shape !== 'cluster';
   const followers = await settleAll(
-    [...(master ? [master] : []), ...others].map(async (node) => {
+    [...(master ? [master] : []), ...otherReplicas].map(async (node) => {
       const participant = await readParticipant(node);
       const problem =
-        followProblem(participant, newMaster, to.ref) ??
-        (await permissionProblem(participant, to)) ??
-        (mustProbe ? await connectionProblem(task, node, to) : undefined);
-      return { node, facts: participant, problem };
+        findReplicationProblem(participant, newMaster, to.ref) ??
+        (await findReplicationAclProblem(participant, to)) ??
+        (mustProbeConnection ? await findConnectionProblem(task, node, to) : undefined);
+      return { node, participant, problem };
     }),
   );
   const problems = followers.flatMap(({ problem }) => problem ?? []);
@@ -87,49 +87,51 @@ export async function checkFailoverReadiness(
     throw nothingChangedFailure(
       text('The master of {0} cannot be failed over: {1}', topology.name, problems[0]),
     );
-  const oldMaster = master && followers[0]?.facts;
+  const oldMaster = master && followers[0]?.participant;
   const memoryLossMessage = describeFailoverMemoryLoss(newMaster, oldMaster);
   const followerCount = followers.length - problems.length;
   const writeProblems = [
     ...(memoryLossMessage ? [memoryLossMessage] : []),
-    ...describeWriteRejections(newMaster, isForStart ? Number.POSITIVE_INFINITY : followerCount),
+    ...describeWriteRejections(newMaster, isBeforeOldMasterStart ? Number.POSITIVE_INFINITY : followerCount),
   ];
-  const isWritable =
+  const isNewMasterWritable =
     !memoryLossMessage &&
     describeWriteRejections(newMaster, followerCount).length === 0 &&
-    !mayStayFull(newMaster);
+    !mayStayOverMaxmemory(newMaster);
   const hasRejectedCommands = Number(newMaster.info.get('unexpected_error_replies')) > 0;
-  const skippedWriteLosses =
-    master && hasRejectedCommands ? await describeSkippedWrites(task, master, to) : [];
-  const masterNode = master && nodeByRef(topology, master.ref);
-  const strandedKeyLosses = masterNode ? await describeStrandedKeyLoss(monitor, masterNode, 'failover') : [];
-  refuseLoss(
+  const rejectedWriteLosses =
+    master && hasRejectedCommands ? await describeRejectedWriteLoss(task, master, to) : [];
+  const masterNode = master && findNodeByRef(topology, master.ref);
+  const strandedKeyLosses = masterNode
+    ? await describeUnownedSlotKeyLoss(monitor, masterNode, 'failover')
+    : [];
+  assertLossAccepted(
     operation,
     [
-      ...unqueriedLosses,
-      ...skippedWriteLosses,
+      ...unreachableNodeRisks,
+      ...rejectedWriteLosses,
       ...strandedKeyLosses,
       ...writeProblems,
       ...(oldMaster ? describeAccessLosses(oldMaster, newMaster) : []),
       // A replica that is left behind loses nothing, and the start would otherwise not be possible.
-      ...(isForStart ? [] : problems),
+      ...(isBeforeOldMasterStart ? [] : problems),
     ],
-    nothingChanged(text('Correct that first, or fail over to another replica.')),
+    withNothingChanged(text('Correct that first, or fail over to another replica.')),
   );
-  const uncheckedRemarks = [newMaster, ...followers.map(({ facts }) => facts)]
+  const uncheckedSettingsRemarks = [newMaster, ...followers.map(({ participant }) => participant)]
     .filter(({ config, users }) => !config || !users)
     .map(({ name }) =>
       text('The settings and users of {0} were not checked, because it refuses CONFIG or ACL.', name),
     );
   return {
     memory: parseServerMemory(newMaster.info),
-    isWritable,
+    isNewMasterWritable,
     strandedReplicas: followers.filter(({ problem }) => problem).map(({ node }) => node),
     remarks: [
-      ...(isWritable ? [] : [text('Whether {0} accepts writes was not checked.', to.name)]),
+      ...(isNewMasterWritable ? [] : [text('Whether {0} accepts writes was not checked.', to.name)]),
       ...problems,
-      ...(oldMaster ? differenceRemarks(oldMaster, newMaster) : []),
-      ...uncheckedRemarks,
+      ...(oldMaster ? settingDifferenceRemarks(oldMaster, newMaster) : []),
+      ...uncheckedSettingsRemarks,
       ...(master ? unredirectedReplicaRemarks(topology, master.ref.id) : []),
     ],
   };
@@ -139,33 +141,36 @@ export async function checkFailoverReadiness(
  * {@link checkFailoverReadiness} for the nodes of a plan that does not run yet.
  * @throws LossRefused, Failure, Cancelled
  */
-export async function checkFailover(
+export async function checkPlannedFailover(
   task: Task,
-  { master, to, others }: FailoverRoles<NodeRef>,
+  { master, to, otherReplicas }: FailoverRoles<NodeRef>,
   predictReplica?: (replica: FailoverParticipant) => FailoverParticipant,
 ): Promise<void> {
-  const handleOf = await connectFailoverNodes(task);
+  const failoverNodeOf = await createFailoverNodeResolver(task);
   const roles = {
-    ...(master && { master: handleOf(master) }),
-    to: handleOf(to),
-    others: others.map(handleOf),
+    ...(master && { master: failoverNodeOf(master) }),
+    to: failoverNodeOf(to),
+    otherReplicas: otherReplicas.map(failoverNodeOf),
   };
   await checkFailoverReadiness(task, roles, predictReplica).catch(
-    failWith(text('{0} could not be checked', task.topology.name)),
+    rethrowAsFailure(text('{0} could not be checked', task.topology.name)),
   );
 }
 
 async function readParticipant({ name, connection }: FailoverNode): Promise<FailoverParticipant> {
-  const [settings, info] = await Promise.all([readSettings(connection), connection.run(['INFO'])]);
+  const [settings, info] = await Promise.all([readServerSettings(connection), connection.run(['INFO'])]);
   const password = settings.config?.get('masterauth');
   const masterauthHash = password ? createHash('sha256').update(password).digest('hex') : undefined;
   return { name, ...settings, info: parseInfo(String(info)), masterauthHash };
 }
 
-async function permissionProblem(follower: FailoverParticipant, to: FailoverNode): Promise<Text | undefined> {
+async function findReplicationAclProblem(
+  follower: FailoverParticipant,
+  successor: FailoverNode,
+): Promise<Text | undefined> {
   if (!follower.config) return undefined;
   const user = replicationUser(follower);
-  const replies = await to.connection.batch([
+  const replies = await successor.connection.batch([
     ['ACL', 'DRYRUN', user, 'PSYNC', '?', '-1'],
     ['ACL', 'DRYRUN', user, 'REPLCONF'],
   ]);
@@ -174,7 +179,7 @@ async function permissionProblem(follower: FailoverParticipant, to: FailoverNode
   return text(
     '{0} would not be able to replicate from {1}. Allow the user {2} to run PSYNC and REPLCONF on {1}.',
     follower.name,
-    to.name,
+    successor.name,
     user,
   );
 }
@@ -183,23 +188,29 @@ async function permissionProblem(follower: FailoverParticipant, to: FailoverNode
 const UNREACHABLE_PATTERN =
   /no response$|timed out|no route|unreachable|bad address|not known|name resolution|Invalid argument$/i;
 
-async function connectionProblem(
+async function findConnectionProblem(
   { monitor, operation }: Task<EngineAccess>,
   follower: FailoverNode,
-  to: FailoverNode,
+  successor: FailoverNode,
 ): Promise<Text | undefined> {
   const refusal = await probeReplicaOfRefusal(follower);
   if (refusal)
     return text('{0} refuses REPLICAOF ({1}). Allow that command on it.', follower.name, refusal.message);
-  const { ip, port } = to.ref;
-  const why = await probePort(await monitor.connect(), follower.containerId, ip, port, operation.signal);
-  return why === undefined || !UNREACHABLE_PATTERN.test(why)
+  const { ip, port } = successor.ref;
+  const probeError = await probePortFromContainer(
+    await monitor.connect(),
+    follower.containerId,
+    ip,
+    port,
+    operation.signal,
+  );
+  return probeError === undefined || !UNREACHABLE_PATTERN.test(probeError)
     ? undefined
     : text(
         '{0} cannot reach {1} ({2}). Check their networks, and the address that {1} announces.',
         follower.name,
-        to.name,
-        why,
+        successor.name,
+        probeError,
       );
 }
 
@@ -214,17 +225,17 @@ export async function probeReplicaOfRefusal({ connection }: FailoverNode): Promi
 }
 
 /** Reads back what the new master's memory limit has cost, and gathers all remarks. @throws Failure */
-export async function readConsequences(
+export async function readEvictionsAndRemarks(
   { name, connection }: FailoverNode,
   { memory, remarks }: FailoverReadiness,
   laterRemarks: readonly Text[],
 ): Promise<Pick<FailoverOutcome, 'evictedKeys' | 'remarks'>> {
   const memoryAfter = await readMemoryAfterEviction(connection).catch(
-    failWith(text('{0} is now master, but not all nodes could be checked', name)),
+    rethrowAsFailure(text('{0} is now master, but not all nodes could be checked', name)),
   );
   const reports = [describeEvictions(name, memory, memoryAfter), describeOutOfMemory(name, memoryAfter)];
   return {
-    evictedKeys: evictedBetween(memory, memoryAfter),
+    evictedKeys: countEvictionsBetween(memory, memoryAfter),
     remarks: [...reports.filter((report) => report !== undefined), ...remarks, ...laterRemarks],
   };
 }
@@ -234,17 +245,17 @@ export async function readConsequences(
  * later full synchronization may have made up for them, so the data of both is compared.
  * @throws Failure, Cancelled, and connection errors
  */
-async function describeSkippedWrites(
-  task: Task<ServerAccess>,
+async function describeRejectedWriteLoss(
+  task: Task<RedisServerAccess>,
   master: FailoverNode,
-  to: FailoverNode,
+  successor: FailoverNode,
 ): Promise<Text[]> {
-  const comparison = await compareReplica(task.monitor, master.ref, to.ref, task.operation);
+  const comparison = await compareReplicaWithMaster(task.monitor, master.ref, successor.ref, task.operation);
   return comparison.kind === 'different'
     ? [
         text(
           '{0} has rejected writes replicated from {1}, so a failover would lose those writes (for example {2}).',
-          to.name,
+          successor.name,
           master.name,
           comparison.example,
         ),

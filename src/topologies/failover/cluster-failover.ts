@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
+import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
 import {
   errorMessage,
   Failure,
   ignoreErrors,
   isInstanceOf,
-  nothingChanged,
   throwIfCancelled,
+  withNothingChanged,
 } from '../../core/model/failure';
-import { configSignature } from '../../core/model/parse/cluster-nodes';
+import { slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -16,11 +16,16 @@ import { isPeerReachable } from '../../core/model/topology';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
 import { type FailoverNode, type NodeHandle, readClusterView, readRole } from '../nodes/node-handle';
-import { UNPAUSE_COMMAND } from '../nodes/pause-commands';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { CLIENT_UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { checkUntilPassed, verifyReplicationLinks, verifyWriteReplicates } from '../verify/checks';
 import { pauseUntilSynced, waitUntilNearlySynced } from './catch-up';
-import { type FailoverContext, SETTLE_WAIT_OPTIONS, type StepLog, type SwitchResult } from './switch-roles';
+import {
+  CONVERGENCE_WAIT_OPTIONS,
+  type FailoverContext,
+  type FailoverStepLog,
+  type RoleSwitchResult,
+} from './switch-roles';
 
 /**
  * Waits until cluster nodes that are about to change roles have no ping under way. A link to a node that has just
@@ -30,7 +35,7 @@ import { type FailoverContext, SETTLE_WAIT_OPTIONS, type StepLog, type SwitchRes
  * @param receivers the nodes that can be expected to answer
  * @throws Cancelled
  */
-export function verifyPingsAnswered(
+export function verifyBusPingsAnswered(
   senders: readonly Pick<NodeHandle, 'name' | 'connection'>[],
   receivers: readonly Pick<NodeHandle, 'connection'>[],
   timeoutMs: number,
@@ -72,33 +77,35 @@ export async function failOverCluster(
   context: FailoverContext,
   allNodes: readonly FailoverNode[],
   voters: readonly FailoverNode[],
-): Promise<SwitchResult> {
-  const { master, to, others, steps, signal, isWritable, vet } = context;
+): Promise<RoleSwitchResult> {
+  const { master, to, otherReplicas, steps, signal, isNewMasterWritable, checkBeforeSwitch } = context;
   const { log } = steps;
   await waitForBusLink(context);
   await waitUntilKnownAsReplica(context, voters);
   // A broken link to a bystander must not prevent a failover.
-  const { evidence } = await verifyPingsAnswered([to, master], allNodes, GOSSIP_TIMEOUT_MS, signal);
+  const { evidence } = await verifyBusPingsAnswered([to, master], allNodes, GOSSIP_TIMEOUT_MS, signal);
   for (const line of evidence) log.warn(line);
   await waitUntilNearlySynced(master, to, CATCH_UP_TIMEOUT_MS, signal);
   throwIfCancelled(signal);
   // The pause of CLUSTER FAILOVER leaves no moment for a check, so we pause writes ourselves before it.
-  const pause = vet && (await pauseUntilSynced(master, to, 'pause', PAUSED_CATCH_UP_TIMEOUT_MS, signal, log));
-  let heldMs: number;
+  const pause =
+    checkBeforeSwitch &&
+    (await pauseUntilSynced(master, to, 'pause', PAUSED_CATCH_UP_TIMEOUT_MS, signal, log));
+  let writesPausedMs: number;
   try {
-    await vet?.();
+    await checkBeforeSwitch?.();
     const checkDurationMs = pause ? performance.now() - pause.since : 0;
-    heldMs =
+    writesPausedMs =
       checkDurationMs +
       (await sendClusterFailover(to, master, ['CLUSTER', 'FAILOVER'], MANUAL_FAILOVER_TIMEOUT_MS, steps));
   } finally {
     await pause?.release();
   }
-  const checks = await verifyClusterAgrees(to, [master, ...others], allNodes, isWritable);
-  assertChecks(checks);
+  const checks = await verifyClusterAgrees(to, [master, ...otherReplicas], allNodes, isNewMasterWritable);
+  assertChecksPassed(checks);
   steps.report(text('Every node of the cluster knows {0} as master', to.name));
   // The server starts the election only once the replica has the master's offset, so no byte is lost.
-  return { heldMs, lostBytes: 0, checks };
+  return { writesPausedMs, lostBytes: 0, checks };
 }
 
 /**
@@ -109,38 +116,39 @@ export async function failOverCluster(
  * @throws Failure
  */
 async function sendClusterFailover(
-  to: FailoverNode,
+  successor: FailoverNode,
   oldMaster: FailoverNode | undefined,
   command: readonly string[],
   timeoutMs: number,
-  steps: StepLog,
+  stepLog: FailoverStepLog,
 ): Promise<number> {
   const startedAt = performance.now();
   // A command whose reply is late may still be executed, so the roles decide.
-  const [reply] = (await to.sendUnderLock([command], 1000).catch(ignoreErrors(isInstanceOf(NoReply)))) ?? [];
+  const [reply] =
+    (await successor.sendUnderLock([command], 1000).catch(ignoreErrors(isInstanceOf(NoReply)))) ?? [];
   if (reply instanceof ServerError)
-    throw new Failure(text('{0} refuses to become master', to.name), { why: reply.message });
+    throw new Failure(text('{0} refuses to become master', successor.name), { why: reply.message });
   let newMasterRole = 'no reply';
   let oldMasterRole = 'no reply';
   while (performance.now() - startedAt < timeoutMs) {
     [newMasterRole, oldMasterRole] = await Promise.all([
-      readRoleOrError(to),
+      readRoleOrError(successor),
       oldMaster ? readRoleOrError(oldMaster) : 'slave',
     ]);
     if (newMasterRole === 'master' && oldMasterRole === 'slave') {
       const elapsedMs = performance.now() - startedAt;
-      steps.report(text('{0} is master', to.name));
+      stepLog.report(text('{0} is master', successor.name));
       // Before Redis 7.0, the old master keeps writers waiting for 10 s (redis/redis#9618). If it does not respond, that
       // ends by itself.
-      await oldMaster?.sendUnderLock([UNPAUSE_COMMAND], 1000).catch(() => {});
+      await oldMaster?.sendUnderLock([CLIENT_UNPAUSE_COMMAND], 1000).catch(() => {});
       return elapsedMs;
     }
     await sleep(2);
   }
-  throw new Failure(text('{0} did not become master within {1} s', to.name, timeoutMs / 1000), {
+  throw new Failure(text('{0} did not become master within {1} s', successor.name, timeoutMs / 1000), {
     why: oldMaster
-      ? `${to.name}: ${newMasterRole}; ${oldMaster.name}: ${oldMasterRole}`
-      : `${to.name}: ${newMasterRole}`,
+      ? `${successor.name}: ${newMasterRole}; ${oldMaster.name}: ${oldMasterRole}`
+      : `${successor.name}: ${newMasterRole}`,
     next: text(
       'The old master is still the master. A replica cannot be elected again within seconds of its last election.',
     ),
@@ -156,14 +164,19 @@ const ELECTION_TIMEOUT_MS = 15_000;
  * (see until-electable.ts), and the lost master would get its slots back. In that case, the replica bumps its epoch.
  * @throws Failure, and connection errors
  */
-export async function electReplica(
-  { to, others, steps, isWritable }: Pick<FailoverContext, 'to' | 'others' | 'steps' | 'isWritable'>,
+export async function promoteClusterReplica(
+  {
+    to,
+    otherReplicas,
+    steps,
+    isNewMasterWritable,
+  }: Pick<FailoverContext, 'to' | 'otherReplicas' | 'steps' | 'isNewMasterWritable'>,
   allNodes: readonly FailoverNode[],
   method: 'force' | 'takeover',
 ): Promise<ReadinessCheck[]> {
-  const selfIn = ({ peers, myId }: ClusterView) => peers.find(({ id }) => id === myId);
+  const myselfEntryIn = ({ peers, myId }: ClusterView) => peers.find(({ id }) => id === myId);
   const viewBefore = await readClusterView(to);
-  const oldMaster = viewBefore.peers.find(({ id }) => id === selfIn(viewBefore)?.masterId);
+  const oldMaster = viewBefore.peers.find(({ id }) => id === myselfEntryIn(viewBefore)?.masterId);
   await sendClusterFailover(
     to,
     undefined,
@@ -171,11 +184,17 @@ export async function electReplica(
     ELECTION_TIMEOUT_MS,
     steps,
   );
-  const selfAfter = selfIn(await readClusterView(to));
-  if (oldMaster && selfAfter?.flags.includes('master') && selfAfter.configEpoch <= oldMaster.configEpoch)
+  const myselfAfter = myselfEntryIn(await readClusterView(to));
+  if (oldMaster && myselfAfter?.flags.includes('master') && myselfAfter.configEpoch <= oldMaster.configEpoch)
     await to.connection.run(['CLUSTER', 'BUMPEPOCH']);
-  const checks = await verifyClusterAgrees(to, others, allNodes, isWritable, method === 'force');
-  assertChecks(checks);
+  const checks = await verifyClusterAgrees(
+    to,
+    otherReplicas,
+    allNodes,
+    isNewMasterWritable,
+    method === 'force',
+  );
+  assertChecksPassed(checks);
   steps.report(text('Every responding node knows {0} as master', to.name));
   return checks;
 }
@@ -191,14 +210,14 @@ async function verifyClusterAgrees(
   master: FailoverNode,
   replicas: readonly FailoverNode[],
   allNodes: readonly FailoverNode[],
-  isWritable: boolean,
+  isNewMasterWritable: boolean,
   isClusterUp = true,
 ): Promise<ReadinessCheck[]> {
   let lastMasterView: ClusterView | undefined;
-  let announceAt = performance.now() + GOSSIP_TIMEOUT_MS;
+  let nextAnnouncementAt = performance.now() + GOSSIP_TIMEOUT_MS;
   const agreementCheck = checkUntilPassed(
     text('Every node knows {0} as master', master.name),
-    SETTLE_WAIT_OPTIONS,
+    CONVERGENCE_WAIT_OPTIONS,
     async () => {
       const masterView = await readClusterView(master);
       lastMasterView = masterView;
@@ -206,8 +225,8 @@ async function verifyClusterAgrees(
       const replicaIds = replicaViews.map((v) => v.myId);
       const views = await Promise.all(allNodes.map((n) => readClusterView(n)));
       const disagreements = views.map((v) => describeDisagreement(v, masterView, replicaIds, isClusterUp));
-      if (performance.now() > announceAt) {
-        announceAt = performance.now() + GOSSIP_TIMEOUT_MS;
+      if (performance.now() > nextAnnouncementAt) {
+        nextAnnouncementAt = performance.now() + GOSSIP_TIMEOUT_MS;
         await Promise.all(replicas.map((replica) => announceRole(replica, views)));
       }
       return {
@@ -218,11 +237,11 @@ async function verifyClusterAgrees(
   );
   const checks = await Promise.all([
     agreementCheck,
-    verifyReplicationLinks(master, replicas, SETTLE_WAIT_OPTIONS),
+    verifyReplicationLinks(master, replicas, CONVERGENCE_WAIT_OPTIONS),
   ]);
   const slotRange = lastMasterView?.peers.find((p) => p.id === lastMasterView?.myId)?.slots[0];
-  return slotRange && isClusterUp && isWritable
-    ? [...checks, await verifyWriteReplicates(master, replicas, slotRange, SETTLE_WAIT_OPTIONS)]
+  return slotRange && isClusterUp && isNewMasterWritable
+    ? [...checks, await verifyWriteReplicates(master, replicas, slotRange, CONVERGENCE_WAIT_OPTIONS)]
     : checks;
 }
 
@@ -236,11 +255,11 @@ const GOSSIP_TIMEOUT_MS = 5000;
  */
 async function announceRole(replica: FailoverNode, views: readonly ClusterView[]): Promise<void> {
   const replicaView = await readClusterView(replica);
-  const masterIn = ({ peers }: ClusterView) => peers.find(({ id }) => id === replicaView.myId)?.masterId;
+  const masterIdIn = ({ peers }: ClusterView) => peers.find(({ id }) => id === replicaView.myId)?.masterId;
   const meetCommands = replicaView.peers
     .filter(({ id }) =>
       views.some(
-        (view) => view.myId === id && id !== replicaView.myId && masterIn(view) !== masterIn(replicaView),
+        (view) => view.myId === id && id !== replicaView.myId && masterIdIn(view) !== masterIdIn(replicaView),
       ),
     )
     .map(({ ip, port, busPort }) => ['CLUSTER', 'MEET', ip, String(port), String(busPort)]);
@@ -253,11 +272,13 @@ function describeDisagreement(
   replicaIds: readonly string[],
   isClusterUp: boolean,
 ): string | undefined {
-  if (configSignature(view) !== configSignature(masterView)) return 'another owner of slots';
+  if (slotOwnershipSignature(view) !== slotOwnershipSignature(masterView)) return 'another owner of slots';
   const masterEntry = view.peers.find((p) => p.id === masterView.myId);
   if (!masterEntry?.flags.includes('master') || masterEntry.slots.length === 0) return 'not known as master';
-  const strayReplica = view.peers.find((p) => replicaIds.includes(p.id) && p.masterId !== masterView.myId);
-  if (strayReplica) return `${strayReplica.id.slice(0, 8)} does not follow it`;
+  const nonFollowingReplica = view.peers.find(
+    (p) => replicaIds.includes(p.id) && p.masterId !== masterView.myId,
+  );
+  if (nonFollowingReplica) return `${nonFollowingReplica.id.slice(0, 8)} does not follow it`;
   return view.state === 'ok' || !isClusterUp ? undefined : 'cluster_state fail';
 }
 
@@ -265,7 +286,7 @@ function describeDisagreement(
 const gossipWaitOptions = ({ master, signal }: FailoverContext) => ({
   signal,
   timeoutMs: GOSSIP_TIMEOUT_MS,
-  next: nothingChanged(text('{0} is still the master.', master.name)),
+  next: withNothingChanged(text('{0} is still the master.', master.name)),
 });
 
 /**
@@ -280,7 +301,7 @@ async function waitForBusLink(context: FailoverContext): Promise<void> {
     text('{0}: waiting for the link to its master', replica.name),
     async () =>
       (await readClusterView(replica)).peers.some((peer) => peer.id === myId && isPeerReachable(peer)) ||
-      new NotYet(`it does not reach ${master.name} on the cluster bus`),
+      new ConditionNotMet(`it does not reach ${master.name} on the cluster bus`),
     gossipWaitOptions(context),
   );
 }
@@ -300,7 +321,7 @@ async function waitUntilKnownAsReplica(
   const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
     readClusterView(voter).catch(ignoreErrors(isInstanceOf(NoRoute, NoReply, ServerError)));
   let isAnnounced = false;
-  const check = async (): Promise<true | NotYet> => {
+  const checkMastersKnowReplica = async (): Promise<true | ConditionNotMet> => {
     const [masterView, ...voterViews] = await Promise.all([
       readClusterView(master),
       ...voters.filter(({ name }) => name !== master.name).map(viewOf),
@@ -316,10 +337,10 @@ async function waitUntilKnownAsReplica(
     if (!unawareViews.includes(masterView) && views.length - unawareViews.length >= neededVotes) return true;
     if (!isAnnounced) await announceRole(replica, unawareViews);
     isAnnounced = true;
-    return new NotYet(
+    return new ConditionNotMet(
       `${unawareViews.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
     );
   };
   const what = text('{0}: waiting until the masters know it as a replica', replica.name);
-  await waitUntil(what, check, gossipWaitOptions(context));
+  await waitUntil(what, checkMastersKnowReplica, gossipWaitOptions(context));
 }

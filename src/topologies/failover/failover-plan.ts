@@ -6,12 +6,12 @@ import { type Text, text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND, type RedisCommand } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
 import {
-  type PauseMethod,
-  pauseCommands,
-  UNPAUSE_COMMAND,
+  CLIENT_UNPAUSE_COMMAND,
   WRITE_PAUSE_DURATION_MS,
+  type WritePauseMethod,
+  writePauseCommands,
 } from '../nodes/pause-commands';
 
 /**
@@ -37,7 +37,7 @@ export interface FailoverStep {
   readonly commands: readonly string[];
 }
 
-export const stepOn = (
+export const createFailoverStep = (
   { name }: { readonly name: string },
   what: Text,
   ...commands: (string | RedisCommand)[]
@@ -48,51 +48,51 @@ export const stepOn = (
 });
 
 export const setQuorumStep = (sentinel: NodeSnapshot, masterName: string, quorum: number): FailoverStep =>
-  stepOn(
+  createFailoverStep(
     sentinel,
     text('{0} sets its quorum to {1}', sentinel.name, quorum),
     `SENTINEL SET ${masterName} quorum ${quorum}`,
   );
 
 /** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
-export function stepLines(steps: readonly FailoverStep[]): Text[] {
-  const distinct = steps.filter((step, i) => steps.findIndex((known) => deepEqual(known, step)) === i);
-  const stepGroups = groupBy(distinct, ({ what, commands }) => [what.key, ...commands].join('\n'));
+export function describeFailoverSteps(steps: readonly FailoverStep[]): Text[] {
+  const distinctSteps = steps.filter((step, i) => steps.findIndex((other) => deepEqual(other, step)) === i);
+  const stepGroups = groupBy(distinctSteps, ({ what, commands }) => [what.key, ...commands].join('\n'));
   return stepGroups.map(([{ what, commands }, ...others]) => {
-    const names = others.map((step) => step.node).join(', ');
-    const description = names === '' ? what : text('{0} (same for {1})', what, names);
+    const otherNodeNames = others.map((step) => step.node).join(', ');
+    const description = otherNodeNames === '' ? what : text('{0} (same for {1})', what, otherNodeNames);
     return commands.length === 0 ? description : text('{0}: {1}', description, commands.join('; '));
   });
 }
 
 /** The plan for a master that responds and can hand over. */
-export interface SwitchPlan {
+export interface RoleSwitchPlan {
   readonly kind: 'failover';
   readonly method: FailoverMethod;
-  readonly pauseMethod: PauseMethod;
+  readonly pauseMethod: WritePauseMethod;
   readonly master: NodeRef;
   readonly to: NodeRef;
   /** The master's other responding replicas. */
-  readonly others: readonly NodeRef[];
+  readonly otherReplicas: readonly NodeRef[];
   readonly sentinels: readonly NodeRef[];
   /** Nodes of the shard, and sentinels, that do not respond. They are left out. */
-  readonly absent: readonly NodeRef[];
+  readonly unresponsiveNodes: readonly NodeRef[];
   readonly steps: readonly FailoverStep[];
   /** What the failover costs, one sentence each. */
   readonly consequences: readonly Text[];
 }
 
 /** One way to make a replica master without its old master. */
-export interface Promotion {
+export interface PromotionPlan {
   readonly method: PromoteMethod;
   readonly to: NodeRef;
-  readonly others: readonly NodeRef[];
+  readonly otherReplicas: readonly NodeRef[];
   readonly sentinels: readonly NodeRef[];
-  readonly absent: readonly NodeRef[];
+  readonly unresponsiveNodes: readonly NodeRef[];
   /**
    * The old master, if its container is running. It is stopped first, because it could come back as a second master.
    */
-  readonly fenced: NodeRef | undefined;
+  readonly masterToKill: NodeRef | undefined;
   /** Bytes that this replica lacks compared with the most advanced responding replica of the same history. */
   readonly behindBytes: number;
   /** The other replicas that may have writes that this one lacks. */
@@ -106,10 +106,10 @@ export interface Promotion {
 interface ImpossibleFailover {
   readonly kind: 'cannot';
   readonly why: Text;
-  readonly promotions: readonly Promotion[];
+  readonly promotions: readonly PromotionPlan[];
 }
 
-export type FailoverPlan = SwitchPlan | ImpossibleFailover;
+export type FailoverPlan = RoleSwitchPlan | ImpossibleFailover;
 
 /** A replica that could become master. */
 export interface FailoverCandidate {
@@ -120,7 +120,7 @@ export interface FailoverCandidate {
   readonly unfitReason: Text | undefined;
 }
 
-export const nodeRef = (node: NodeSnapshot): NodeRef => ({
+export const toNodeRef = (node: NodeSnapshot): NodeRef => ({
   id: node.id,
   name: node.name,
   // A container in its host's network has no address of its own, so use the one other nodes use.
@@ -129,7 +129,7 @@ export const nodeRef = (node: NodeSnapshot): NodeRef => ({
 });
 
 /** Finds the node in a newer snapshot; undefined if it is gone. */
-export const nodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSnapshot | undefined =>
+export const findNodeByRef = (snapshot: TopologySnapshot, ref: NodeRef): NodeSnapshot | undefined =>
   snapshot.nodes.find((n) => n.id === ref.id);
 
 export const PROMOTE_COMMAND: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
@@ -146,7 +146,7 @@ export const replicaOfCommand = (master: NodeRef): RedisCommand => [
 /**
  * Asks a sentinel for its vote the way sentinels ask each other (sentinel.c, sentinelAskMasterStateToOtherSentinels).
  */
-export const voteRequestCommand = (
+export const sentinelVoteRequestCommand = (
   runId: string,
   master: Pick<NodeRef, 'ip' | 'port'>,
   epoch: number,
@@ -160,15 +160,15 @@ export const voteRequestCommand = (
 ];
 
 /** A sentinel as its peers know it. */
-export interface HelloSender {
+export interface SentinelHelloSender {
   readonly ip: string;
   readonly port: number;
   readonly runId: string;
 }
 
 /** The hello message with which a sentinel tells another about a new master (sentinel.c, sentinelSendHello). */
-export const helloCommand = (
-  sender: HelloSender,
+export const sentinelHelloCommand = (
+  sender: SentinelHelloSender,
   masterName: string,
   master: NodeRef,
   epoch: number,
@@ -179,12 +179,19 @@ export const helloCommand = (
 ];
 
 /** How a role is saved, for display. In the user's own files, only that line is changed. */
-export const saveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
-  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE_COMMAND;
+export const displayedSaveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
+  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : CONFIG_REWRITE_COMMAND;
 
 /** The commands of a failover, in the order in which they are sent. */
-export function switchSteps(
-  { method, master, to, others, sentinels, pauseMethod }: Omit<SwitchPlan, 'kind' | 'steps' | 'consequences'>,
+export function planRoleSwitchSteps(
+  {
+    method,
+    master,
+    to,
+    otherReplicas,
+    sentinels,
+    pauseMethod,
+  }: Omit<RoleSwitchPlan, 'kind' | 'steps' | 'consequences'>,
   masterName: string,
   saveCommand: RedisCommand,
 ): FailoverStep[] {
@@ -194,7 +201,7 @@ export function switchSteps(
       to.name,
       master.name,
     );
-    return [stepOn(to, what, 'CLUSTER FAILOVER')];
+    return [createFailoverStep(to, what, 'CLUSTER FAILOVER')];
   }
   const pauseDescription =
     pauseMethod === 'pause'
@@ -207,39 +214,45 @@ export function switchSteps(
   // Values known only during the failover are shown as placeholder words.
   const sender = { ip: 'IP', port: 0, runId: 'ID' };
   const withEpochPlaceholder = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
-  const vote = withEpochPlaceholder(voteRequestCommand('ID', master, Number.NaN));
+  const voteCommand = withEpochPlaceholder(sentinelVoteRequestCommand('ID', master, Number.NaN));
   const voters = method === 'announce' ? sentinels : [];
-  const informCommands =
+  const notifySentinelCommands =
     method === 'announce'
       ? [
-          withEpochPlaceholder(helloCommand(sender, masterName, to, Number.NaN)).replace(
+          withEpochPlaceholder(sentinelHelloCommand(sender, masterName, to, Number.NaN)).replace(
             'IP,0,ID',
             'IP,PORT,ID',
           ),
         ]
       : [`SENTINEL REMOVE ${masterName}`, `SENTINEL MONITOR ${masterName} ${to.ip} ${to.port} 1`];
   const followStep = (node: NodeRef): FailoverStep =>
-    stepOn(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
-  const unpauseCommands = pauseMethod === 'pause' ? [UNPAUSE_COMMAND] : [];
+    createFailoverStep(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
+  const unpauseCommands = pauseMethod === 'pause' ? [CLIENT_UNPAUSE_COMMAND] : [];
   const describeSave = (node: NodeRef): Text =>
-    saveCommand === REWRITE_COMMAND
+    saveCommand === CONFIG_REWRITE_COMMAND
       ? text('{0} saves its configuration', node.name)
       : text('The new role of {0} is written to its configuration file, if possible', node.name);
   return [
-    stepOn(master, pauseDescription, ...pauseCommands(pauseMethod)),
-    stepOn(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
-    ...voters.map((s) => stepOn(s, text('{0} votes in a new election round (epoch)', s.name), vote)),
+    createFailoverStep(master, pauseDescription, ...writePauseCommands(pauseMethod)),
+    createFailoverStep(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
+    ...voters.map((s) =>
+      createFailoverStep(s, text('{0} votes in a new election round (epoch)', s.name), voteCommand),
+    ),
     followStep(master),
-    stepOn(to, text('{0} becomes master', to.name), PROMOTE_COMMAND),
-    ...sentinels.map((s) => stepOn(s, text('{0} is informed of the new master', s.name), ...informCommands)),
-    stepOn(
+    createFailoverStep(to, text('{0} becomes master', to.name), PROMOTE_COMMAND),
+    ...sentinels.map((s) =>
+      createFailoverStep(s, text('{0} is informed of the new master', s.name), ...notifySentinelCommands),
+    ),
+    createFailoverStep(
       master,
       text('Disconnect the clients of {0}', master.name),
       DROP_CLIENTS_COMMAND,
       ...unpauseCommands,
     ),
-    ...others.map(followStep),
-    ...[to, master, ...others].map((node) => stepOn(node, describeSave(node), saveCommand)),
+    ...otherReplicas.map(followStep),
+    ...[to, master, ...otherReplicas].map((node) =>
+      createFailoverStep(node, describeSave(node), saveCommand),
+    ),
   ];
 }
 
@@ -248,7 +261,7 @@ export interface FailoverOutcome {
   readonly from: string;
   readonly to: string;
   /** How long the old master held writes, as measured from here, ms; 0 if it was already gone. */
-  readonly heldMs: number;
+  readonly writesPausedMs: number;
   /** Bytes of acknowledged writes that the new master lacks; undefined if that cannot be determined. */
   readonly lostBytes: number | undefined;
   /** Keys that the new master has evicted since. */
@@ -256,7 +269,7 @@ export interface FailoverOutcome {
   /** What else the user should know, in whole sentences. */
   readonly remarks?: readonly Text[];
   /** The old master if it is stopped and could not be reconfigured. It would come back as a second master. */
-  readonly unreconfiguredMaster?: string | undefined;
+  readonly unreconfiguredOldMaster?: string | undefined;
   /** The final checks that all nodes agree, with evidence. */
   readonly checks: readonly ReadinessCheck[];
 }

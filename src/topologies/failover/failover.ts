@@ -8,14 +8,14 @@ import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { selectNode } from '../../core/select-node';
-import { shardFor } from '../nodes/shard-roles';
-import { failedOutcome } from '../operations/activity-entry';
+import { shardOfNode } from '../nodes/shard-roles';
+import { failedOperationOutcome } from '../operations/activity-entry';
 import { type Proposal, withoutRoutineRemarks } from '../proposal';
 import { runOperation } from '../run-operation';
-import { checkFailover } from './check-readiness';
-import { type FailoverOutcome, type Promotion, stepLines } from './failover-plan';
+import { checkPlannedFailover } from './check-readiness';
+import { describeFailoverSteps, type FailoverOutcome, type PromotionPlan } from './failover-plan';
 import { planFailover } from './plan-failover';
 import { runPromotion } from './promote';
 import { runFailover } from './run-failover';
@@ -38,7 +38,7 @@ export async function failOver(
   const plan = planFailover(topology, nodeId);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  return runWithActivity(app, topology, plan.to, 'planned', operation, (innerOperation) =>
+  return runLoggedFailover(app, topology, plan.to, 'planned', operation, (innerOperation) =>
     runFailover(app.monitor, topology.id, plan.to.id, innerOperation, plan, options),
   );
 }
@@ -47,10 +47,10 @@ export async function failOver(
 export const promoteReplica = (
   app: Application,
   topology: TopologySnapshot,
-  { to, method }: Promotion,
+  { to, method }: PromotionPlan,
   operation: OperationContext,
 ): Promise<FailoverOutcome> =>
-  runWithActivity(app, topology, to, 'forced', operation, (innerOperation) =>
+  runLoggedFailover(app, topology, to, 'forced', operation, (innerOperation) =>
     runPromotion({ monitor: app.monitor, operation: innerOperation }, topology.id, to.id, method),
   );
 
@@ -58,35 +58,35 @@ export const promoteReplica = (
  * Interleaves our steps in the activity with the events that the nodes report; the outcome becomes the entry's
  * headline.
  */
-function runWithActivity(
+function runLoggedFailover(
   app: Application,
   topology: TopologySnapshot,
-  to: NodeRef,
+  successor: NodeRef,
   kind: 'planned' | 'forced',
   operation: OperationContext,
   run: (operation: OperationContext) => Promise<FailoverOutcome>,
 ): Promise<FailoverOutcome> {
-  const doing = text('Failover of {0}', topology.name);
-  const oldMasterId = shardFor(topology, to.id)?.master?.id;
-  const nodes = [oldMasterId, to.id].filter((id) => id !== undefined);
-  const shard = topology.nodes.find((n) => n.id === to.id)?.shard ?? 0;
+  const progressTitle = text('Failover of {0}', topology.name);
+  const oldMasterId = shardOfNode(topology, successor.id)?.master?.id;
+  const nodeIds = [oldMasterId, successor.id].filter((id) => id !== undefined);
+  const shard = topology.nodes.find((n) => n.id === successor.id)?.shard ?? 0;
   const addEntry = (role: 'step' | 'abort' | 'result', severity: ActivitySeverity, what: Text) =>
-    app.activity.addEvent(topology.id, { severity, what, nodes, part: { role, shard } });
-  const effects = masterSwitchEffects(topology, nodes);
-  return runOperation(app, topology, { doing, effects }, operation, async (innerOperation) => {
+    app.activity.addEvent(topology.id, { severity, what, nodes: nodeIds, failoverRole: { role, shard } });
+  const effects = masterSwitchEffects(topology, nodeIds);
+  return runOperation(app, topology, { progressTitle, effects }, operation, async (innerOperation) => {
     let hasBegun = false;
-    const step = (what: Text) => {
+    const reportStep = (what: Text) => {
       innerOperation.step(what);
       if (hasBegun) addEntry('step', 'info', what);
       else {
         const part = { role: 'begin', shard, old: oldMasterId, isPlanned: kind === 'planned' } as const;
-        app.activity.addEvent(topology.id, { severity: 'info', what, nodes, part });
+        app.activity.addEvent(topology.id, { severity: 'info', what, nodes: nodeIds, failoverRole: part });
       }
       hasBegun = true;
     };
     try {
-      const result = await app.features.observePrograms(app, topology, doing, innerOperation, () =>
-        run({ ...innerOperation, step }),
+      const result = await app.features.observePrograms(app, topology, progressTitle, innerOperation, () =>
+        run({ ...innerOperation, step: reportStep }),
       );
       addEntry(
         'result',
@@ -95,7 +95,7 @@ function runWithActivity(
       );
       return result;
     } catch (error) {
-      const { severity, what } = failedOutcome(doing, error);
+      const { severity, what } = failedOperationOutcome(progressTitle, error);
       addEntry('abort', severity, what);
       throw error;
     }
@@ -110,9 +110,9 @@ export function describeFailoverOutcome(outcome: FailoverOutcome): Text {
 
 function describeHeadline({
   to,
-  heldMs,
+  writesPausedMs,
   lostBytes,
-  unreconfiguredMaster,
+  unreconfiguredOldMaster,
   evictedKeys,
 }: FailoverOutcome): Text {
   if (lostBytes === undefined) {
@@ -120,19 +120,25 @@ function describeHeadline({
       '{0} is now master; writes that the old master had not replicated are lost.',
       to,
     );
-    if (unreconfiguredMaster === undefined) return promotedMessage;
+    if (unreconfiguredOldMaster === undefined) return promotedMessage;
     return text(
       '{0} {1} has no configuration file that could be changed, so Docker would start it as a second master. Use {3}, which makes it a replica of {2}.',
       promotedMessage,
-      unreconfiguredMaster,
+      unreconfiguredOldMaster,
       to,
-      userAction('startNode'),
+      userActionTitle('startNode'),
     );
   }
-  if (evictedKeys) return text('{0} is now master; writes paused for {1}.', to, formatDuration(heldMs));
+  if (evictedKeys)
+    return text('{0} is now master; writes paused for {1}.', to, formatDuration(writesPausedMs));
   const lossMessage =
     lostBytes === 0 ? text('nothing was lost') : text('up to {0} were lost', formatBytes(lostBytes));
-  return text('{0} is now master; writes paused for {1}, {2}.', to, formatDuration(heldMs), lossMessage);
+  return text(
+    '{0} is now master; writes paused for {1}, {2}.',
+    to,
+    formatDuration(writesPausedMs),
+    lossMessage,
+  );
 }
 
 export interface FailoverProposal extends Proposal<FailoverOutcome> {
@@ -164,8 +170,8 @@ export function proposeFailover(
         plan.consequences,
         text('Connections to the old master are closed, so that clients reconnect to the new one'),
       ),
-      lines: stepLines(plan.steps),
-      check: (operation) => checkFailover({ monitor: app.monitor, topology, operation }, plan),
+      lines: describeFailoverSteps(plan.steps),
+      check: (operation) => checkPlannedFailover({ monitor: app.monitor, topology, operation }, plan),
       run: (operation) => failOver(app, topology, plan.to.id, operation, options),
     };
   const [promotion] = plan.promotions;
@@ -178,17 +184,17 @@ export function proposeFailover(
 export function proposePromotion(
   app: Application,
   topology: TopologySnapshot,
-  promotion: Promotion,
+  promotion: PromotionPlan,
 ): FailoverProposal {
   return {
     title: text('Promote {0}?', promotion.to.name),
     remarks: promotion.losses,
-    lines: stepLines(promotion.steps),
+    lines: describeFailoverSteps(promotion.steps),
     replicaToPromote: promotion.to.name,
     check: (operation) =>
-      checkFailover(
+      checkPlannedFailover(
         { monitor: app.monitor, topology, operation },
-        { to: promotion.to, others: promotion.others },
+        { to: promotion.to, otherReplicas: promotion.otherReplicas },
       ),
     run: (operation) => promoteReplica(app, topology, promotion, operation),
   };

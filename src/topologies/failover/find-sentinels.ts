@@ -1,15 +1,20 @@
-import { HELLO_CHANNEL } from '../../core/model/config/acl-rules';
-import { Failure, nothingChanged } from '../../core/model/failure';
+import { SENTINEL_HELLO_CHANNEL } from '../../core/model/config/acl-rules';
+import { Failure, withNothingChanged } from '../../core/model/failure';
 import { parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, refusesOurPassword, sentinelNodes } from '../../core/model/topology';
-import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
-import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unqueried-nodes';
+import {
+  assertPasswordAccepted,
+  findSentinelClients,
+  findUnnotifiableSentinels,
+  type SentinelClientEntry,
+} from './unqueried-nodes';
 
 interface ConnectedSentinels {
-  readonly clients: readonly SentinelClient[];
+  readonly clients: readonly SentinelClientEntry[];
   /**
    * Whether the sentinels' hello channel has subscribers. That also reveals sentinels that may not name their
    * connections.
@@ -19,7 +24,7 @@ interface ConnectedSentinels {
 
 /** Asks the data nodes who monitors them, because discovery may not have found or placed every sentinel. */
 async function readConnectedSentinels(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { shape, nodes }: TopologySnapshot,
 ): Promise<ConnectedSentinels> {
   const replies = await settleAll(
@@ -28,13 +33,13 @@ async function readConnectedSentinels(
       .map(async ({ id }) =>
         (await monitor.connectionTo(id)).batch([
           ['CLIENT', 'LIST', 'TYPE', 'normal'],
-          ['PUBSUB', 'NUMSUB', HELLO_CHANNEL],
+          ['PUBSUB', 'NUMSUB', SENTINEL_HELLO_CHANNEL],
         ]),
       ),
   );
   const clientList = replies.flatMap(([list]) => (typeof list === 'string' ? parseClientList(list) : []));
   return {
-    clients: sentinelClients(clientList),
+    clients: findSentinelClients(clientList),
     hasHelloSubscribers:
       !clientList.some(({ name }) => name.startsWith('sentinel-')) &&
       replies.some(([, count]) => Array.isArray(count) && Number(count[1]) > 0),
@@ -42,7 +47,7 @@ async function readConnectedSentinels(
 }
 
 /** The servers on this engine that may be behind a connection. */
-const serversAt = ({ store }: TopologyReader, { host }: SentinelClient): NodeSnapshot[] =>
+const possibleSentinelsAt = ({ store }: TopologyReader, { host }: SentinelClientEntry): NodeSnapshot[] =>
   store.topologies
     .flatMap(({ nodes }) => nodes)
     .filter(
@@ -53,35 +58,39 @@ const serversAt = ({ store }: TopologyReader, { host }: SentinelClient): NodeSna
     );
 
 /** The locked servers that are connected to a topology as its sentinels. @throws Failure, NoRoute, NoReply */
-export async function findLockedSentinels(
-  monitor: ServerAccess,
+export async function findPasswordRefusingSentinels(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot[]> {
   if (!monitor.store.topologies.some(({ nodes }) => nodes.some(refusesOurPassword))) return [];
   const { clients } = await readConnectedSentinels(monitor, topology);
-  return clients.flatMap((client) => serversAt(monitor, client)).filter(refusesOurPassword);
+  return clients.flatMap((client) => possibleSentinelsAt(monitor, client)).filter(refusesOurPassword);
 }
 
 /**
  * Sentinels that are not told of new roles send clients to the old master, and later undo the change.
  * @throws Failure naming such sentinels; NoRoute, NoReply
  */
-export async function assertAllSentinelsKnown(
-  monitor: ServerAccess,
+export async function assertAllSentinelsNotifiable(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
 ): Promise<void> {
   const { clients, hasHelloSubscribers } = await readConnectedSentinels(monitor, topology);
   const sentinels = sentinelNodes(topology);
-  if (sentinels.filter(refusesOurPassword).length * 2 >= sentinels.length) assertUnlocked(sentinels);
-  const uninformed = uninformedSentinels(clients, topology);
-  if (uninformed.length === 0 && !(hasHelloSubscribers && sentinels.length === 0)) return;
-  assertUnlocked([...new Set(uninformed.flatMap((client) => serversAt(monitor, client)))]);
-  const names = new Set(uninformed.map((client) => serversAt(monitor, client)[0]?.name ?? client.host));
+  if (sentinels.filter(refusesOurPassword).length * 2 >= sentinels.length) assertPasswordAccepted(sentinels);
+  const unnotifiableSentinels = findUnnotifiableSentinels(clients, topology);
+  if (unnotifiableSentinels.length === 0 && !(hasHelloSubscribers && sentinels.length === 0)) return;
+  assertPasswordAccepted([
+    ...new Set(unnotifiableSentinels.flatMap((client) => possibleSentinelsAt(monitor, client))),
+  ]);
+  const names = new Set(
+    unnotifiableSentinels.map((client) => possibleSentinelsAt(monitor, client)[0]?.name ?? client.host),
+  );
   throw new Failure(
     text('{0} is monitored by sentinels that Topology Lab cannot notify of a new master', topology.name),
     {
-      why: [...names].join(', ') || `${HELLO_CHANNEL} has subscribers`,
-      next: nothingChanged(text('Send SENTINEL FAILOVER to one of them, or stop them first.')),
+      why: [...names].join(', ') || `${SENTINEL_HELLO_CHANNEL} has subscribers`,
+      next: withNothingChanged(text('Send SENTINEL FAILOVER to one of them, or stop them first.')),
     },
   );
 }

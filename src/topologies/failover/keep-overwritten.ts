@@ -1,14 +1,14 @@
 import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
-import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
+import { errorMessage, Failure, withNothingChanged } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
-import { countUnmatchedKeys, withReadAccess } from '../compare-data/compare-contents';
-import { ShardReader } from '../newest-copy/shard-reader';
+import { countUnmatchedKeys, withReadableConnection } from '../compare-data/compare-contents';
+import { ShardAnalyzer } from '../newest-copy/shard-reader';
 import { wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import type { WriteBlocks } from '../write-pause/write-blocks';
@@ -16,14 +16,14 @@ import type { WriteBlocks } from '../write-pause/write-blocks';
 /**
  * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of
  * it.
- * @param blocks receives the nodes that accept writes, and must be kept until their data has been replaced
+ * @param writeBlocks receives the nodes that accept writes, and must be kept until their data has been replaced
  * @returns a remark about each node that needed a backup
  * @throws LossRefused, Failure, Cancelled
  */
 export async function backUpOverwrittenNodes(
   task: Task,
   overwrites: readonly PlannedOverwrite[],
-  blocks: WriteBlocks,
+  writeBlocks: WriteBlocks,
 ): Promise<Text[]> {
   const nodes = overwrites.map(({ node }) => findNodeByName(task.topology, node));
   // The clients of a master are not disturbed for an operation that is going to be refused.
@@ -31,27 +31,27 @@ export async function backUpOverwrittenNodes(
     ({ node, needsConsent }) =>
       needsConsent && observedRole(findNodeByName(task.topology, node)) === 'master',
   );
-  if (mayBeRefused && !task.operation.acceptLoss) await findDifferingNodes(task, overwrites);
-  for (const node of nodes) if (node.answer.kind === 'data') await blocks.add(node);
-  const { differing, hasLosses } = await findDifferingNodes(task, overwrites);
+  if (mayBeRefused && !task.operation.acceptLoss) await findNodesNeedingBackup(task, overwrites);
+  for (const node of nodes) if (node.answer.kind === 'data') await writeBlocks.add(node);
+  const { differing, hasLosses } = await findNodesNeedingBackup(task, overwrites);
   const remarks: Text[] = [];
   for (const node of differing)
-    remarks.push(await backUpAndDescribe(task, node, blocks.has(node), hasLosses));
-  blocks.assertUnbroken();
+    remarks.push(await backUpAndDescribe(task, node, writeBlocks.has(node), hasLosses));
+  writeBlocks.assertNoBlockLapsed();
   return remarks;
 }
 
 /** Finds the nodes that need a backup. @throws LossRefused, Failure, Cancelled */
-async function findDifferingNodes(
+async function findNodesNeedingBackup(
   { monitor, topology, operation }: Task,
   overwrites: readonly PlannedOverwrite[],
 ): Promise<{ differing: ReadonlySet<NodeSnapshot>; hasLosses: boolean }> {
-  const differing = new Set<NodeSnapshot>();
+  const nodesToBackUp = new Set<NodeSnapshot>();
   const losses: Text[] = [];
   for (const overwrite of overwrites) {
     const node = findNodeByName(topology, overwrite.node);
     const source = findNodeByName(topology, overwrite.by);
-    const reader = new ShardReader(
+    const reader = new ShardAnalyzer(
       monitor,
       topology,
       { nodes: [node, source], namedMasterId: undefined },
@@ -59,7 +59,7 @@ async function findDifferingNodes(
     );
     try {
       if (await reader.mayOverwrite(source.id, node.id)) continue;
-      differing.add(node);
+      nodesToBackUp.add(node);
       if (overwrite.needsConsent) losses.push(...(await describeKeyLoss(reader, node, source)));
     } catch (error) {
       throw wrapServerError(text('{0} could not be checked', node.name), error);
@@ -67,14 +67,14 @@ async function findDifferingNodes(
       await reader.close();
     }
   }
-  refuseLoss(
+  assertLossAccepted(
     operation,
     losses,
-    nothingChanged(
+    withNothingChanged(
       text('It is unknown which node has the newer data. If you continue, a backup is made first.'),
     ),
   );
-  return { differing, hasLosses: losses.length > 0 };
+  return { differing: nodesToBackUp, hasLosses: losses.length > 0 };
 }
 
 /**
@@ -87,8 +87,8 @@ async function describeKeyLoss(
   source: NodeSnapshot,
 ): Promise<Text[]> {
   try {
-    const count = await withReadAccess(monitor, node, (nodeReader) =>
-      withReadAccess(monitor, source, (sourceReader) =>
+    const count = await withReadableConnection(monitor, node, (nodeReader) =>
+      withReadableConnection(monitor, source, (sourceReader) =>
         countUnmatchedKeys(nodeReader, sourceReader, operation.signal),
       ),
     );
@@ -122,16 +122,16 @@ async function backUpAndDescribe(
 ): Promise<Text> {
   const { monitor, topology, operation } = task;
   try {
-    const { name } = await backUpNode(monitor, topology, node, operation, { isPaused });
+    const { name } = await backUpNode(monitor, topology, node, operation, { areWritesPaused: isPaused });
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
     if (isBackupPromised)
       throw new Failure(loss, {
-        next: nothingChanged(text('To go on without {0}, stop it.', node.name)),
+        next: withNothingChanged(text('To go on without {0}, stop it.', node.name)),
       });
-    refuseLoss(operation, [loss], text('Nothing was changed.'));
+    assertLossAccepted(operation, [loss], text('Nothing was changed.'));
     return loss;
   }
 }

@@ -2,8 +2,8 @@ import { isIpAddress } from '../../core/model/addresses/addresses';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { hostOf, isNodeAt, observedRole, replicaEntryOnMaster } from '../../core/model/topology';
-import { nodeRef } from './failover-plan';
+import { hostOf, isNodeAtAddress, observedRole, replicaEntryOnMaster } from '../../core/model/topology';
+import { toNodeRef } from './failover-plan';
 
 type MasterAddress = Pick<NodeRef, 'ip' | 'port'>;
 
@@ -11,13 +11,13 @@ type MasterAddress = Pick<NodeRef, 'ip' | 'port'>;
  * A replica with the address that the others are given when it becomes master. Setups that use hostnames keep doing
  * so: clients may depend on them, and a container's IP address can change when it restarts.
  */
-export function newMasterRef(snapshot: TopologySnapshot, node: NodeSnapshot): NodeRef {
-  if (snapshot.shape === 'cluster') return nodeRef(node);
+export function refWithMasterAddress(snapshot: TopologySnapshot, node: NodeSnapshot): NodeRef {
+  if (snapshot.shape === 'cluster') return toNodeRef(node);
   const address =
     allSentinelViews(snapshot).length > 0
       ? addressForSentinels(snapshot, node)
       : addressForReplicas(snapshot, node);
-  return address ? { ...nodeRef(node), ip: address.ip, port: address.port } : nodeRef(node);
+  return address ? { ...toNodeRef(node), ip: address.ip, port: address.port } : toNodeRef(node);
 }
 
 /** Under another address than the one they know, sentinels would list the new master as its own replica. */
@@ -26,15 +26,15 @@ function addressForSentinels(snapshot: TopologySnapshot, node: NodeSnapshot): Ma
   const runId = node.answer.kind === 'data' ? node.answer.server.runId : undefined;
   const entriesBySentinel = views.map(({ replicas }) =>
     replicas.filter(
-      (r) => !r.flags.includes('s_down') && (r.runId === runId || isNodeAt(node, r.ip, r.port)),
+      (r) => !r.flags.includes('s_down') && (r.runId === runId || isNodeAtAddress(node, r.ip, r.port)),
     ),
   );
   const hostnameEntries = entriesBySentinel.map((entries) => entries.find(({ ip }) => !isIpAddress(ip)));
   const ipEntry = entriesBySentinel.flat().find(({ ip }) => isIpAddress(ip));
   // A sentinel that reports no name may not resolve any.
   if (!views.every(({ masterIp }, i) => hostnameEntries[i] || !isIpAddress(masterIp))) return ipEntry;
-  const isTranslated = ipEntry && ipEntry.ip !== hostOf(node);
-  return hostnameEntries.find(Boolean) ?? (isTranslated ? ipEntry : containerNameAddress(snapshot, node));
+  const isNatAddress = ipEntry && ipEntry.ip !== hostOf(node);
+  return hostnameEntries.find(Boolean) ?? (isNatAddress ? ipEntry : containerNameAddress(snapshot, node));
 }
 
 function addressForReplicas(snapshot: TopologySnapshot, node: NodeSnapshot): MasterAddress | undefined {
@@ -45,16 +45,17 @@ function addressForReplicas(snapshot: TopologySnapshot, node: NodeSnapshot): Mas
     replication.masterHost === 'localhost'
   )
     return undefined;
-  const announced = replicaEntryOnMaster(node, snapshot);
-  const isUsable = announced && !isIpAddress(announced.ip) && announced.ip !== 'localhost';
-  return isUsable ? announced : containerNameAddress(snapshot, node);
+  const announcedAddress = replicaEntryOnMaster(node, snapshot);
+  const announcesHostname =
+    announcedAddress && !isIpAddress(announcedAddress.ip) && announcedAddress.ip !== 'localhost';
+  return announcesHostname ? announcedAddress : containerNameAddress(snapshot, node);
 }
 
 /** Networks on which the engine does not resolve the names of containers. */
 const NETWORKS_WITHOUT_DNS = ['bridge', 'host', 'none', 'podman'];
 
 /** The longest label that DNS allows. */
-const MAX_NAME_LENGTH = 63;
+const MAX_DNS_LABEL_LENGTH = 63;
 
 function containerNameAddress(
   { nodes }: TopologySnapshot,
@@ -65,7 +66,7 @@ function containerNameAddress(
   const isOnSameNetwork = nodes.every(
     (n) => observedRole(n) === undefined || n.container?.networkName === networkName,
   );
-  return isOnSameNetwork && !NETWORKS_WITHOUT_DNS.includes(networkName) && name.length <= MAX_NAME_LENGTH
+  return isOnSameNetwork && !NETWORKS_WITHOUT_DNS.includes(networkName) && name.length <= MAX_DNS_LABEL_LENGTH
     ? { ip: name, port }
     : undefined;
 }

@@ -1,12 +1,12 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { isStopped } from '../../core/model/capabilities';
+import { areAllNodesStopped } from '../../core/model/capabilities';
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import {
-  backupNotice,
   hasAllWritesOf,
   haveComparableOffsets,
+  overwriteBackupRemarks,
   shareReplicationHistory,
-  wasLinkedLater,
+  wasLinkedToMasterLaterThan,
 } from '../../core/model/copies/compare-replies';
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
@@ -26,32 +26,32 @@ import {
   replicationOffsetOf,
   type Shard,
   sentinelNodes,
+  slotOwningMasters,
   topologyStructure,
-  votingMasters,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { vitalMachines } from '../create/placement';
-import { pauseMethodOf } from '../nodes/pause-commands';
-import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import { singlePointOfFailureMachines } from '../create/placement';
+import { writePauseMethodOf } from '../nodes/pause-commands';
+import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
 import {
+  createFailoverStep,
+  displayedSaveRoleCommand,
   type FailoverCandidate,
   type FailoverPlan,
   type FailoverStep,
-  nodeByRef,
-  nodeRef,
+  findNodeByRef,
   PROMOTE_COMMAND,
   type PromoteMethod,
-  type Promotion,
+  type PromotionPlan,
+  planRoleSwitchSteps,
+  type RoleSwitchPlan,
   replicaOfCommand,
-  type SwitchPlan,
-  saveRoleCommand,
-  stepOn,
-  switchSteps,
+  toNodeRef,
 } from './failover-plan';
-import { newMasterRef } from './master-address';
+import { refWithMasterAddress } from './master-address';
 
 /** The replicas of a shard, the best successor first. Those that cannot take over come last, with the reason. */
-export function failoverCandidates(shard: Shard, snapshot: TopologySnapshot): FailoverCandidate[] {
+export function rankFailoverCandidates(shard: Shard, snapshot: TopologySnapshot): FailoverCandidate[] {
   return shard.replicas
     .filter((n) => n.intended !== 'sentinel')
     .map((node) => ({
@@ -62,24 +62,24 @@ export function failoverCandidates(shard: Shard, snapshot: TopologySnapshot): Fa
     .sort(
       (a, b) =>
         Number(a.unfitReason !== undefined) - Number(b.unfitReason !== undefined) ||
-        Number(isNeverElected(a.node)) - Number(isNeverElected(b.node)) ||
+        Number(hasZeroReplicaPriority(a.node)) - Number(hasZeroReplicaPriority(b.node)) ||
         (a.lagBytes ?? Number.MAX_SAFE_INTEGER) - (b.lagBytes ?? Number.MAX_SAFE_INTEGER) ||
         replicationOffsetOf(b.node) - replicationOffsetOf(a.node),
     );
 }
 
 /** The replica that takes over if the user does not choose one, among those that fit; undefined if there is none. */
-export const successorIn = (
+export const findBestSuccessor = (
   shard: Shard,
   snapshot: TopologySnapshot,
   isEligible: (node: NodeSnapshot) => boolean = () => true,
 ): FailoverCandidate | undefined =>
-  failoverCandidates(shard, snapshot).find(
-    ({ node, unfitReason }) => !unfitReason && !isNeverElected(node) && isEligible(node),
+  rankFailoverCandidates(shard, snapshot).find(
+    ({ node, unfitReason }) => !unfitReason && !hasZeroReplicaPriority(node) && isEligible(node),
   );
 
 /** `replica-priority 0` means that this replica becomes master only if a user chooses it. */
-export const isNeverElected = ({ answer }: NodeSnapshot): boolean =>
+export const hasZeroReplicaPriority = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.priority === 0;
 
 function describeUnfitReason(node: NodeSnapshot, shard: Shard, snapshot: TopologySnapshot): Text | undefined {
@@ -98,7 +98,7 @@ function describeUnfitReason(node: NodeSnapshot, shard: Shard, snapshot: Topolog
 }
 
 /** Whether more than half of the masters with slots answer. Otherwise no replica can be elected. */
-function mostMastersAnswer(snapshot: TopologySnapshot): boolean {
+function isMasterMajorityResponding(snapshot: TopologySnapshot): boolean {
   const { shards } = topologyStructure(snapshot);
   const respondingCount = shards.filter((s) => s.master && observedRole(s.master) === 'master').length;
   return isMajority(respondingCount, shards.length);
@@ -110,7 +110,7 @@ function mostMastersAnswer(snapshot: TopologySnapshot): boolean {
  * @param nodeId the replica to promote, or the master to hand over to its most up-to-date replica
  */
 export function planFailover(snapshot: TopologySnapshot, nodeId?: string): FailoverPlan {
-  const shard = shardFor(snapshot, nodeId);
+  const shard = shardOfNode(snapshot, nodeId);
   if (!shard)
     return impossibleFailover(
       text('Specify which master of {0} to fail over, or one of that master’s replicas', snapshot.name),
@@ -121,12 +121,14 @@ export function planFailover(snapshot: TopologySnapshot, nodeId?: string): Failo
 /** {@link planFailover} for a given shard. */
 export function planShardFailover(snapshot: TopologySnapshot, shard: Shard, nodeId?: string): FailoverPlan {
   if (!shard.master) {
-    const locked = shard.replicas.filter(refusesOurPassword);
-    if (locked.length > 0) return impossibleFailover(describePasswordNeeded(locked));
-    const chosen = shard.replicas.find((r) => r.id === nodeId && observedRole(r) === 'replica');
-    const possiblePromotions = planPromotions(snapshot, shard, chosen);
+    const passwordRefusingNodes = shard.replicas.filter(refusesOurPassword);
+    if (passwordRefusingNodes.length > 0)
+      return impossibleFailover(describePasswordNeeded(passwordRefusingNodes));
+    const chosenReplica = shard.replicas.find((r) => r.id === nodeId && observedRole(r) === 'replica');
+    const possiblePromotions = planPromotions(snapshot, shard, chosenReplica);
     const emptyReplica =
-      possiblePromotions.length === 0 && (chosen ? [chosen] : shard.replicas).find(awaitsFirstSync);
+      possiblePromotions.length === 0 &&
+      (chosenReplica ? [chosenReplica] : shard.replicas).find(awaitsFirstSync);
     return {
       kind: 'cannot',
       why: emptyReplica
@@ -141,22 +143,25 @@ export function planShardFailover(snapshot: TopologySnapshot, shard: Shard, node
     return impossibleFailover(
       text('{0} has partly migrated slots: finish or undo the migration first', shard.master.name),
     );
-  const rankedCandidates = failoverCandidates(shard, snapshot);
-  const chosen = rankedCandidates.find((c) => c.node.id === nodeId) ?? rankedCandidates[0];
-  if (!chosen) return impossibleFailover(text('{0} has no replica', shard.master.name));
-  if (chosen.unfitReason) return impossibleFailover(chosen.unfitReason);
-  if (chosen.node.id !== nodeId && isNeverElected(chosen.node))
+  const rankedCandidates = rankFailoverCandidates(shard, snapshot);
+  const chosenCandidate = rankedCandidates.find((c) => c.node.id === nodeId) ?? rankedCandidates[0];
+  if (!chosenCandidate) return impossibleFailover(text('{0} has no replica', shard.master.name));
+  if (chosenCandidate.unfitReason) return impossibleFailover(chosenCandidate.unfitReason);
+  if (chosenCandidate.node.id !== nodeId && hasZeroReplicaPriority(chosenCandidate.node))
     return impossibleFailover(
-      text('{0} has replica-priority 0: it becomes master only if you choose it', chosen.node.name),
+      text('{0} has replica-priority 0: it becomes master only if you choose it', chosenCandidate.node.name),
     );
-  if (snapshot.shape === 'cluster' && !mostMastersAnswer(snapshot))
+  if (snapshot.shape === 'cluster' && !isMasterMajorityResponding(snapshot))
     return {
       kind: 'cannot',
       why: text('Most masters of the cluster are not responding, so no replica can be elected'),
-      promotions: planPromotions(snapshot, shard, chosen.node),
+      promotions: planPromotions(snapshot, shard, chosenCandidate.node),
     };
-  const obstacle = snapshot.shape === 'sentinel' ? sentinelObstacle(snapshot, shard.master) : undefined;
-  return obstacle ? impossibleFailover(obstacle) : planSwitch(snapshot, shard, shard.master, chosen.node);
+  const obstacle =
+    snapshot.shape === 'sentinel' ? describeSentinelObstacle(snapshot, shard.master) : undefined;
+  return obstacle
+    ? impossibleFailover(obstacle)
+    : planRoleSwitch(snapshot, shard, shard.master, chosenCandidate.node);
 }
 
 const hasOpenSlots = (master: NodeSnapshot): boolean => (clusterViewOf(master)?.open.length ?? 0) > 0;
@@ -168,64 +173,69 @@ export function assertNoOpenSlots(master: NodeSnapshot, topology: TopologySnapsh
   throw new Failure(what, { remedies: ['finishMigration'], about: topology.id });
 }
 
-const describePasswordNeeded = (locked: readonly NodeSnapshot[]): Text =>
-  text('{0} cannot be queried without a password: use {1}', joinNames(locked), userAction('enterPassword'));
+const describePasswordNeeded = (passwordRefusingNodes: readonly NodeSnapshot[]): Text =>
+  text(
+    '{0} cannot be queried without a password: use {1}',
+    joinNames(passwordRefusingNodes),
+    userActionTitle('enterPassword'),
+  );
 
 const impossibleFailover = (why: Text): FailoverPlan => ({ kind: 'cannot', why, promotions: [] });
 
-function planSwitch(
+function planRoleSwitch(
   snapshot: TopologySnapshot,
   shard: Shard,
   master: NodeSnapshot,
-  chosen: NodeSnapshot,
+  successor: NodeSnapshot,
 ): FailoverPlan {
-  const pauseMethod = snapshot.shape === 'cluster' ? 'server' : pauseMethodOf(master);
+  const pauseMethod = snapshot.shape === 'cluster' ? 'server' : writePauseMethodOf(master);
   if (!pauseMethod)
     return impossibleFailover(text('{0} is too old: it does not support REPLICAOF', master.name));
   const sentinels = sentinelNodes(snapshot);
-  const others = shard.replicas.filter((r) => r.id !== chosen.id);
+  const otherReplicas = shard.replicas.filter((r) => r.id !== successor.id);
   const isResponding = (n: NodeSnapshot) => n.answer.kind === 'data' || n.answer.kind === 'sentinel';
-  const absent = [...others, ...sentinels].filter((n) => !isResponding(n)).map(nodeRef);
+  const unresponsiveNodes = [...otherReplicas, ...sentinels].filter((n) => !isResponding(n)).map(toNodeRef);
   const roles = {
-    method: methodFor(snapshot),
+    method: failoverMethodFor(snapshot),
     pauseMethod,
-    master: nodeRef(master),
-    to: newMasterRef(snapshot, chosen),
-    others: others.filter(isResponding).map(nodeRef),
-    sentinels: sentinels.filter(isResponding).map(nodeRef),
-    absent,
+    master: toNodeRef(master),
+    to: refWithMasterAddress(snapshot, successor),
+    otherReplicas: otherReplicas.filter(isResponding).map(toNodeRef),
+    sentinels: sentinels.filter(isResponding).map(toNodeRef),
+    unresponsiveNodes,
   } as const;
   return {
     kind: 'failover',
     ...roles,
-    steps: switchSteps(roles, monitoredMasterName(snapshot), saveRoleCommand(snapshot)),
+    steps: planRoleSwitchSteps(roles, monitoredMasterName(snapshot), displayedSaveRoleCommand(snapshot)),
     consequences: [
       ...describeConsequences(snapshot, roles),
-      ...masterCrowdingWarnings(snapshot, master, chosen),
+      ...mastersPerMachineWarnings(snapshot, master, successor),
     ],
   };
 }
 
-function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
+function failoverMethodFor(snapshot: TopologySnapshot): RoleSwitchPlan['method'] {
   if (snapshot.shape === 'cluster') return 'clusterFailover';
   if (snapshot.shape === 'replication') return 'switch';
   return allSentinelViews(snapshot).some((v) => v.view.otherSentinels.length > 0) ? 'announce' : 'monitor';
 }
 
 /** Describes what prevents the sentinels from agreeing on a new master, if anything does. */
-function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
+function describeSentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   const views = allSentinelViews(snapshot);
-  const locked = sentinelNodes(snapshot).filter(refusesOurPassword);
-  if (locked.length > 0 && locked.length >= views.length) return describePasswordNeeded(locked);
+  const passwordRefusingNodes = sentinelNodes(snapshot).filter(refusesOurPassword);
+  if (passwordRefusingNodes.length > 0 && passwordRefusingNodes.length >= views.length)
+    return describePasswordNeeded(passwordRefusingNodes);
   if (views.length === 0) return text('No sentinel is responding');
-  const busySentinel = findFailingOverSentinel(snapshot);
-  if (busySentinel !== undefined) return text('{0} is already failing over', busySentinel);
+  const failingOverSentinel = findFailingOverSentinel(snapshot);
+  if (failingOverSentinel !== undefined) return text('{0} is already failing over', failingOverSentinel);
   // One sentinel may know the master by name, and another by its IP address.
-  const masters = views.map(
+  const reportedMasterIds = views.map(
     ({ view: { masterIp, masterPort } }) =>
       findNodeAt(snapshot, masterIp, masterPort)?.id ?? `${masterIp}:${masterPort}`,
   );
-  if (new Set(masters).size > 1) return text('The sentinels disagree about the master');
+  if (new Set(reportedMasterIds).size > 1) return text('The sentinels disagree about the master');
   const knownSentinelCount = Math.max(...views.map((v) => v.view.otherSentinels.length + 1));
   if (!isMajority(views.length, knownSentinelCount))
     return text(
@@ -234,14 +244,14 @@ function sentinelObstacle(snapshot: TopologySnapshot, master: NodeSnapshot): Tex
       knownSentinelCount,
     );
   const runId = master.answer.kind === 'data' && master.answer.server.runId;
-  return masters[0] === master.id || views[0]?.view.masterRunId === runId
+  return reportedMasterIds[0] === master.id || views[0]?.view.masterRunId === runId
     ? undefined
     : text('The sentinels report a different master');
 }
 
 function describeConsequences(
   snapshot: TopologySnapshot,
-  { pauseMethod, absent }: Pick<SwitchPlan, 'pauseMethod' | 'absent'>,
+  { pauseMethod, unresponsiveNodes }: Pick<RoleSwitchPlan, 'pauseMethod' | 'unresponsiveNodes'>,
 ): Text[] {
   const messages = [
     pauseMethod === 'refuse'
@@ -253,9 +263,9 @@ function describeConsequences(
   ];
   if (snapshot.shape !== 'cluster')
     messages.push(text('Connections to the old master are closed, so that clients reconnect to the new one'));
-  for (const ref of absent) {
-    const node = nodeByRef(snapshot, ref);
-    const isStoppedDataNode = node && node.intended !== 'sentinel' && isStopped({ nodes: [node] });
+  for (const ref of unresponsiveNodes) {
+    const node = findNodeByRef(snapshot, ref);
+    const isStoppedDataNode = node && node.intended !== 'sentinel' && areAllNodesStopped({ nodes: [node] });
     // The configuration file of a stopped node is changed instead, and a cluster node learns from the others.
     if (node && isLoadingData(node))
       messages.push(text('The failover waits until {0} has loaded its data', ref.name));
@@ -265,16 +275,16 @@ function describeConsequences(
 }
 
 /** Warns if a failover puts so many masters on one machine of a Swarm that the cluster would stop without it. */
-function masterCrowdingWarnings(
+function mastersPerMachineWarnings(
   snapshot: TopologySnapshot,
   master: NodeSnapshot,
-  chosen: NodeSnapshot,
+  successor: NodeSnapshot,
 ): Text[] {
-  const mastersBefore = votingMasters(snapshot);
-  const mastersAfter = mastersBefore.map((one) => (one.id === master.id ? chosen : one));
-  const needed = majorityOf(mastersBefore.length);
-  if (vitalMachines(mastersBefore, needed).length > 0) return [];
-  return vitalMachines(mastersAfter, needed).map((machine) =>
+  const mastersBefore = slotOwningMasters(snapshot);
+  const mastersAfter = mastersBefore.map((one) => (one.id === master.id ? successor : one));
+  const majority = majorityOf(mastersBefore.length);
+  if (singlePointOfFailureMachines(mastersBefore, majority).length > 0) return [];
+  return singlePointOfFailureMachines(mastersAfter, majority).map((machine) =>
     text(
       'After the failover, machine {0} runs so many masters that the cluster stops if that machine fails',
       machine,
@@ -301,23 +311,28 @@ const awaitsFirstSync = ({ answer }: NodeSnapshot): boolean =>
 export function planPromotions(
   snapshot: TopologySnapshot,
   shard: Shard,
-  chosen: NodeSnapshot | undefined,
-): Promotion[] {
+  chosenReplica: NodeSnapshot | undefined,
+): PromotionPlan[] {
   const liveReplicas = shard.replicas.filter((n) => n.answer.kind === 'data' && !awaitsFirstSync(n));
-  const aheadOf = (node: NodeSnapshot) => liveReplicas.filter((other) => !hasAllWritesOf(node, other));
+  const replicasAheadOf = (node: NodeSnapshot) =>
+    liveReplicas.filter((other) => !hasAllWritesOf(node, other));
   const isOutdated = (node: NodeSnapshot) =>
-    aheadOf(node).some((other) => hasAllWritesOf(other, node) || wasLinkedLater(other, node));
-  const isOneHistory = liveReplicas.every((a) =>
+    replicasAheadOf(node).some(
+      (other) => hasAllWritesOf(other, node) || wasLinkedToMasterLaterThan(other, node),
+    );
+  const shareOneHistory = liveReplicas.every((a) =>
     liveReplicas.every((b) => shareReplicationHistory(a, b) && haveComparableOffsets(a, b)),
   );
   // Offsets of unrelated replication ids cannot be compared. Key counts can: a node with 5 keys cannot hold another's 8.
-  const byData = (a: NodeSnapshot, b: NodeSnapshot) =>
-    isOneHistory
+  const byNewestData = (a: NodeSnapshot, b: NodeSnapshot) =>
+    shareOneHistory
       ? replicationOffsetOf(b) - replicationOffsetOf(a)
       : Number(isOutdated(a)) - Number(isOutdated(b)) || keyCountOf(b) - keyCountOf(a);
   return liveReplicas
-    .filter((n) => chosen === undefined || n.id === chosen.id)
-    .sort((a, b) => Number(isNeverElected(a)) - Number(isNeverElected(b)) || byData(a, b))
+    .filter((n) => chosenReplica === undefined || n.id === chosenReplica.id)
+    .sort(
+      (a, b) => Number(hasZeroReplicaPriority(a)) - Number(hasZeroReplicaPriority(b)) || byNewestData(a, b),
+    )
     .map((n) => planPromotion(snapshot, shard, n, liveReplicas));
 }
 
@@ -326,78 +341,86 @@ function planPromotion(
   shard: Shard,
   node: NodeSnapshot,
   liveReplicas: readonly NodeSnapshot[],
-): Promotion {
-  const related = liveReplicas.filter(
+): PromotionPlan {
+  const sameHistoryReplicas = liveReplicas.filter(
     (other) => shareReplicationHistory(node, other) && haveComparableOffsets(node, other),
   );
   const behindBytes = Math.max(
     0,
-    ...related.map((other) => replicationOffsetOf(other) - replicationOffsetOf(node)),
+    ...sameHistoryReplicas.map((other) => replicationOffsetOf(other) - replicationOffsetOf(node)),
   );
-  const overwritten = liveReplicas.filter((other) => !hasAllWritesOf(node, other));
-  const unrelated = overwritten.filter((other) => !related.includes(other) && !wasLinkedLater(node, other));
-  const saveCommand = saveRoleCommand(snapshot);
+  const overwrittenReplicas = liveReplicas.filter((other) => !hasAllWritesOf(node, other));
+  const otherHistoryReplicas = overwrittenReplicas.filter(
+    (other) => !sameHistoryReplicas.includes(other) && !wasLinkedToMasterLaterThan(node, other),
+  );
+  const saveCommand = displayedSaveRoleCommand(snapshot);
   const method = promoteMethodFor(snapshot);
   const shardPeers = [...shard.replicas, ...(shard.master ? [shard.master] : [])].filter(
     (n) => n.id !== node.id,
   );
   const sentinels = sentinelNodes(snapshot);
-  const others = shardPeers.filter((n) => n.answer.kind === 'data').map(nodeRef);
+  const otherReplicas = shardPeers.filter((n) => n.answer.kind === 'data').map(toNodeRef);
   const oldMaster = masterOf(node, snapshot);
   // Cluster nodes learn from each other who is master, so only here could the old master come back as a second one.
-  const isSilent =
+  const isOldMasterUnresponsive =
     method === 'promote' &&
     oldMaster &&
     oldMaster.answer.kind !== 'data' &&
-    !isStopped({ nodes: [oldMaster] });
-  const fenced = oldMaster && isSilent && oldMaster.container ? nodeRef(oldMaster) : undefined;
-  const to = newMasterRef(snapshot, node);
-  const becomesMaster = text('{0} becomes master', to.name);
+    !areAllNodesStopped({ nodes: [oldMaster] });
+  const masterToKill =
+    oldMaster && isOldMasterUnresponsive && oldMaster.container ? toNodeRef(oldMaster) : undefined;
+  const successor = refWithMasterAddress(snapshot, node);
+  const becomesMasterMessage = text('{0} becomes master', successor.name);
   return {
     method,
-    to,
-    others,
-    sentinels: sentinels.filter((n) => n.answer.kind === 'sentinel').map(nodeRef),
-    absent: shardPeers.filter((n) => n.answer.kind !== 'data').map(nodeRef),
-    fenced,
+    to: successor,
+    otherReplicas,
+    sentinels: sentinels.filter((n) => n.answer.kind === 'sentinel').map(toNodeRef),
+    unresponsiveNodes: shardPeers.filter((n) => n.answer.kind !== 'data').map(toNodeRef),
+    masterToKill,
     behindBytes,
-    overwrites: overwritten.map((other) => ({
+    overwrites: overwrittenReplicas.map((other) => ({
       node: other.id,
       by: node.id,
-      needsConsent: unrelated.includes(other),
+      needsConsent: otherHistoryReplicas.includes(other),
     })),
     steps:
       method === 'promote'
         ? [
-            ...(oldMaster && fenced ? [killStep(oldMaster)] : []),
-            stepOn(to, becomesMaster, PROMOTE_COMMAND, saveCommand),
-            ...others.map((o) =>
-              stepOn(o, text('{0} follows {1}', o.name, to.name), replicaOfCommand(to), saveCommand),
+            ...(oldMaster && masterToKill ? [killStep(oldMaster)] : []),
+            createFailoverStep(successor, becomesMasterMessage, PROMOTE_COMMAND, saveCommand),
+            ...otherReplicas.map((o) =>
+              createFailoverStep(
+                o,
+                text('{0} follows {1}', o.name, successor.name),
+                replicaOfCommand(successor),
+                saveCommand,
+              ),
             ),
           ]
-        : [stepOn(to, becomesMaster, `CLUSTER FAILOVER ${method.toUpperCase()}`)],
+        : [createFailoverStep(successor, becomesMasterMessage, `CLUSTER FAILOVER ${method.toUpperCase()}`)],
     losses: [
-      ...describePromotionLosses(method, node, behindBytes, unrelated),
-      ...backupNotice(overwritten.map(({ name }) => name)),
+      ...describePromotionLosses(method, node, behindBytes, otherHistoryReplicas),
+      ...overwriteBackupRemarks(overwrittenReplicas.map(({ name }) => name)),
     ],
   };
 }
 
 function killStep(oldMaster: NodeSnapshot): FailoverStep {
   const what = text('Kill {0}, because it might otherwise come back as a second master', oldMaster.name);
-  return stepOn(oldMaster, what, `docker kill ${oldMaster.container?.name}`);
+  return createFailoverStep(oldMaster, what, `docker kill ${oldMaster.container?.name}`);
 }
 
 function promoteMethodFor(snapshot: TopologySnapshot): PromoteMethod {
   if (snapshot.shape !== 'cluster') return 'promote';
-  return mostMastersAnswer(snapshot) ? 'force' : 'takeover';
+  return isMasterMajorityResponding(snapshot) ? 'force' : 'takeover';
 }
 
 function describePromotionLosses(
   method: PromoteMethod,
   node: NodeSnapshot,
   behindBytes: number,
-  unrelated: readonly NodeSnapshot[],
+  otherHistoryReplicas: readonly NodeSnapshot[],
 ): Text[] {
   const messages = [
     text('Writes that the old master acknowledged but had not sent to {0} are lost', node.name),
@@ -406,9 +429,9 @@ function describePromotionLosses(
     messages.push(
       text('{0} is missing {1} of data that another replica has', node.name, formatBytes(behindBytes)),
     );
-  else if (unrelated.length === 0)
+  else if (otherHistoryReplicas.length === 0)
     messages.push(text('No responding replica is more up to date than {0}', node.name));
-  for (const { name } of unrelated)
+  for (const { name } of otherHistoryReplicas)
     messages.push(
       text(
         '{0} and {1} have different replication histories, so their offsets do not show which is newer',

@@ -1,50 +1,56 @@
 import { killContainer } from '../../core/docker/containers/containers';
 import { startServerContainer } from '../../core/docker/servers/start-server';
-import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
-import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
+import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
+import { causeOptionsOf, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { releaseHolds } from '../holds/release-holds';
-import { recordConsent } from '../newest-copy/record-stop';
-import { connectFailoverNodes, type FailoverNode, readRole } from '../nodes/node-handle';
-import { failWith, wrapServerError } from '../nodes/server-errors';
-import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
+import { recordDataLossConsent } from '../newest-copy/record-stop';
+import { createFailoverNodeResolver, type FailoverNode, readRole } from '../nodes/node-handle';
+import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
+import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
 import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
-import { checkFailoverReadiness, probeReplicaOfRefusal, readConsequences } from './check-readiness';
-import { electReplica } from './cluster-failover';
+import { checkFailoverReadiness, probeReplicaOfRefusal, readEvictionsAndRemarks } from './check-readiness';
+import { promoteClusterReplica } from './cluster-failover';
 import {
   type FailoverOutcome,
-  nodeByRef,
-  nodeRef,
+  findNodeByRef,
   type PromoteMethod,
-  type Promotion,
+  type PromotionPlan,
+  toNodeRef,
 } from './failover-plan';
 import { backUpOverwrittenNodes } from './keep-overwritten';
 import { planPromotions } from './plan-failover';
-import { rejoinAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
-import { prepareSavingRoles } from './save-roles';
+import { reconfigureStoppedAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
+import { createRoleSaver } from './save-roles';
 import {
   prepareSentinelUpdate,
   readSentinelDeployment,
   sentinelsDisagreeRemark,
-  verifySentinelsReport,
+  verifySentinelsReportMaster,
 } from './sentinel-failover';
-import { type FailoverContext, makeMaster, redirectReplica, StepLog, verifyRoles } from './switch-roles';
+import {
+  type FailoverContext,
+  FailoverStepLog,
+  promoteToMaster,
+  redirectReplica,
+  verifyRolesAfterFailover,
+} from './switch-roles';
 import { waitUntilElectable } from './until-electable';
 
 interface PromoteOptions {
   /** The old master is started right afterwards. */
-  readonly isForStart?: boolean | undefined;
+  readonly isBeforeOldMasterStart?: boolean | undefined;
   /** The caller has compared the replicas, and backed up what they would lose. */
-  readonly isCompared?: boolean;
+  readonly areOverwritesBackedUp?: boolean;
 }
 
 /**
@@ -59,7 +65,7 @@ export async function runPromotion(
   topologyId: string,
   nodeId: string,
   method: PromoteMethod,
-  { isForStart = false, isCompared }: PromoteOptions = {},
+  { isBeforeOldMasterStart = false, areOverwritesBackedUp }: PromoteOptions = {},
 ): Promise<FailoverOutcome> {
   const { monitor, operation } = work;
   await monitor.connect();
@@ -73,22 +79,23 @@ export async function runPromotion(
   const task = { monitor, topology, operation };
   const promotion = {
     ...replanPromotion(topology, nodeId, method),
-    ...(isCompared && { overwrites: [] }),
+    ...(areOverwritesBackedUp && { overwrites: [] }),
     // The caller makes the old master a replica before anybody can reach it.
-    ...(isForStart && { fenced: undefined }),
+    ...(isBeforeOldMasterStart && { masterToKill: undefined }),
   };
   try {
-    const outcome = await executePromotion(task, promotion, isForStart);
+    const outcome = await executePromotion(task, promotion, isBeforeOldMasterStart);
     // The user has been told what the promoted replica lacks.
-    const replacedIds = promotion.absent.map(({ id }) => id);
+    const replacedIds = promotion.unresponsiveNodes.map(({ id }) => id);
     // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
     const isKilledUnreconfigured =
-      promotion.fenced !== undefined && outcome.unreconfiguredMaster !== undefined;
+      promotion.masterToKill !== undefined && outcome.unreconfiguredOldMaster !== undefined;
     if (isKilledUnreconfigured) await monitor.relist();
-    const stopped = topology.nodes
+    const stoppedReplacedNodes = topology.nodes
       .map((node) => (isKilledUnreconfigured && monitor.store.findNode(node.id)?.node) || node)
       .filter(({ id, container }) => replacedIds.includes(id) && container?.state === 'exited');
-    if (!isForStart) for (const node of stopped) await recordConsent(task, node);
+    if (!isBeforeOldMasterStart)
+      for (const node of stoppedReplacedNodes) await recordDataLossConsent(task, node);
     await releaseHolds(work, topologyId, { replaced: replacedIds });
     return outcome;
   } finally {
@@ -98,94 +105,96 @@ export async function runPromotion(
 
 async function executePromotion(
   task: Task,
-  promotion: Promotion,
-  isForStart: boolean,
+  promotion: PromotionPlan,
+  isBeforeOldMasterStart: boolean,
 ): Promise<FailoverOutcome> {
   const { monitor, topology, operation } = task;
   const { method } = promotion;
-  const handleOf = await connectFailoverNodes(task);
-  const steps = new StepLog(operation, monitor.log);
-  const to = handleOf(promotion.to);
-  const others = promotion.others.map(handleOf);
-  const readiness = await checkFailoverReadiness(task, { to, others, isForStart }).catch(
-    failWith(text('{0} was not promoted', to.name)),
-  );
-  await using blocks = new WriteBlocks(task);
-  steps.remarks.push(...(await backUpOverwrittenNodes(task, promotion.overwrites, blocks)));
+  const failoverNodeOf = await createFailoverNodeResolver(task);
+  const stepLog = new FailoverStepLog(operation, monitor.log);
+  const successor = failoverNodeOf(promotion.to);
+  const otherReplicas = promotion.otherReplicas.map(failoverNodeOf);
+  const readiness = await checkFailoverReadiness(task, {
+    to: successor,
+    otherReplicas,
+    isBeforeOldMasterStart,
+  }).catch(rethrowAsFailure(text('{0} was not promoted', successor.name)));
+  await using writeBlocks = new WriteBlocks(task);
+  stepLog.remarks.push(...(await backUpOverwrittenNodes(task, promotion.overwrites, writeBlocks)));
   // Comparing takes time, in which the master may have returned or been replaced.
   if (promotion.overwrites.length > 0)
     replanPromotion(await monitor.query(topology.id), promotion.to.id, method);
-  const saveRoles = await prepareSavingRoles(task);
+  const saveRoles = await createRoleSaver(task);
   throwIfCancelled(operation.signal);
-  blocks.assertUnbroken();
+  writeBlocks.assertNoBlockLapsed();
   const engine = await monitor.connect();
-  const nodeToKill = topology.nodes.find((n) => n.id === promotion.fenced?.id);
+  const nodeToKill = topology.nodes.find((n) => n.id === promotion.masterToKill?.id);
   if (nodeToKill) {
-    await assertAcceptsReplicaOf(to);
-    steps.report(
+    await assertAcceptsReplicaOf(successor);
+    stepLog.report(
       text(
         'Killing {0}, which is not responding, so that it cannot come back as a second master',
         nodeToKill.name,
       ),
     );
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     await killContainer(engine, requireContainer(nodeToKill).id, 'SIGKILL');
   }
   // Done before there is a new master: if this process dies now, none of the old ones comes back as a second master.
   const reconfiguration =
-    method === 'promote' ? await reconfigureOldMasters(task, promotion, steps) : undefined;
-  steps.report(text('Promoting {0}', to.name));
+    method === 'promote' ? await reconfigureOldMasters(task, promotion, stepLog) : undefined;
+  stepLog.report(text('Promoting {0}', successor.name));
   const context = {
-    to,
-    others: others.filter((node) => !readiness.strandedReplicas.includes(node)),
-    isWritable: readiness.isWritable,
-    isEveryReplica: readiness.strandedReplicas.length === 0,
-    steps,
+    to: successor,
+    otherReplicas: otherReplicas.filter((node) => !readiness.strandedReplicas.includes(node)),
+    isNewMasterWritable: readiness.isNewMasterWritable,
+    canAllReplicasFollow: readiness.strandedReplicas.length === 0,
+    steps: stepLog,
     saveRoles,
   };
   let checks: readonly ReadinessCheck[];
   try {
     checks =
       method === 'promote'
-        ? await promoteAndRedirect(task, context, promotion.sentinels.map(handleOf))
-        : await electReplica(context, respondingDataNodes(topology).map(handleOf), method);
+        ? await promoteAndRedirect(task, context, promotion.sentinels.map(failoverNodeOf))
+        : await promoteClusterReplica(context, respondingDataNodes(topology).map(failoverNodeOf), method);
   } catch (error) {
-    if (error instanceof LockLost) throw error;
-    const role = await readRole(to, 1000).catch((roleError: unknown) => errorMessage(roleError));
-    if (role === 'master') await reconfiguration?.bringBack();
+    if (error instanceof LockLostFailure) throw error;
+    const role = await readRole(successor, 1000).catch((roleError: unknown) => errorMessage(roleError));
+    if (role === 'master') await reconfiguration?.restartKilledMaster();
     else if (role === 'slave') await reconfiguration?.undo();
     if (role !== 'master' && nodeToKill)
-      throw new Failure(text('{0} was not promoted', to.name), {
-        ...causedBy(error),
+      throw new Failure(text('{0} was not promoted', successor.name), {
+        ...causeOptionsOf(error),
         // Not started here: it may have lost data that its replicas still have, and they would copy that.
         next: text('{0} was killed and remains stopped. Start it.', nodeToKill.name),
         remedies: ['showLog'],
       });
     const what =
       role === 'master'
-        ? text('{0} is now master, but not all nodes could be checked', to.name)
-        : text('{0} was not promoted', to.name);
+        ? text('{0} is now master, but not all nodes could be checked', successor.name)
+        : text('{0} was not promoted', successor.name);
     throw wrapServerError(what, error);
   }
-  const unreconfigured = await reconfiguration?.bringBack();
+  const unreconfiguredNodes = await reconfiguration?.restartKilledMaster();
   // Nodes that are still loading may have writes that the new master lacks, so they are left to a repair, which
   // compares them first.
-  steps.remarks.push(...stillLoadingRemarks(topology, unreconfigured ?? []));
-  const node = nodeByRef(topology, promotion.to);
-  const oldMaster = node && masterOf(node, topology);
+  stepLog.remarks.push(...stillLoadingRemarks(topology, unreconfiguredNodes ?? []));
+  const successorSnapshot = findNodeByRef(topology, promotion.to);
+  const oldMaster = successorSnapshot && masterOf(successorSnapshot, topology);
   if (oldMaster && !oldMaster.container)
-    steps.remarks.push(
+    stepLog.remarks.push(
       text('If {0} is running or comes back, it is a second master: make it a replica.', oldMaster.name),
     );
   return {
-    from: oldMaster?.name ?? joinNames(promotion.absent),
-    to: to.name,
-    heldMs: 0,
+    from: oldMaster?.name ?? joinNames(promotion.unresponsiveNodes),
+    to: successor.name,
+    writesPausedMs: 0,
     lostBytes: undefined,
-    unreconfiguredMaster:
-      oldMaster?.container && unreconfigured?.find((ref) => ref.id === oldMaster.id)?.name,
+    unreconfiguredOldMaster:
+      oldMaster?.container && unreconfiguredNodes?.find((ref) => ref.id === oldMaster.id)?.name,
     checks,
-    ...(await readConsequences(to, readiness, steps.remarks)),
+    ...(await readEvictionsAndRemarks(successor, readiness, stepLog.remarks)),
   };
 }
 
@@ -210,50 +219,60 @@ async function assertAcceptsReplicaOf(replica: FailoverNode): Promise<void> {
  */
 async function reconfigureOldMasters(
   { monitor, topology }: Task,
-  { absent, to, fenced }: Promotion,
-  steps: StepLog,
+  { unresponsiveNodes, to, masterToKill }: PromotionPlan,
+  stepLog: FailoverStepLog,
 ) {
   await monitor.relist();
   const currentTopology = monitor.store.get(topology.id) ?? topology;
-  const { unreconfigured, undo } = await rejoinAsReplicas(monitor, currentTopology, absent, to, steps);
+  const { unreconfiguredNodes, undo } = await reconfigureStoppedAsReplicas(
+    monitor,
+    currentTopology,
+    unresponsiveNodes,
+    to,
+    stepLog,
+  );
   /** @returns the nodes that could not be reconfigured */
   const restartKilledMaster = async (): Promise<readonly NodeRef[]> => {
-    for (const ref of unreconfigured)
-      steps.report(text('{0} may come back as a second master. If it does, make it a replica', ref.name));
-    const killedMaster = unreconfigured.some((ref) => ref.id === fenced?.id)
+    for (const ref of unreconfiguredNodes)
+      stepLog.report(text('{0} may come back as a second master. If it does, make it a replica', ref.name));
+    const killedMaster = unreconfiguredNodes.some((ref) => ref.id === masterToKill?.id)
       ? undefined
-      : fenced && nodeByRef(currentTopology, fenced);
+      : masterToKill && findNodeByRef(currentTopology, masterToKill);
     if (killedMaster) await startServerContainer(await monitor.connect(), requireContainer(killedMaster).id);
-    return unreconfigured;
+    return unreconfiguredNodes;
   };
-  return { undo, bringBack: restartKilledMaster };
+  return { undo, restartKilledMaster };
 }
 
 /** @throws Failure when the replica does not respond, its master does, or this method no longer applies */
-function replanPromotion(topology: TopologySnapshot, nodeId: string, method: PromoteMethod): Promotion {
-  const shard = shardFor(topology, nodeId);
+function replanPromotion(topology: TopologySnapshot, nodeId: string, method: PromoteMethod): PromotionPlan {
+  const shard = shardOfNode(topology, nodeId);
   const node = topology.nodes.find((n) => n.id === nodeId);
   if (!shard || !node) throw new Failure(text('Node {0} no longer exists.', nodeId));
   if (observedRole(node) !== 'replica')
     throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', node.name));
-  const busySentinel = findFailingOverSentinel(topology);
-  if (busySentinel !== undefined) throw new Failure(text('{0} is already failing over', busySentinel));
+  const failingOverSentinel = findFailingOverSentinel(topology);
+  if (failingOverSentinel !== undefined)
+    throw new Failure(text('{0} is already failing over', failingOverSentinel));
   const [promotion] = planPromotions(topology, shard, node);
   if (promotion?.method !== method || (shard.master && method !== 'takeover'))
     throw new Failure(text('{0} cannot be promoted with the chosen method right now', node.name), {
       why: shard.master ? `${shard.master.name} is responding as its master` : undefined,
-      next: text('Use {0} again, and choose one of the methods that it offers now.', userAction('failover')),
+      next: text(
+        'Use {0} again, and choose one of the methods that it offers now.',
+        userActionTitle('failover'),
+      ),
     });
   return promotion;
 }
 
 const respondingDataNodes = (topology: TopologySnapshot) =>
-  topology.nodes.filter((n) => n.answer.kind === 'data').map(nodeRef);
+  topology.nodes.filter((n) => n.answer.kind === 'data').map(toNodeRef);
 
 interface PromotionContext
-  extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles' | 'isWritable'> {
+  extends Pick<FailoverContext, 'to' | 'otherReplicas' | 'steps' | 'saveRoles' | 'isNewMasterWritable'> {
   /** False if `others` leaves out replicas that cannot follow the new master. */
-  readonly isEveryReplica: boolean;
+  readonly canAllReplicasFollow: boolean;
 }
 
 /**
@@ -263,7 +282,7 @@ interface PromotionContext
  */
 async function promoteAndRedirect(
   task: Task,
-  { to, others, steps, saveRoles, isWritable, isEveryReplica }: PromotionContext,
+  { to, otherReplicas, steps, saveRoles, isNewMasterWritable, canAllReplicasFollow }: PromotionContext,
   sentinels: readonly FailoverNode[],
 ): Promise<ReadinessCheck[]> {
   // Without a majority the sentinels cannot be informed. That must not prevent the promotion, and is reported below.
@@ -274,23 +293,26 @@ async function promoteAndRedirect(
       : await readSentinelDeployment(task, sentinels)
           .then((deployment) => prepareSentinelUpdate(deployment, steps))
           .catch(warn);
-  await makeMaster(to);
+  await promoteToMaster(to);
   steps.report(text('{0} is master', to.name));
   try {
-    await settleAll(others.map((o) => redirectReplica(o, to)));
+    await settleAll(otherReplicas.map((o) => redirectReplica(o, to)));
   } finally {
     await sentinelUpdate?.master(to).catch(warn);
     await sentinelUpdate?.restoreSettings().catch(warn);
-    steps.remarks.push(...(await saveRoles(to, others)));
+    steps.remarks.push(...(await saveRoles(to, otherReplicas)));
   }
   if (sentinels.length > 0) {
     const masterName = monitoredMasterName(task.topology);
-    const { what, outcome, evidence } = await verifySentinelsReport(to, { sentinels, name: masterName });
+    const { what, outcome, evidence } = await verifySentinelsReportMaster(to, {
+      sentinels,
+      name: masterName,
+    });
     if (outcome === 'passed') steps.report(what);
     else steps.remarks.push(sentinelsDisagreeRemark(to, evidence.join('; ')));
   }
-  const checks = await verifyRoles(to, others, isWritable);
-  assertChecks(checks);
-  if (isEveryReplica) steps.report(text('Every replica follows {0}', to.name));
+  const checks = await verifyRolesAfterFailover(to, otherReplicas, isNewMasterWritable);
+  assertChecksPassed(checks);
+  if (canAllReplicasFollow) steps.report(text('Every replica follows {0}', to.name));
   return checks;
 }

@@ -2,20 +2,20 @@ import { isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import {
   aclEntryName,
   aclRolesIn,
+  differingAclUsers,
   differingSettingNames,
-  differingUsers,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import { formatBytes } from '../../core/model/format';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { withoutPatchNumber } from '../../core/model/images/server-version';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseServerFacts } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 import {
-  describeFullBehavior,
-  hasCompatibleLimit,
-  isWithinReplicaAllowance,
+  describeMaxmemoryBehavior,
+  fitsMaxmemoryWithReplicaOverhead,
+  hasCompatibleMaxmemory,
   parseServerMemory,
 } from '../nodes/memory-limits';
 
@@ -32,20 +32,19 @@ export const replicationUser = ({ config, masterauthHash }: FailoverParticipant)
   (masterauthHash && config?.get('masteruser')) || 'default';
 
 /** Why a node could not replicate the new master at this address, and what to change; undefined if nothing shows that. */
-export function followProblem(
+export function findReplicationProblem(
   follower: FailoverParticipant,
-  to: FailoverParticipant,
+  successor: FailoverParticipant,
   address: Pick<NodeRef, 'ip' | 'port'>,
 ): Text | undefined {
   return (
-    listeningProblem(to, address.ip) ?? tlsProblem(follower, to, address.port) ?? loginProblem(follower, to)
+    findBindProblem(successor, address.ip) ??
+    findTlsProblem(follower, successor, address.port) ??
+    findReplicaLoginProblem(follower, successor)
   );
 }
 
-function listeningProblem(
-  { name, config, users, info }: FailoverParticipant,
-  host: string,
-): Text | undefined {
+function findBindProblem({ name, config, users, info }: FailoverParticipant, host: string): Text | undefined {
   if (!config || isLocalhost(host)) return undefined;
   const bindAddresses = (config.get('bind') ?? '').split(' ').filter(Boolean);
   if (bindAddresses.length > 0 && bindAddresses.every((address) => isLoopback(address.replace(/^-/, ''))))
@@ -55,8 +54,13 @@ function listeningProblem(
       bindAddresses.join(' '),
     );
   // Before Redis 7.0, any bind setting turns protected mode off.
-  const isExempt = bindAddresses.length > 0 && lacks(parseServerFacts(info), 'protectedModeDespiteBind');
-  if (config.get('protected-mode') === 'yes' && users?.get('default')?.includes('nopass') && !isExempt)
+  const bindDisablesProtectedMode =
+    bindAddresses.length > 0 && serverLacks(parseServerFacts(info), 'protectedModeDespiteBind');
+  if (
+    config.get('protected-mode') === 'yes' &&
+    users?.get('default')?.includes('nopass') &&
+    !bindDisablesProtectedMode
+  )
     return text(
       '{0} is in protected mode, so it would refuse its replicas. Set a password on it, or turn off protected-mode.',
       name,
@@ -64,42 +68,50 @@ function listeningProblem(
   return undefined;
 }
 
-function tlsProblem(follower: FailoverParticipant, to: FailoverParticipant, port: number): Text | undefined {
-  if (!follower.config || !to.config) return undefined;
+function findTlsProblem(
+  follower: FailoverParticipant,
+  successor: FailoverParticipant,
+  port: number,
+): Text | undefined {
+  if (!follower.config || !successor.config) return undefined;
   const usesTls = follower.config.get('tls-replication') === 'yes';
   const [matchingPort, otherPort] = (usesTls ? ['tls-port', 'port'] : ['port', 'tls-port']).map((name) =>
-    Number(to.config?.get(name) ?? 0),
+    Number(successor.config?.get(name) ?? 0),
   );
   // Cluster nodes choose the port themselves.
-  if (matchingPort !== 0 && (otherPort !== port || to.info.get('cluster_enabled') === '1')) return undefined;
+  if (matchingPort !== 0 && (otherPort !== port || successor.info.get('cluster_enabled') === '1'))
+    return undefined;
   return text(
     '{0} would be unable to replicate {1}, because only one of them uses TLS on port {2}. Set tls-replication to {3} on {0}.',
     follower.name,
-    to.name,
+    successor.name,
     port,
     usesTls ? 'no' : 'yes',
   );
 }
 
 /** Follows the handshake in replication.c, syncWithMaster. */
-function loginProblem(follower: FailoverParticipant, to: FailoverParticipant): Text | undefined {
-  if (!follower.config || !to.users) return undefined;
+function findReplicaLoginProblem(
+  follower: FailoverParticipant,
+  successor: FailoverParticipant,
+): Text | undefined {
+  if (!follower.config || !successor.users) return undefined;
   const user = replicationUser(follower);
-  const rules = to.users.get(user) ?? [];
+  const rules = successor.users.get(user) ?? [];
   const isEnabled = rules.includes('on');
   const isPasswordless = rules.includes('nopass');
-  const names = [follower.name, to.name];
+  const nodeNames = [follower.name, successor.name];
   if (follower.masterauthHash === undefined)
     return isEnabled && isPasswordless
       ? undefined
       : text(
           '{0} would be unable to replicate {1}, which requires a password. Set masterauth on {0}.',
-          ...names,
+          ...nodeNames,
         );
   if (!isEnabled)
     return text(
       '{0} would be unable to replicate {1}, where the user {2} is missing or disabled. Enable that user, or change masteruser on {0}.',
-      ...names,
+      ...nodeNames,
       user,
     );
   if (isPasswordless)
@@ -107,13 +119,13 @@ function loginProblem(follower: FailoverParticipant, to: FailoverParticipant): T
       ? undefined
       : text(
           '{0} would be unable to replicate {1}, because {0} sends a password (masterauth), but {1} has none. Set requirepass on {1}.',
-          ...names,
+          ...nodeNames,
         );
   return rules.includes(`#${follower.masterauthHash}`)
     ? undefined
     : text(
         '{0} would be unable to replicate {1}, which would reject its password. Correct masterauth on {0}.',
-        ...names,
+        ...nodeNames,
       );
 }
 
@@ -128,21 +140,25 @@ export function describeFailoverMemoryLoss(
 ): Text | undefined {
   const memory = parseServerMemory(info);
   if (memory.limit === 0 || memory.used <= memory.limit) return undefined;
-  if (master ? hasCompatibleLimit(memory, parseServerMemory(master.info)) : isWithinReplicaAllowance(memory))
+  if (
+    master
+      ? hasCompatibleMaxmemory(memory, parseServerMemory(master.info))
+      : fitsMaxmemoryWithReplicaOverhead(memory)
+  )
     return undefined;
   return text(
     '{0} uses {1} of memory, but as master it has to stay within its maxmemory of {2}. {3}',
     name,
     formatBytes(memory.used),
     formatBytes(memory.limit),
-    describeFullBehavior(memory),
+    describeMaxmemoryBehavior(memory),
   );
 }
 
 /** Whether a replica is beyond its limit, and may find nothing to evict as master. */
-export function mayStayFull({ info }: FailoverParticipant): boolean {
-  const { used, limit, policy } = parseServerMemory(info);
-  return limit > 0 && used > limit && !policy.startsWith('allkeys-');
+export function mayStayOverMaxmemory({ info }: FailoverParticipant): boolean {
+  const { used, limit, evictionPolicy } = parseServerMemory(info);
+  return limit > 0 && used > limit && !evictionPolicy.startsWith('allkeys-');
 }
 
 /** Why a replica would reject writes as master. These settings have no effect until it is one. */
@@ -170,13 +186,14 @@ export function describeWriteRejections(
   return losses;
 }
 
-const isCredential = (rule: string): boolean => rule === 'on' || rule === 'nopass' || rule.startsWith('#');
+const isCredentialRule = (rule: string): boolean =>
+  rule === 'on' || rule === 'nopass' || rule.startsWith('#');
 
 /**
  * Whether the offered ACL rules allow at least as much as the needed ones. It compares words, so it does not know what
  * a category contains.
  */
-function rulesCover(offered: readonly string[], needed: readonly string[]): boolean {
+function aclRulesCover(offeredRules: readonly string[], neededRules: readonly string[]): boolean {
   const wildcardByPrefix: Readonly<Record<string, string>> = {
     '+': '+@all',
     '~': '~*',
@@ -185,48 +202,50 @@ function rulesCover(offered: readonly string[], needed: readonly string[]): bool
   };
   const isGranted = (rule: string): boolean => {
     const wildcard = wildcardByPrefix[rule.replace(/^\(/, '').charAt(0)];
-    return wildcard === undefined || offered.includes(rule) || offered.includes(wildcard);
+    return wildcard === undefined || offeredRules.includes(rule) || offeredRules.includes(wildcard);
   };
-  const denials = offered.filter((rule) => rule.startsWith('-') && rule !== '-@all');
-  return needed.every(isGranted) && denials.every((rule) => needed.includes(rule));
+  const denials = offeredRules.filter((rule) => rule.startsWith('-') && rule !== '-@all');
+  return neededRules.every(isGranted) && denials.every((rule) => neededRules.includes(rule));
 }
 
 /** Describes the clients of the master that could no longer work after the failover. */
-export function describeAccessLosses(master: FailoverParticipant, to: FailoverParticipant): Text[] {
-  const differing = differingUsers(master, to);
+export function describeAccessLosses(master: FailoverParticipant, successor: FailoverParticipant): Text[] {
+  const differingAclEntries = differingAclUsers(master, successor);
   const isCovered = (key: string): boolean =>
-    !differing.includes(key) || rulesCover(to.users?.get(key) ?? [], master.users?.get(key) ?? []);
-  return [...(to.users ? (master.users ?? []) : [])].flatMap(([user, needed]) => {
-    const offered = to.users?.get(user) ?? [];
-    if (!needed.includes('on')) return [];
-    const hasRoles = aclRolesIn(needed).every(
-      (role) => aclRolesIn(offered).includes(role) && isCovered(role),
+    !differingAclEntries.includes(key) ||
+    aclRulesCover(successor.users?.get(key) ?? [], master.users?.get(key) ?? []);
+  return [...(successor.users ? (master.users ?? []) : [])].flatMap(([user, neededRules]) => {
+    const offeredRules = successor.users?.get(user) ?? [];
+    if (!neededRules.includes('on')) return [];
+    const hasSameAclRoles = aclRolesIn(neededRules).every(
+      (role) => aclRolesIn(offeredRules).includes(role) && isCovered(role),
     );
-    if (!needed.filter(isCredential).every((rule) => offered.includes(rule)))
+    if (!neededRules.filter(isCredentialRule).every((rule) => offeredRules.includes(rule)))
       return text(
         'Clients that log in as {0} would lose access: on {1}, that user is missing, is disabled, or has another password.',
         user,
-        to.name,
+        successor.name,
       );
     // Different versions spell the same permissions differently, so that only gets a remark.
-    return releaseOf(master) !== releaseOf(to) || (isCovered(user) && hasRoles)
+    return productAndMinorVersionOf(master) !== productAndMinorVersionOf(successor) ||
+      (isCovered(user) && hasSameAclRoles)
       ? []
       : text(
           'Clients that log in as {0} may lose access, because that user has different permissions on {1}.',
           user,
-          to.name,
+          successor.name,
         );
   });
 }
 
 /** Such as `redis 7.0`. */
-function releaseOf({ info }: FailoverParticipant): string {
+function productAndMinorVersionOf({ info }: FailoverParticipant): string {
   const { product, version } = parseServerFacts(info);
   return `${product} ${withoutPatchNumber(version)}`;
 }
 
 /** Settings of a master that its clients notice, or on which their data depends. */
-const NOTICEABLE_SETTINGS = [
+const CLIENT_VISIBLE_SETTINGS = [
   'maxmemory',
   'maxmemory-policy',
   'appendonly',
@@ -236,22 +255,25 @@ const NOTICEABLE_SETTINGS = [
 ];
 
 /** Differences that do not prevent a failover, but that the user should know of afterwards. */
-export function differenceRemarks(master: FailoverParticipant, to: FailoverParticipant): Text[] {
+export function settingDifferenceRemarks(
+  master: FailoverParticipant,
+  successor: FailoverParticipant,
+): Text[] {
   const remarks: Text[] = [];
   const names = [
-    ...differingSettingNames(master, to).filter((name) => NOTICEABLE_SETTINGS.includes(name)),
-    ...differingUsers(master, to).map(aclEntryName),
+    ...differingSettingNames(master, successor).filter((name) => CLIENT_VISIBLE_SETTINGS.includes(name)),
+    ...differingAclUsers(master, successor).map(aclEntryName),
   ];
   if (names.length > 0)
-    remarks.push(text('{0} differs from {1} in: {2}.', to.name, master.name, names.join(', ')));
-  if (releaseOf(master) !== releaseOf(to))
+    remarks.push(text('{0} differs from {1} in: {2}.', successor.name, master.name, names.join(', ')));
+  if (productAndMinorVersionOf(master) !== productAndMinorVersionOf(successor))
     remarks.push(
       text(
         '{0} runs {1}, and {2} runs {3}: a replica may be unable to load a full sync from a newer or different server.',
-        to.name,
-        releaseOf(to),
+        successor.name,
+        productAndMinorVersionOf(successor),
         master.name,
-        releaseOf(master),
+        productAndMinorVersionOf(master),
       ),
     );
   return remarks;

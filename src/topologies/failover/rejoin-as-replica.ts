@@ -1,21 +1,21 @@
 import type { Engine } from '../../core/docker/engine';
 import { replaceContainerFile } from '../../core/docker/files/file-owners';
-import { readPlainFile } from '../../core/docker/files/files';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readRegularFile } from '../../core/docker/files/files';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { applyConfigChange } from '../../core/model/config/edit';
-import { findSaveObstacle } from '../../core/model/config/saving';
+import { findConfigSaveObstacle } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { readStartConfigs } from '../nodes/start-config';
-import { type StepLog, wasLoadingRemark } from './switch-roles';
+import { type FailoverStepLog, replicaWasLoadingRemark } from './switch-roles';
 
 interface RejoinResult {
   /** Nodes that could not be reconfigured: paused, unreachable, or without a writable configuration file. */
-  readonly unreconfigured: readonly NodeRef[];
+  readonly unreconfiguredNodes: readonly NodeRef[];
   /** Restores the configuration of the nodes that were reconfigured. @throws Failure */
   undo(): Promise<void>;
 }
@@ -24,53 +24,56 @@ interface RejoinResult {
  * Reconfigures stopped nodes to start as replicas of the new master; an old master would otherwise return as a second
  * one. Failures are only logged.
  */
-export async function rejoinAsReplicas(
-  monitor: NodeControl,
+export async function reconfigureStoppedAsReplicas(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
-  absent: readonly NodeRef[],
+  unresponsiveNodes: readonly NodeRef[],
   master: NodeRef,
-  steps: StepLog,
+  stepLog: FailoverStepLog,
 ): Promise<RejoinResult> {
-  const unreconfigured: NodeRef[] = [];
-  const restores: (() => Promise<void>)[] = [];
+  const unreconfiguredNodes: NodeRef[] = [];
+  const configRestorers: (() => Promise<void>)[] = [];
   const engine = await monitor.connect();
-  for (const ref of absent) {
+  for (const ref of unresponsiveNodes) {
     const node = topology.nodes.find((n) => n.id === ref.id);
     const isStopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
     try {
-      const restore =
+      const restoreConfig =
         node &&
         isStopped &&
         (await mayRewriteConfig(monitor, topology, ref, master)) &&
         (await writeReplicaOfToConfig(engine, node.container.id, master));
-      if (restore) {
-        restores.push(restore);
-        steps.report(text('{0} will come back as a replica', ref.name));
+      if (restoreConfig) {
+        configRestorers.push(restoreConfig);
+        stepLog.report(text('{0} will come back as a replica', ref.name));
         continue;
       }
     } catch (error) {
       monitor.log.warn(`${ref.name}: ${errorMessage(error)}`);
     }
-    unreconfigured.push(ref);
+    unreconfiguredNodes.push(ref);
   }
   const undo = async () => {
-    for (const restore of restores) await restore();
+    for (const restoreConfig of configRestorers) await restoreConfig();
   };
-  return { unreconfigured, undo };
+  return { unreconfiguredNodes, undo };
 }
 
 /** Remarks on the nodes that could not be told of the new master, because they were loading. */
-export const stillLoadingRemarks = ({ nodes }: TopologySnapshot, absent: readonly NodeRef[]): Text[] =>
+export const stillLoadingRemarks = (
+  { nodes }: TopologySnapshot,
+  unresponsiveNodes: readonly NodeRef[],
+): Text[] =>
   nodes
-    .filter((node) => isLoadingData(node) && absent.some(({ id }) => id === node.id))
-    .map(({ name }) => wasLoadingRemark(name));
+    .filter((node) => isLoadingData(node) && unresponsiveNodes.some(({ id }) => id === node.id))
+    .map(({ name }) => replicaWasLoadingRemark(name));
 
 /**
  * Rewriting a file that other nodes share would make them replicas too, and a file that the command line overrides has
  * no effect.
  */
 async function mayRewriteConfig(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeRef,
   master: NodeRef,
@@ -79,7 +82,7 @@ async function mayRewriteConfig(
   const startConfig = (await readStartConfigs(monitor, topology)).get(node.id);
   const obstacle =
     startConfig &&
-    findSaveObstacle(startConfig, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
+    findConfigSaveObstacle(startConfig, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
   return obstacle !== 'shared' && obstacle !== 'overridden';
 }
 
@@ -92,8 +95,8 @@ async function writeReplicaOfToConfig(
   containerId: string,
   master: NodeRef,
 ): Promise<(() => Promise<void>) | undefined> {
-  const { configFile } = await readStartup(engine, containerId);
-  const file = configFile && (await readPlainFile(engine, containerId, configFile));
+  const { configFile } = await readServerStartup(engine, containerId);
+  const file = configFile && (await readRegularFile(engine, containerId, configFile));
   if (!file) return undefined;
   const writeConfig = (content: Buffer) =>
     replaceContainerFile(engine, containerId, configFile, file, content);

@@ -1,29 +1,35 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { Cancelled, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
+import {
+  Cancelled,
+  errorMessage,
+  Failure,
+  throwIfCancelled,
+  withNothingChanged,
+} from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import { votingMasters } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { waitForLoading } from '../nodes/await-loading';
-import { connectFailoverNodes } from '../nodes/node-handle';
-import { failWith, retryableFailure } from '../nodes/server-errors';
-import { shardFor } from '../nodes/shard-roles';
+import { slotOwningMasters } from '../../core/model/topology';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { waitForNodesToLoad } from '../nodes/await-loading';
+import { createFailoverNodeResolver } from '../nodes/node-handle';
+import { rethrowAsFailure, retryableFailure } from '../nodes/server-errors';
+import { shardOfNode } from '../nodes/shard-roles';
 import type { Task } from '../nodes/task';
-import { pauseStrategyFor } from '../write-pause/pause-writes';
-import { checkFailoverReadiness, readConsequences } from './check-readiness';
+import { writePauseStrategyFor } from '../write-pause/pause-writes';
+import { checkFailoverReadiness, readEvictionsAndRemarks } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
-import { type FailoverOutcome, nodeByRef, nodeRef, type SwitchPlan } from './failover-plan';
+import { type FailoverOutcome, findNodeByRef, type RoleSwitchPlan, toNodeRef } from './failover-plan';
 import { planFailover } from './plan-failover';
-import { rejoinAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
-import { prepareSavingRoles } from './save-roles';
+import { reconfigureStoppedAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
+import { createRoleSaver } from './save-roles';
 import { failOverSentinel, readSentinelDeployment } from './sentinel-failover';
 import {
   type FailoverContext,
   type FailoverOptions,
+  FailoverStepLog,
   failOverReplication,
-  NotFollowing,
-  StepLog,
+  NodeNotFollowingFailure,
 } from './switch-roles';
 import { waitUntilElectable } from './until-electable';
 
@@ -38,26 +44,29 @@ import { waitUntilElectable } from './until-electable';
  * that did not respond as expected; Cancelled
  */
 export async function runFailover(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   nodeId: string | undefined,
   operation: OperationContext,
-  confirmedPlan?: SwitchPlan,
+  confirmedPlan?: RoleSwitchPlan,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
   await monitor.connect();
   const initialTopology = await monitor.query(topologyId);
   // A replica refuses REPLICAOF while it loads, and would go on following the old master.
-  const shard = shardFor(initialTopology, nodeId);
+  const shard = shardOfNode(initialTopology, nodeId);
   const loadingReplicas = shard?.master ? shard.replicas.filter(isLoadingData) : [];
-  const topology = await waitForLoading({ monitor, topology: initialTopology, operation }, loadingReplicas);
+  const topology = await waitForNodesToLoad(
+    { monitor, topology: initialTopology, operation },
+    loadingReplicas,
+  );
   const plan = planFailover(topology, nodeId);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
   // If the chosen replica has become master in the meantime, the new plan would demote it.
   if (confirmedPlan && (plan.master.id !== confirmedPlan.master.id || plan.to.id !== confirmedPlan.to.id))
     throw new Failure(text('The topology has changed since the plan was shown'), {
-      next: nothingChanged(text('Run the command again to see the current plan.')),
+      next: withNothingChanged(text('Run the command again to see the current plan.')),
       remedies: ['retry'],
     });
   try {
@@ -70,66 +79,83 @@ export async function runFailover(
 /** @throws Failure, Cancelled */
 export async function executeFailover(
   task: Task,
-  plan: SwitchPlan,
+  plan: RoleSwitchPlan,
   options: FailoverOptions = {},
 ): Promise<FailoverOutcome> {
   const { monitor, topology, operation } = task;
-  const handleOf = await connectFailoverNodes(task);
-  const steps = new StepLog(operation, monitor.log);
-  const roles = { master: handleOf(plan.master), to: handleOf(plan.to), others: plan.others.map(handleOf) };
+  const failoverNodeOf = await createFailoverNodeResolver(task);
+  const stepLog = new FailoverStepLog(operation, monitor.log);
+  const roles = {
+    master: failoverNodeOf(plan.master),
+    to: failoverNodeOf(plan.to),
+    otherReplicas: plan.otherReplicas.map(failoverNodeOf),
+  };
   const readiness = await checkFailoverReadiness(task, roles).catch(
-    failWith(text('{0} could not be failed over', plan.master.name)),
+    rethrowAsFailure(text('{0} could not be failed over', plan.master.name)),
   );
   let isPromoted = false;
   const context: FailoverContext = {
     plan,
-    pausing: pauseStrategyFor(monitor, plan.master.id, plan.pauseMethod),
+    pauseStrategy: writePauseStrategyFor(monitor, plan.master.id, plan.pauseMethod),
     ...roles,
-    isWritable: readiness.isWritable,
-    steps,
+    isNewMasterWritable: readiness.isNewMasterWritable,
+    steps: stepLog,
     signal: operation.signal,
     ...options,
-    saveRoles: await prepareSavingRoles(task),
+    saveRoles: await createRoleSaver(task),
     onPromoted: () => {
       isPromoted = true;
     },
   };
-  const sentinels = plan.sentinels.map(handleOf);
-  steps.report(text('Failing over from {0} to {1}', plan.master.name, plan.to.name));
+  const sentinels = plan.sentinels.map(failoverNodeOf);
+  stepLog.report(text('Failing over from {0} to {1}', plan.master.name, plan.to.name));
   const outcome = await runByMethod().catch(async (error: unknown) => {
     // Sentinels and clusters reconfigure a returning node by themselves.
-    if (isPromoted && plan.method === 'switch' && !(error instanceof LockLost)) {
-      const rejoined = await rejoinStopped().catch((cause: unknown) => monitor.log.warn(errorMessage(cause)));
-      if (error instanceof NotFollowing && rejoined?.some(({ id }) => id === error.node.id))
+    if (isPromoted && plan.method === 'switch' && !(error instanceof LockLostFailure)) {
+      const reconfiguredNodes = await reconfigureStoppedNodes().catch((cause: unknown) =>
+        monitor.log.warn(errorMessage(cause)),
+      );
+      if (
+        error instanceof NodeNotFollowingFailure &&
+        reconfiguredNodes?.some(({ id }) => id === error.node.id)
+      )
         throw stoppedDuringFailoverFailure(error, plan.to);
     }
     if (error instanceof Failure || error instanceof Cancelled) throw error;
     throw retryableFailure(text('{0} could not be failed over', plan.master.name), error);
   });
   if (plan.method !== 'clusterFailover') {
-    const absentDataNodes = plan.absent.filter((ref) => nodeByRef(topology, ref)?.intended !== 'sentinel');
-    await rejoinAsReplicas(monitor, topology, absentDataNodes, plan.to, steps);
-    steps.remarks.push(...stillLoadingRemarks(topology, absentDataNodes));
+    const absentDataNodes = plan.unresponsiveNodes.filter(
+      (ref) => findNodeByRef(topology, ref)?.intended !== 'sentinel',
+    );
+    await reconfigureStoppedAsReplicas(monitor, topology, absentDataNodes, plan.to, stepLog);
+    stepLog.remarks.push(...stillLoadingRemarks(topology, absentDataNodes));
   }
-  const consequences = await readConsequences(roles.to, readiness, steps.remarks);
-  return { from: plan.master.name, to: plan.to.name, ...outcome, ...consequences };
+  const evictionsAndRemarks = await readEvictionsAndRemarks(roles.to, readiness, stepLog.remarks);
+  return { from: plan.master.name, to: plan.to.name, ...outcome, ...evictionsAndRemarks };
 
   /**
    * A node that died before it had saved its new role would otherwise return in its old one.
    * @returns the nodes that will start as replicas
    */
-  async function rejoinStopped(): Promise<NodeRef[]> {
-    await operation.proveLock?.();
+  async function reconfigureStoppedNodes(): Promise<NodeRef[]> {
+    await operation.assertLockHeld?.();
     await monitor.relist();
     const currentTopology = monitor.store.get(topology.id) ?? topology;
-    const nodes = [plan.master, ...plan.others, ...plan.absent];
-    const { unreconfigured } = await rejoinAsReplicas(monitor, currentTopology, nodes, plan.to, steps);
-    return nodes.filter((node) => !unreconfigured.includes(node));
+    const nodes = [plan.master, ...plan.otherReplicas, ...plan.unresponsiveNodes];
+    const { unreconfiguredNodes } = await reconfigureStoppedAsReplicas(
+      monitor,
+      currentTopology,
+      nodes,
+      plan.to,
+      stepLog,
+    );
+    return nodes.filter((node) => !unreconfiguredNodes.includes(node));
   }
 
   async function runByMethod() {
     // Before writes are paused: connecting through a tunnel takes longer than writers may be kept waiting.
-    const participants = [context.master, context.to, ...context.others, ...sentinels];
+    const participants = [context.master, context.to, ...context.otherReplicas, ...sentinels];
     await Promise.all(participants.map(({ connection }) => connection.run(['PING'])));
     throwIfCancelled(operation.signal);
     switch (plan.method) {
@@ -141,14 +167,17 @@ export async function executeFailover(
       case 'clusterFailover': {
         await waitUntilElectable(task, plan);
         const respondingNodes = topology.nodes.filter((n) => n.answer.kind === 'data');
-        const voters = votingMasters(topology).map(nodeRef).map(handleOf);
-        return failOverCluster(context, respondingNodes.map(nodeRef).map(handleOf), voters);
+        const voters = slotOwningMasters(topology).map(toNodeRef).map(failoverNodeOf);
+        return failOverCluster(context, respondingNodes.map(toNodeRef).map(failoverNodeOf), voters);
       }
     }
   }
 }
 
-const stoppedDuringFailoverFailure = ({ node, why, cause }: NotFollowing, master: NodeRef): Failure =>
+const stoppedDuringFailoverFailure = (
+  { node, why, cause }: NodeNotFollowingFailure,
+  master: NodeRef,
+): Failure =>
   new Failure(text('{0} is now master, but {1} stopped during the failover', master.name, node.name), {
     why,
     next: text('Start {0}; it will come back as a replica.', node.name),

@@ -1,36 +1,39 @@
-import { type UnsavedChange, unsavedRemarks } from '../../core/model/config/saving';
+import { type UnsavedConfigChange, unsavedConfigRemarks } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Text, text } from '../../core/model/text';
-import { REWRITE_COMMAND } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import type { FailoverNode } from '../nodes/node-handle';
-import { failWith } from '../nodes/server-errors';
-import { readStartConfigs, saveSettings } from '../nodes/start-config';
+import { rethrowAsFailure } from '../nodes/server-errors';
+import { readStartConfigs, saveSettingsToConfigFile } from '../nodes/start-config';
 import type { Task } from '../nodes/task';
 
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
-export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
+export type RoleSaver = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
 
 /** Reads everything that is needed to save the roles, before any role changes. @throws Failure */
-export async function prepareSavingRoles({ monitor, topology }: Task): Promise<SaveRoles> {
+export async function createRoleSaver({ monitor, topology }: Task): Promise<RoleSaver> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
-    return (master, replicas) => saveConfigurations([master, ...replicas], monitor.log);
+    return (master, replicas) => rewriteNodeConfigs([master, ...replicas], monitor.log);
   const startConfigs = await readStartConfigs(monitor, topology).catch(
-    failWith(text('{0} could not be checked', topology.name)),
+    rethrowAsFailure(text('{0} could not be checked', topology.name)),
   );
   return async (master, replicas) => {
-    const unsaved: UnsavedChange[] = [];
+    const unsavedChanges: UnsavedConfigChange[] = [];
     for (const node of [master, ...replicas]) {
       const startConfig = startConfigs.get(node.ref.id);
       const value = node === master ? '' : `${master.ref.ip} ${master.ref.port}`;
       const obstacle = startConfig
-        ? await saveSettings(monitor, startConfig, [{ name: 'replicaof', value }])
+        ? await saveSettingsToConfigFile(monitor, startConfig, [{ name: 'replicaof', value }])
         : 'noFile';
-      if (obstacle) unsaved.push({ node: node.name, obstacle });
+      if (obstacle) unsavedChanges.push({ node: node.name, obstacle });
     }
-    const uncertain = unsaved.filter(({ obstacle }) => obstacle === 'uncertain');
-    const certainlyUnsaved = unsaved.filter((one) => !uncertain.includes(one));
-    return [...unsavedRolesRemarks(certainlyUnsaved.map(({ node }) => node)), ...unsavedRemarks(uncertain)];
+    const possiblyUnsaved = unsavedChanges.filter(({ obstacle }) => obstacle === 'uncertain');
+    const certainlyUnsaved = unsavedChanges.filter((one) => !possiblyUnsaved.includes(one));
+    return [
+      ...unsavedRolesRemarks(certainlyUnsaved.map(({ node }) => node)),
+      ...unsavedConfigRemarks(possiblyUnsaved),
+    ];
   };
 }
 
@@ -39,16 +42,18 @@ export async function prepareSavingRoles({ monitor, topology }: Task): Promise<S
  * this.
  * @returns a remark that names those servers, if there are any
  */
-export async function saveConfigurations(nodes: readonly FailoverNode[], log: Log): Promise<Text[]> {
-  const unsaved = await Promise.all(
+export async function rewriteNodeConfigs(nodes: readonly FailoverNode[], log: Log): Promise<Text[]> {
+  const unsavedNodeNames = await Promise.all(
     nodes.map(async (node) => {
-      const [reply] = await node.connection.batch([REWRITE_COMMAND], 5000).catch((error: unknown) => [error]);
+      const [reply] = await node.connection
+        .batch([CONFIG_REWRITE_COMMAND], 5000)
+        .catch((error: unknown) => [error]);
       if (reply === 'OK') return [];
       log.warn(`${node.name}: its configuration was not saved: ${errorMessage(reply)}`);
       return [node.name];
     }),
   );
-  return unsavedRolesRemarks(unsaved.flat());
+  return unsavedRolesRemarks(unsavedNodeNames.flat());
 }
 
 function unsavedRolesRemarks(names: readonly string[]): Text[] {

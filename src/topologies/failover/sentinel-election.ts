@@ -6,7 +6,7 @@ import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import type { RedisCommand } from '../nodes/commands';
 import type { FailoverNode } from '../nodes/node-handle';
-import { type HelloSender, helloCommand, voteRequestCommand } from './failover-plan';
+import { type SentinelHelloSender, sentinelHelloCommand, sentinelVoteRequestCommand } from './failover-plan';
 
 /**
  * Sentinels do not reveal their current epoch. They refuse to vote in an epoch that has passed, so later ones are
@@ -24,7 +24,7 @@ export interface SentinelGroup {
 interface EpochGrant {
   readonly epoch: number;
   /** Run id of the sentinel they voted for. */
-  readonly leader: string;
+  readonly leaderRunId: string;
 }
 
 /**
@@ -34,7 +34,7 @@ interface EpochGrant {
  * failover at any time, with votes in a later epoch.
  * @throws Failure when there is no majority
  */
-export async function requestEpoch({ sentinels, name }: SentinelGroup): Promise<EpochGrant> {
+export async function requestFailoverEpoch({ sentinels, name }: SentinelGroup): Promise<EpochGrant> {
   const masterReplies = await Promise.all(
     sentinels.map((sentinel) => sentinel.connection.run(['SENTINEL', 'MASTER', name])),
   );
@@ -45,17 +45,17 @@ export async function requestEpoch({ sentinels, name }: SentinelGroup): Promise<
     ...masters.map((m) => Number(m?.get('quorum') ?? 0)),
   );
   let epoch = 1 + Math.max(...masters.map((m) => Number(m?.get('config-epoch') ?? 0)));
-  const [first] = sentinels;
-  if (!first) throw new Failure(text('No sentinel is responding'));
-  const leader = String(await first.connection.run(['SENTINEL', 'MYID']));
+  const [firstSentinel] = sentinels;
+  if (!firstSentinel) throw new Failure(text('No sentinel is responding'));
+  const leaderRunId = String(await firstSentinel.connection.run(['SENTINEL', 'MYID']));
   let voteSummary = '';
-  for (let step = 1; step < 2 ** MAX_VOTE_ATTEMPTS; step *= 2) {
+  for (let epochIncrement = 1; epochIncrement < 2 ** MAX_VOTE_ATTEMPTS; epochIncrement *= 2) {
     const votes = await Promise.all(
-      sentinels.map((sentinel, i) => requestVote(sentinel, leader, masters[i], epoch)),
+      sentinels.map((sentinel, i) => requestVote(sentinel, leaderRunId, masters[i], epoch)),
     );
     voteSummary = votes.map((v, i) => `${sentinels[i]?.name}: ${v}`).join('; ');
-    if (votes.filter((v) => v === 'yes').length >= neededVotes) return { epoch, leader };
-    epoch += step;
+    if (votes.filter((v) => v === 'yes').length >= neededVotes) return { epoch, leaderRunId };
+    epoch += epochIncrement;
   }
   throw new Failure(
     text('The sentinels did not give enough votes for the failover: {0} votes are required', neededVotes),
@@ -70,15 +70,15 @@ export async function requestEpoch({ sentinels, name }: SentinelGroup): Promise<
 /** @param masterFields the sentinel's reply to SENTINEL MASTER: it only votes about the address that it monitors */
 async function requestVote(
   sentinel: FailoverNode,
-  leader: string,
+  leaderRunId: string,
   masterFields: ReadonlyMap<string, string> | undefined,
   epoch: number,
 ): Promise<string> {
   const master = { ip: masterFields?.get('ip') ?? '', port: Number(masterFields?.get('port')) };
-  const [reply] = await sentinel.connection.batch([voteRequestCommand(leader, master, epoch)]);
+  const [reply] = await sentinel.connection.batch([sentinelVoteRequestCommand(leaderRunId, master, epoch)]);
   if (reply instanceof ServerError) return reply.message;
   const [, votedLeader, votedEpoch] = Array.isArray(reply) ? reply : [];
-  return votedLeader === leader && Number(votedEpoch) === epoch
+  return votedLeader === leaderRunId && Number(votedEpoch) === epoch
     ? 'yes'
     : `${String(votedLeader)} in epoch ${String(votedEpoch)}`;
 }
@@ -86,7 +86,7 @@ async function requestVote(
 /** How long writers wait for a sentinel to accept the message. A late sentinel learns it from the others within 2 s. */
 const HELLO_TIMEOUT_MS = 250;
 
-type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
+type HelloSenders = ReadonlyMap<FailoverNode, SentinelHelloSender>;
 
 /**
  * Chooses, for each sentinel, the peer in whose name it is told about the new master: the elected one or, for the
@@ -96,12 +96,12 @@ type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
  */
 export async function chooseHelloSenders(
   { sentinels, name }: SentinelGroup,
-  leader: string,
+  leaderRunId: string,
 ): Promise<HelloSenders> {
   const pairs = await Promise.all(
     sentinels.map(async (sentinel) => {
       const peers = flatRepliesToMaps(await sentinel.connection.run(['SENTINEL', 'SENTINELS', name]));
-      const sender = peers.find((p) => p.get('runid') === leader) ?? peers[0];
+      const sender = peers.find((p) => p.get('runid') === leaderRunId) ?? peers[0];
       return [sentinel, sender] as const;
     }),
   );
@@ -128,14 +128,15 @@ export async function chooseHelloSenders(
  * applies it while processing the command (sentinel.c, sentinelPublishCommand). Does not throw: a sentinel that could
  * not be told is logged and learns it from the others.
  */
-export async function announceMaster(
+export async function announceMasterToSentinels(
   senders: HelloSenders,
   masterName: string,
   master: FailoverNode,
   { epoch }: EpochGrant,
   log: Log,
 ): Promise<void> {
-  const hello = (sender: HelloSender) => helloCommand(sender, masterName, master.ref, epoch);
+  const helloCommandFrom = (sender: SentinelHelloSender) =>
+    sentinelHelloCommand(sender, masterName, master.ref, epoch);
   const send = async (
     recipient: FailoverNode,
     commands: readonly RedisCommand[],
@@ -148,13 +149,13 @@ export async function announceMaster(
       log.warn(`${recipient.name} did not take the message about the new master: ${errorMessage(refusal)}`);
     return replies;
   };
-  const adopted = await Promise.all(
+  const hasAdoptedEpoch = await Promise.all(
     [...senders].map(async ([sentinel, sender]) => {
-      const [, view] = await send(sentinel, [hello(sender), ['SENTINEL', 'MASTER', masterName]]);
+      const [, view] = await send(sentinel, [helloCommandFrom(sender), ['SENTINEL', 'MASTER', masterName]]);
       return Number(flatReplyToMap(view)?.get('config-epoch')) >= epoch;
     }),
   );
   // A sentinel may refuse the message or ignore it: an ACL can forbid PUBLISH, and Valkey restricts such messages since
   // 9.2.2 and 9.1.5. Sentinels also listen for them on every data node.
-  if (!adopted.includes(true)) await send(master, [...senders.values()].map(hello));
+  if (!hasAdoptedEpoch.includes(true)) await send(master, [...senders.values()].map(helloCommandFrom));
 }

@@ -1,28 +1,33 @@
-import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
-import { isSaveError, unsavedRemarks } from '../../core/model/config/saving';
-import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
+import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
+import { isConfigRewriteError, unsavedConfigRemarks } from '../../core/model/config/saving';
+import { errorMessage, Failure, withNothingChanged } from '../../core/model/failure';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { maskSecrets } from '../../core/model/mask';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
-import type { ServerAccess } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { readRemonitorCommands } from '../create/configure-sentinels';
-import { type FailoverNode, isHandleAt, readSentinelView } from '../nodes/node-handle';
-import { readSavedMonitorOptions, readSettings } from '../nodes/server-settings';
+import { type FailoverNode, handleHasAddress, readSentinelView } from '../nodes/node-handle';
+import { readSentinelSetCommandsFromFile, readServerSettings } from '../nodes/server-settings';
 import type { Task } from '../nodes/task';
 import { checkEachNode, checkUntilPassed } from '../verify/checks';
-import { announceMaster, chooseHelloSenders, requestEpoch, type SentinelGroup } from './sentinel-election';
 import {
+  announceMasterToSentinels,
+  chooseHelloSenders,
+  requestFailoverEpoch,
+  type SentinelGroup,
+} from './sentinel-election';
+import {
+  CONVERGENCE_WAIT_OPTIONS,
   type FailoverContext,
-  SETTLE_WAIT_OPTIONS,
-  StepLog,
-  type SwitchResult,
+  FailoverStepLog,
+  type RoleSwitchResult,
   switchRoles,
-  verifyRoles,
+  verifyRolesAfterFailover,
 } from './switch-roles';
 
 /** How much of the 500 ms that writers may wait is available for the replica to catch up. */
@@ -32,7 +37,7 @@ interface SentinelDeployment extends SentinelGroup {
   /** How the sentinels log in to the master. */
   readonly login: Login | undefined;
   /** For sentinels that know no other: the commands that restore the options in their files. */
-  readonly loneSentinels: ReadonlyMap<FailoverNode, readonly string[][]>;
+  readonly optionCommandsByLoneSentinel: ReadonlyMap<FailoverNode, readonly string[][]>;
 }
 
 /**
@@ -44,25 +49,28 @@ export async function readSentinelDeployment(
   sentinels: readonly FailoverNode[],
 ): Promise<SentinelDeployment> {
   const { monitor, topology } = task;
-  const name = monitoredMasterName(topology);
-  const loneSentinels = new Map<FailoverNode, string[][]>();
+  const masterName = monitoredMasterName(topology);
+  const optionCommandsByLoneSentinel = new Map<FailoverNode, string[][]>();
   if (allSentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
     for (const sentinel of sentinels)
-      loneSentinels.set(sentinel, await readSavedMonitorOptions(await monitor.connect(), sentinel, name));
+      optionCommandsByLoneSentinel.set(
+        sentinel,
+        await readSentinelSetCommandsFromFile(await monitor.connect(), sentinel, masterName),
+      );
   const needsLogin =
     topology.origin === 'created' ||
-    (loneSentinels.size > 0 && !(await hasPasswordlessDataNodes(monitor, topology)));
+    (optionCommandsByLoneSentinel.size > 0 && !(await hasPasswordlessDataNodes(monitor, topology)));
   const login = needsLogin ? await monitor.credentials.loginOf(topology.id, 'sentinel') : undefined;
-  return { sentinels, name, login, loneSentinels };
+  return { sentinels, name: masterName, login, optionCommandsByLoneSentinel };
 }
 
 /** A sentinel saves the login that it gets, so it must not get ours if it has worked without one. */
 async function hasPasswordlessDataNodes(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { nodes }: TopologySnapshot,
 ): Promise<boolean> {
   const node = nodes.find(({ answer }) => answer.kind === 'data');
-  const rules = node && (await readSettings(await monitor.connectionTo(node.id))).users?.get('default');
+  const rules = node && (await readServerSettings(await monitor.connectionTo(node.id))).users?.get('default');
   return ['on', 'nopass'].every((rule) => rules?.includes(rule));
 }
 
@@ -80,13 +88,13 @@ async function hasPasswordlessDataNodes(
 export async function failOverSentinel(
   context: FailoverContext,
   deployment: SentinelDeployment,
-): Promise<SwitchResult> {
-  const { to, master, others, steps } = context;
+): Promise<RoleSwitchResult> {
+  const { to, master, otherReplicas, steps } = context;
   await assertSentinelsReachReplica(context, deployment);
   let settingsRestored = Promise.resolve();
   // Sentinels that have voted start no failover of their own for twice failover-timeout. So votes are only requested
   // when they will be used and the operation can no longer be cancelled.
-  const switched = await switchRoles(context, CATCH_UP_TIMEOUT_MS, async () => {
+  const switchResult = await switchRoles(context, CATCH_UP_TIMEOUT_MS, async () => {
     const update = await prepareSentinelUpdate(deployment, steps);
     return async () => {
       const warn = (error: unknown) => steps.log.warn(errorMessage(error));
@@ -97,14 +105,14 @@ export async function failOverSentinel(
     };
   });
   await settingsRestored;
-  const replicas = [master, ...others];
+  const replicas = [master, ...otherReplicas];
   const [roleChecks, sentinelCheck] = await Promise.all([
-    verifyRoles(to, replicas, context.isWritable),
+    verifyRolesAfterFailover(to, replicas, context.isNewMasterWritable),
     verifySentinelsAgree(deployment, to, replicas),
   ]);
-  assertChecks([...roleChecks, sentinelCheck]);
+  assertChecksPassed([...roleChecks, sentinelCheck]);
   steps.report(text('Every replica follows {0}, and every sentinel agrees', to.name));
-  return { ...switched, checks: [...roleChecks, sentinelCheck] };
+  return { ...switchResult, checks: [...roleChecks, sentinelCheck] };
 }
 
 /** Sentinels ping every second, and exchange hello messages every two. */
@@ -121,25 +129,25 @@ async function assertSentinelsReachReplica(
     { timeoutMs: SENTINEL_UPDATE_TIMEOUT_MS, signal },
     async () => {
       const views = await Promise.all(sentinels.map((sentinel) => readSentinelView(sentinel, name)));
-      const down = views.flatMap((view, i) => {
+      const downEvidence = views.flatMap((view, i) => {
         const entries = replicaEntriesOf(view, to);
         if (entries.some(({ flags }) => !flags.includes('s_down'))) return [];
         return entries.map(({ ip, port, flags }) => `${sentinels[i]?.name}: ${ip}:${port} ${flags.join()}`);
       });
-      return { passed: down.length === 0, evidence: down };
+      return { passed: downEvidence.length === 0, evidence: downEvidence };
     },
   );
   if (outcome === 'passed') return;
   throw new Failure(what, {
     why: evidence.join('; '),
-    next: nothingChanged(
+    next: withNothingChanged(
       text('Check that the sentinels can reach that node, and that it accepts their password (auth-pass).'),
     ),
     remedies: ['retry'],
   });
 }
 
-export function verifySentinelsReport(
+export function verifySentinelsReportMaster(
   master: FailoverNode,
   { sentinels, name }: SentinelGroup,
 ): Promise<ReadinessCheck> {
@@ -151,18 +159,18 @@ export function verifySentinelsReport(
     async (sentinel) => {
       const { masterIp, masterPort } = await readSentinelView(sentinel, name);
       const line = `${masterIp}:${masterPort}`;
-      return { ok: isHandleAt(master, line), line };
+      return { ok: handleHasAddress(master, line), line };
     },
   );
 }
 
-/** The remark for a failed {@link verifySentinelsReport}. */
+/** The remark for a failed {@link verifySentinelsReportMaster}. */
 export const sentinelsDisagreeRemark = ({ name }: { readonly name: string }, why: string): Text =>
   text(
     'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
     name,
     why,
-    userAction('repair'),
+    userActionTitle('repair'),
   );
 
 /**
@@ -171,12 +179,14 @@ export const sentinelsDisagreeRemark = ({ name }: { readonly name: string }, why
  */
 export async function prepareSentinelUpdate(
   deployment: SentinelDeployment,
-  steps: StepLog,
+  stepLog: FailoverStepLog,
 ): Promise<SentinelUpdate> {
-  const { name, loneSentinels } = deployment;
-  if (loneSentinels.size > 0) {
+  const { name, optionCommandsByLoneSentinel } = deployment;
+  if (optionCommandsByLoneSentinel.size > 0) {
     const updates = await Promise.all(
-      [...loneSentinels.keys()].map((sentinel) => prepareLoneSentinelUpdate(sentinel, deployment, steps)),
+      [...optionCommandsByLoneSentinel.keys()].map((sentinel) =>
+        prepareLoneSentinelUpdate(sentinel, deployment, stepLog),
+      ),
     );
     return {
       master: async (newMaster) =>
@@ -185,11 +195,11 @@ export async function prepareSentinelUpdate(
         void (await Promise.all(updates.map((update) => update.restoreSettings()))),
     };
   }
-  const grant = await requestEpoch(deployment);
-  steps.report(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
-  const senders = await chooseHelloSenders(deployment, grant.leader);
+  const grant = await requestFailoverEpoch(deployment);
+  stepLog.report(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
+  const senders = await chooseHelloSenders(deployment, grant.leaderRunId);
   return {
-    master: (newMaster) => announceMaster(senders, name, newMaster, grant, steps.log),
+    master: (newMaster) => announceMasterToSentinels(senders, name, newMaster, grant, stepLog.log),
     restoreSettings: async () => {},
   };
 }
@@ -201,10 +211,13 @@ export async function redirectSentinels(
   master: FailoverNode,
 ): Promise<ReadinessCheck> {
   const deployment = await readSentinelDeployment(task, sentinels);
-  const update = await prepareSentinelUpdate(deployment, new StepLog(task.operation, task.monitor.log));
+  const update = await prepareSentinelUpdate(
+    deployment,
+    new FailoverStepLog(task.operation, task.monitor.log),
+  );
   await update.master(master);
   await update.restoreSettings();
-  return verifySentinelsReport(master, deployment);
+  return verifySentinelsReportMaster(master, deployment);
 }
 
 /** How long writers wait for a lone sentinel to accept the new master. */
@@ -216,7 +229,7 @@ const LONE_SENTINEL_TIMEOUT_MS = 300;
  */
 interface SentinelUpdate {
   /** @throws Failure, NoRoute, NoReply */
-  readonly master: (setMaster: FailoverNode) => Promise<void>;
+  readonly master: (newMaster: FailoverNode) => Promise<void>;
   /** @throws Failure, NoRoute, NoReply */
   readonly restoreSettings: () => Promise<void>;
 }
@@ -228,12 +241,16 @@ interface SentinelUpdate {
  */
 async function prepareLoneSentinelUpdate(
   sentinel: FailoverNode,
-  { name, login, loneSentinels }: SentinelDeployment,
-  steps: StepLog,
+  { name, login, optionCommandsByLoneSentinel }: SentinelDeployment,
+  stepLog: FailoverStepLog,
 ): Promise<SentinelUpdate> {
-  const savedOptionCommands = loneSentinels.get(sentinel) ?? [];
-  const hasOwnLogin = savedOptionCommands.some((command) => command.includes('auth-pass'));
-  const remonitor = await readRemonitorCommands(sentinel.connection, name, hasOwnLogin ? undefined : login);
+  const savedOptionCommands = optionCommandsByLoneSentinel.get(sentinel) ?? [];
+  const hasSavedAuthPass = savedOptionCommands.some((command) => command.includes('auth-pass'));
+  const remonitorCommands = await readRemonitorCommands(
+    sentinel.connection,
+    name,
+    hasSavedAuthPass ? undefined : login,
+  );
   const sendAndCollectErrors = async (
     commands: readonly (readonly string[])[],
     timeoutMs: number,
@@ -243,19 +260,22 @@ async function prepareLoneSentinelUpdate(
     );
   return {
     master: async ({ ref }) => {
-      const errors = await sendAndCollectErrors(remonitor.master(ref.ip, ref.port), LONE_SENTINEL_TIMEOUT_MS);
-      if (errors.some(isSaveError))
-        steps.remarks.push(...unsavedRemarks([{ node: sentinel.name, obstacle: 'readOnly' }]));
-      const why = errors.find((error) => !isSaveError(error));
+      const errors = await sendAndCollectErrors(
+        remonitorCommands.master(ref.ip, ref.port),
+        LONE_SENTINEL_TIMEOUT_MS,
+      );
+      if (errors.some(isConfigRewriteError))
+        stepLog.remarks.push(...unsavedConfigRemarks([{ node: sentinel.name, obstacle: 'readOnly' }]));
+      const why = errors.find((error) => !isConfigRewriteError(error));
       if (why) throw new Failure(text('{0} does not monitor the new master', sentinel.name), { why });
     },
     // Whether the sentinel works with the new master is read back afterwards.
     restoreSettings: async () => {
-      const why = (await sendAndCollectErrors([...savedOptionCommands, ...remonitor.settings], 5000)).find(
-        (error) => !isSaveError(error),
-      );
+      const why = (
+        await sendAndCollectErrors([...savedOptionCommands, ...remonitorCommands.settings], 5000)
+      ).find((error) => !isConfigRewriteError(error));
       if (why)
-        steps.remarks.push(
+        stepLog.remarks.push(
           text('Some settings of {0} could not be restored ({1}).', sentinel.name, maskSecrets(why)),
         );
     },
@@ -273,7 +293,7 @@ function verifySentinelsAgree(
 ): Promise<ReadinessCheck> {
   return checkUntilPassed(
     text('Every sentinel agrees on {0}', master.name),
-    SETTLE_WAIT_OPTIONS,
+    CONVERGENCE_WAIT_OPTIONS,
     async () => {
       const views = await Promise.all(sentinels.map((sentinel) => readSentinelView(sentinel, name)));
       const epochs = new Set(views.map((v) => v.configEpoch));
@@ -291,14 +311,14 @@ function verifySentinelsAgree(
 
 /** A sentinel may list a replica twice: by name, and by its IP address. */
 const replicaEntriesOf = ({ replicas }: SentinelView, node: FailoverNode): SentinelView['replicas'] =>
-  replicas.filter(({ ip, port }) => isHandleAt(node, `${ip}:${port}`));
+  replicas.filter(({ ip, port }) => handleHasAddress(node, `${ip}:${port}`));
 
 function describeDisagreement(
   view: SentinelView,
   master: FailoverNode,
   replicas: readonly FailoverNode[],
 ): string | undefined {
-  if (!isHandleAt(master, `${view.masterIp}:${view.masterPort}`)) return 'another master';
+  if (!handleHasAddress(master, `${view.masterIp}:${view.masterPort}`)) return 'another master';
   if (view.flags.join() !== 'master') return `flags ${view.flags.join()}`;
   for (const replica of replicas) {
     const entries = replicaEntriesOf(view, replica);

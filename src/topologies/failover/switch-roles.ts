@@ -1,27 +1,38 @@
-import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
-import { causedBy, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
+import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
+import {
+  causeOptionsOf,
+  errorMessage,
+  Failure,
+  throwIfCancelled,
+  withNothingChanged,
+} from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import { render, type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { NoRoute } from '../../core/redis/dial';
-import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
+import { isLoadingError, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
 import { DROP_CLIENTS_COMMAND, type RedisCommand } from '../nodes/commands';
 import { type FailoverNode, readRole } from '../nodes/node-handle';
-import { UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { CLIENT_UNPAUSE_COMMAND } from '../nodes/pause-commands';
 import {
+  type CheckRetryOptions,
   checkEachNode,
-  type RetryOptions,
   verifyReplicationLinks,
   verifyWriteReplicates,
 } from '../verify/checks';
-import type { PauseStrategy, WritePause } from '../write-pause/pause-writes';
-import { pauseUntilSynced, stillMasterFailure } from './catch-up';
-import { type FailoverOutcome, PROMOTE_COMMAND, replicaOfCommand, type SwitchPlan } from './failover-plan';
-import type { SaveRoles } from './save-roles';
+import type { WritePause, WritePauseStrategy } from '../write-pause/pause-writes';
+import { masterUnchangedFailure, pauseUntilSynced } from './catch-up';
+import {
+  type FailoverOutcome,
+  PROMOTE_COMMAND,
+  type RoleSwitchPlan,
+  replicaOfCommand,
+} from './failover-plan';
+import type { RoleSaver } from './save-roles';
 
 /**
  * The switch does not start with less of the write pause left than this, because demotion and promotion must both fit
@@ -31,30 +42,30 @@ const MIN_REMAINING_PAUSE_MS = 900;
 
 export interface FailoverOptions {
   /** A last check of the replica, while writes are paused and it has caught up. If it throws, nothing is changed. */
-  readonly vet?: (() => Promise<void>) | undefined;
+  readonly checkBeforeSwitch?: (() => Promise<void>) | undefined;
   /**
    * Leaves the old master's clients connected, as a changed DNS name would. It is a replica before writes resume, so they
    * get READONLY. Only for drills: many clients never recover from that.
    */
-  readonly keepClients?: boolean | undefined;
+  readonly keepClientsConnected?: boolean | undefined;
 }
 
 export interface FailoverContext extends FailoverOptions {
-  readonly plan: SwitchPlan;
-  readonly pausing: PauseStrategy;
+  readonly plan: RoleSwitchPlan;
+  readonly pauseStrategy: WritePauseStrategy;
   readonly master: FailoverNode;
   readonly to: FailoverNode;
-  readonly others: readonly FailoverNode[];
-  readonly steps: StepLog;
+  readonly otherReplicas: readonly FailoverNode[];
+  readonly steps: FailoverStepLog;
   readonly signal: AbortSignal;
   /** Whether the new master is expected to accept writes. */
-  readonly isWritable: boolean;
-  readonly saveRoles: SaveRoles;
+  readonly isNewMasterWritable: boolean;
+  readonly saveRoles: RoleSaver;
   /** Called once the replica has confirmed that it is master. After that, there is no way back. */
   readonly onPromoted: () => void;
 }
 
-export type SwitchResult = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>;
+export type RoleSwitchResult = Pick<FailoverOutcome, 'writesPausedMs' | 'lostBytes' | 'checks'>;
 
 /**
  * The role switch itself: pause writes, wait until the replica is in sync, make the old master follow it, promote it,
@@ -72,34 +83,45 @@ export async function switchRoles(
   context: FailoverContext,
   catchUpTimeoutMs: number,
   prepareSentinels?: () => Promise<() => Promise<void>>,
-): Promise<{ heldMs: number; lostBytes: number }> {
-  const { plan, master, to, others, steps, signal, keepClients } = context;
-  const pause = await pauseUntilSynced(master, to, context.pausing, catchUpTimeoutMs, signal, steps.log);
-  let releasedAt: number;
+): Promise<{ writesPausedMs: number; lostBytes: number }> {
+  const { plan, master, to, otherReplicas, steps, signal, keepClientsConnected } = context;
+  const pause = await pauseUntilSynced(
+    master,
+    to,
+    context.pauseStrategy,
+    catchUpTimeoutMs,
+    signal,
+    steps.log,
+  );
+  let writesResumedAt: number;
   let redirections: Promise<PromiseSettledResult<void>[]> | undefined;
   try {
     steps.report(text('{0} has received everything that {1} acknowledged', to.name, master.name));
-    await context.vet?.();
+    await context.checkBeforeSwitch?.();
     throwIfCancelled(signal);
     assertPauseTimeLeft(pause, master);
     const notifySentinels = await prepareSentinels?.();
-    await demote(master, to);
+    await demoteMaster(master, to);
     await promoteOrUndoDemotion(master, to, pause);
     context.onPromoted();
     steps.report(text('{0} is master', to.name));
-    redirections = Promise.allSettled(others.map((o) => redirectReplica(o, to)));
+    redirections = Promise.allSettled(otherReplicas.map((o) => redirectReplica(o, to)));
     // Sentinels immediately query the nodes they are told about. The old master must already report its new role: a
     // sentinel that still sees the old one needs 10 s to agree.
     await notifySentinels?.();
     const finalCommands = [
-      ...(keepClients ? [] : [DROP_CLIENTS_COMMAND]),
-      ...(plan.pauseMethod === 'pause' ? [UNPAUSE_COMMAND] : []),
+      ...(keepClientsConnected ? [] : [DROP_CLIENTS_COMMAND]),
+      ...(plan.pauseMethod === 'pause' ? [CLIENT_UNPAUSE_COMMAND] : []),
     ];
     if (finalCommands.length > 0)
-      await sendUntilAccepted(master, finalCommands, (cause) => new NotFollowing(master, to, cause));
-    releasedAt = performance.now();
+      await sendUntilAccepted(
+        master,
+        finalCommands,
+        (cause) => new NodeNotFollowingFailure(master, to, cause),
+      );
+    writesResumedAt = performance.now();
     steps.report(
-      keepClients
+      keepClientsConnected
         ? text('{0} follows the new master; clients stay connected to the old master', master.name)
         : text('{0} follows the new master; its clients reconnect to the new master', master.name),
     );
@@ -108,11 +130,11 @@ export async function switchRoles(
     // Also if a node does not follow: otherwise, the others would return to their old roles when they restart.
     if (redirections) {
       await redirections;
-      steps.remarks.push(...(await context.saveRoles(to, [master, ...others])));
+      steps.remarks.push(...(await context.saveRoles(to, [master, ...otherReplicas])));
     }
   }
   for (const outcome of await redirections) if (outcome.status === 'rejected') throw outcome.reason;
-  return { heldMs: releasedAt - pause.since, lostBytes: 0 };
+  return { writesPausedMs: writesResumedAt - pause.since, lostBytes: 0 };
 }
 
 /**
@@ -123,7 +145,7 @@ export async function switchRoles(
 function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
   if (pause.until - performance.now() > MIN_REMAINING_PAUSE_MS) return;
   throw new Failure(text('Writes could not be paused long enough on {0}', master.name), {
-    next: nothingChanged(text('{0} is still the master.', master.name)),
+    next: withNothingChanged(text('{0} is still the master.', master.name)),
     remedies: ['retry'],
   });
 }
@@ -147,20 +169,20 @@ const FROZEN_REPLICA_TIMEOUT_MS = 30_000;
  * promoted, and the old master stays.
  * @throws Failure
  */
-export async function makeMaster(replica: FailoverNode): Promise<void> {
+export async function promoteToMaster(replica: FailoverNode): Promise<void> {
   try {
     const [reply, role] = await replica.sendUnderLock([PROMOTE_COMMAND, ['ROLE']], PROMOTE_TIMEOUT_MS);
     if (reply instanceof ServerError) throw reply;
     if (Array.isArray(role) && role[0] === 'master') return;
     throw new NoReply(`it reports the role ${Array.isArray(role) ? String(role[0]) : String(role)}`);
   } catch (error) {
-    if (error instanceof LockLost) throw error;
+    if (error instanceof LockLostFailure) throw error;
     const currentRole = await readRole(replica, QUERY_TIMEOUT_MS).catch((roleError: unknown) =>
       errorMessage(roleError),
     );
     if (currentRole === 'master') return;
     throw new Failure(text('{0} did not become master', replica.name), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next: text(
         'The old master is still the master. When {0} responds again, check that it is still replicating.',
         replica.name,
@@ -182,23 +204,23 @@ const IN_TRANSIT_TIMEOUT_MS = 100;
  * the demotion is undone.
  * @throws Failure when the old master remains
  */
-async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
+async function demoteMaster(master: FailoverNode, successor: FailoverNode): Promise<void> {
   try {
-    const commands = [replicaOfCommand(to.ref), ['INFO', 'replication']];
+    const commands = [replicaOfCommand(successor.ref), ['INFO', 'replication']];
     const replies = await master.sendUnderLock(commands, DEMOTE_TIMEOUT_MS);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     const finalOffset = Number(parseInfo(String(replies.at(-1))).get('master_repl_offset'));
-    const readMissingBytes = () => readReplicaOffset(to).then((offset) => finalOffset - offset);
+    const readMissingBytes = () => readReplicaOffset(successor).then((offset) => finalOffset - offset);
     const missingBytes = await poll(readMissingBytes, (count) => count <= REPLICATION_PING_BYTES, {
       timeoutMs: IN_TRANSIT_TIMEOUT_MS,
       everyMs: 2,
     });
     if (missingBytes <= REPLICATION_PING_BYTES) return;
-    throw new NoReply(`${to.name} lacks ${missingBytes} bytes of its last moment`);
+    throw new NoReply(`${successor.name} lacks ${missingBytes} bytes of its last moment`);
   } catch (error) {
-    if (error instanceof LockLost) throw error;
-    await undoDemotion(master, to);
-    throw stillMasterFailure(
+    if (error instanceof LockLostFailure) throw error;
+    await undoDemotion(master, successor);
+    throw masterUnchangedFailure(
       master,
       text('{0} could not be failed over', master.name),
       errorMessage(error),
@@ -219,28 +241,28 @@ async function readReplicaOffset(replica: FailoverNode): Promise<number> {
 /** @throws Failure when the replica did not become master; the old one is master again */
 async function promoteOrUndoDemotion(
   master: FailoverNode,
-  to: FailoverNode,
+  successor: FailoverNode,
   pause: WritePause,
 ): Promise<void> {
   try {
-    await makeMaster(to);
+    await promoteToMaster(successor);
   } catch (error) {
-    if (error instanceof LockLost) throw error;
-    await undoDemotion(master, to);
+    if (error instanceof LockLostFailure) throw error;
+    await undoDemotion(master, successor);
     await pause.release();
     const isRefused = error instanceof Failure && error.cause instanceof ServerError;
     // A frozen replica executes its promotion when it wakes up, and would then remain as a second master.
-    if (!isRefused) await redirectReplica(to, master, FROZEN_REPLICA_TIMEOUT_MS);
+    if (!isRefused) await redirectReplica(successor, master, FROZEN_REPLICA_TIMEOUT_MS);
     throw error;
   }
 }
 
 /** Makes the old master master again. @throws LockLost, Failure */
-const undoDemotion = (master: FailoverNode, to: FailoverNode) =>
+const undoDemotion = (master: FailoverNode, successor: FailoverNode) =>
   sendUntilAccepted(
     master,
     [PROMOTE_COMMAND],
-    (cause) => noMasterFailure(master, to, cause),
+    (cause) => noMasterFailure(master, successor, cause),
     UNDO_DEMOTION_TIMEOUT_MS,
   );
 
@@ -250,7 +272,7 @@ export function redirectReplica(
   master: FailoverNode,
   timeoutMs = RETRY_TIMEOUT_MS,
 ): Promise<void> {
-  const toFailure = (cause: unknown): Failure => new NotFollowing(replica, master, cause);
+  const toFailure = (cause: unknown): Failure => new NodeNotFollowingFailure(replica, master, cause);
   return sendUntilAccepted(replica, [replicaOfCommand(master.ref)], toFailure, timeoutMs);
 }
 
@@ -266,18 +288,22 @@ async function sendUntilAccepted(
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
   };
   const isTransient = (error: unknown): boolean =>
-    error instanceof NoReply || error instanceof NoRoute || isLoading(error);
+    error instanceof NoReply || error instanceof NoRoute || isLoadingError(error);
   return retry(send, isTransient, { timeoutMs, everyMs: 20 }).catch((error: unknown) => {
-    throw error instanceof LockLost ? error : toFailure(error);
+    throw error instanceof LockLostFailure ? error : toFailure(error);
   });
 }
 
 /** The master was demoted and cannot be reached to undo that. */
-const noMasterFailure = (master: FailoverNode, to: FailoverNode, cause: unknown): Failure =>
+const noMasterFailure = (master: FailoverNode, successor: FailoverNode, cause: unknown): Failure =>
   new Failure(
-    text('{0} is not responding, and may be following {1}, which is not a master', master.name, to.name),
+    text(
+      '{0} is not responding, and may be following {1}, which is not a master',
+      master.name,
+      successor.name,
+    ),
     {
-      ...causedBy(cause),
+      ...causeOptionsOf(cause),
       next: text(
         'No write was lost. When {0} is responding again, repair the problem that is reported.',
         master.name,
@@ -287,14 +313,14 @@ const noMasterFailure = (master: FailoverNode, to: FailoverNode, cause: unknown)
   );
 
 /** A node could not be made to follow the master. */
-export class NotFollowing extends Failure {
+export class NodeNotFollowingFailure extends Failure {
   readonly node: NodeRef;
 
   constructor(node: FailoverNode, master: FailoverNode, cause: unknown) {
     super(text('{0} is now master, but {1} is not replicating from it', master.name, node.name), {
-      ...causedBy(cause),
-      next: isLoading(cause)
-        ? wasLoadingRemark(node.name)
+      ...causeOptionsOf(cause),
+      next: isLoadingError(cause)
+        ? replicaWasLoadingRemark(node.name)
         : text(
             'Stop {0} until it can be reconfigured, because any writes that it accepts will be lost.',
             node.name,
@@ -315,43 +341,52 @@ const REPLICATION_PING_BYTES = 14;
 const CATCH_UP_TIMEOUT_MS = 50;
 
 /** Fails over a replication group without sentinels. @throws Failure, Cancelled */
-export async function failOverReplication(context: FailoverContext): Promise<SwitchResult> {
-  const switched = await switchRoles(context, CATCH_UP_TIMEOUT_MS);
-  const checks = await verifyRoles(context.to, [context.master, ...context.others], context.isWritable);
-  assertChecks(checks);
+export async function failOverReplication(context: FailoverContext): Promise<RoleSwitchResult> {
+  const switchResult = await switchRoles(context, CATCH_UP_TIMEOUT_MS);
+  const checks = await verifyRolesAfterFailover(
+    context.to,
+    [context.master, ...context.otherReplicas],
+    context.isNewMasterWritable,
+  );
+  assertChecksPassed(checks);
   context.steps.report(text('Every replica follows {0}', context.to.name));
-  return { ...switched, checks };
+  return { ...switchResult, checks };
 }
 
 /**
  * How long replicas may take to follow, and sentinels and nodes to agree. A full synchronization may be needed.
  */
-export const SETTLE_WAIT_OPTIONS: RetryOptions = { timeoutMs: 20_000, signal: NEVER_ABORTED };
+export const CONVERGENCE_WAIT_OPTIONS: CheckRetryOptions = { timeoutMs: 20_000, signal: NEVER_ABORTED };
 
 /**
  * Checks that there is exactly one master, that every participating replica follows it, and that writes reach the
  * replicas.
  */
-export async function verifyRoles(
+export async function verifyRolesAfterFailover(
   master: FailoverNode,
   replicas: readonly FailoverNode[],
-  isWritable: boolean,
+  isNewMasterWritable: boolean,
 ): Promise<ReadinessCheck[]> {
   const what = text('{0} is the only master', master.name);
-  const singleMasterCheck = checkEachNode(what, [master, ...replicas], SETTLE_WAIT_OPTIONS, async (node) => {
-    const role = await readRole(node, 1000);
-    return { ok: (role === 'master') === (node.ref.id === master.ref.id), line: role };
-  });
+  const singleMasterCheck = checkEachNode(
+    what,
+    [master, ...replicas],
+    CONVERGENCE_WAIT_OPTIONS,
+    async (node) => {
+      const role = await readRole(node, 1000);
+      return { ok: (role === 'master') === (node.ref.id === master.ref.id), line: role };
+    },
+  );
   const checks = await Promise.all([
     singleMasterCheck,
-    verifyReplicationLinks(master, replicas, SETTLE_WAIT_OPTIONS),
+    verifyReplicationLinks(master, replicas, CONVERGENCE_WAIT_OPTIONS),
   ]);
-  if (!isWritable) return checks;
-  return [...checks, await verifyWriteReplicates(master, replicas, undefined, SETTLE_WAIT_OPTIONS)];
+  if (!isNewMasterWritable) return checks;
+  return [...checks, await verifyWriteReplicates(master, replicas, undefined, CONVERGENCE_WAIT_OPTIONS)];
 }
 
 /** Reports each step as it happens and logs it with its time. */
-export class StepLog {
+export class FailoverStepLog {
   /** The remarks for the outcome. */
   readonly remarks: Text[] = [];
   readonly #startedAt = performance.now();
@@ -368,9 +403,9 @@ export class StepLog {
   }
 }
 
-export const wasLoadingRemark = (name: string): Text =>
+export const replicaWasLoadingRemark = (name: string): Text =>
   text(
     '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
     name,
-    userAction('repair'),
+    userActionTitle('repair'),
   );

@@ -1,7 +1,7 @@
 import { isMasterReportedByPeer } from '../../core/model/cluster-facts';
-import { Failure, nothingChanged } from '../../core/model/failure';
+import { Failure, withNothingChanged } from '../../core/model/failure';
 import { allSentinelViews } from '../../core/model/health/node-health';
-import type { ListedClient } from '../../core/model/parse/client-list';
+import type { ClientListEntry } from '../../core/model/parse/client-list';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -14,16 +14,16 @@ import {
   refusesOurPassword,
   topologyStructure,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 
 /** Stops an operation that needs replies from these nodes. @throws Failure if one of them is locked */
-export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
+export function assertPasswordAccepted(nodes: readonly NodeSnapshot[]): void {
   const names = nodes.filter(refusesOurPassword).map(({ name }) => name);
   if (names.length > 0)
     throw new Failure(
       text('This operation depends on {0}, which cannot be queried without a password', names.join(', ')),
       {
-        next: nothingChanged(text('Use {0}, then try again.', userAction('enterPassword'))),
+        next: withNothingChanged(text('Use {0}, then try again.', userActionTitle('enterPassword'))),
         remedies: ['enterPassword'],
       },
     );
@@ -34,15 +34,15 @@ export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
  * newer data.
  * @throws Failure if a password is all that is missing
  */
-export function describeUnqueriedRisks(snapshot: TopologySnapshot, replicaId: string): Text[] {
+export function describeUnreachableNodeRisks(snapshot: TopologySnapshot, replicaId: string): Text[] {
   const { shards } = topologyStructure(snapshot);
   const replica = findNodeByName(snapshot, replicaId);
   // Locked masters of other shards would count as lost, and be denied their vote.
-  const hasVoters = isMajority(shards.filter(({ master }) => master).length, shards.length);
+  const hasMasterMajority = isMajority(shards.filter(({ master }) => master).length, shards.length);
   const affectedShards = shards.filter(
-    ({ master, replicas }) => replicas.includes(replica) || (!master && !hasVoters),
+    ({ master, replicas }) => replicas.includes(replica) || (!master && !hasMasterMajority),
   );
-  assertUnlocked(affectedShards.flatMap(({ replicas }) => replicas));
+  assertPasswordAccepted(affectedShards.flatMap(({ replicas }) => replicas));
   const oldMaster = masterOf(replica, snapshot);
   // We cannot kill a container that nobody lists. A cluster's master stops by itself once it is cut off.
   if (!oldMaster?.container && snapshot.shape !== 'cluster' && snapshot.absentMachines)
@@ -73,7 +73,7 @@ export function unredirectedReplicaRemarks(snapshot: TopologySnapshot, masterId:
 }
 
 /** A sentinel as a data node sees it. */
-export interface SentinelClient {
+export interface SentinelClientEntry {
   /** The beginning of its id. */
   readonly id: string;
   readonly host: string;
@@ -83,7 +83,7 @@ export interface SentinelClient {
 const MAX_IDLE_SECONDS = 5;
 
 /** The live sentinels among a server's clients, by the names of their connections (sentinelSetClientName). */
-export const sentinelClients = (clients: readonly ListedClient[]): SentinelClient[] =>
+export const findSentinelClients = (clients: readonly ClientListEntry[]): SentinelClientEntry[] =>
   clients.flatMap(({ name, host, idleSeconds }) => {
     const id = /^sentinel-([0-9a-f]{8})-cmd$/.exec(name)?.[1];
     return id && idleSeconds <= MAX_IDLE_SECONDS ? { id, host } : [];
@@ -93,15 +93,15 @@ export const sentinelClients = (clients: readonly ListedClient[]): SentinelClien
  * The connected sentinels that would not learn of a new master. Those that we can ask are told, and if they are a
  * majority, they tell the peers that they know.
  */
-export function uninformedSentinels(
-  clients: readonly SentinelClient[],
+export function findUnnotifiableSentinels(
+  clients: readonly SentinelClientEntry[],
   snapshot: TopologySnapshot,
-): SentinelClient[] {
+): SentinelClientEntry[] {
   const views = allSentinelViews(snapshot).map(({ view }) => view);
   const hasMajority = views.every(({ otherSentinels }) =>
     isMajority(views.length, otherSentinels.length + 1),
   );
-  const isDown = (node: NodeSnapshot | undefined): boolean =>
+  const isSentinelDown = (node: NodeSnapshot | undefined): boolean =>
     node?.container !== undefined &&
     node.intended === 'sentinel' &&
     !observedRole(node) &&
@@ -110,12 +110,14 @@ export function uninformedSentinels(
     ...snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.myId : [])),
     ...views
       .flatMap(({ otherSentinels }) => otherSentinels)
-      .flatMap(({ runId, ip, port }) => (hasMajority || isDown(findNodeAt(snapshot, ip, port)) ? runId : [])),
+      .flatMap(({ runId, ip, port }) =>
+        hasMajority || isSentinelDown(findNodeAt(snapshot, ip, port)) ? runId : [],
+      ),
   ];
   // Before Redis 6.2, a sentinel does not tell its id.
-  const isKnownByHost = (node: NodeSnapshot): boolean =>
-    isDown(node) || (node.answer.kind === 'sentinel' && node.answer.myId === '');
-  const informedHosts = snapshot.nodes.filter(isKnownByHost).map(hostOf);
+  const isMatchedByHostOnly = (node: NodeSnapshot): boolean =>
+    isSentinelDown(node) || (node.answer.kind === 'sentinel' && node.answer.myId === '');
+  const informedHosts = snapshot.nodes.filter(isMatchedByHostOnly).map(hostOf);
   return clients.filter(
     ({ id, host }) =>
       !informedIds.some((informedId) => informedId.startsWith(id)) && !informedHosts.includes(host),

@@ -1,17 +1,17 @@
 import { readLogTail } from '../../core/docker/containers/logs';
 import { errorMessage, isFailure, warnOnError } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
-import { RUN_START_PATTERN } from '../../core/model/parse/last-run';
-import { parseLog } from '../../core/model/parse/parse-log';
+import { SERVER_START_PATTERN } from '../../core/model/parse/last-run';
+import { parseServerLog } from '../../core/model/parse/parse-log';
 import type { NodeSnapshot, ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { findNodeAt, requireContainer, votingMasters } from '../../core/model/topology';
+import { findNodeAt, requireContainer, slotOwningMasters } from '../../core/model/topology';
 import { timeLimits } from '../../core/time-limits';
 import { cancelableDelay } from '../../core/wait';
-import { querySetting } from '../nodes/keyspace';
-import { failWith, isServerRequestError } from '../nodes/server-errors';
+import { queryConfigValue } from '../nodes/keyspace';
+import { isServerRequestError, rethrowAsFailure } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
@@ -30,47 +30,58 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
  */
 export async function waitUntilElectable(
   task: Task,
-  { to, others }: { readonly to: NodeRef; readonly others: readonly NodeRef[] },
+  { to: successor, otherReplicas }: { readonly to: NodeRef; readonly otherReplicas: readonly NodeRef[] },
   isForced = false,
 ): Promise<boolean> {
   const { monitor, topology } = task;
   const { signal, step } = task.operation;
-  const replicas = [to, ...others].flatMap(({ id }) => topology.nodes.filter((node) => node.id === id));
+  const replicas = [successor, ...otherReplicas].flatMap(({ id }) =>
+    topology.nodes.filter((node) => node.id === id),
+  );
   const someServer = (nodes: readonly NodeSnapshot[], predicate: (server: ServerFacts) => boolean): boolean =>
     nodes.some(({ answer }) => answer.kind === 'data' && predicate(answer.server));
-  const candidateHasTimer = someServer(replicas.slice(0, 1), hasCandidateTimer);
-  const votersHaveTimer = someServer(votingMasters(topology), hasVoterTimer);
-  if (!candidateHasTimer && !votersHaveTimer) return false;
-  const readSetting = async () =>
-    querySetting({ name: to.name, connection: await monitor.connectionTo(to.id) }, 'cluster-node-timeout');
-  const [setting, ...elections] = await Promise.all([
-    readSetting(),
+  const candidateHasCooldown = someServer(replicas.slice(0, 1), hasElectionCooldown);
+  const votersHaveCooldown = someServer(slotOwningMasters(topology), hasVoteCooldown);
+  if (!candidateHasCooldown && !votersHaveCooldown) return false;
+  const readNodeTimeout = async () =>
+    queryConfigValue(
+      { name: successor.name, connection: await monitor.connectionTo(successor.id) },
+      'cluster-node-timeout',
+    );
+  const [nodeTimeoutSetting, ...elections] = await Promise.all([
+    readNodeTimeout(),
     ...replicas.map((node) =>
       readElections(task, node).catch((error: unknown): ClusterElection[] => {
-        if (node.id === to.id || !isServerRequestError(error)) throw error;
+        if (node.id === successor.id || !isServerRequestError(error)) throw error;
         // A broken bystander must not prevent a failover.
         monitor.log.warn(`the elections of ${node.name} are unknown: ${errorMessage(error)}`);
         return [];
       }),
     ),
-  ]).catch(failWith(text('{0} could not be checked', to.name)));
+  ]).catch(rethrowAsFailure(text('{0} could not be checked', successor.name)));
   const wasForAnotherMaster = ({ master = '' }: ClusterElection): boolean => {
-    const replaced = findNodeAt(topology, master.replace(/:\d+$/, ''), Number(master.split(':').at(-1)));
-    return replaced !== undefined && replicas.includes(replaced);
+    const replacedMaster = findNodeAt(
+      topology,
+      master.replace(/:\d+$/, ''),
+      Number(master.split(':').at(-1)),
+    );
+    return replacedMaster !== undefined && replicas.includes(replacedMaster);
   };
   const waitMs = electionWaitMs({
-    candidateElection: candidateHasTimer
+    candidateElection: candidateHasCooldown
       ? elections[0]?.findLast(({ isBeforeRestart }) => !isBeforeRestart)
       : undefined,
-    electionsForMaster: votersHaveTimer ? elections.flat().filter((one) => !wasForAnotherMaster(one)) : [],
-    nodeTimeoutMs: Number(setting ?? DEFAULT_NODE_TIMEOUT_MS),
+    electionsForMaster: votersHaveCooldown ? elections.flat().filter((one) => !wasForAnotherMaster(one)) : [],
+    nodeTimeoutMs: Number(nodeTimeoutSetting ?? DEFAULT_NODE_TIMEOUT_MS),
     isForced,
   });
   if (waitMs <= 0) return false;
-  for (let leftMs = waitMs; leftMs > 0; leftMs -= PROGRESS_INTERVAL_MS) {
-    const seconds = Math.ceil(leftMs / 1000);
-    step(text('The cluster cannot elect {0} so soon after an election: waiting {1} s', to.name, seconds));
-    await cancelableDelay(Math.min(leftMs, PROGRESS_INTERVAL_MS), signal);
+  for (let remainingMs = waitMs; remainingMs > 0; remainingMs -= PROGRESS_INTERVAL_MS) {
+    const seconds = Math.ceil(remainingMs / 1000);
+    step(
+      text('The cluster cannot elect {0} so soon after an election: waiting {1} s', successor.name, seconds),
+    );
+    await cancelableDelay(Math.min(remainingMs, PROGRESS_INTERVAL_MS), signal);
   }
   return true;
 }
@@ -98,7 +109,7 @@ async function readElections({ monitor, operation }: Task, node: NodeSnapshot): 
   // The replica logs elsewhere or too little. Its election is at least as old as the link to the master that it got
   // afterwards.
   const ageMs = Number(/ age=(\d+)/.exec(String(masterClient))?.[1] ?? 0) * 1000;
-  return [...loggedElections, { ageMs, master: undefined, requestAgeMs: ageMs, isBeforeRestart: false }];
+  return [...loggedElections, { ageMs, master: undefined, voteRequestAgeMs: ageMs, isBeforeRestart: false }];
 }
 
 /*
@@ -116,7 +127,7 @@ export interface ClusterElection {
   /** The master that it was to replace, as `host:port`, if that is known. */
   readonly master: string | undefined;
   /** How long ago the replica asked for votes, if it did. */
-  readonly requestAgeMs?: number;
+  readonly voteRequestAgeMs?: number;
   readonly isWon?: true;
   /** A restart ends a replica's own timer, but not those of the voters. */
   readonly isBeforeRestart: boolean;
@@ -133,29 +144,31 @@ export function parseElections(log: string, nowMs: number): ClusterElection[] {
   let elections: ClusterElection[] = [];
   let master: string | undefined;
   for (const line of log.split('\n')) {
-    if (RUN_START_PATTERN.test(line)) elections = elections.map((one) => ({ ...one, isBeforeRestart: true }));
+    if (SERVER_START_PATTERN.test(line))
+      elections = elections.map((one) => ({ ...one, isBeforeRestart: true }));
     master = CONNECTING_TO_MASTER_PATTERN.exec(line)?.[1] ?? master;
     const [, delay] = /Start of election delayed for (\d+)/.exec(line) ?? [];
-    const isRequest = line.includes('Starting a failover election');
+    const isVoteRequest = line.includes('Starting a failover election');
     const lastElection = elections.at(-1);
     if (lastElection && line.includes('Failover election won'))
       elections.splice(-1, 1, { ...lastElection, isWon: true });
-    if (delay === undefined && !isRequest) continue;
+    if (delay === undefined && !isVoteRequest) continue;
     const [, dockerTime] = DOCKER_TIMESTAMP_PATTERN.exec(line) ?? [];
-    const loggedAt = dockerTime ? Date.parse(dockerTime) : parseLog(line)[0]?.at;
+    const loggedAt = dockerTime ? Date.parse(dockerTime) : parseServerLog(line)[0]?.at;
     if (!loggedAt) continue;
     const ageMs = Math.max(0, nowMs - loggedAt) - Number(delay ?? 0);
     const election = { ageMs, master, isBeforeRestart: false };
-    if (!isRequest) elections.push(election);
+    if (!isVoteRequest) elections.push(election);
     // The master may have changed since the election was scheduled.
-    else elections.splice(-1, 1, { ...(lastElection ?? election), master, requestAgeMs: ageMs });
+    else elections.splice(-1, 1, { ...(lastElection ?? election), master, voteRequestAgeMs: ageMs });
   }
   return elections;
 }
 
-const hasCandidateTimer = (server: ServerFacts): boolean => !supports(server, 'resetsElectionTimer');
+const hasElectionCooldown = (server: ServerFacts): boolean => !serverSupports(server, 'resetsElectionTimer');
 
-const hasVoterTimer = (server: ServerFacts): boolean => !supports(server, 'alwaysVotesInManualFailover');
+const hasVoteCooldown = (server: ServerFacts): boolean =>
+  !serverSupports(server, 'alwaysVotesInManualFailover');
 
 /** Votes are cast a moment after they were requested. */
 const VOTE_TOLERANCE_MS = 300;
@@ -181,10 +194,10 @@ export function electionWaitMs({
   isForced,
 }: ElectionHistory): number {
   const timeoutMs = Math.max(2 * nodeTimeoutMs, 2000);
-  const isOpenAfter = (waitMs: number): boolean =>
+  const isElectionOpenAfter = (waitMs: number): boolean =>
     candidateElection !== undefined && candidateElection.ageMs + waitMs + PREPARATION_DURATION_MS < timeoutMs;
-  if (isForced && candidateElection?.isWon && isOpenAfter(0)) return 0;
-  const voteAgesMs = electionsForMaster.flatMap(({ requestAgeMs }) => requestAgeMs ?? []);
+  if (isForced && candidateElection?.isWon && isElectionOpenAfter(0)) return 0;
+  const voteAgesMs = electionsForMaster.flatMap(({ voteRequestAgeMs }) => voteRequestAgeMs ?? []);
   const voterWaitMs = Math.max(
     0,
     ...voteAgesMs.map((ageMs) => 2 * nodeTimeoutMs + VOTE_TOLERANCE_MS - ageMs),
@@ -192,7 +205,7 @@ export function electionWaitMs({
   if (!candidateElection) return voterWaitMs;
   // A replica that was ranked behind another has not used its election, and still can. The server itself waits until
   // the election is due, which only matters if a master pauses writes meanwhile.
-  if (candidateElection.requestAgeMs === undefined && isOpenAfter(voterWaitMs))
+  if (candidateElection.voteRequestAgeMs === undefined && isElectionOpenAfter(voterWaitMs))
     return isForced ? voterWaitMs : Math.max(voterWaitMs, -candidateElection.ageMs);
   return Math.max(voterWaitMs, 2 * timeoutMs + VOTE_TOLERANCE_MS - candidateElection.ageMs);
 }

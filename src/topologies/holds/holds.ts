@@ -9,16 +9,16 @@ import {
   removeTakeDownRecord,
   writeTakeDownRecord,
 } from '../../core/docker/records/take-down-records';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { editContainerFile } from '../../core/docker/servers/start-server';
 import { lastDirectiveArgs } from '../../core/model/config/directives';
-import { withSetting } from '../../core/model/config/edit';
-import { holdSettingCommand, holdsIn } from '../../core/model/copies/take-down-record';
+import { withConfigSetting } from '../../core/model/config/edit';
+import { holdRecordsIn, holdSettingCommand } from '../../core/model/copies/take-down-record';
 import { errorMessage, warnOnError } from '../../core/model/failure';
-import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
+import { FAILOVER_HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { readHoldSetting } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
@@ -28,9 +28,9 @@ import { settleAll } from '../nodes/wait';
 export const SENTINEL_NOTICE_DELAY_MS = 1500;
 
 /** Whether anything but the user promotes replicas in a topology. */
-export const failsOverByItself = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
+export const hasAutomaticFailover = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
 
-const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
+const promotionBlockingSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
   shape === 'cluster' ? 'cluster-replica-no-failover' : 'replica-priority';
 
 /**
@@ -38,11 +38,12 @@ const promotionSetting = ({ shape }: TopologySnapshot): Hold['setting'] =>
  * @returns why that is not possible; undefined if it worked, or was not needed
  * @throws Failure
  */
-export const holdReplica = (
-  monitor: NodeControl,
+export const holdReplicaFromPromotion = (
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-): Promise<string | undefined> => applyHold(monitor, topology, node, { setting: promotionSetting(topology) });
+): Promise<string | undefined> =>
+  applyHold(monitor, topology, node, { setting: promotionBlockingSetting(topology) });
 
 /**
  * Makes the sentinels wait for a master that is about to come back. If they promoted a replica just as it returns, it
@@ -50,20 +51,23 @@ export const holdReplica = (
  * @returns whether too few sentinels are left that could begin a failover
  * @throws Failure
  */
-export async function postponeFailover(monitor: NodeControl, topology: TopologySnapshot): Promise<boolean> {
+export async function postponeSentinelFailover(
+  monitor: ServerAndContainerAccess,
+  topology: TopologySnapshot,
+): Promise<boolean> {
   const sentinels = topology.nodes.flatMap((node) =>
     node.answer.kind === 'sentinel' ? node.answer.views.slice(0, 1).map((view) => ({ node, view })) : [],
   );
   const setting = 'down-after-milliseconds';
   const obstacles = await settleAll(
     sentinels.map(async ({ node, view: { masterName, downAfterMs } }) =>
-      downAfterMs > Number(HOLD_VALUES[setting])
+      downAfterMs > Number(FAILOVER_HOLD_VALUES[setting])
         ? undefined
         : applyHold(monitor, topology, node, { setting, masterName }),
     ),
   );
-  const knownCount = Math.max(0, ...sentinels.map(({ view }) => view.otherSentinels.length + 1));
-  const unheldCount = knownCount - obstacles.filter((why) => why === undefined).length;
+  const sentinelCount = Math.max(0, ...sentinels.map(({ view }) => view.otherSentinels.length + 1));
+  const unheldCount = sentinelCount - obstacles.filter((why) => why === undefined).length;
   return sentinels.length > 0 && sentinels.every(({ view }) => unheldCount < view.quorum);
 }
 
@@ -74,7 +78,7 @@ const holdRecordOf = (
 ): Hold => ({ kind: 'hold', topology: id, node: nodeId, ...change });
 
 async function applyHold(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
   holdSetting: Pick<Hold, 'setting' | 'masterName'>,
@@ -83,10 +87,10 @@ async function applyHold(
     const connection = await monitor.connectionTo(node.id);
     const value = await readHoldSetting(connection, holdSetting);
     // Either the user has set it, or an earlier hold has the value to go back to.
-    if (value === HOLD_VALUES[holdSetting.setting]) return undefined;
+    if (value === FAILOVER_HOLD_VALUES[holdSetting.setting]) return undefined;
     const record = holdRecordOf(topology, node.id, { ...holdSetting, value });
     await writeTakeDownRecord(await monitor.connect(), topology, record);
-    await connection.run(holdSettingCommand(record, HOLD_VALUES[holdSetting.setting]));
+    await connection.run(holdSettingCommand(record, FAILOVER_HOLD_VALUES[holdSetting.setting]));
     return undefined;
   } catch (error) {
     if (!isServerRequestError(error)) throw error;
@@ -100,35 +104,39 @@ async function applyHold(
  * replicas can only be held once they run.
  * @throws Failure
  */
-export async function holdAtStart(
+export async function holdReplicaAtNextStart(
   { monitor, topology }: Task<EngineAccess>,
   node: NodeSnapshot,
 ): Promise<void> {
   if (topology.origin !== 'created' || observedRole(node)) return;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
-  const { configFile, directives } = await readStartup(engine, id);
-  const setting = promotionSetting(topology);
+  const { configFile, directives } = await readServerStartup(engine, id);
+  const setting = promotionBlockingSetting(topology);
   const [value = setting === 'replica-priority' ? '100' : 'no'] =
     lastDirectiveArgs(setting, directives) ?? [];
-  if (configFile === undefined || value.toLowerCase() === HOLD_VALUES[setting]) return;
+  if (configFile === undefined || value.toLowerCase() === FAILOVER_HOLD_VALUES[setting]) return;
   // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
-  if (!holdsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
+  if (!holdRecordsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
     await writeTakeDownRecord(engine, topology, holdRecordOf(topology, node.id, { setting, value }));
-  const edit = (conf: string): string => withSetting(conf, { name: setting, value: HOLD_VALUES[setting] });
+  const edit = (conf: string): string =>
+    withConfigSetting(conf, { name: setting, value: FAILOVER_HOLD_VALUES[setting] });
   await editContainerFile(engine, id, configFile, edit, undefined);
 }
 
 /** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
-export interface HoldRecords {
+export interface HoldRecorder {
   /** Neither method rejects: the hold matters more than its record. */
   add(nodeId: string, previousValue: string): Promise<void>;
   remove(nodeId: string): Promise<void>;
 }
 
-export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnapshot): HoldRecords {
+export function createClusterHoldRecorder(
+  monitor: ServerAndContainerAccess,
+  topology: TopologySnapshot,
+): HoldRecorder {
   const setting = 'cluster-replica-no-failover';
-  const recordUpdater =
+  const createRecordUpdater =
     (update: (engine: Engine, record: Hold) => Promise<void>) =>
     (nodeId: string, value = 'no') =>
       monitor
@@ -136,7 +144,7 @@ export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnaps
         .then((engine) => update(engine, holdRecordOf(topology, nodeId, { setting, value })))
         .catch(warnOnError(monitor.log, 'the record of a held replica'));
   return {
-    add: recordUpdater((engine, record) => writeTakeDownRecord(engine, topology, record)),
-    remove: recordUpdater(removeTakeDownRecord),
+    add: createRecordUpdater((engine, record) => writeTakeDownRecord(engine, topology, record)),
+    remove: createRecordUpdater(removeTakeDownRecord),
   };
 }

@@ -1,18 +1,18 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { readTakeDownRecords, removeTakeDownRecord } from '../../core/docker/records/take-down-records';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { lastDirectiveArgs } from '../../core/model/config/directives';
 import {
+  holdRecordsIn,
   holdSettingCommand,
-  holdsIn,
-  type StoppedMaster,
-  stoppedMastersIn,
+  type StoppedMasterRecord,
+  stoppedMasterRecordsIn,
 } from '../../core/model/copies/take-down-record';
 import { errorMessage, warnOnError } from '../../core/model/failure';
-import { joinFirstNames } from '../../core/model/node-names';
-import { hasProcess, isPaused } from '../../core/model/node-presence';
-import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
+import { joinFirstThreeNames } from '../../core/model/node-names';
+import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
+import { FAILOVER_HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -23,24 +23,24 @@ import {
   promotedReplicaIn,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { ServerAccess } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
-import { REWRITE_COMMAND } from '../nodes/commands';
-import { hasReachedPosition, readHoldSetting } from '../nodes/node-state';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
+import { hasNodeReachedPosition, readHoldSetting } from '../nodes/node-state';
 import type { Remark } from '../nodes/remark';
 import { isServerRequestError } from '../nodes/server-errors';
-import { trustedMasterOf } from '../nodes/succession';
+import { undisputedMasterOf } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 
-interface ReleaseOptions {
+interface ReleaseHoldsOptions {
   /** How long to wait for a master to be back or replaced, in ms. By default, it is only checked once. */
   readonly waitMs?: number;
   /** Ids of stopped masters whose last writes the user has given up. */
   readonly replaced?: readonly string[];
   /** Ids of replicas that were held only for the moment of a start, and lack nothing. */
-  readonly complete?: readonly string[];
+  readonly upToDateReplicaIds?: readonly string[];
 }
 
 /**
@@ -52,46 +52,47 @@ interface ReleaseOptions {
 export async function releaseHolds(
   { monitor, operation }: Work,
   topologyId: string,
-  { waitMs = 0, replaced = [], complete = [] }: ReleaseOptions = {},
+  { waitMs = 0, replaced = [], upToDateReplicaIds = [] }: ReleaseHoldsOptions = {},
 ): Promise<Remark[]> {
   const engine = await monitor.connect();
   const containerIds = monitor.store.get(topologyId)?.nodes.flatMap(({ container }) => container?.id ?? []);
-  let isReported = false;
+  let isWaitReported = false;
   for (const deadline = performance.now() + waitMs; ; await cancelableDelay(200)) {
     const records = await readTakeDownRecords(engine, topologyId, containerIds);
     if (records.length === 0) return [];
     const topology = await monitor.query(topologyId, { relist: true });
     const task = { monitor, topology, operation };
-    const stops = stoppedMastersIn(records);
-    await operation.proveLock?.();
+    const stoppedMasters = stoppedMasterRecordsIn(records);
+    await operation.assertLockHeld?.();
     const remainingRemarks = await settleAll(
-      holdsIn(records).map(async (hold): Promise<Remark[]> => {
+      holdRecordsIn(records).map(async (hold): Promise<Remark[]> => {
         const node = topology.nodes.find(({ id }) => id === hold.node);
-        if (node ? !hasProcess(node) : topology.missing?.nodes.some(({ id }) => id === hold.node)) return [];
-        const stop = stops.find(({ lagging }) => lagging.includes(hold.node));
-        const isComplete = complete.includes(hold.node);
-        const remark = node && (await releaseHold({ ...task, node, hold, stop, isComplete }));
+        if (node ? !isRunningOrPaused(node) : topology.missing?.nodes.some(({ id }) => id === hold.node))
+          return [];
+        const stoppedMaster = stoppedMasters.find(({ lagging }) => lagging.includes(hold.node));
+        const isUpToDate = upToDateReplicaIds.includes(hold.node);
+        const remark = node && (await releaseHold({ ...task, node, hold, stop: stoppedMaster, isUpToDate }));
         if (!remark) await removeTakeDownRecord(engine, hold);
         return remark ? [remark] : [];
       }),
     );
-    for (const stop of stops)
-      if (replaced.includes(stop.node) || isStopResolved(stop, topology))
-        await removeTakeDownRecord(engine, stop);
+    for (const stoppedMaster of stoppedMasters)
+      if (replaced.includes(stoppedMaster.node) || isMasterBackOrReplaced(stoppedMaster, topology))
+        await removeTakeDownRecord(engine, stoppedMaster);
     for (const consent of records.filter((one) => one.kind === 'consent')) {
       const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find(
         ({ id, container }) => id === consent.node || (container && container.id === consent.container),
       );
-      if (!node || hasProcess(node)) await removeTakeDownRecord(engine, consent);
+      if (!node || isRunningOrPaused(node)) await removeTakeDownRecord(engine, consent);
     }
     if (remainingRemarks.flat().length === 0 || performance.now() >= deadline || operation.signal.aborted)
       return remainingRemarks.flat();
     const heldNodes = topology.nodes.filter(({ id }) =>
       remainingRemarks.flat().some(({ node }) => node === id),
     );
-    if (!isReported)
-      operation.step(text('Waiting until {0} may be promoted again', joinFirstNames(heldNodes)));
-    isReported = true;
+    if (!isWaitReported)
+      operation.step(text('Waiting until {0} may be promoted again', joinFirstThreeNames(heldNodes)));
+    isWaitReported = true;
   }
 }
 
@@ -103,7 +104,10 @@ export async function releaseHoldsAfterFailure(work: Work, topologyId: string): 
 }
 
 /** Whether a stopped master is back or gone, or has been replaced by a replica that had all its writes. */
-function isStopResolved({ node: id, complete }: StoppedMaster, topology: TopologySnapshot): boolean {
+function isMasterBackOrReplaced(
+  { node: id, complete }: StoppedMasterRecord,
+  topology: TopologySnapshot,
+): boolean {
   const node = [...topology.nodes, ...(topology.missing?.nodes ?? [])].find((one) => one.id === id);
   if (!node || observedRole(node)) return true;
   return topology.nodes.some((one) => complete.includes(one.id) && observedRole(one) === 'master');
@@ -114,27 +118,27 @@ interface HeldNodeTask extends Task {
   readonly node: NodeSnapshot;
   readonly hold: Hold;
   /** The stop of a master whose writes it may lack. */
-  readonly stop: StoppedMaster | undefined;
+  readonly stop: StoppedMasterRecord | undefined;
   /** Whether the node was held only for the moment of a start. */
-  readonly isComplete: boolean;
+  readonly isUpToDate: boolean;
 }
 
 /** @returns a remark if the node stays held */
 async function releaseHold(task: HeldNodeTask): Promise<Remark | undefined> {
   const { monitor, topology, node, hold } = task;
-  const setting = `${hold.setting} ${HOLD_VALUES[hold.setting]}`;
+  const setting = `${hold.setting} ${FAILOVER_HOLD_VALUES[hold.setting]}`;
   try {
     const connection = await monitor.connectionTo(node.id);
-    if ((await readHoldSetting(connection, hold)) !== HOLD_VALUES[hold.setting]) return undefined;
+    if ((await readHoldSetting(connection, hold)) !== FAILOVER_HOLD_VALUES[hold.setting]) return undefined;
     if (hold.masterName !== undefined) {
       // With its own timeout, a sentinel that has not yet heard from a master that is back would take it for down at once.
-      if (masterChosenBySentinels(topology) && !hasPromoted(node))
+      if (masterChosenBySentinels(topology) && !hasPromotedReplica(node))
         await waitForSentinelReconnection(task, node, hold.masterName);
     } else if (!(await mayBePromoted(task)))
       return { node: node.id, what: staysHeldRemark(node, setting, topology) };
     await connection.run(holdSettingCommand(hold, hold.value));
     if (hold.masterName === undefined && (await isHoldInConfigFile(task)))
-      await connection.run(REWRITE_COMMAND);
+      await connection.run(CONFIG_REWRITE_COMMAND);
     return undefined;
   } catch (error) {
     if (!isServerRequestError(error)) throw error;
@@ -143,14 +147,14 @@ async function releaseHold(task: HeldNodeTask): Promise<Remark | undefined> {
       node.name,
       setting,
       errorMessage(error),
-      userAction('repair'),
+      userActionTitle('repair'),
     );
     return { node: node.id, what };
   }
 }
 
 /** Until its failover ends, such a sentinel watches the old master, which may never answer. */
-const hasPromoted = (sentinel: NodeSnapshot): boolean =>
+const hasPromotedReplica = (sentinel: NodeSnapshot): boolean =>
   promotedReplicaIn(sentinelViewsOf(sentinel)[0]) !== undefined;
 
 function staysHeldRemark(replica: NodeSnapshot, setting: string, topology: TopologySnapshot): Text {
@@ -159,8 +163,8 @@ function staysHeldRemark(replica: NodeSnapshot, setting: string, topology: Topol
     '{0} lacks data that its master has, so it is not promoted ({1}) until that master is back or replaced. To keep that data, use {2}. To promote it and lose that data, use {3}.',
     replica.name,
     setting,
-    userAction(master && isPaused(master) ? 'unpauseNode' : 'startAll'),
-    userAction('failover'),
+    userActionTitle(master && isPaused(master) ? 'unpauseNode' : 'startAll'),
+    userActionTitle('failover'),
   );
 }
 
@@ -169,14 +173,16 @@ async function mayBePromoted({
   topology,
   node: replica,
   stop,
-  isComplete,
+  isUpToDate,
 }: HeldNodeTask): Promise<boolean> {
-  if (isComplete || trustedMasterOf(replica, topology)) return true;
+  if (isUpToDate || undisputedMasterOf(replica, topology)) return true;
   const container = topology.nodes.find(({ id }) => id === stop?.node)?.container;
   if (!stop || stop.hasOpenSlots || !container) return false;
   // If Docker has started that master since, it may have accepted further writes.
   const details = await inspectContainer(await monitor.connect(), container.id).catch(ignoreNotFound);
-  return details?.State.StartedAt === stop.startedAt && hasReachedPosition(monitor, replica, stop.position);
+  return (
+    details?.State.StartedAt === stop.startedAt && hasNodeReachedPosition(monitor, replica, stop.position)
+  );
 }
 
 /** Sentinels that give a replica another master make it rewrite its file, which then has our value. */
@@ -185,10 +191,10 @@ async function isHoldInConfigFile({
   node: { container },
   hold: { setting },
 }: HeldNodeTask): Promise<boolean> {
-  const startup = container && (await readStartup(await monitor.connect(), container.id));
+  const startup = container && (await readServerStartup(await monitor.connect(), container.id));
   return (
     startup?.configFile !== undefined &&
-    lastDirectiveArgs(setting, startup.directives)?.[0] === HOLD_VALUES[setting]
+    lastDirectiveArgs(setting, startup.directives)?.[0] === FAILOVER_HOLD_VALUES[setting]
   );
 }
 
@@ -196,11 +202,11 @@ async function isHoldInConfigFile({
 const RECONNECT_TIMEOUT_MS = 18_000;
 
 /** A sentinel keeps a silent connection for half of down-after-milliseconds, so our hold makes it try again later. */
-const HELD_RECONNECT_TIMEOUT_MS = Number(HOLD_VALUES['down-after-milliseconds']) / 2 + 5000;
+const HELD_RECONNECT_TIMEOUT_MS = Number(FAILOVER_HOLD_VALUES['down-after-milliseconds']) / 2 + 5000;
 
 /** Waits, for a while, until a sentinel's ping to its master was answered. @throws Failure, and connection errors */
 export async function waitForSentinelReconnection(
-  { monitor, operation: { step, signal } }: Work<ServerAccess>,
+  { monitor, operation: { step, signal } }: Work<RedisServerAccess>,
   sentinel: NodeSnapshot,
   masterName: string,
 ): Promise<void> {
@@ -213,7 +219,8 @@ export async function waitForSentinelReconnection(
         const master = flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName]));
         if (master?.get('last-ping-sent') === '0' && !master.get('flags')?.includes('disconnected')) return;
         if (performance.now() - startedAt < RECONNECT_TIMEOUT_MS) continue;
-        const isHeld = master?.get('down-after-milliseconds') === HOLD_VALUES['down-after-milliseconds'];
+        const isHeld =
+          master?.get('down-after-milliseconds') === FAILOVER_HOLD_VALUES['down-after-milliseconds'];
         const silentMs = Number(master?.get('last-ping-reply'));
         const willRetry = isHeld && silentMs >= RECONNECT_TIMEOUT_MS && silentMs < HELD_RECONNECT_TIMEOUT_MS;
         if (!willRetry || signal.aborted) return;

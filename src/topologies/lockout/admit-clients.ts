@@ -11,11 +11,17 @@ import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 import type { RedisCommand } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { type ConnectedServer, queryInfo, querySetting, replyItems, runInDatabase } from '../nodes/keyspace';
-import { type AclUsers, admissionCommands } from './lockout';
+import {
+  type ConnectedServer,
+  queryConfigValue,
+  queryInfo,
+  replyItems,
+  runInDatabase,
+} from '../nodes/keyspace';
+import { type AclUsers, endLockoutCommands } from './lockout';
 
 /** Sends batches one after another. @throws Failure at the first with a rejected command; NoRoute, NoReply */
-export async function runBatches(
+export async function runCommandBatches(
   server: ConnectedServer,
   batches: readonly (readonly RedisCommand[])[],
 ): Promise<void> {
@@ -34,31 +40,31 @@ export async function readAclUsers(server: ConnectedServer): Promise<AclUsers> {
  * @returns whether it was still locked
  * @throws Failure, NoRoute, NoReply
  */
-export async function admitClients(
+export async function endClientLockout(
   monitor: EngineAccess,
   node: NodeSnapshot,
   server: ConnectedServer,
-  loader: string,
+  loaderUserName: string,
 ): Promise<boolean> {
-  const [restoreCommands, removeCommands] = admissionCommands(await readAclUsers(server), loader);
-  const isLocked = removeCommands.length > 0;
-  await runBatches(server, [restoreCommands, removeCommands]);
+  const [restoreCommands, removeCommands] = endLockoutCommands(await readAclUsers(server), loaderUserName);
+  const wasLockedOut = removeCommands.length > 0;
+  await runCommandBatches(server, [restoreCommands, removeCommands]);
 
   // A file into which the lockout was saved, as sentinels do in a failover, is rewritten. The others stay untouched,
   // because saving would also make other settings permanent.
   const engine = await monitor.connect();
   const [info, aclFile, folder = '/'] = await Promise.all([
     queryInfo(server, 'server'),
-    querySetting(server, 'aclfile'),
-    querySetting(server, 'dir'),
+    queryConfigValue(server, 'aclfile'),
+    queryConfigValue(server, 'dir'),
   ]);
   const file = aclFile || info.get('config_file');
   const content = file
     ? await readContainerFile(engine, requireContainer(node).id, posix.resolve(folder, file))
     : undefined;
-  if (content?.includes(loader))
-    await runBatches(server, [[aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']]]);
-  return isLocked;
+  if (content?.includes(loaderUserName))
+    await runCommandBatches(server, [[aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']]]);
+  return wasLockedOut;
 }
 
 /** Whether a restore that has not given up keeps clients from a topology's data. @throws Failure */
@@ -68,7 +74,7 @@ export const isRestoring = async (monitor: EngineAccess, topologyId: string): Pr
       topology === topologyId && creator !== undefined && changes.some(({ kind }) => kind === 'lockout'),
   );
 
-export const lockedOutMessage = (topology: string): Text =>
+export const restoreLockoutMessage = (topology: string): Text =>
   text('Clients cannot use {0} during a restore', topology);
 
 /** A restore may take far longer than anybody waits for a topology to be ready. @throws Failure */
@@ -77,5 +83,7 @@ export async function refuseWhileRestoring(
   { id, name }: TopologySnapshot,
 ): Promise<void> {
   if (await isRestoring(monitor, id))
-    throw new Failure(lockedOutMessage(name), { next: text('Try again when the restore has finished.') });
+    throw new Failure(restoreLockoutMessage(name), {
+      next: text('Try again when the restore has finished.'),
+    });
 }

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { LOCKOUT_PREFIX } from '../../core/model/config/acl-rules';
+import { RESTORE_LOCKOUT_USER_PREFIX } from '../../core/model/config/acl-rules';
 
 /**
  * While data is replaced, the ACL of each node lets only a temporary user, the loader, read or write it. Sentinels,
@@ -13,7 +13,7 @@ import { LOCKOUT_PREFIX } from '../../core/model/config/acl-rules';
 export type AclUsers = ReadonlyMap<string, readonly string[]>;
 
 /** An entry of the reply to COMMAND. */
-export interface KnownCommand {
+export interface ServerCommandInfo {
   readonly name: string;
   readonly flags: readonly string[];
   readonly categories: readonly string[];
@@ -25,12 +25,12 @@ export interface KnownCommand {
 const SCRIPT_COMMAND_PATTERN = /^(eval(sha)?|fcall)(_ro)?$|^function$/;
 
 /** Modules need not put their commands into a category. */
-const isUncategorized = ({ flags, categories }: KnownCommand): boolean =>
+const isUncategorized = ({ flags, categories }: ServerCommandInfo): boolean =>
   flags.some((flag) => flag === 'write' || flag === 'readonly') &&
   !categories.some((category) => category === '@write' || category === '@read');
 
 /** The rules that keep a user from the data. @param commands undefined if the server does not list them */
-export const denyDataRules = (commands: readonly KnownCommand[] | undefined): string[] => [
+export const denyDataRules = (commands: readonly ServerCommandInfo[] | undefined): string[] => [
   '-@read',
   '-@write',
   ...(commands
@@ -43,7 +43,7 @@ export const denyDataRules = (commands: readonly KnownCommand[] | undefined): st
  * skip parts of its append-only file (core/model/config/acl.ts).
  * @param hasSentinels they send CONFIG REWRITE in one transaction with each change of role, so it has to stay allowed
  */
-export const denySaveRules = (commands: readonly KnownCommand[], hasSentinels: boolean): string[] =>
+export const denySaveRules = (commands: readonly ServerCommandInfo[], hasSentinels: boolean): string[] =>
   commands
     .flatMap(({ subcommands }) => subcommands)
     .filter((name) => name === 'acl|save' || (name === 'config|rewrite' && !hasSentinels))
@@ -52,69 +52,78 @@ export const denySaveRules = (commands: readonly KnownCommand[], hasSentinels: b
 /**
  * The rules that replace a user's commands and selectors by these. ACL LIST begins each list of commands with +@all or
  * -@all, and puts the selectors last.
- * @param added rules to append to each list
+ * @param addedRules rules to append to each list
  */
-export function commandRules(rules: readonly string[], added: readonly string[] = []): string[] {
-  const [root = '', ...selectors] = rules.join(' ').split(/ (?=\()/);
+export function aclCommandRules(rules: readonly string[], addedRules: readonly string[] = []): string[] {
+  const [rootRules = '', ...selectors] = rules.join(' ').split(/ (?=\()/);
   return [
-    ...root.split(' ').filter((rule) => /^[+-]/.test(rule)),
-    ...added,
+    ...rootRules.split(' ').filter((rule) => /^[+-]/.test(rule)),
+    ...addedRules,
     // Redis 6.2 has no selectors, and rejects this word.
     ...(selectors.length > 0 ? ['clearselectors'] : []),
-    ...selectors.map((selector) => `${[selector.slice(0, -1), ...added].join(' ')})`),
+    ...selectors.map((selector) => `${[selector.slice(0, -1), ...addedRules].join(' ')})`),
   ];
 }
 
-const setUser = (name: string, rules: readonly string[]): string[] => ['ACL', 'SETUSER', name, ...rules];
+const aclSetUserCommand = (name: string, rules: readonly string[]): string[] => [
+  'ACL',
+  'SETUSER',
+  name,
+  ...rules,
+];
 
 /**
  * Two batches of commands. The second may be sent only if the first has succeeded, or the users' rules would be lost.
  * @param loader gets the permissions of the user `like`, and no more
  */
-export function lockoutCommands(
+export function beginLockoutCommands(
   users: AclUsers,
-  loader: { readonly name: string; readonly passwordHash: string; readonly like: string },
-  denied: readonly string[],
+  loader: { readonly name: string; readonly passwordHash: string; readonly permissionsFrom: string },
+  denyRules: readonly string[],
 ): [save: string[][], restrict: string[][]] {
-  const permissions = (users.get(loader.like) ?? []).filter((rule) => !/^(#|(nopass|on|off)$)/.test(rule));
+  const permissions = (users.get(loader.permissionsFrom) ?? []).filter(
+    (rule) => !/^(#|(nopass|on|off)$)/.test(rule),
+  );
   return [
     [
-      setUser(loader.name, ['on', `#${loader.passwordHash}`, ...permissions]),
-      ...[...users].map(([name, rules]) => setUser(`${loader.name}:${name}`, commandRules(rules))),
+      aclSetUserCommand(loader.name, ['on', `#${loader.passwordHash}`, ...permissions]),
+      ...[...users].map(([name, rules]) =>
+        aclSetUserCommand(`${loader.name}:${name}`, aclCommandRules(rules)),
+      ),
     ],
-    [...users].map(([name, rules]) => setUser(name, commandRules(rules, denied))),
+    [...users].map(([name, rules]) => aclSetUserCommand(name, aclCommandRules(rules, denyRules))),
   ];
 }
 
 /**
- * Like {@link lockoutCommands}, for ending a lockout. Both batches are empty if there is none.
- * @param prefix the name of its loader, or {@link LOCKOUT_PREFIX} for any
+ * Like {@link beginLockoutCommands}, for ending a lockout. Both batches are empty if there is none.
+ * @param userNamePrefix the name of its loader, or {@link RESTORE_LOCKOUT_USER_PREFIX} for any
  */
-export function admissionCommands(
+export function endLockoutCommands(
   users: AclUsers,
-  prefix: string,
+  userNamePrefix: string,
 ): [restore: string[][], remove: string[][]] {
-  const lockoutUsers = [...users].filter(([name]) => name.startsWith(prefix));
+  const lockoutUsers = [...users].filter(([name]) => name.startsWith(userNamePrefix));
   return [
     lockoutUsers.flatMap(([name, rules]) => {
       const [, user] = /:(.*)/.exec(name) ?? [];
-      return user !== undefined && users.has(user) ? [setUser(user, commandRules(rules))] : [];
+      return user !== undefined && users.has(user) ? [aclSetUserCommand(user, aclCommandRules(rules))] : [];
     }),
     lockoutUsers.map(([name]) => ['ACL', 'DELUSER', name]),
   ];
 }
 
 /** The temporary user who may read and write while clients are locked out. Only this process knows its password. */
-export interface LoaderUser {
+export interface RestoreLoaderUser {
   readonly user: string;
   readonly password: string;
   readonly passwordHash: string;
 }
 
-export function createLoaderUser(): LoaderUser {
+export function createRestoreLoaderUser(): RestoreLoaderUser {
   const password = randomBytes(24).toString('hex');
   return {
-    user: LOCKOUT_PREFIX + randomBytes(4).toString('hex'),
+    user: RESTORE_LOCKOUT_USER_PREFIX + randomBytes(4).toString('hex'),
     password,
     passwordHash: createHash('sha256').update(password).digest('hex'),
   };

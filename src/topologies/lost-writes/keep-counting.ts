@@ -20,7 +20,8 @@ export function watchPartitionedWrites(
     const topology = change.kind === 'topology' ? store.get(change.id) : undefined;
     if (!topology?.partition || topology.partition.isUnfinished || !monitor.isViewed(topology.id)) return;
     const isBusy =
-      store.liveDrills.length > 0 || topology.runningOperations?.some(({ endedAt }) => endedAt === undefined);
+      store.runningDrills.length > 0 ||
+      topology.runningOperations?.some(({ endedAt }) => endedAt === undefined);
     if (isBusy || topology.nodes.some(({ answer }) => answer.kind === 'pending')) return;
     for (const node of topology.nodes) {
       const replicationId = replicationOf(node)?.replicationId;

@@ -3,18 +3,19 @@ import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { readUnreplicatedWrites } from '../backlog/read-own-writes';
-import { replacedMasters } from './replaced-masters';
+import { findReplacedMasters } from './replaced-masters';
 
 /**
  * Starts the live count of a replaced master's writes from its backlog. Polling alone cannot tell what it wrote before this
  * window was opened. Never rejects.
  */
-export async function countFromBacklog(
+export async function countUnreplicatedWritesFromBacklog(
   monitor: EngineMonitor,
   topology: TopologySnapshot,
   nodeId: string,
 ): Promise<void> {
-  const { master, heir: successor } = replacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
+  const { master, heir: successor } =
+    findReplacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
   if (!master || !successor) return;
   const task = { monitor, topology, operation: { signal: NEVER_ABORTED, step: () => {} } };
   const backlogWrites = await readUnreplicatedWrites(task, master).catch(
@@ -22,5 +23,5 @@ export async function countFromBacklog(
   );
   const { offset, count } = backlogWrites?.after.find(({ node }) => node === successor.id) ?? {};
   if (backlogWrites && offset !== undefined && count !== undefined)
-    monitor.store.countWrites(topology.id, { after: offset, end: backlogWrites.end, count });
+    monitor.store.setBacklogWriteCount(topology.id, { after: offset, end: backlogWrites.end, count });
 }

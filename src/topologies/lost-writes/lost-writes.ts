@@ -11,14 +11,14 @@ import type { ReplicatedWrite } from '../../core/model/losses/unreplicated-write
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { describeWrites } from '../../core/model/write-count';
-import { storedEventText } from '../../core/stored/event-texts';
-import { parseWriteList, WRITE_LIST_FILE } from '../../core/stored/write-list-file';
+import { describeWriteCount } from '../../core/model/write-count';
+import { activityEventText } from '../../core/stored/event-texts';
+import { parseUnreplicatedWritesFile, UNREPLICATED_WRITES_FILE } from '../../core/stored/write-list-file';
 import { readUnreplicatedWrites } from '../backlog/read-own-writes';
 import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
 import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
 import { findHelperImage } from '../backup/export-backup';
-import { type ReplacedMaster, replacedMasters } from './replaced-masters';
+import { findReplacedMasters, type ReplacedMaster } from './replaced-masters';
 
 export interface LostWritesReport {
   /** The name of the master that acknowledged the writes. */
@@ -32,7 +32,7 @@ export interface LostWritesReport {
   readonly writes: readonly ReplicatedWrite[] | undefined;
 }
 
-export interface CurrentLosses {
+export interface CurrentWriteLosses {
   /**
    * The losses that have not been dismissed, oldest first. If there is nothing else to show, the last dismissed loss.
    */
@@ -41,24 +41,24 @@ export interface CurrentLosses {
 }
 
 /** The nodes should just have been queried. @throws Failure, Cancelled */
-export async function listCurrentLosses(
+export async function listCurrentWriteLosses(
   app: Pick<Application, 'monitor' | 'activity'>,
   topology: TopologySnapshot,
   operation: OperationContext,
-): Promise<CurrentLosses> {
+): Promise<CurrentWriteLosses> {
   const entries = await app.activity.findLosses(topology.id);
-  const atStake: LostWritesReport[] = [];
-  for (const replaced of replacedMasters(topology))
-    atStake.push(await listWritesAtStake(app, topology, replaced, operation));
+  const pendingLosses: LostWritesReport[] = [];
+  for (const replacedMaster of findReplacedMasters(topology))
+    pendingLosses.push(await listPendingLostWrites(app, topology, replacedMaster, operation));
   const newLosses = entries.filter(({ loss }) => loss === 'new');
-  const lost: [ActivityEntry, LostWritesReport][] = [];
-  for (const entry of newLosses.length + atStake.length > 0 ? newLosses : entries.slice(-1))
-    lost.push([entry, await listLostWrites(app, entry, operation)]);
-  return { lost, atStake };
+  const pastLosses: [ActivityEntry, LostWritesReport][] = [];
+  for (const entry of newLosses.length + pendingLosses.length > 0 ? newLosses : entries.slice(-1))
+    pastLosses.push([entry, await listLostWrites(app, entry, operation)]);
+  return { lost: pastLosses, atStake: pendingLosses };
 }
 
 /** The writes that a master will discard. Clients wait a moment while they are read. @throws Failure, Cancelled */
-async function listWritesAtStake(
+async function listPendingLostWrites(
   { monitor }: Pick<Application, 'monitor'>,
   topology: TopologySnapshot,
   { master, heir: successor }: ReplacedMaster,
@@ -79,17 +79,17 @@ async function listWritesAtStake(
           'The writes cannot be listed, because the replication backlog of {0} does not have them, or cannot be read.',
           master.name,
         )
-      : storedEventText('backlogOverflowed', master.name);
+      : activityEventText('backlogOverflowed', master.name);
   return {
     node: master.name,
-    what: describeWritesAtStake(master, successor, writes?.length),
+    what: describePendingLostWrites(master, successor, writes?.length),
     details: writes ? [] : [why],
     backup: undefined,
     writes,
   };
 }
 
-function describeWritesAtStake(
+function describePendingLostWrites(
   master: NodeSnapshot,
   successor: NodeSnapshot,
   count: number | undefined,
@@ -101,7 +101,7 @@ function describeWritesAtStake(
       master.name,
       successor.name,
     );
-  const writes = describeWrites({ least: count, most: count });
+  const writes = describeWriteCount({ least: count, most: count });
   return text(
     '{0} has {1} that it discards when it becomes a replica of {2}',
     master.name,
@@ -111,7 +111,10 @@ function describeWritesAtStake(
 }
 
 /** The backup that has the data of a loss, if it still exists. */
-export const backupOfLoss = ({ lostData }: ActivityEntry, backups: readonly Backup[]): Backup | undefined =>
+export const findBackupOfLostData = (
+  { lostData }: ActivityEntry,
+  backups: readonly Backup[],
+): Backup | undefined =>
   lostData &&
   backups.find(
     ({ name, topology }) => name === backupNameOf(lostData) && lostData.node.startsWith(`${topology.id}/`),
@@ -124,7 +127,7 @@ export async function listLostWrites(
   operation: OperationContext,
 ): Promise<LostWritesReport> {
   const { lostData: loss, what, details = [], nodes } = entry;
-  const backup = backupOfLoss(entry, monitor.store.backups);
+  const backup = findBackupOfLostData(entry, monitor.store.backups);
   const divergenceOffset = loss?.kind === 'discarded' ? loss.listedAfter : undefined;
   const savedWrites =
     backup && divergenceOffset !== undefined ? await readWriteList(monitor, backup, operation) : undefined;
@@ -132,13 +135,13 @@ export async function listLostWrites(
   return {
     node: nodeNameFromId(nodes[0] ?? ''),
     what,
-    details: [...details, ...(writes ? [] : whyUnlisted(entry, backup))],
+    details: [...details, ...(writes ? [] : explainMissingWriteList(entry, backup))],
     backup,
     writes,
   };
 }
 
-function whyUnlisted({ lostData: loss }: ActivityEntry, backup: Backup | undefined): Text[] {
+function explainMissingWriteList({ lostData: loss }: ActivityEntry, backup: Backup | undefined): Text[] {
   if (loss && backupNameOf(loss) !== undefined && !backup) return [text('That backup has been removed.')];
   // The entry itself says why.
   if (
@@ -163,9 +166,9 @@ async function readWriteList(
   await assertBackupVolumeExists(engine, backup);
   const mount = { image: await findHelperImage(engine, backup, operation), volume: backupVolumeName(backup) };
   const file = await withBackupVolume(engine, mount, signal, (id) =>
-    readContainerFile(engine, id, `${BACKUP_MOUNT_DIR}/${WRITE_LIST_FILE}`, signal),
+    readContainerFile(engine, id, `${BACKUP_MOUNT_DIR}/${UNREPLICATED_WRITES_FILE}`, signal),
   );
-  const writes = file && (await parseWriteList(file));
+  const writes = file && (await parseUnreplicatedWritesFile(file));
   if (writes) return writes;
   throw new Failure(text('The list of lost writes in the backup "{0}" is missing or damaged', backup.name), {
     next: text('Compare the backup with the topology to find the keys.'),

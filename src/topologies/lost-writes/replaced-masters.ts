@@ -1,7 +1,7 @@
-import { forksInReplies } from '../../core/model/losses/stream-forks';
+import { streamForksInInfo } from '../../core/model/losses/stream-forks';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { mastersOf, replicationOf } from '../../core/model/topology';
-import { replacementOf } from '../partition/plan-heal';
+import { findReplacingMaster } from '../partition/plan-heal';
 
 /** A master that still runs beside the node that has taken its place. */
 export interface ReplacedMaster {
@@ -9,18 +9,18 @@ export interface ReplacedMaster {
   readonly heir: NodeSnapshot;
 }
 
-export const replacedMasters = (topology: TopologySnapshot): ReplacedMaster[] =>
+export const findReplacedMasters = (topology: TopologySnapshot): ReplacedMaster[] =>
   mastersOf(topology).flatMap((master) => {
     const successor =
       topology.shape === 'replication'
         ? promotedReplicaOf(master, topology)
-        : replacementOf(master, topology);
+        : findReplacingMaster(master, topology);
     return successor ? [{ master, heir: successor }] : [];
   });
 
 /** Without sentinels or a cluster, nothing says which master is right. Whoever promoted a replica has meant that one. */
 function promotedReplicaOf(master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const replicationId = replicationOf(master)?.replicationId;
-  const fork = forksInReplies(topology).find(({ parent }) => parent.replicationId === replicationId);
+  const fork = streamForksInInfo(topology).find(({ parent }) => parent.replicationId === replicationId);
   return topology.nodes.find(({ id }) => id === fork?.node);
 }

@@ -1,11 +1,11 @@
 import type { ReplicatedWrite } from '../../core/model/losses/unreplicated-writes';
 import { type Text, text } from '../../core/model/text';
-import { shortKey } from '../compare-data/printable-bytes';
+import { formatKeyName } from '../compare-data/printable-bytes';
 
 const MAX_KEYS_PER_ROW = 5;
 
 /** The first writes as a table. The database has a column only if some write is outside database 0. */
-export function tableOfWrites(
+export function formatWritesTable(
   writes: readonly ReplicatedWrite[],
   maxRows: number,
 ): { readonly head: readonly Text[]; readonly rows: readonly (readonly string[])[] } {
@@ -15,9 +15,9 @@ export function tableOfWrites(
     .map(({ command, keys, database }, i) => [
       String(i + 1),
       ...(hasDatabases ? [String(database ?? '?')] : []),
-      shortKey(command),
+      formatKeyName(command),
       [
-        ...keys.slice(0, MAX_KEYS_PER_ROW).map(shortKey),
+        ...keys.slice(0, MAX_KEYS_PER_ROW).map(formatKeyName),
         ...(keys.length > MAX_KEYS_PER_ROW ? [`+${keys.length - MAX_KEYS_PER_ROW}`] : []),
       ].join(' '),
     ]);

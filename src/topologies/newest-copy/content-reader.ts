@@ -1,27 +1,27 @@
 import { readContainerFile } from '../../core/docker/files/files';
 import { Cancelled, warnOnError } from '../../core/model/failure';
-import { hasProcess, isPaused } from '../../core/model/node-presence';
+import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import { keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { keyCountOf, requireContainer } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import {
-  hasContentsOf,
+  containsAllDataOf,
   haveSameContents,
   isFullyComparable,
-  withReadAccess,
+  withReadableConnection,
 } from '../compare-data/compare-contents';
 import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
 import { isExpectedError } from '../nodes/server-errors';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import type { TemporaryServer } from '../servers/temporary-server';
-import { hasLastCommands } from './file-contents';
-import { startServerWithFiles } from './load-files';
-import type { NodeInspection } from './read-member';
-import type { ComparisonResult } from './shard';
+import { aofContainsTailOf } from './file-contents';
+import { startTemporaryServerWithNodeData } from './load-files';
+import type { NodeDataInspection } from './read-member';
+import type { DataComparisonResult } from './shard';
 
 /** While clients wait for a master, a comparison may take about as long as the backup that it could spare. */
 const URGENT_COMPARE_TIMEOUT_MS = 3000;
@@ -31,17 +31,19 @@ const MAX_URGENT_COMPARE_KEYS = 30_000;
 
 const MAX_URGENT_COMPARE_BYTES = 32 * 2 ** 20;
 
-const canReply = (node: NodeSnapshot): boolean => hasProcess(node) && !isPaused(node);
+const canReply = (node: NodeSnapshot): boolean => isRunningOrPaused(node) && !isPaused(node);
 
 /** Compares and counts what running or stopped nodes contain. Call {@link close} in the end. */
-export class ContentReader {
+export class NodeContentReader {
   readonly #temporaryServers = new Map<string, Promise<TemporaryServer>>();
-  #isOutOfTime = false;
+  #hasUrgentCompareTimedOut = false;
 
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly operation: OperationContext,
-    private readonly examine: (node: NodeSnapshot) => Promise<NodeInspection & { readonly isEmpty: boolean }>,
+    private readonly getInspection: (
+      node: NodeSnapshot,
+    ) => Promise<NodeDataInspection & { readonly isEmpty: boolean }>,
   ) {}
 
   /**
@@ -50,11 +52,11 @@ export class ContentReader {
    * @throws Failure, Cancelled
    */
   async loadIntoTemporaryServer(node: NodeSnapshot): Promise<TemporaryServer | undefined> {
-    const { startup, files } = await this.examine(node);
+    const { startup, files } = await this.getInspection(node);
     if (isPaused(node) && files?.kind !== 'aof') return undefined;
     const engine = await this.monitor.connect();
     const { step, signal } = this.operation;
-    const load = files && (() => startServerWithFiles(engine, node, startup, files, signal));
+    const load = files && (() => startTemporaryServerWithNodeData(engine, node, startup, files, signal));
     const stepText = text('Reading the data of {0}', node.name);
     return load && waitWithProgress(step, stepText, () => getOrCreate(this.#temporaryServers, node.id, load));
   }
@@ -84,15 +86,20 @@ export class ContentReader {
     node: NodeSnapshot,
     other: NodeSnapshot,
     isUrgent: boolean,
-  ): Promise<ComparisonResult | undefined> {
+  ): Promise<DataComparisonResult | undefined> {
     return this.#withFallback(false, `${node.name} could not be compared with ${other.name}`, async () => {
       if (aspect === 'commands') {
         const [nodeCommands = '', otherCommands = ''] = await settleAll(
           [node, other].map((one) => this.#readAofCommands(one)),
         );
-        return hasLastCommands(nodeCommands, otherCommands);
+        return aofContainsTailOf(nodeCommands, otherCommands);
       }
-      if (isUrgent && (this.#isOutOfTime || (await this.#isLarge(node)) || (await this.#isLarge(other))))
+      if (
+        isUrgent &&
+        (this.#hasUrgentCompareTimedOut ||
+          (await this.#isTooLargeForUrgentCompare(node)) ||
+          (await this.#isTooLargeForUrgentCompare(other)))
+      )
         return undefined;
       this.operation.step(text('Comparing the data of {0} and {1}', node.name, other.name));
       return this.#withServer(node, (a) =>
@@ -106,25 +113,25 @@ export class ContentReader {
     server: ConnectedServer | undefined,
     otherServer: ConnectedServer | undefined,
     isUrgent: boolean,
-  ): Promise<ComparisonResult | undefined> {
+  ): Promise<DataComparisonResult | undefined> {
     const cancelSignal = this.operation.signal;
     const signal = isUrgent
       ? AbortSignal.any([cancelSignal, AbortSignal.timeout(URGENT_COMPARE_TIMEOUT_MS)])
       : cancelSignal;
     try {
-      if (aspect === 'keys') return await hasContentsOf(server, otherServer, signal);
+      if (aspect === 'keys') return await containsAllDataOf(server, otherServer, signal);
       if (!(await haveSameContents(server, otherServer, signal))) return false;
     } catch (error) {
       if (!(error instanceof Cancelled) || cancelSignal.aborted) throw error;
-      this.#isOutOfTime = true;
+      this.#hasUrgentCompareTimedOut = true;
       return undefined;
     }
     return ((await isFullyComparable(server)) && (await isFullyComparable(otherServer))) || 'alike';
   }
 
-  async #isLarge(node: NodeSnapshot): Promise<boolean> {
+  async #isTooLargeForUrgentCompare(node: NodeSnapshot): Promise<boolean> {
     if (canReply(node)) return keyCountOf(node) > MAX_URGENT_COMPARE_KEYS;
-    return ((await this.examine(node)).files?.bytes ?? 0) > MAX_URGENT_COMPARE_BYTES;
+    return ((await this.getInspection(node)).files?.bytes ?? 0) > MAX_URGENT_COMPARE_BYTES;
   }
 
   async #withFallback<T>(fallback: T, failureMessage: string, read: () => Promise<T>): Promise<T> {
@@ -132,7 +139,7 @@ export class ContentReader {
   }
 
   async #readAofCommands(node: NodeSnapshot): Promise<string> {
-    const path = (await this.examine(node)).files?.parts.at(-1)?.path;
+    const path = (await this.getInspection(node)).files?.parts.at(-1)?.path;
     const file = path
       ? await readContainerFile(
           await this.monitor.connect(),
@@ -146,10 +153,10 @@ export class ContentReader {
 
   async #withServer(
     node: NodeSnapshot,
-    compare: (server: ConnectedServer | undefined) => Promise<ComparisonResult | undefined>,
-  ): Promise<ComparisonResult | undefined> {
-    if (canReply(node)) return withReadAccess(this.monitor, node, compare);
-    if ((await this.examine(node)).isEmpty) return compare(undefined);
+    compare: (server: ConnectedServer | undefined) => Promise<DataComparisonResult | undefined>,
+  ): Promise<DataComparisonResult | undefined> {
+    if (canReply(node)) return withReadableConnection(this.monitor, node, compare);
+    if ((await this.getInspection(node)).isEmpty) return compare(undefined);
     const server = await this.loadIntoTemporaryServer(node);
     return server !== undefined && compare(server);
   }

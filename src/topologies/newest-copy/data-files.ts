@@ -1,39 +1,39 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../core/docker/engine';
-import { readContainerFile, statFile } from '../../core/docker/files/files';
-import type { Startup } from '../../core/docker/servers/read-startup';
+import { readContainerFile, statContainerFile } from '../../core/docker/files/files';
+import type { ServerStartup } from '../../core/docker/servers/read-startup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
 import type { DataFilePart } from '../../core/model/copies/stop-record';
-import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
+import { isEmptyRdb } from '../../core/model/rdb/snapshot-fields';
 import { readSnapshotHeader } from '../data-files/decode-snapshot';
 import { settleAll } from '../nodes/wait';
-import { snapshotPosition } from './file-contents';
+import { readRdbStreamPosition } from './file-contents';
 
 /** @returns undefined if there are none @throws Failure */
-export async function findDataFiles(
+export async function findNodeDataFiles(
   engine: Engine,
   containerId: string,
-  startup: Startup,
+  startup: ServerStartup,
 ): Promise<DataFiles | undefined> {
   const { persistence, snapshotFile } = startup;
   if ((persistence ?? 'aof') === 'aof') {
     const aofFiles = await findAppendOnlyFile(engine, containerId, startup);
     if (aofFiles || persistence === 'aof') return aofFiles;
   }
-  return findSnapshot(engine, containerId, snapshotFile);
+  return findRdbFile(engine, containerId, snapshotFile);
 }
 
 /** @returns undefined if there is none @throws Failure */
-export async function findSnapshot(
+export async function findRdbFile(
   engine: Engine,
   containerId: string,
   path: string,
 ): Promise<DataFiles | undefined> {
-  const stat = await statFile(engine, containerId, path);
+  const stat = await statContainerFile(engine, containerId, path);
   if (!stat) return undefined;
   const { bytes } = (await readSnapshotHeader(engine, containerId, path)) ?? {};
-  const position = bytes && snapshotPosition(bytes);
-  const content = bytes && isEmptySnapshot(bytes) ? (position ? 'empty' : 'blank') : 'unknown';
+  const position = bytes && readRdbStreamPosition(bytes);
+  const content = bytes && isEmptyRdb(bytes) ? (position ? 'empty' : 'blank') : 'unknown';
   return {
     kind: 'rdb',
     path,
@@ -42,7 +42,7 @@ export async function findSnapshot(
     changedAt: stat.changedAt,
     bytes: stat.bytes,
     position,
-    isUndecoded: !bytes,
+    hasUnknownCompression: !bytes,
   };
 }
 
@@ -50,7 +50,7 @@ export async function findSnapshot(
 async function findAppendOnlyParts(
   engine: Engine,
   containerId: string,
-  { appendOnlyManifest }: Startup,
+  { appendOnlyManifest }: ServerStartup,
 ): Promise<DataFilePart[]> {
   const folder = posix.dirname(appendOnlyManifest);
   const manifest = (await readContainerFile(engine, containerId, appendOnlyManifest))?.toString() ?? '';
@@ -61,7 +61,7 @@ async function findAppendOnlyParts(
   const singleFilePath = posix.join(folder, '..', posix.basename(appendOnlyManifest, '.manifest'));
   const parts = await settleAll(
     (manifestPaths.length > 0 ? manifestPaths : [singleFilePath]).map(async (path) => {
-      const stat = await statFile(engine, containerId, path);
+      const stat = await statContainerFile(engine, containerId, path);
       return stat && { path, bytes: stat.bytes, changedAt: stat.changedAt };
     }),
   );
@@ -71,7 +71,7 @@ async function findAppendOnlyParts(
 async function findAppendOnlyFile(
   engine: Engine,
   containerId: string,
-  startup: Startup,
+  startup: ServerStartup,
 ): Promise<DataFiles | undefined> {
   const parts = await findAppendOnlyParts(engine, containerId, startup);
   const [basePart] = parts;
@@ -84,8 +84,7 @@ async function findAppendOnlyFile(
   const mayHaveData =
     lastPart.bytes > 0 ||
     parts.length > 2 ||
-    (basePart !== lastPart &&
-      (await findSnapshot(engine, containerId, basePart.path))?.content === 'unknown');
+    (basePart !== lastPart && (await findRdbFile(engine, containerId, basePart.path))?.content === 'unknown');
   if (mayHaveData) return { ...files, content: 'unknown' };
   // A rewrite leaves no trace of keys that were deleted.
   return { ...files, content: /\.1\.base\.\w+$/.test(basePart.path) ? 'blank' : 'empty' };

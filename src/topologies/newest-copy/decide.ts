@@ -1,7 +1,7 @@
-import { CopyOrder } from './copy-order';
+import { DataCopyComparer } from './copy-order';
 import type { ShardAction, ShardDecision } from './decision';
-import { planStart } from './plan-start';
-import { planRestart, planStop } from './plan-stop';
+import { planShardStart } from './plan-start';
+import { planShardRestart, planShardStop } from './plan-stop';
 import type { ShardState } from './shard';
 
 /**
@@ -12,12 +12,12 @@ import type { ShardState } from './shard';
  * state of a small shard.
  */
 export function decideShardAction(shard: ShardState, action: ShardAction): ShardDecision {
-  const order = new CopyOrder(shard);
+  const comparer = new DataCopyComparer(shard);
   const plan =
     action.kind === 'stop'
-      ? planStop(shard, action, order)
+      ? planShardStop(shard, action, comparer)
       : action.kind === 'start'
-        ? planStart(shard, action, order)
-        : planRestart(shard, action, order);
-  return order.question ? { question: order.question } : plan;
+        ? planShardStart(shard, action, comparer)
+        : planShardRestart(shard, action, comparer);
+  return comparer.question ? { question: comparer.question } : plan;
 }

@@ -3,7 +3,7 @@
 import { type Text, text } from '../../core/model/text';
 import type { ShardQuestion } from './shard';
 
-export interface StopAction {
+export interface ShardStopAction {
   readonly kind: 'stop';
   readonly nodes: readonly string[];
   readonly acceptsLoss: boolean;
@@ -13,7 +13,7 @@ export interface StopAction {
   readonly isPreview?: boolean;
 }
 
-export interface StartAction {
+export interface ShardStartAction {
   readonly kind: 'start';
   /** Stopped nodes, or paused ones. */
   readonly nodes: readonly string[];
@@ -32,13 +32,13 @@ export interface StartAction {
 }
 
 /** Nodes are restarted one after another. */
-export interface RestartAction {
+export interface ShardRestartAction {
   readonly kind: 'restart';
   readonly node: string;
   readonly acceptsLoss: boolean;
 }
 
-export type ShardAction = StopAction | StartAction | RestartAction;
+export type ShardAction = ShardStopAction | ShardStartAction | ShardRestartAction;
 
 /** A step besides stopping or starting the nodes. The kinds are listed in the order in which they are carried out. */
 export type ShardStep =
@@ -66,7 +66,7 @@ export type ShardStep =
   | { readonly kind: 'handOver'; readonly node: string; readonly other: string };
 
 /** Writes that only `node` has. */
-export type ShardLoss =
+export type ShardDataLoss =
   /** The writes are only in the node's memory. */
   | { readonly kind: 'dropped'; readonly node: string }
   /** The node would copy the older data of `other`. */
@@ -79,18 +79,18 @@ export type ShardLoss =
 export interface ShardActionPlan {
   readonly steps: readonly ShardStep[];
   /** If there are any, the action needs the user's consent. */
-  readonly losses: readonly ShardLoss[];
+  readonly losses: readonly ShardDataLoss[];
 }
 
 export type ShardDecision = ShardActionPlan | { readonly question: ShardQuestion };
 
-export const stepsOfKind = <K extends ShardStep['kind']>(
+export const shardStepsOfKind = <K extends ShardStep['kind']>(
   steps: readonly ShardStep[],
   kind: K,
 ): Extract<ShardStep, { kind: K }>[] =>
   steps.filter((step): step is Extract<ShardStep, { kind: K }> => step.kind === kind);
 
-export const promotedFirstMessage = (oldMaster: string, successor: string): Text =>
+export const replicaPromotedFirstMessage = (oldMaster: string, successor: string): Text =>
   text(
     '{0} has lost data that its replicas still have, so {1} is promoted to master first',
     oldMaster,

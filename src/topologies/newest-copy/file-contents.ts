@@ -7,7 +7,7 @@ import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
  * Reads `repl-id` and `repl-offset`, which are among the fields at the beginning of a snapshot (rdb.c,
  * rdbSaveInfoAuxFields). A server that has never had a replica or a master does not write them.
  */
-export function snapshotPosition(snapshot: Uint8Array): StreamPosition | undefined {
+export function readRdbStreamPosition(snapshot: Uint8Array): StreamPosition | undefined {
   const replicationId = readRdbAuxField(snapshot, 'repl-id');
   const offset = Number(readRdbAuxField(snapshot, 'repl-offset') ?? Number.NaN);
   return replicationId === undefined || Number.isNaN(offset) ? undefined : { replicationId, offset };
@@ -23,7 +23,7 @@ const SERVER_ADDED_LINES = /\*2\r\n\$6\r\nSELECT\r\n\$\d+\r\n\d+\r\n|#TS:\d+\r\n
  * Whether an append-only file has the last commands of another one. That is only a hint, because a job may send the
  * same commands each time that it runs. If they occur several times, their place is unknown, and the answer is false.
  */
-export function hasLastCommands(file: string, otherFile: string): boolean {
+export function aofContainsTailOf(file: string, otherFile: string): boolean {
   const fileCommands = file.replace(SERVER_ADDED_LINES, '');
   const otherCommands = otherFile.replace(SERVER_ADDED_LINES, '');
   const tail = otherCommands.slice(-COMPARED_TAIL_BYTES);

@@ -1,6 +1,6 @@
 import { readContainerFile } from '../../core/docker/files/files';
-import { readStartup } from '../../core/docker/servers/read-startup';
-import { hasProcess } from '../../core/model/node-presence';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
+import { isRunningOrPaused } from '../../core/model/node-presence';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { majorityChoice } from '../../core/model/sizes';
 import { includesSlot } from '../../core/model/slot-ranges';
@@ -12,8 +12,8 @@ import {
   otherNodesInContainer,
   requireContainer,
 } from '../../core/model/topology';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { shardFor } from '../nodes/shard-roles';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import { shardOfNode } from '../nodes/shard-roles';
 import { masterNamedBySentinels } from '../nodes/succession';
 import { settleAll } from '../nodes/wait';
 
@@ -29,14 +29,14 @@ const dataNodesWithContainers = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
 
 /** Ids of all servers in the containers of these nodes. */
 export function nodeIdsInSameContainers({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
-  const containers = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
+  const containerIds = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
   return store.topologies.flatMap((topology) =>
-    topology.nodes.flatMap(({ id, container }) => (container && containers.has(container.id) ? [id] : [])),
+    topology.nodes.flatMap(({ id, container }) => (container && containerIds.has(container.id) ? [id] : [])),
   );
 }
 
 /** The shards of some nodes, according to the servers that respond. */
-export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {
+export function shardsContainingNodes(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {
   const allNodes = dataNodesWithContainers(topology);
   const selectedNodes = allNodes.filter(({ id }) => nodeIds.includes(id));
   if (topology.shape !== 'cluster') {
@@ -44,7 +44,7 @@ export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[])
     return selectedNodes.length > 0 ? [{ nodes: allNodes, namedMasterId }] : [];
   }
   const shards = new Map(
-    selectedNodes.flatMap(({ id }) => shardFor(topology, id) ?? []).map((shard) => [shard.key, shard]),
+    selectedNodes.flatMap(({ id }) => shardOfNode(topology, id) ?? []).map((shard) => [shard.key, shard]),
   );
   return [...shards.values()].map(({ master, replicas }) => ({
     nodes: allNodes.filter((node) => node === master || replicas.includes(node)),
@@ -53,9 +53,12 @@ export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[])
 }
 
 /** All shards, also according to the files of stopped sentinels and cluster nodes. @throws Failure */
-export async function findShards(monitor: NodeControl, topology: TopologySnapshot): Promise<ShardNodes[]> {
+export async function findShards(
+  monitor: ServerAndContainerAccess,
+  topology: TopologySnapshot,
+): Promise<ShardNodes[]> {
   const nodes = dataNodesWithContainers(topology);
-  if (topology.shape === 'cluster') return clusterShards(monitor, topology, nodes);
+  if (topology.shape === 'cluster') return findClusterShards(monitor, topology, nodes);
   const namedMaster =
     masterChosenBySentinels(topology) ??
     masterNamedBySentinels(topology) ??
@@ -64,12 +67,14 @@ export async function findShards(monitor: NodeControl, topology: TopologySnapsho
 }
 
 async function findMasterInSentinelFiles(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot | undefined> {
   const engine = await monitor.connect();
   const sentinels = topology.nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
-  const startups = await settleAll(sentinels.map((node) => readStartup(engine, requireContainer(node).id)));
+  const startups = await settleAll(
+    sentinels.map((node) => readServerStartup(engine, requireContainer(node).id)),
+  );
   const namedMasters = startups.map(
     ({ monitors }) => monitors.flatMap(({ ip, port }) => findNodeAt(topology, ip, port) ?? [])[0],
   );
@@ -77,28 +82,28 @@ async function findMasterInSentinelFiles(
 }
 
 /** Labels keep the shard that a node was created for, and a stopped node may have missed a failover. So slots decide. */
-async function clusterShards(
-  monitor: NodeControl,
+async function findClusterShards(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
 ): Promise<ShardNodes[]> {
   const views = await settleAll(
     nodes.map(async (node) => (await readClusterViewOrFile(monitor, topology, node))?.peers ?? []),
   );
-  const claims = views
+  const peersWithSlots = views
     .flat()
     .filter(({ slots }) => slots.length > 0)
     .sort((a, b) => b.configEpoch - a.configEpoch);
-  const ownerOf = (peer: ClusterPeer | undefined): string | undefined => {
-    const latestClaim = claims.find(({ id }) => id === peer?.id);
+  const currentSlotOwnerOf = (peer: ClusterPeer | undefined): string | undefined => {
+    const latestClaim = peersWithSlots.find(({ id }) => id === peer?.id);
     const owners = (latestClaim?.slots ?? [])
       .flat()
-      .map((slot) => claims.find(({ slots }) => includesSlot(slots, slot))?.id);
+      .map((slot) => peersWithSlots.find(({ slots }) => includesSlot(slots, slot))?.id);
     return owners.length === 0 || owners.includes(peer?.id) ? peer?.id : owners[0];
   };
   const selfEntries = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));
   const masterIds = selfEntries.map((self, i) =>
-    ownerOf(views[i]?.find(({ id }) => id === (self?.masterId ?? self?.id))),
+    currentSlotOwnerOf(views[i]?.find(({ id }) => id === (self?.masterId ?? self?.id))),
   );
   return [...new Set(masterIds)]
     .filter((master) => master !== undefined)
@@ -110,18 +115,20 @@ async function clusterShards(
 
 /** A cluster node's view from its last reply, or else from its nodes.conf. @throws Failure */
 export async function readClusterViewOrFile(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   node: NodeSnapshot,
 ): Promise<Pick<ClusterView, 'peers' | 'open'> | undefined> {
-  if (hasProcess(node) && node.answer.kind === 'data') return node.answer.cluster;
+  if (isRunningOrPaused(node) && node.answer.kind === 'data') return node.answer.cluster;
   if (otherNodesInContainer(node, topology.nodes).length > 0) return undefined;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
-  const { clusterFile = '/data/nodes.conf' } = await readStartup(engine, id);
+  const { clusterFile = '/data/nodes.conf' } = await readServerStartup(engine, id);
   const file = (await readContainerFile(engine, id, clusterFile))?.toString() ?? '';
   return parseClusterNodes(file.replace(/^vars .*/m, ''));
 }
 
-export const topologiesWithNodes = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
-  store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));
+export const topologiesContainingNodes = (
+  { store }: TopologyReader,
+  ids: readonly string[],
+): TopologySnapshot[] => store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));

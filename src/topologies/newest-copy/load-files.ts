@@ -2,10 +2,10 @@ import { randomInt } from 'node:crypto';
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { copyBetweenContainers, putFiles } from '../../core/docker/files/files';
+import { copyBetweenContainers, writeContainerFiles } from '../../core/docker/files/files';
 import { inspectImage } from '../../core/docker/images/images';
-import type { Startup } from '../../core/docker/servers/read-startup';
-import { readScripts } from '../../core/docker/servers/start-server';
+import type { ServerStartup } from '../../core/docker/servers/read-startup';
+import { readContainerScripts } from '../../core/docker/servers/start-server';
 import { addModulesScript } from '../../core/model/config/bundled-modules';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
 import { quoteConfigArg } from '../../core/model/quoting';
@@ -24,10 +24,10 @@ const LOAD_FOLDER = '/loaded';
  * Starts a temporary server with a copy of a stopped node's data. The node's own files stay as they are.
  * @throws Failure, Cancelled
  */
-export async function startServerWithFiles(
+export async function startTemporaryServerWithNodeData(
   engine: Engine,
   node: NodeSnapshot,
-  { directives, appendOnlyManifest }: Startup,
+  { directives, appendOnlyManifest }: ServerStartup,
   files: DataFiles,
   signal: AbortSignal,
 ): Promise<TemporaryServer> {
@@ -40,7 +40,7 @@ export async function startServerWithFiles(
     `appendfilename ${quoteConfigArg(posix.basename(appendOnlyManifest, '.manifest'))}`,
     ...(files.path === files.parts[0]?.path ? [] : [`appenddirname ${fileName}`]),
   ];
-  const lines = [
+  const configLines = [
     `requirepass ${password}`,
     `dir ${LOAD_FOLDER}`,
     'databases 1024',
@@ -50,15 +50,15 @@ export async function startServerWithFiles(
       .filter(([directive]) => directive === 'loadmodule')
       .map((args) => args.map(quoteConfigArg).join(' ')),
   ];
-  const fill = async (helperId: string, port: number): Promise<void> => {
+  const copyFilesIn = async (helperId: string, port: number): Promise<void> => {
     const owner = { uid: 0, gid: 0 };
     const conf = {
       ...owner,
       path: 'loaded.conf',
       mode: 0o600,
-      content: `port ${port}\n${lines.join('\n')}\n`,
+      content: `port ${port}\n${configLines.join('\n')}\n`,
     };
-    await putFiles(engine, helperId, '/', [conf], {
+    await writeContainerFiles(engine, helperId, '/', [conf], {
       folders: [{ ...owner, path: LOAD_FOLDER.slice(1), mode: 0o700 }],
       signal,
     });
@@ -74,8 +74,8 @@ export async function startServerWithFiles(
     image: container.Image,
     setup: addModulesScript(await readStartScripts(engine, container, signal), '/loaded.conf'),
     command: '"$(command -v valkey-server || command -v redis-server)" /loaded.conf',
-    waitingFor: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
-    fill,
+    waitMessage: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
+    fill: copyFilesIn,
     login: async () => ({ password }),
     failure: (output: string) => snapshotLoadFailure(node.name, container.Config.Image, output),
   };
@@ -95,5 +95,5 @@ async function readStartScripts(
   if (isServerProgram(posix.basename(container.Path))) return '';
   const { entrypoint, cmd } = await inspectImage(engine, container.Image, signal);
   const args = [container.Path, ...container.Args, ...entrypoint, ...cmd];
-  return (await readScripts(engine, container, args, signal)).join('\n');
+  return (await readContainerScripts(engine, container, args, signal)).join('\n');
 }

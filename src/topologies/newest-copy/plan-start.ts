@@ -1,49 +1,52 @@
-import type { CopyOrder } from './copy-order';
-import type { ShardActionPlan, ShardLoss, ShardStep, StartAction } from './decision';
+import type { DataCopyComparer } from './copy-order';
+import type { ShardActionPlan, ShardDataLoss, ShardStartAction, ShardStep } from './decision';
 import {
-  electsReplicas,
   isRunningMaster,
   mayHaveData,
   replicationChainOf,
   rootMasterOf,
   type ShardMember,
   type ShardState,
+  shapeElectsReplicas,
 } from './shard';
 
-export const planStart = (shard: ShardState, action: StartAction, order: CopyOrder): ShardActionPlan =>
-  new StartPlanner(shard, action, order).plan();
+export const planShardStart = (
+  shard: ShardState,
+  action: ShardStartAction,
+  comparer: DataCopyComparer,
+): ShardActionPlan => new StartPlanner(shard, action, comparer).plan();
 
 interface PlannedRoles {
   readonly master: ShardMember;
   /** The node that would be master if we did nothing. */
   readonly defaultMaster: ShardMember;
   /** The others that would start as masters, and those of them that become replicas. */
-  readonly rivals: readonly ShardMember[];
+  readonly otherMasters: readonly ShardMember[];
   readonly demoted: readonly ShardMember[];
 }
 
 class StartPlanner {
   readonly #steps: ShardStep[] = [];
-  readonly #losses: ShardLoss[] = [];
+  readonly #losses: ShardDataLoss[] = [];
   readonly #running: readonly ShardMember[];
   readonly #starting: readonly ShardMember[];
   /** The running and the starting nodes. */
-  readonly #up: readonly ShardMember[];
-  readonly #silent: readonly ShardMember[];
+  readonly #runningOrStarting: readonly ShardMember[];
+  readonly #unresponsive: readonly ShardMember[];
   /** The nodes that stay stopped, with data that the user has not given up. */
   readonly #stayingStopped: readonly ShardMember[];
   readonly #backedUp: ShardMember[] = [];
 
   constructor(
     private readonly shard: ShardState,
-    private readonly action: StartAction,
-    private readonly order: CopyOrder,
+    private readonly action: ShardStartAction,
+    private readonly comparer: DataCopyComparer,
   ) {
     const stopped = shard.members.filter(({ state }) => state === 'stopped');
     this.#running = shard.members.filter(({ state }) => state === 'running');
     this.#starting = stopped.filter(({ id }) => action.nodes.includes(id));
-    this.#up = [...this.#running, ...this.#starting];
-    this.#silent = shard.members.filter(({ state }) => state === 'silent');
+    this.#runningOrStarting = [...this.#running, ...this.#starting];
+    this.#unresponsive = shard.members.filter(({ state }) => state === 'silent');
     this.#stayingStopped = stopped.filter((member) => !this.#isStarting(member) && !member.isGivenUp);
   }
 
@@ -69,66 +72,71 @@ class StartPlanner {
   #findDefaultMaster(): ShardMember | undefined {
     const { named, members, savesRoles } = this.shard;
     if (named !== undefined) {
-      const master = this.#up.find(({ id }) => id === named);
-      const root = master && rootMasterOf(master, savesRoles ? this.#up : this.#running);
-      return root ?? (savesRoles || this.#starting.length === 0 ? undefined : master);
+      const master = this.#runningOrStarting.find(({ id }) => id === named);
+      const chainMaster =
+        master && rootMasterOf(master, savesRoles ? this.#runningOrStarting : this.#running);
+      return chainMaster ?? (savesRoles || this.#starting.length === 0 ? undefined : master);
     }
-    const serving = this.#running.find(isRunningMaster);
-    if (serving) return serving;
+    const runningMaster = this.#running.find(isRunningMaster);
+    if (runningMaster) return runningMaster;
     const byRecency = members.toSorted((a, b) => (b.masterUntil ?? 0) - (a.masterUntil ?? 0));
     const [lastMaster] = byRecency;
-    const isLastKnown = !savesRoles && this.#silent.length === 0 && lastMaster?.masterUntil !== undefined;
-    if (isLastKnown && this.#isStarting(lastMaster) && !lastMaster.isGivenUp) return lastMaster;
+    const isLastMasterKnown =
+      !savesRoles && this.#unresponsive.length === 0 && lastMaster?.masterUntil !== undefined;
+    if (isLastMasterKnown && this.#isStarting(lastMaster) && !lastMaster.isGivenUp) return lastMaster;
     return byRecency.find((member) => this.#isStarting(member) && member.follows === undefined);
   }
 
   /** A master runs already, or starts now. */
   #planWithMaster(defaultMaster: ShardMember): void {
     const master = isRunningMaster(defaultMaster) ? defaultMaster : this.#findNewestCopy(defaultMaster);
-    if (!isRunningMaster(defaultMaster)) this.#checkAbsentNodes(master, defaultMaster);
-    const rivals = this.#starting.filter((member) => member !== master && member.follows === undefined);
-    const demoted = rivals.filter((member) => member === defaultMaster || this.#shouldFollow(member, master));
-    const roles = { master, defaultMaster, rivals, demoted };
+    if (!isRunningMaster(defaultMaster)) this.#planLossesOfAbsentNodes(master, defaultMaster);
+    const otherMasters = this.#starting.filter((member) => member !== master && member.follows === undefined);
+    const mastersToDemote = otherMasters.filter(
+      (member) => member === defaultMaster || this.#shouldFollow(member, master),
+    );
+    const roles = { master, defaultMaster, otherMasters, demoted: mastersToDemote };
     // Say a master restarts with all its data. planRestart has compared its replicas with it before the stop,
     // while clients could still write, so that is not repeated.
-    const isBack = this.action.comesBack && master === defaultMaster && master.copy.kind === 'whole';
-    if (!(isBack && this.#isStarting(master))) this.#protectFollowers(roles);
+    const restartsWithAllData =
+      this.action.comesBack && master === defaultMaster && master.copy.kind === 'whole';
+    if (!(restartsWithAllData && this.#isStarting(master))) this.#protectFollowers(roles);
     this.#planMaster(roles);
     this.#planReplicas(roles);
   }
 
   /** Say a replica starts beside its master. It copies that master, and so do its own replicas. */
   #protectFollowers({ master, defaultMaster, demoted }: PlannedRoles): void {
-    for (const member of this.#up.filter((other) => other !== master)) {
-      const chain = replicationChainOf(member, this.#up);
-      const root = rootMasterOf(member, this.#up);
+    for (const member of this.#runningOrStarting.filter((other) => other !== master)) {
+      const chain = replicationChainOf(member, this.#runningOrStarting);
+      const chainMaster = rootMasterOf(member, this.#runningOrStarting);
       const isRedirected =
-        electsReplicas(this.shard) || (master !== defaultMaster && member.state === 'running');
+        shapeElectsReplicas(this.shard) || (master !== defaultMaster && member.state === 'running');
       const joinsMaster = isRedirected || chain.some((link) => link === master || demoted.includes(link));
-      const source = joinsMaster ? master : root;
+      const source = joinsMaster ? master : chainMaster;
       const isAffected =
         !isRunningMaster(defaultMaster) ||
         chain.some((link) => this.#isStarting(link)) ||
-        (this.action.startsVoters && root !== master);
+        (this.action.startsVoters && chainMaster !== master);
       if (source && source !== member && isAffected) this.#protectFromOverwrite(member, source, master);
     }
   }
 
   /** Say the master was killed with an old snapshot. Its best replica starts first, and is promoted before any other is elected. */
   #planMaster({ master, defaultMaster, demoted }: PlannedRoles): void {
-    const { shard, order } = this;
-    if (master !== defaultMaster && electsReplicas(shard) && this.#isStarting(master))
+    const { shard, comparer } = this;
+    if (master !== defaultMaster && shapeElectsReplicas(shard) && this.#isStarting(master))
       for (const { id } of this.#running.filter(
-        (member) => !isRunningMaster(member) && order.isAhead(master, member),
+        (member) => !isRunningMaster(member) && comparer.isPreferredOver(master, member),
       ))
         this.#steps.push({ kind: 'hold', node: id });
     const changesRoles =
       master !== defaultMaster ||
       master.follows !== undefined ||
       demoted.length > 0 ||
-      this.#findStrayReplicas(master).length > 0;
-    const couldLoseRace = shard.isWatched && this.#starting.length > 1;
-    if (this.#isStarting(master) && (changesRoles || couldLoseRace))
+      this.#findReplicasOfOldMaster(master).length > 0;
+    const mayBeReplacedDuringStart = shard.isWatched && this.#starting.length > 1;
+    if (this.#isStarting(master) && (changesRoles || mayBeReplacedDuringStart))
       this.#steps.push({ kind: 'startFirst', node: master.id });
     if (master !== defaultMaster)
       this.#steps.push({ kind: 'promote', node: master.id, other: defaultMaster.id });
@@ -136,66 +144,73 @@ class StartPlanner {
   }
 
   /** Say a node was stopped during a failover. It would start as a second master, or as a replica of the old one. */
-  #planReplicas({ master, defaultMaster, rivals, demoted }: PlannedRoles): void {
+  #planReplicas({ master, defaultMaster, otherMasters, demoted }: PlannedRoles): void {
     const { shard } = this;
-    for (const member of rivals) {
+    for (const member of otherMasters) {
       // Cluster nodes learn their roles from each other.
       if (demoted.includes(member) && shard.shape !== 'cluster')
         this.#steps.push({ kind: 'follow', node: member.id, other: master.id });
-      else if (!electsReplicas(shard))
+      else if (!shapeElectsReplicas(shard))
         this.#steps.push({ kind: 'secondMaster', node: member.id, other: master.id });
     }
-    for (const { id } of master === defaultMaster ? this.#findStrayReplicas(master) : [])
+    for (const { id } of master === defaultMaster ? this.#findReplicasOfOldMaster(master) : [])
       this.#steps.push({ kind: 'follow', node: id, other: master.id });
     // Say replica B is promoted because its master A has lost data.
     // Without sentinels, clients keep writing to A, so B hands the role back once A has copied the data.
-    const isPair = this.#up.length === 2 && !electsReplicas(shard) && !shard.savesRoles;
-    if (isPair && demoted.includes(defaultMaster) && this.#isStarting(master))
+    const isUnmonitoredPair =
+      this.#runningOrStarting.length === 2 && !shapeElectsReplicas(shard) && !shard.savesRoles;
+    if (isUnmonitoredPair && demoted.includes(defaultMaster) && this.#isStarting(master))
       this.#steps.push({ kind: 'handOver', node: master.id, other: defaultMaster.id });
   }
 
   /** The starting replicas that have missed a failover. No sentinel would find them behind the old master. */
-  #findStrayReplicas(master: ShardMember): ShardMember[] {
+  #findReplicasOfOldMaster(master: ShardMember): ShardMember[] {
     const { shape, savesRoles } = this.shard;
-    const isStray = (member: ShardMember): boolean =>
+    const missedFailover = (member: ShardMember): boolean =>
       shape === 'sentinel'
         ? savesRoles || member.followsOldMaster === true
         : shape === 'replication' &&
           member.followsOldMaster === true &&
-          rootMasterOf(member, this.#up) === master;
+          rootMasterOf(member, this.#runningOrStarting) === master;
     return this.#starting.filter(
-      (member) => member !== master && (member.follows ?? master.id) !== master.id && isStray(member),
+      (member) => member !== master && (member.follows ?? master.id) !== master.id && missedFailover(member),
     );
   }
 
   /** The node that has the most, among those that can become master before anything overwrites them. */
   #findNewestCopy(defaultMaster: ShardMember): ShardMember {
-    let best = defaultMaster;
+    let newestMember = defaultMaster;
     // Two passes. Say A never had keys, B ran FLUSHALL, and C is from before that flush.
     // B does not beat A, as both are empty. C beats A, and only the second pass finds that B beats C.
-    for (const member of [...this.#up, ...this.#up]) {
+    for (const member of [...this.#runningOrStarting, ...this.#runningOrStarting]) {
       const isCandidate = !member.isGivenUp && this.#areRelated(member, defaultMaster);
-      const isFree = member.state === 'running' || (rootMasterOf(member, this.#running) ?? member) === member;
-      if (isCandidate && isFree && this.order.isAhead(member, best)) best = member;
+      const isSafeFromOverwrite =
+        member.state === 'running' || (rootMasterOf(member, this.#running) ?? member) === member;
+      if (isCandidate && isSafeFromOverwrite && this.comparer.isPreferredOver(member, newestMember))
+        newestMember = member;
     }
-    return best;
+    return newestMember;
   }
 
   /** Once a master accepts writes, the data of absent nodes can no longer take the place of its own. */
-  #checkAbsentNodes(master: ShardMember, defaultMaster: ShardMember): void {
+  #planLossesOfAbsentNodes(master: ShardMember, defaultMaster: ShardMember): void {
     const { acceptsLoss, comesBack } = this.action;
-    const [silent] = this.#silent;
-    if (silent && master.copy.kind === 'stale' && this.#running.every(({ copy }) => copy.content === 'blank'))
-      this.#losses.push({ kind: 'unasked', node: silent.id, other: defaultMaster.id });
+    const [unresponsiveMember] = this.#unresponsive;
+    if (
+      unresponsiveMember &&
+      master.copy.kind === 'stale' &&
+      this.#running.every(({ copy }) => copy.content === 'blank')
+    )
+      this.#losses.push({ kind: 'unasked', node: unresponsiveMember.id, other: defaultMaster.id });
     if (comesBack) return;
-    const { order } = this;
+    const { comparer } = this;
     // Say a node that stays stopped only seems newer, by its file times, and the master has every key that it has.
     // That is no reason to refuse this start: the node can be backed up when it is started itself.
-    const isMissed = (member: ShardMember): boolean =>
-      order.isAhead(member, master) &&
-      (order.coversByHistory(member, master) || !order.hasKeysOf(master, member));
+    const hasDataMasterLacks = (member: ShardMember): boolean =>
+      comparer.isPreferredOver(member, master) &&
+      (comparer.hasAllWritesByHistory(member, master) || !comparer.hasAllKeysOf(master, member));
     for (const { id } of this.#stayingStopped.filter(
-      (member) => this.#areRelated(member, defaultMaster) && isMissed(member),
+      (member) => this.#areRelated(member, defaultMaster) && hasDataMasterLacks(member),
     )) {
       if (acceptsLoss) this.#steps.push({ kind: 'giveUp', node: id });
       else this.#losses.push({ kind: 'leftOut', node: id, other: defaultMaster.id });
@@ -205,48 +220,59 @@ class StartPlanner {
   /** For a node that would start as a second master. Writes that it accepts until somebody demotes it are lost. */
   #shouldFollow(member: ShardMember, master: ShardMember): boolean {
     const isOutdated = member.copy.kind === 'stale' || member.exit === 'unknown' || !isRunningMaster(master);
-    if (electsReplicas(this.shard)) return !this.action.isUnassisted || isOutdated || member.exit === 'clean';
+    if (shapeElectsReplicas(this.shard))
+      return !this.action.isUnassisted || isOutdated || member.exit === 'clean';
     // The user has promoted another node in its place.
     if (member.isGivenUp && isRunningMaster(master)) return true;
     // Say a server has no config file, and the user's command line starts it as a master beside the running one.
     // If no replica follows it, it overwrites nobody's data, so it stays a master.
-    const isLeftAlone =
+    const mayStayMaster =
       !member.hasConfigFile &&
       (member.masterUntil !== undefined || !member.copy.hints?.hasReplicated) &&
       isRunningMaster(master) &&
-      this.#up.every(({ follows }) => follows !== member.id);
-    if (isLeftAlone) return false;
+      this.#runningOrStarting.every(({ follows }) => follows !== member.id);
+    if (mayStayMaster) return false;
     // Say A stopped as a master with its data intact, and B is master now. Without sentinels, nothing would demote A.
     // Demoting it replaces its data with B's, so we leave that decision to the user.
     if (!(isOutdated || member.masterUntil === undefined) || !this.#areRelated(member, master)) return false;
-    const { order } = this;
-    return order.covers(master, member) || (order.isAhead(master, member) && order.hasKeysOf(master, member));
+    const { comparer } = this;
+    return (
+      comparer.hasAllWritesOf(master, member) ||
+      (comparer.isPreferredOver(master, member) && comparer.hasAllKeysOf(master, member))
+    );
   }
 
   /** A node is going to copy the data of `source`. */
   #protectFromOverwrite(member: ShardMember, source: ShardMember, master = source): void {
-    const { order, action } = this;
+    const { comparer, action } = this;
     if (action.acceptsLoss || member.isGivenUp) return;
-    const successor = order.succeedsKilled(source, member)
+    const successor = comparer.hasWritesUpToKill(source, member)
       ? source
-      : [source, master].find((other) => order.covers(other, member));
+      : [source, master].find((other) => comparer.hasAllWritesOf(other, member));
     if (successor) {
-      if (order.needsBackupAnyway(successor, member)) this.#planBackup(member, successor);
+      if (comparer.needsBackupDespiteProof(successor, member)) this.#planBackup(member, successor);
       return;
     }
     // Say master A crashed with writes that B lacks, and B was elected.
     // Clients write to B by now, so A's data is backed up, and its start is not refused.
     const hasFailedOver =
       member.exit === 'crash' && member.masterUntil !== undefined && source.id === this.shard.named;
-    if (!action.comesBack && !action.afterPartition && !hasFailedOver && order.isAhead(member, source))
+    if (
+      !action.comesBack &&
+      !action.afterPartition &&
+      !hasFailedOver &&
+      comparer.isPreferredOver(member, source)
+    )
       this.#losses.push({ kind: 'overwritten', node: member.id, other: source.id });
     else this.#planBackup(member, source);
   }
 
   #planBackup(member: ShardMember, source: ShardMember): void {
-    const { order } = this;
+    const { comparer } = this;
     if (
-      this.#backedUp.some((other) => order.covers(other, member) && !order.needsBackupAnyway(other, member))
+      this.#backedUp.some(
+        (other) => comparer.hasAllWritesOf(other, member) && !comparer.needsBackupDespiteProof(other, member),
+      )
     )
       return;
     this.#backedUp.push(member);
@@ -259,46 +285,51 @@ class StartPlanner {
    * went on, and the master was stopped: even if nothing shows which has more, the replica waits for that master.
    */
   #mustWaitFor(replica: ShardMember, other: ShardMember): boolean {
-    const { order, shard } = this;
-    if (order.succeedsKilled(replica, other)) return false;
+    const { comparer, shard } = this;
+    if (comparer.hasWritesUpToKill(replica, other)) return false;
     const isLastMaster = other.id === shard.named && other.masterUntil !== undefined;
-    if (!isLastMaster || other.copy.kind === 'stale') return order.isAhead(other, replica);
-    return !order.covers(replica, other) && !order.isAhead(replica, other);
+    if (!isLastMaster || other.copy.kind === 'stale') return comparer.isPreferredOver(other, replica);
+    return !comparer.hasAllWritesOf(replica, other) && !comparer.isPreferredOver(replica, other);
   }
 
   /** The master stays down, so sentinels or a cluster will elect any replica that is not held back. */
   #planWithoutMaster(): void {
-    const { shard, action, order } = this;
+    const { shard, action, comparer } = this;
     const { named } = shard;
-    for (const member of this.#up) {
-      const source = rootMasterOf(member, this.#up);
+    for (const member of this.#runningOrStarting) {
+      const source = rootMasterOf(member, this.#runningOrStarting);
       if (
         source &&
         source !== member &&
-        replicationChainOf(member, this.#up).some((link) => this.#isStarting(link))
+        replicationChainOf(member, this.#runningOrStarting).some((link) => this.#isStarting(link))
       )
         this.#protectFromOverwrite(member, source);
     }
-    if (!electsReplicas(shard)) return;
+    if (!shapeElectsReplicas(shard)) return;
 
     const isDemoted = (member: ShardMember): boolean =>
       this.#isStarting(member) &&
       member.follows === undefined &&
       named !== undefined &&
       (shard.isWatched || (shard.shape === 'sentinel' && shard.savesRoles));
-    const resuming = this.#silent.filter(({ id }) => action.nodes.includes(id));
+    const resumingMembers = this.#unresponsive.filter(({ id }) => action.nodes.includes(id));
     const isReturning = (member: ShardMember): boolean =>
-      this.#isStarting(member) || resuming.includes(member);
-    const willMeet = (a: ShardMember, b: ShardMember): boolean =>
+      this.#isStarting(member) || resumingMembers.includes(member);
+    const willReplicateTogether = (a: ShardMember, b: ShardMember): boolean =>
       a !== b && (action.startsVoters === true || isReturning(a) || isReturning(b));
     const replicas = [
-      ...this.#up.filter((member) => member.follows !== undefined || isDemoted(member)),
-      ...resuming,
+      ...this.#runningOrStarting.filter((member) => member.follows !== undefined || isDemoted(member)),
+      ...resumingMembers,
     ];
-    const rivals = action.acceptsLoss ? this.#up : [...this.#up, ...this.#stayingStopped];
+    const possibleNewerCopies = action.acceptsLoss
+      ? this.#runningOrStarting
+      : [...this.#runningOrStarting, ...this.#stayingStopped];
     const lacksData = (member: ShardMember): boolean =>
       (member.isUnfit === true && !action.acceptsLoss) ||
-      rivals.some((other) => willMeet(member, other) && !other.isGivenUp && this.#mustWaitFor(member, other));
+      possibleNewerCopies.some(
+        (other) =>
+          willReplicateTogether(member, other) && !other.isGivenUp && this.#mustWaitFor(member, other),
+      );
     const heldReplicas = replicas.filter(lacksData);
     const candidates = replicas.filter(
       (member) => !heldReplicas.includes(member) && member.state !== 'silent',
@@ -309,24 +340,26 @@ class StartPlanner {
       ))
         this.#steps.push({ kind: 'giveUp', node: member.id });
     } else {
-      for (const member of this.#up.filter(({ isGivenUp }) => !isGivenUp)) {
+      for (const member of this.#runningOrStarting.filter(({ isGivenUp }) => !isGivenUp)) {
         const isSafeSuccessor = (other: ShardMember): boolean =>
-          (order.succeedsKilled(other, member) || order.covers(other, member)) &&
-          !order.needsBackupAnyway(other, member);
-        const overwriters = candidates.filter((other) => willMeet(member, other) && !isSafeSuccessor(other));
+          (comparer.hasWritesUpToKill(other, member) || comparer.hasAllWritesOf(other, member)) &&
+          !comparer.needsBackupDespiteProof(other, member);
+        const overwritingCandidates = candidates.filter(
+          (other) => willReplicateTogether(member, other) && !isSafeSuccessor(other),
+        );
         // Say `member` is empty after FLUSHALL, and a stopped master is empty because it saved nothing. They are equal,
         // but that master would not keep the deleted keys from returning. So here only replication history counts.
         const preservesData = (other: ShardMember): boolean =>
           mayHaveData(member)
-            ? order.covers(other, member) && !order.needsBackupAnyway(other, member)
-            : order.coversByHistory(other, member);
-        if (overwriters.length === 0 || this.#stayingStopped.some(preservesData)) continue;
-        for (const overwriter of overwriters) this.#planBackup(member, overwriter);
+            ? comparer.hasAllWritesOf(other, member) && !comparer.needsBackupDespiteProof(other, member)
+            : comparer.hasAllWritesByHistory(other, member);
+        if (overwritingCandidates.length === 0 || this.#stayingStopped.some(preservesData)) continue;
+        for (const overwriter of overwritingCandidates) this.#planBackup(member, overwriter);
       }
     }
     for (const { id } of heldReplicas) this.#steps.push({ kind: 'hold', node: id });
     if (named !== undefined)
-      for (const { id } of this.#up.filter(isDemoted))
+      for (const { id } of this.#runningOrStarting.filter(isDemoted))
         this.#steps.push({ kind: 'follow', node: id, other: named });
   }
 }

@@ -4,13 +4,24 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import { readLogTail } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
 import { isExecRunning } from '../../core/docker/exec/exec';
-import { type FreezeRecord, readAbsences } from '../../core/docker/records/absence-records';
-import { readStartup, type Startup } from '../../core/docker/servers/read-startup';
+import {
+  type PausedContainerRecord,
+  readPauseAndIsolationRecords,
+} from '../../core/docker/records/absence-records';
+import { readServerStartup, type ServerStartup } from '../../core/docker/servers/read-startup';
 import { lastDirectiveArgs } from '../../core/model/config/directives';
-import { type DataCopy, UNKNOWN_COPY } from '../../core/model/copies/copy';
-import { type DataFiles, listDataFiles, stoppedCopy } from '../../core/model/copies/examined-copy';
-import { hasRdbChannelSync, type LoggedHistory, parseDataHistory } from '../../core/model/copies/read-log';
-import { copyFromInfo } from '../../core/model/copies/running-copy';
+import { type DataCopy, UNKNOWN_DATA_COPY } from '../../core/model/copies/copy';
+import {
+  type DataFiles,
+  dataCopyOfStoppedServer,
+  listDataFiles,
+} from '../../core/model/copies/examined-copy';
+import {
+  hasRdbChannelSync,
+  type LoggedDataHistory,
+  parseDataHistory,
+} from '../../core/model/copies/read-log';
+import { dataCopyFromInfo } from '../../core/model/copies/running-copy';
 import {
   type DataFilePart,
   isSameStop,
@@ -20,45 +31,55 @@ import {
 } from '../../core/model/copies/stop-record';
 import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
 import { isFailure, warnOnError } from '../../core/model/failure';
-import { hasProcess, isPaused } from '../../core/model/node-presence';
+import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
 import { hasSearchModule, INDEX_COUNT_FIELD } from '../../core/model/parse/beside-keys';
-import { type Info, keyCountIn, parseReplicationFacts, parseServerFacts } from '../../core/model/parse/info';
+import {
+  type InfoFields,
+  keyCountIn,
+  parseReplicationFacts,
+  parseServerFacts,
+} from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { findNodeAt, masterOf, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { hasSyncSnapshot, SYNC_LOG_LINES } from '../data-files/discard-sync-snapshots';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { hasLeftoverSyncSnapshot, MAX_SYNC_LOG_LINES } from '../data-files/discard-sync-snapshots';
 import type { NodeInTopology } from '../nodes/node-handle';
-import { readInfo } from '../nodes/node-state';
-import { findDataFiles, findSnapshot } from './data-files';
+import { readNodeInfo } from '../nodes/node-state';
+import { findNodeDataFiles, findRdbFile } from './data-files';
 import type { ShardMember } from './shard';
 
-export interface NodeInspection {
-  readonly startup: Startup;
+export interface NodeDataInspection {
+  readonly startup: ServerStartup;
   readonly files: DataFiles | undefined;
   /** The data files one by one, also if a synchronization has left them. Undefined if they could not be read. */
   readonly fileParts?: readonly DataFilePart[] | undefined;
-  readonly history: LoggedHistory | undefined;
+  readonly history: LoggedDataHistory | undefined;
   /** Whether its configuration tells where its files would be. */
   readonly hasKnownDataLocation: boolean;
 }
 
-export const readNodeStartup = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
-  readStartup(await monitor.connect(), requireContainer(node).id);
+export const readNodeStartup = async (
+  monitor: ServerAndContainerAccess,
+  node: NodeSnapshot,
+): Promise<ServerStartup> => readServerStartup(await monitor.connect(), requireContainer(node).id);
 
 /** The id of the node at an address, or else that address. */
 export const nodeIdAt = (topology: TopologySnapshot, host: string, port: number): string =>
   findNodeAt(topology, host, port)?.id ?? `${host}:${port}`;
 
 /** @param address as `host:port` */
-export const idOfAddress = (topology: TopologySnapshot, address: string): string =>
+export const nodeIdOfAddress = (topology: TopologySnapshot, address: string): string =>
   nodeIdAt(topology, address.replace(/:\d+$/, ''), Number(address.split(':').at(-1)));
 
 /**
  * A node's reply to INFO ALL, and if it has no keys, whether it has search indexes.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function readFullInfo(monitor: NodeControl, node: NodeSnapshot): Promise<Info> {
-  const info = await readInfo(monitor, node, 'all');
+export async function readFullInfo(
+  monitor: ServerAndContainerAccess,
+  node: NodeSnapshot,
+): Promise<InfoFields> {
+  const info = await readNodeInfo(monitor, node, 'all');
   if (keyCountIn(info) > 0 || !hasSearchModule(info)) return info;
   const [indexes] = await (await monitor.connectionTo(node.id)).batch([['FT._LIST']]);
   // A server that does not tell may have some.
@@ -69,52 +90,58 @@ export async function readFullInfo(monitor: NodeControl, node: NodeSnapshot): Pr
 export function toShardMember(
   topology: TopologySnapshot,
   node: NodeSnapshot,
-  info: Info | undefined,
+  info: InfoFields | undefined,
 ): ShardMember {
   const { id } = node;
   if (!info)
-    return { id, state: hasProcess(node) ? 'silent' : 'stopped', copy: UNKNOWN_COPY, follows: undefined };
+    return {
+      id,
+      state: isRunningOrPaused(node) ? 'silent' : 'stopped',
+      copy: UNKNOWN_DATA_COPY,
+      follows: undefined,
+    };
   const host = info.get('master_host');
-  const follows =
+  const masterId =
     host && (masterOf(node, topology)?.id ?? nodeIdAt(topology, host, Number(info.get('master_port'))));
   return {
     id,
     state: 'running',
-    copy: copyFromInfo(info),
-    follows,
+    copy: dataCopyFromInfo(info),
+    follows: masterId,
     isLinked: info.get('master_link_status') === 'up',
   };
 }
 
 /** A log or a file that cannot be read is unknown, and keeps no node from starting. @throws Failure */
-export async function inspectNode(
-  monitor: NodeControl,
+export async function inspectNodeData(
+  monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
-): Promise<NodeInspection> {
+): Promise<NodeDataInspection> {
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
-  const startup = await readStartup(engine, id);
+  const startup = await readServerStartup(engine, id);
   // The logs of servers in one container are mixed, and only the command of one of them is known.
   if (otherNodesInContainer(node, topology.nodes).length > 0)
     return { startup, files: undefined, history: undefined, hasKnownDataLocation: false };
   const warnUnreadable = warnOnError(monitor.log, `the data of ${node.name}`, isFailure);
   const asUnknown = (error: unknown): 'unknown' => warnUnreadable(error) ?? 'unknown';
   const [dataFiles, log] = await Promise.all([
-    findDataFiles(engine, id, startup).catch(asUnknown),
-    readLogTail(engine, id, SYNC_LOG_LINES, undefined, {
+    findNodeDataFiles(engine, id, startup).catch(asUnknown),
+    readLogTail(engine, id, MAX_SYNC_LOG_LINES, undefined, {
       timestamps: topology.origin === 'discovered',
     }).catch(asUnknown),
   ]);
   const files =
-    dataFiles === 'unknown' || (dataFiles && (await hasSyncSnapshot(monitor, { node, topology }, startup)))
+    dataFiles === 'unknown' ||
+    (dataFiles && (await hasLeftoverSyncSnapshot(monitor, { node, topology }, startup)))
       ? undefined
       : dataFiles;
   const snapshot =
     files?.kind === 'aof' && hasRdbChannelSync(log)
-      ? await findSnapshot(engine, id, startup.snapshotFile).catch(asUnknown)
+      ? await findRdbFile(engine, id, startup.snapshotFile).catch(asUnknown)
       : undefined;
   // The log may be from an earlier start, with other settings.
-  const history = logsNotices(startup)
+  const history = logsNoticesToStdout(startup)
     ? parseDataHistory(log, snapshot === 'unknown' ? undefined : snapshot?.position)
     : undefined;
   return {
@@ -128,10 +155,10 @@ export async function inspectNode(
 }
 
 /** Whether a node has been the master at some time, according to its command or its log. */
-export const hasBeenMaster = ({ startup, history }: NodeInspection): boolean =>
+export const hasBeenMaster = ({ startup, history }: NodeDataInspection): boolean =>
   startup.likelyReplicaOf === undefined || history?.hasBeenMaster === true;
 
-function logsNotices({ directives }: Startup): boolean {
+function logsNoticesToStdout({ directives }: ServerStartup): boolean {
   const [level = 'notice'] = lastDirectiveArgs('loglevel', directives) ?? [];
   const [file = ''] = lastDirectiveArgs('logfile', directives) ?? [];
   return !/^(warning|nothing)$/i.test(level) && (file === '' || /^\/(dev|proc)\//.test(file));
@@ -142,57 +169,62 @@ interface RecordedFacts {
   readonly records: readonly TakeDownRecord[];
   readonly stopRecord: StopRecord | undefined;
   /** Whether its files are known to lack writes. */
-  readonly isUnsaved: boolean;
+  readonly hasUnsavedWrites: boolean;
   /** Whether the sentinels or the cluster take the node for the master. */
   readonly isNamedMaster: boolean;
 }
 
 /** @throws Failure */
-export async function readStoppedMember(
-  monitor: NodeControl,
+export async function readStoppedShardMember(
+  monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
-  { startup, files, fileParts, history, hasKnownDataLocation }: NodeInspection,
-  { records, stopRecord, isUnsaved, isNamedMaster }: RecordedFacts,
+  { startup, files, fileParts, history, hasKnownDataLocation }: NodeDataInspection,
+  { records, stopRecord, hasUnsavedWrites, isNamedMaster }: RecordedFacts,
 ): Promise<ShardMember> {
   const container = requireContainer(node);
   const { State } = await inspectContainer(await monitor.connect(), container.id);
   // A container that was created again has left its volume as it was.
-  const isNew = State.Status === 'created';
-  const currentMark = { startedAt: State.StartedAt, files: fileParts };
-  const recordedMark = stopRecord && stopFingerprintOf(stopRecord);
-  const lastStop = recordedMark && isSameStop(recordedMark, currentMark, isNew) ? stopRecord : undefined;
+  const isContainerRecreated = State.Status === 'created';
+  const currentFingerprint = { startedAt: State.StartedAt, files: fileParts };
+  const recordedFingerprint = stopRecord && stopFingerprintOf(stopRecord);
+  const lastStop =
+    recordedFingerprint && isSameStop(recordedFingerprint, currentFingerprint, isContainerRecreated)
+      ? stopRecord
+      : undefined;
   // A record from just before a stop has no files yet, but the record of that stop does.
-  const isCurrent = (mark: StopFingerprint): boolean =>
+  const isOfLastStop = (fingerprint: StopFingerprint): boolean =>
     isSameStop(
-      !mark.files && mark.startedAt === recordedMark?.startedAt ? recordedMark : mark,
-      currentMark,
-      isNew,
+      !fingerprint.files && fingerprint.startedAt === recordedFingerprint?.startedAt
+        ? recordedFingerprint
+        : fingerprint,
+      currentFingerprint,
+      isContainerRecreated,
     );
-  const ownRecords = records
+  const nodeRecords = records
     .filter((one) => one.node === node.id || (one.kind === 'consent' && one.container === container.id))
-    .filter((one) => one.kind !== 'hold' && isCurrent(one));
-  const masterStopRecord = ownRecords.find((one) => one.kind === 'stop');
-  const exit = isNew ? 'unknown' : history?.saved || State.ExitCode === 0 ? 'clean' : 'crash';
-  const isTurnedOff = files?.kind === 'aof' && monitor.hadAppendOnlyFile(container.id) === false;
+    .filter((one) => one.kind !== 'hold' && isOfLastStop(one));
+  const masterStopRecord = nodeRecords.find((one) => one.kind === 'stop');
+  const exit = isContainerRecreated ? 'unknown' : history?.saved || State.ExitCode === 0 ? 'clean' : 'crash';
+  const wasAofTurnedOff = files?.kind === 'aof' && monitor.hadAppendOnlyFile(container.id) === false;
   const savedKinds =
     history?.saved ?? (exit === 'clean' && startup.persistence ? [startup.persistence] : undefined);
   const kind =
-    isUnsaved || masterStopRecord?.isUnsaved || isTurnedOff
+    hasUnsavedWrites || masterStopRecord?.isUnsaved || wasAofTurnedOff
       ? 'stale'
       : copyKindOf(files, hasKnownDataLocation, savedKinds);
   const exitedAt = Math.max(1, Date.parse(State.FinishedAt) || 0);
   const configuredMaster =
     startup.likelyReplicaOf && nodeIdAt(topology, startup.likelyReplicaOf.ip, startup.likelyReplicaOf.port);
-  const lastSource = history?.source && idOfAddress(topology, history.source);
+  const lastMasterId = history?.source && nodeIdOfAddress(topology, history.source);
   // A script that we cannot read will most likely do what it did last time.
-  const follows = configuredMaster ?? (hasKnownDataLocation || history?.isMaster ? undefined : lastSource);
+  const masterId = configuredMaster ?? (hasKnownDataLocation || history?.isMaster ? undefined : lastMasterId);
   const wasMaster =
     history?.isMaster ??
     lastStop?.wasMaster ??
-    (masterStopRecord !== undefined || isNamedMaster || follows === undefined);
+    (masterStopRecord !== undefined || isNamedMaster || masterId === undefined);
 
   const areFilesReplaced = stopRecord?.startedAt === State.StartedAt && !lastStop;
-  const baseCopy = stoppedCopy(
+  const baseCopy = dataCopyOfStoppedServer(
     { kind, at: exitedAt, wasMaster, wasEmptied: lastStop?.wasEmptied, areFilesReplaced },
     { files, history, stopRecord },
   );
@@ -208,12 +240,12 @@ export async function readStoppedMember(
     id: node.id,
     state: 'stopped',
     copy,
-    follows,
+    follows: masterId,
     exit,
     masterUntil: wasMaster ? exitedAt : undefined,
     killedAt: lastStop?.killedAt,
     hasConfigFile: startup.configFile !== undefined,
-    isGivenUp: ownRecords.some(({ kind }) => kind === 'consent'),
+    isGivenUp: nodeRecords.some(({ kind }) => kind === 'consent'),
   };
 }
 
@@ -230,7 +262,7 @@ function copyKindOf(
 
 /** The first stopped node that had this role when it exited. @throws Failure */
 export async function findStoppedNodeWithRole(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   role: string,
 ): Promise<NodeSnapshot | undefined> {
@@ -238,7 +270,7 @@ export async function findStoppedNodeWithRole(
   if (role === 'sentinel') return stoppedNodes.find(({ intended }) => intended === role);
   if (role !== 'master' && role !== 'replica') return undefined;
   for (const node of stoppedNodes.filter(({ intended }) => intended !== 'sentinel')) {
-    const { history, startup } = await inspectNode(monitor, { node, topology });
+    const { history, startup } = await inspectNodeData(monitor, { node, topology });
     if ((history?.isMaster ?? startup.likelyReplicaOf === undefined) === (role === 'master')) return node;
   }
   return undefined;
@@ -253,9 +285,9 @@ export async function findStoppedNodeWithRole(
 export async function readFreezeRecord(
   engine: Engine,
   node: NodeSnapshot,
-): Promise<FreezeRecord | undefined> {
+): Promise<PausedContainerRecord | undefined> {
   if (!isPaused(node)) return undefined;
-  const record = (await readAbsences(engine))
+  const record = (await readPauseAndIsolationRecords(engine))
     .filter((one) => one.kind === 'freeze')
     .find(({ container }) => container === node.container?.id);
   return record && (await isExecRunning(engine, record.exec)) ? record : undefined;
@@ -265,7 +297,11 @@ export async function readFreezeRecord(
  * To the others, an absent node is one that has crashed, and comes back with all that it had.
  * @param member the member as it would be if it had just sent `info`
  */
-export function absentMember(member: ShardMember, info: Info, hasConfigFile: boolean): ShardMember {
+export function asCrashedShardMember(
+  member: ShardMember,
+  info: InfoFields,
+  hasConfigFile: boolean,
+): ShardMember {
   const leftAt = Number(info.get('server_time_usec')) / 1000;
   const { hints } = member.copy;
   const capAtLeftAt = (time: number | undefined): number | undefined => time && Math.min(time, leftAt);
@@ -288,7 +324,7 @@ export function absentMember(member: ShardMember, info: Info, hasConfigFile: boo
 }
 
 /** A node with the reply that it has given us from inside its container. */
-export function withInfoReply(node: NodeSnapshot, info: Info): NodeSnapshot {
+export function withInfoReply(node: NodeSnapshot, info: InfoFields): NodeSnapshot {
   const replication = parseReplicationFacts(info);
   if (!replication) return node;
   const server = parseServerFacts(info);

@@ -1,26 +1,26 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { readStopRecords, writeStopRecord } from '../../core/docker/records/stop-records';
 import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { listDataFiles } from '../../core/model/copies/examined-copy';
 import { buildStopRecord, findStopRecord } from '../../core/model/copies/stop-record';
 import { warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import type { NodeInTopology } from '../nodes/node-handle';
-import { pauseCommands } from '../nodes/pause-commands';
+import { writePauseCommands } from '../nodes/pause-commands';
 import { isExpectedError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
-import { findDataFiles } from './data-files';
-import { inspectNode } from './read-member';
+import { findNodeDataFiles } from './data-files';
+import { inspectNodeData } from './read-member';
 
 /** The last INFO of a server that is about to be stopped or killed. */
-export interface FinalPosition extends NodeInTopology {
-  readonly info: Info;
+export interface NodeInfoBeforeStop extends NodeInTopology {
+  readonly info: InfoFields;
   readonly isKilled: boolean;
 }
 
@@ -29,14 +29,14 @@ const warnUnrecorded = (log: Log, node: NodeSnapshot): ((error: unknown) => unde
   warnOnError(log, `the position of ${node.name} was not recorded`, isExpectedError);
 
 /**
- * Reads where a node's data lies in its replication stream. Call it right before the stop, and {@link recordStop} after it.
+ * Reads where a node's data lies in its replication stream. Call it right before the stop, and {@link recordStopPosition} after it.
  * @returns undefined if the position is not worth recording, or cannot be read
  */
-export async function readFinalPosition(
-  monitor: ServerAccess,
+export async function readInfoBeforeStop(
+  monitor: RedisServerAccess,
   { node, topology }: NodeInTopology,
   method: 'stop' | 'kill',
-): Promise<FinalPosition | undefined> {
+): Promise<NodeInfoBeforeStop | undefined> {
   const isWorthRecording =
     node.answer.kind === 'data' &&
     node.container?.state === 'running' &&
@@ -49,15 +49,19 @@ export async function readFinalPosition(
 }
 
 /** Stores the position of a node that has stopped, together with the files that it has left. */
-export async function recordStop(monitor: EngineAccess, position: FinalPosition): Promise<void> {
+export async function recordStopPosition(monitor: EngineAccess, position: NodeInfoBeforeStop): Promise<void> {
   await writePosition(monitor, position).catch(warnUnrecorded(monitor.log, position.node));
 }
 
-async function readFinalInfo(monitor: ServerAccess, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
+async function readFinalInfo(
+  monitor: RedisServerAccess,
+  node: NodeSnapshot,
+  isKilled: boolean,
+): Promise<InfoFields> {
   // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
   // (redis.set_repl). A master that is stopped has been paused already.
   const isMaster = observedRole(node) === 'master';
-  const pauseIfNeeded = isKilled === isMaster ? pauseCommands('pause') : [];
+  const pauseIfNeeded = isKilled === isMaster ? writePauseCommands('pause') : [];
   const connection = await monitor.connectionTo(node.id);
   const reply = (await connection.batch([...pauseIfNeeded, ['INFO', 'all']], timeLimits.poll)).at(-1);
   if (reply instanceof Error) throw reply;
@@ -66,11 +70,11 @@ async function readFinalInfo(monitor: ServerAccess, node: NodeSnapshot, isKilled
 
 async function writePosition(
   monitor: EngineAccess,
-  { node, topology, info, isKilled }: FinalPosition,
+  { node, topology, info, isKilled }: NodeInfoBeforeStop,
 ): Promise<void> {
   const engine = await monitor.connect();
   const { id: container } = requireContainer(node);
-  const dataFiles = await findDataFiles(engine, container, await readStartup(engine, container));
+  const dataFiles = await findNodeDataFiles(engine, container, await readServerStartup(engine, container));
   const parts = info.get('aof_enabled') === '1' ? (dataFiles?.parts ?? []) : [];
   const previousRecord = findStopRecord(await readStopRecords(engine), node.id, container);
   const recordFields = buildStopRecord({ info, parts, isKilled, previousRecord });
@@ -85,7 +89,7 @@ async function writePosition(
 }
 
 /** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
-export async function recordConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
+export async function recordDataLossConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
   const engine = await monitor.connect();
   const { State } = await inspectContainer(engine, requireContainer(node).id);
   await writeTakeDownRecord(engine, topology, {
@@ -94,6 +98,6 @@ export async function recordConsent({ monitor, topology }: Task, node: NodeSnaps
     node: node.id,
     container: requireContainer(node).id,
     startedAt: State.StartedAt,
-    files: State.Running ? undefined : (await inspectNode(monitor, { node, topology })).fileParts,
+    files: State.Running ? undefined : (await inspectNodeData(monitor, { node, topology })).fileParts,
   });
 }

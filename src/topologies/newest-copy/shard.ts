@@ -1,7 +1,7 @@
 /** The observable state of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
 
 import type { DataCopy, StreamPosition } from '../../core/model/copies/copy';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 
 export interface ShardMember {
   readonly id: string;
@@ -32,7 +32,7 @@ export interface ShardMember {
 }
 
 export interface ShardState {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly members: readonly ShardMember[];
   /** The master according to the sentinels or the cluster, whether it runs or not. */
   readonly named: string | undefined;
@@ -40,12 +40,12 @@ export interface ShardState {
   readonly isWatched: boolean;
   /** Whether its nodes start in the roles that they last had, as ours do. */
   readonly savesRoles: boolean;
-  /** The answers to earlier questions, by {@link questionKeyOf}. */
-  readonly answers: ReadonlyMap<string, ComparisonResult>;
+  /** The answers to earlier questions, by {@link shardQuestionKey}. */
+  readonly answers: ReadonlyMap<string, DataComparisonResult>;
 }
 
 /** False also if a comparison was not possible. `alike`: no difference was found, but some data cannot be compared. */
-export type ComparisonResult = boolean | 'alike';
+export type DataComparisonResult = boolean | 'alike';
 
 /** A fact that is too expensive to read unless a decision depends on it. */
 export type ShardQuestion =
@@ -53,7 +53,7 @@ export type ShardQuestion =
   /** `equal`: whether two nodes have the same contents. The hints: whether one has the last commands or all keys of another. */
   | { readonly about: 'equal' | 'commands' | 'keys'; readonly node: string; readonly of: string };
 
-export const questionKeyOf = (question: ShardQuestion): string =>
+export const shardQuestionKey = (question: ShardQuestion): string =>
   `${question.about} ${question.node} ${'of' in question ? question.of : ''}`;
 
 export const mayHaveData = ({ copy }: ShardMember): boolean =>
@@ -62,15 +62,15 @@ export const mayHaveData = ({ copy }: ShardMember): boolean =>
 export const isRunningMaster = ({ state, follows }: ShardMember): boolean =>
   state === 'running' && follows === undefined;
 
-export const electsReplicas = ({ shape }: Pick<ShardState, 'shape'>): boolean => shape !== 'replication';
+export const shapeElectsReplicas = ({ shape }: Pick<ShardState, 'shape'>): boolean => shape !== 'replication';
 
 /** A node, its master, that node's master and so on, as far as they are among `members`. */
 export function replicationChainOf(member: ShardMember, members: readonly ShardMember[]): ShardMember[] {
   const chain: ShardMember[] = [];
   for (let next: ShardMember | undefined = member; next && !chain.includes(next);) {
     chain.push(next);
-    const follows: string | undefined = next.follows;
-    next = members.find(({ id }) => id === follows);
+    const masterId: string | undefined = next.follows;
+    next = members.find(({ id }) => id === masterId);
   }
   return chain;
 }

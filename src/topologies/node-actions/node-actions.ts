@@ -1,8 +1,8 @@
-import type { EngineAction } from '../../core/activity/activity-event';
+import type { ContainerAction } from '../../core/activity/activity-event';
 import type { Application } from '../../core/application';
 import type { ContainerCapability } from '../../core/model/capabilities';
 import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
-import { restartEffects, startEffects, stopEffects } from '../../core/model/health/effects';
+import { nodeRestartEffects, nodeStartEffects, topologyStopEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
@@ -26,16 +26,16 @@ import {
 } from '../start-stop/lifecycle';
 import {
   confirmKilled,
-  confirmPaused,
-  confirmStarted,
+  confirmNodesPaused,
+  confirmNodesStarted,
+  confirmNodesUnpaused,
   confirmStopped,
-  confirmUnpaused,
   type NodeStateCheck,
 } from '../verify/node-states';
 
 export interface SelectedNode extends NodeInTopology {
   /** Its container runs, but its server has not answered, so a start only waits for it. */
-  readonly isOnlyAwaited?: boolean;
+  readonly isAlreadyRunning?: boolean;
 }
 
 /** An action on the containers of nodes, and how the activity describes it. */
@@ -49,10 +49,10 @@ interface NodeAction {
     options: StopNodesOptions,
   ) => Promise<readonly Remark[]>;
   readonly confirm: NodeStateCheck;
-  readonly doing: (subject: Text) => Text;
+  readonly describeProgress: (subject: Text) => Text;
   readonly done: (subject: Text) => Text;
   readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => OperationEffects | undefined;
-  readonly gathers: readonly EngineAction[];
+  readonly expectedEngineActions: readonly ContainerAction[];
   /** Whether the topology is locked while the action runs. */
   readonly isExclusive: (monitor: EngineMonitor, nodeIds: readonly string[]) => boolean | 'ifNeeded';
 }
@@ -65,11 +65,11 @@ export const NODE_ACTIONS = {
   start: {
     capability: 'startable',
     run: (monitor, nodeIds, operation) => startNodes(monitor, nodeIds, operation),
-    confirm: confirmStarted,
-    doing: (subject) => text('Starting {0}', subject),
+    confirm: confirmNodesStarted,
+    describeProgress: (subject) => text('Starting {0}', subject),
     done: (subject) => text('Started {0}', subject),
-    effects: startEffects,
-    gathers: ['start'],
+    effects: nodeStartEffects,
+    expectedEngineActions: ['start'],
     isExclusive: (monitor, nodeIds) => topologiesToRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
   },
   /** Graceful: servers may save first. */
@@ -77,20 +77,20 @@ export const NODE_ACTIONS = {
     capability: 'stoppable',
     run: stopNodes,
     confirm: confirmStopped,
-    doing: (subject) => text('Stopping {0}', subject),
+    describeProgress: (subject) => text('Stopping {0}', subject),
     done: (subject) => text('Stopped {0}', subject),
-    effects: stopEffects,
-    gathers: ['end'],
+    effects: topologyStopEffects,
+    expectedEngineActions: ['end'],
     isExclusive: () => true,
   },
   restart: {
     capability: 'stoppable',
     run: restartNodes,
-    confirm: confirmStarted,
-    doing: (subject) => text('Restarting {0}', subject),
+    confirm: confirmNodesStarted,
+    describeProgress: (subject) => text('Restarting {0}', subject),
     done: (subject) => text('Restarted {0}', subject),
-    effects: restartEffects,
-    gathers: ['end', 'start'],
+    effects: nodeRestartEffects,
+    expectedEngineActions: ['end', 'start'],
     isExclusive: () => true,
   },
   /**
@@ -101,21 +101,21 @@ export const NODE_ACTIONS = {
     run: (monitor, nodeIds, operation) =>
       pauseNodes(monitor, nodeIds, operation, {
         // In manual mode, the user is meant to see what a master does when it wakes up.
-        withoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.manual),
+        idsWithoutWritePause: nodeIds.filter((id) => monitor.store.findNode(id)?.topology.manual),
       }),
-    confirm: confirmPaused,
-    doing: (subject) => text('Pausing {0}', subject),
+    confirm: confirmNodesPaused,
+    describeProgress: (subject) => text('Pausing {0}', subject),
     done: (subject) => text('Paused {0}', subject),
-    gathers: ['pause'],
+    expectedEngineActions: ['pause'],
     isExclusive: () => false,
   },
   unpause: {
     capability: 'unpausable',
     run: unpauseNodes,
-    confirm: confirmUnpaused,
-    doing: (subject) => text('Unpausing {0}', subject),
+    confirm: confirmNodesUnpaused,
+    describeProgress: (subject) => text('Unpausing {0}', subject),
     done: (subject) => text('Unpaused {0}', subject),
-    gathers: ['unpause'],
+    expectedEngineActions: ['unpause'],
     isExclusive: () => 'ifNeeded',
   },
   /** SIGKILL without warning, like a crash. Like pausing, it needs a running container and is possible at any time. */
@@ -123,9 +123,9 @@ export const NODE_ACTIONS = {
     capability: 'pausable',
     run: killNodes,
     confirm: confirmKilled,
-    doing: (subject) => text('Killing {0}', subject),
+    describeProgress: (subject) => text('Killing {0}', subject),
     done: (subject) => text('Killed {0}', subject),
-    gathers: ['end'],
+    expectedEngineActions: ['end'],
     isExclusive: () => false,
   },
 } as const satisfies Record<string, NodeAction>;
@@ -136,16 +136,20 @@ export type NodeActionName = keyof typeof NODE_ACTIONS;
 export function describeNodeAction(
   name: NodeActionName,
   selectedNodes: readonly SelectedNode[],
-  subject: (names: readonly string[]) => Text,
-): { doing: Text; done: Text; changed: string[] } {
+  describeNodeNames: (names: readonly string[]) => Text,
+): { progressTitle: Text; done: Text; changed: string[] } {
   const namesOf = (subset: readonly SelectedNode[]): string[] => subset.map(({ node }) => node.name);
-  const changedNames = namesOf(selectedNodes.filter(({ isOnlyAwaited }) => !isOnlyAwaited));
+  const changedNames = namesOf(selectedNodes.filter(({ isAlreadyRunning }) => !isAlreadyRunning));
   if (changedNames.length === 0 && selectedNodes.length > 0) {
-    const doing = text('Waiting for {0} to respond', subject(namesOf(selectedNodes)));
-    return { doing, done: text('None of these nodes had to be started'), changed: changedNames };
+    const progressTitle = text('Waiting for {0} to respond', describeNodeNames(namesOf(selectedNodes)));
+    return { progressTitle, done: text('None of these nodes had to be started'), changed: changedNames };
   }
-  const { doing, done }: NodeAction = NODE_ACTIONS[name];
-  return { doing: doing(subject(changedNames)), done: done(subject(changedNames)), changed: changedNames };
+  const { describeProgress, done }: NodeAction = NODE_ACTIONS[name];
+  return {
+    progressTitle: describeProgress(describeNodeNames(changedNames)),
+    done: done(describeNodeNames(changedNames)),
+    changed: changedNames,
+  };
 }
 
 /**
@@ -160,18 +164,20 @@ export async function runNodeAction(
   operation: OperationContext,
   options: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  const { run, confirm, gathers }: NodeAction = NODE_ACTIONS[name];
-  const startsNodes = gathers.includes('start');
-  const ids = selectedNodes.map(({ node }) => node.id);
+  const { run, confirm, expectedEngineActions }: NodeAction = NODE_ACTIONS[name];
+  const startsNodes = expectedEngineActions.includes('start');
+  const nodeIds = selectedNodes.map(({ node }) => node.id);
   const topologies = [...new Map(selectedNodes.map(({ topology }) => [topology.id, topology])).values()];
-  const parts = topologies.map((topology) => ({
+  const topologyOperations = topologies.map((topology) => ({
     topology,
     options: operationOptionsFor(app.monitor, name, selectedNodes, topology),
   }));
 
   // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
   const remarksBefore =
-    name === 'unpause' || name === 'restart' ? await resumeSentinelsOf(app, topologies, operation, ids) : [];
+    name === 'unpause' || name === 'restart'
+      ? await resumeSentinelsOf(app, topologies, operation, nodeIds)
+      : [];
   const partitionFinishers = startsNodes
     ? await settleAll(topologies.map((topology) => prepareEndOfPartition(app, topology)))
     : [];
@@ -179,30 +185,31 @@ export async function runNodeAction(
   let remarks: readonly Remark[];
   try {
     const addToTranscripts = await app.features.beginExerciseAction(app.monitor, name, selectedNodes);
-    remarks = await runInTopologies(app, parts, operation, async (context) => [
-      ...(await run(app.monitor, ids, context, options)),
-      ...(await confirm(app.monitor, ids, context)),
+    remarks = await runInTopologies(app, topologyOperations, operation, async (context) => [
+      ...(await run(app.monitor, nodeIds, context, options)),
+      ...(await confirm(app.monitor, nodeIds, context)),
     ]);
     addToTranscripts();
   } catch (error) {
     throw addChangesToFailure(error, messagesOf(remarksBefore));
   }
 
-  const rethrowAsDone = rethrowWithChanges(() => [
+  const rethrowWithDoneChanges = rethrowWithChanges(() => [
     describeNodeAction(name, selectedNodes, nameList).done,
     ...messagesOf(remarks),
   ]);
   const remarksAfter = startsNodes
-    ? await resumeSentinelsOf(app, topologies, operation).catch(rethrowAsDone)
+    ? await resumeSentinelsOf(app, topologies, operation).catch(rethrowWithDoneChanges)
     : [];
-  for (const finishPartition of partitionFinishers) await finishPartition?.(operation).catch(rethrowAsDone);
+  for (const finishPartition of partitionFinishers)
+    await finishPartition?.(operation).catch(rethrowWithDoneChanges);
   return [...remarksBefore, ...remarks, ...remarksAfter];
 }
 
 const messagesOf = (remarks: readonly Remark[]): Text[] => remarks.map(({ what }) => what);
 
 /** The part of an action that concerns one topology. */
-interface TopologyPart {
+interface TopologyOperation {
   readonly topology: TopologySnapshot;
   readonly options: OperationOptions<readonly Remark[]>;
 }
@@ -210,14 +217,14 @@ interface TopologyPart {
 /** Runs `action` once, inside one operation for each topology. The last topology's is the outermost. */
 function runInTopologies(
   app: Application,
-  parts: readonly TopologyPart[],
+  topologyOperations: readonly TopologyOperation[],
   operation: OperationContext,
   action: (operation: OperationContext) => Promise<readonly Remark[]>,
 ): Promise<readonly Remark[]> {
-  const outermost = parts.at(-1);
+  const outermost = topologyOperations.at(-1);
   if (!outermost) return action(operation);
   return runOperation(app, outermost.topology, outermost.options, operation, (context) =>
-    runInTopologies(app, parts.slice(0, -1), context, action),
+    runInTopologies(app, topologyOperations.slice(0, -1), context, action),
   );
 }
 
@@ -226,27 +233,27 @@ function operationOptionsFor(
   name: NodeActionName,
   selectedNodes: readonly SelectedNode[],
   topology: TopologySnapshot,
-): TopologyPart['options'] {
-  const { effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
+): TopologyOperation['options'] {
+  const { effects, expectedEngineActions, isExclusive }: NodeAction = NODE_ACTIONS[name];
   const allIds = selectedNodes.map(({ node }) => node.id);
-  const ownNodes = selectedNodes.filter((one) => one.topology.id === topology.id);
-  const ownIds = ownNodes.map(({ node }) => node.id);
-  const { doing, done } = describeNodeAction(name, ownNodes, (names) =>
+  const topologyNodes = selectedNodes.filter((one) => one.topology.id === topology.id);
+  const topologyNodeIds = topologyNodes.map(({ node }) => node.id);
+  const { progressTitle, done } = describeNodeAction(name, topologyNodes, (names) =>
     names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
   );
   const describeOutcome = (remarks: readonly Remark[]): OperationOutcome => {
-    const ownRemarks = remarks.filter((remark) => ownIds.includes(remark.node));
+    const topologyRemarks = remarks.filter((remark) => topologyNodeIds.includes(remark.node));
     return {
-      severity: ownRemarks.length > 0 ? 'warning' : 'info',
-      what: joinTexts([done, ...messagesOf(ownRemarks)], '. ') ?? done,
+      severity: topologyRemarks.length > 0 ? 'warning' : 'info',
+      what: joinTexts([done, ...messagesOf(topologyRemarks)], '. ') ?? done,
     };
   };
   return {
-    doing,
+    progressTitle,
     effects: effects?.(topology, allIds),
-    exclusive: isExclusive(monitor, ownIds),
-    startsNodes: gathers.includes('start'),
-    entry: { nodes: ownIds, stepActions: gathers, describeOutcome },
+    exclusive: isExclusive(monitor, topologyNodeIds),
+    startsNodes: expectedEngineActions.includes('start'),
+    entry: { nodes: topologyNodeIds, stepActions: expectedEngineActions, describeOutcome },
   };
 }
 

@@ -13,7 +13,7 @@ export interface NodeActionConsequences extends StopNodesOptions {
   readonly warnings: readonly Text[];
 }
 
-const SHARED_CONTAINER_WARNINGS: Partial<Record<NodeActionName, DescribeShared>> = {
+const SHARED_CONTAINER_WARNINGS: Partial<Record<NodeActionName, SharedContainerDescriber>> = {
   stop: (...names) => text('Stopping {0} stops all servers in it: {1}', ...names),
   restart: (...names) => text('Restarting {0} restarts all servers in it: {1}', ...names),
   kill: (...names) => text('Killing {0} kills all servers in it: {1}', ...names),
@@ -21,13 +21,15 @@ const SHARED_CONTAINER_WARNINGS: Partial<Record<NodeActionName, DescribeShared>>
 };
 
 /** Finds out whether an action would delete data, or affect servers that were not chosen. @throws Failure */
-export async function findConsequences(
+export async function findNodeActionConsequences(
   monitor: EngineMonitor,
   action: NodeActionName,
   nodes: readonly NodeSnapshot[],
 ): Promise<NodeActionConsequences> {
-  const describe = SHARED_CONTAINER_WARNINGS[action];
-  const sharedWarnings = describe ? sharedContainerWarnings(monitor, nodes, describe) : [];
+  const describeSharedEffect = SHARED_CONTAINER_WARNINGS[action];
+  const sharedWarnings = describeSharedEffect
+    ? sharedContainerWarnings(monitor, nodes, describeSharedEffect)
+    : [];
   const deletionWarnings =
     action === 'stop' || action === 'kill' ? await describeAutoRemovedContainers(monitor, nodes) : [];
   // Losing a killed node's memory is what the user wants.
@@ -37,11 +39,11 @@ export async function findConsequences(
     monitor,
     nodes,
   );
-  return { warnings: [...deletionWarnings, ...warnings, ...sharedWarnings], mayLoseData: nodeIds };
+  return { warnings: [...deletionWarnings, ...warnings, ...sharedWarnings], lossAcceptedNodeIds: nodeIds };
 }
 
 /** Describes the effect on all servers of a container, which are listed. */
-type DescribeShared = (container: string, servers: string) => Text;
+type SharedContainerDescriber = (container: string, servers: string) => Text;
 
 /**
  * One warning for each container of these nodes that also holds other servers. A sentinel that monitors two topologies
@@ -50,7 +52,7 @@ type DescribeShared = (container: string, servers: string) => Text;
 export function sharedContainerWarnings(
   { store }: EngineMonitor,
   selectedNodes: readonly NodeSnapshot[],
-  describe: DescribeShared,
+  describeSharedEffect: SharedContainerDescriber,
 ): Text[] {
   const allNodes = store.topologies.flatMap((topology) => topology.nodes);
   return [...new Set(selectedNodes.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
@@ -59,6 +61,8 @@ export function sharedContainerWarnings(
     const unselectedServer = servers.find(
       ({ port }) => !selectedNodes.some((node) => isInContainer(node) && node.port === port),
     );
-    return unselectedServer ? describe(requireContainer(unselectedServer).name, joinNames(servers)) : [];
+    return unselectedServer
+      ? describeSharedEffect(requireContainer(unselectedServer).name, joinNames(servers))
+      : [];
   });
 }

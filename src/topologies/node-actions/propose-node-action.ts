@@ -1,14 +1,14 @@
 import type { Application } from '../../core/application';
 import { startableNodes } from '../../core/model/capabilities';
 import { assertActionPossible } from '../../core/model/conditions';
-import { nothingChanged } from '../../core/model/failure';
+import { withNothingChanged } from '../../core/model/failure';
 import { isPaused } from '../../core/model/node-presence';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { resolvePausedNodeName, selectContainerNodes } from '../../core/select-node';
 import { findStoppedNodeWithRole } from '../newest-copy/read-member';
 import type { Proposal } from '../proposal';
@@ -17,7 +17,7 @@ import { findStoppedNodeIds } from '../start-stop/lifecycle';
 import { makeTopologyPermanent } from '../temporary/keep-topology';
 import { describeTiltedSentinels } from '../verify/tilted-sentinels';
 import { describeNodeAction, type NodeActionName, runNodeAction, type SelectedNode } from './node-actions';
-import { findConsequences } from './node-consequences';
+import { findNodeActionConsequences } from './node-consequences';
 
 export interface NodeActionOutcome {
   /** The names of the changed nodes, without those that were in the requested state already. */
@@ -26,22 +26,22 @@ export interface NodeActionOutcome {
   readonly remarks: readonly Text[];
 }
 
-const isUp = ({ container }: NodeSnapshot): boolean =>
+const isContainerUp = ({ container }: NodeSnapshot): boolean =>
   container !== undefined && !['exited', 'created'].includes(container.state);
 
 /** Whether an action would change a node. */
-const WOULD_CHANGE: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>> = {
+const WOULD_CHANGE_NODE_BY_ACTION: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>> = {
   // Docker lists a container as running for up to a second after it has exited.
   start: (node) => observedRole(node) === undefined,
-  stop: isUp,
-  kill: isUp,
+  stop: isContainerUp,
+  kill: isContainerUp,
   restart: () => true,
   pause: (node) => !isPaused(node),
   unpause: isPaused,
 };
 
 /** After an action that brings nodes back, users count on the sentinels. */
-const tiltRemarksAfter = async (
+const sentinelTiltRemarksAfter = async (
   { monitor }: Application,
   action: NodeActionName,
   nodes: readonly NodeSnapshot[],
@@ -60,13 +60,13 @@ function nodesToStart(topology: TopologySnapshot, selectors: readonly string[]):
   const otherSelectors = selectors.filter((one) => !removedNodes.some(({ name }) => name === one));
   if (selectors.length > 0 && otherSelectors.length === 0) return removedNodes;
   const existingNodes = selectContainerNodes(topology, otherSelectors)
-    .filter(WOULD_CHANGE.start)
+    .filter(WOULD_CHANGE_NODE_BY_ACTION.start)
     .filter(({ container }) => selectors.length > 0 || container?.state !== 'paused');
   return [...existingNodes, ...removedNodes];
 }
 
 /** The ids of the nodes whose containers run and keep running, although their servers have not told their roles. */
-async function findRunningButSilent(
+async function findRunningUnresponsiveIds(
   { monitor }: Application,
   { missing }: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
@@ -103,13 +103,13 @@ function nodesToChange(
   if (selectors.length > 0 && otherSelectors.length === 0) return [];
   const resolvedSelectors =
     action === 'unpause' ? otherSelectors.map((one) => resolvePausedNodeName(topology, one)) : otherSelectors;
-  return selectContainerNodes(topology, resolvedSelectors).filter(WOULD_CHANGE[action]);
+  return selectContainerNodes(topology, resolvedSelectors).filter(WOULD_CHANGE_NODE_BY_ACTION[action]);
 }
 
 /**
  * Plans an action on the containers of nodes. If there are remarks, it runs only with `acceptLoss`.
  * @param selectors names or roles; all nodes if empty
- * @param areRemarksAccepted whether data that the stopping nodes have only in memory may be lost. Any other loss still
+ * @param acceptsMemoryLoss whether data that the stopping nodes have only in memory may be lost. Any other loss still
  * needs `acceptLoss`
  * @throws Failure, Cancelled
  */
@@ -119,7 +119,7 @@ export async function proposeNodeAction(
   action: NodeActionName,
   selectors: readonly string[],
   signal: AbortSignal = NEVER_ABORTED,
-  areRemarksAccepted = false,
+  acceptsMemoryLoss = false,
 ): Promise<Proposal<NodeActionOutcome>> {
   // Like a stopped node, one without a container is restarted by starting it.
   if (action === 'restart' && topology.nodes.length === 0)
@@ -135,7 +135,7 @@ export async function proposeNodeAction(
         ? text(
             'Nothing to do: {0} has no containers. Use {1} to create them.',
             topology.name,
-            userAction('startAll'),
+            userActionTitle('startAll'),
           )
         : text('Nothing to do: the nodes are already in that state.');
     const run = async (operation: OperationContext): Promise<NodeActionOutcome> => {
@@ -148,24 +148,25 @@ export async function proposeNodeAction(
       return {
         nodes: [],
         summary: remarks.length > 0 ? text('None of these nodes is stopped.') : summary,
-        remarks: [...remarks, ...(await tiltRemarksAfter(app, action, topology.nodes))],
+        remarks: [...remarks, ...(await sentinelTiltRemarksAfter(app, action, topology.nodes))],
       };
     };
     return { title: summary, remarks: [], lines: [], run };
   }
-  const silentIds = action === 'start' ? await findRunningButSilent(app, topology, nodes, signal) : [];
+  const runningUnresponsiveIds =
+    action === 'start' ? await findRunningUnresponsiveIds(app, topology, nodes, signal) : [];
   const proposal = await proposeActionOnNodes(
     app,
     action,
-    nodes.map((node) => ({ node, topology, isOnlyAwaited: silentIds.includes(node.id) })),
+    nodes.map((node) => ({ node, topology, isAlreadyRunning: runningUnresponsiveIds.includes(node.id) })),
   );
-  if (areRemarksAccepted) return proposal;
+  if (acceptsMemoryLoss) return proposal;
   return {
     ...proposal,
     async run(operation) {
       const loss = joinTexts(proposal.remarks, '. ');
-      const next = text('To keep a copy of the data, use {0} first.', userAction('backUp'));
-      if (loss) refuseLoss(operation, [loss], nothingChanged(next));
+      const next = text('To keep a copy of the data, use {0} first.', userActionTitle('backUp'));
+      if (loss) assertLossAccepted(operation, [loss], withNothingChanged(next));
       return proposal.run(operation);
     },
   };
@@ -180,17 +181,17 @@ export async function proposeActionOnNodes(
   if (action !== 'kill' && action !== 'unpause')
     for (const { topology } of selectedNodes) assertActionPossible(topology, 'change');
   const nodes = selectedNodes.map(({ node }) => node);
-  const { doing, done, changed } = describeNodeAction(action, selectedNodes, (names) =>
+  const { progressTitle, done, changed } = describeNodeAction(action, selectedNodes, (names) =>
     text('{0}', names.join(', ')),
   );
-  const { warnings, ...options } = await findConsequences(app.monitor, action, nodes);
+  const { warnings, ...options } = await findNodeActionConsequences(app.monitor, action, nodes);
   return {
-    title: doing,
+    title: progressTitle,
     remarks: warnings,
     lines: [],
     async run(operation) {
       const remarks = await runNodeAction(app, action, selectedNodes, operation, options);
-      const tiltMessages = await tiltRemarksAfter(app, action, nodes);
+      const tiltMessages = await sentinelTiltRemarksAfter(app, action, nodes);
       return {
         nodes: changed,
         summary: done,

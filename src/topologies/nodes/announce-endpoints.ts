@@ -4,11 +4,11 @@ import { Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
-import type { ServerAccess } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { type NodeHandle, nodeHandles } from './node-handle';
-import { NotYet, waitUntil } from './wait';
+import { createNodeHandles, type NodeHandle } from './node-handle';
+import { ConditionNotMet, waitUntil } from './wait';
 
 /** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. */
 const GOSSIP_TIMEOUT_MS = 30_000;
@@ -24,14 +24,14 @@ const GOSSIP_TIMEOUT_MS = 30_000;
  * @throws Failure naming the node that rejected the setting or did not learn of it; Cancelled
  */
 export async function setAnnouncedEndpoints(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topologyId: string,
   location: ClientLocation,
   operation: OperationContext,
 ): Promise<string[]> {
   const topology = await monitor.query(topologyId);
   assertCanAnnounce(topology, location);
-  const nodes = await nodeHandles(monitor, topology);
+  const nodes = await createNodeHandles(monitor, topology);
   const settings = SETTINGS_BY_LOCATION[location];
   const previousSettings = await Promise.all(nodes.map(readAnnounceSettings));
   try {
@@ -43,17 +43,17 @@ export async function setAnnouncedEndpoints(
         const currentTopology = await monitor.queryNodes(topologyId);
         return currentTopology && allNodesAnnounce(currentTopology, settings.hostname)
           ? true
-          : new NotYet('not every node knows it yet');
+          : new ConditionNotMet('not every node knows it yet');
       },
       { signal: operation.signal, timeoutMs: GOSSIP_TIMEOUT_MS, everyMs: 200 },
     );
     return nodes.filter((_, i) => !isSavedByNode[i]).map(({ name }) => name);
   } catch (error) {
     operation.step(text('Restoring the previous endpoints'));
-    const restoring = nodes.map((node, i) =>
+    const restorePromises = nodes.map((node, i) =>
       applyAnnounceSettings(node, previousSettings[i] ?? SETTINGS_BY_LOCATION.containers),
     );
-    await Promise.all(restoring).catch(warnOnError(monitor.log, 'announcing as before'));
+    await Promise.all(restorePromises).catch(warnOnError(monitor.log, 'announcing as before'));
     throw error;
   } finally {
     await monitor.queryNodes(topologyId);
@@ -72,7 +72,7 @@ const SETTINGS_BY_LOCATION: Readonly<Record<ClientLocation, AnnounceSettings>> =
 
 const MAP_ADDRESSES_ADVICE = text(
   'Use {0} to get client code that maps the node addresses.',
-  userAction('connectionCode'),
+  userActionTitle('connectionCode'),
 );
 
 function assertCanAnnounce(topology: TopologySnapshot, location: ClientLocation): void {
@@ -120,10 +120,10 @@ async function readAnnounceSettings(node: NodeHandle): Promise<AnnounceSettings>
 }
 
 /** The commands sent to every node, for previewing them. */
-export const announceCommands = (location: ClientLocation): string[][] =>
-  commandsFor(SETTINGS_BY_LOCATION[location]);
+export const announceEndpointCommands = (location: ClientLocation): string[][] =>
+  commandsForSettings(SETTINGS_BY_LOCATION[location]);
 
-const commandsFor = ({ hostname, endpointType }: AnnounceSettings): string[][] => [
+const commandsForSettings = ({ hostname, endpointType }: AnnounceSettings): string[][] => [
   ['CONFIG', 'SET', 'cluster-announce-hostname', hostname],
   ['CONFIG', 'SET', 'cluster-preferred-endpoint-type', endpointType],
   ['CONFIG', 'REWRITE'],
@@ -134,7 +134,7 @@ async function applyAnnounceSettings(
   { name, connection }: NodeHandle,
   settings: AnnounceSettings,
 ): Promise<boolean> {
-  const replies = await connection.batch(commandsFor(settings));
+  const replies = await connection.batch(commandsForSettings(settings));
   const refusal = replies.find((reply) => reply instanceof ServerError);
   if (!(refusal instanceof ServerError)) return true;
   if (refusal === replies.at(-1) && NO_CONFIG_FILE_PATTERN.test(refusal.message)) return false;

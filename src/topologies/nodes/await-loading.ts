@@ -1,12 +1,12 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { loadingMasters, type TopologyAction } from '../../core/model/conditions';
+import { type GuardedTopologyAction, loadingMasters } from '../../core/model/conditions';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
 import type { Task } from './task';
-import { NotYet, waitUntil } from './wait';
+import { ConditionNotMet, waitUntil } from './wait';
 import { waitForSlowNodes } from './wait-for-slow-nodes';
 
 const LOADING_TIMEOUT_MS = 1_800_000;
@@ -14,7 +14,7 @@ const LOADING_TIMEOUT_MS = 1_800_000;
 /** A replica that has loaded its own files still has to connect, and its master may delay a synchronization. */
 const LINK_GRACE_MS = 10_000;
 
-const ACTIONS_NEEDING_ALL_NODES: readonly TopologyAction[] = [
+const ACTIONS_NEEDING_ALL_NODES: readonly GuardedTopologyAction[] = [
   'verify',
   'failOver',
   'drill',
@@ -25,10 +25,13 @@ const ACTIONS_NEEDING_ALL_NODES: readonly TopologyAction[] = [
   'export',
 ];
 
-const ACTIONS_NEEDING_MASTERS: readonly TopologyAction[] = ['backUp', 'sendTraffic'];
+const ACTIONS_NEEDING_MASTERS: readonly GuardedTopologyAction[] = ['backUp', 'sendTraffic'];
 
 /** The nodes that are loading their data, and that an action should wait for. */
-export function loadingNodesFor(topology: TopologySnapshot, action: TopologyAction): NodeSnapshot[] {
+export function loadingNodesBlocking(
+  topology: TopologySnapshot,
+  action: GuardedTopologyAction,
+): NodeSnapshot[] {
   // Clients are waiting for the promotion.
   if (action === 'failOver' && hasLostMaster(topology)) return [];
   if (ACTIONS_NEEDING_ALL_NODES.includes(action)) return topology.nodes.filter(isLoadingData);
@@ -46,7 +49,7 @@ const hasLostMaster = (topology: TopologySnapshot): boolean =>
  * @returns the topology after that; the given one if there are no such nodes
  * @throws Failure, Cancelled
  */
-export async function waitForLoading(
+export async function waitForNodesToLoad(
   { monitor, topology, operation: { signal, step } }: Task<TopologyReader>,
   loadingNodes: readonly NodeSnapshot[],
 ): Promise<TopologySnapshot> {
@@ -54,16 +57,17 @@ export async function waitForLoading(
   const what = text('Waiting for {0} to finish loading', joinNames(loadingNodes));
   step(what);
   let lastBusyAt = performance.now();
-  const check = async (): Promise<TopologySnapshot | NotYet> => {
+  const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
     const currentTopology = await waitForSlowNodes(monitor, topology.id, signal);
     const nodes = currentTopology.nodes.filter(({ id }) => loadingNodes.some((one) => one.id === id));
-    const links = nodes.map(replicationOf).filter((facts) => facts?.role === 'replica');
-    const answer = nodes.find(isLoadingData)?.answer;
-    if (answer || links.some(({ syncInProgress }) => syncInProgress)) lastBusyAt = performance.now();
-    if (answer?.kind === 'unreachable') return new NotYet(answer.cause);
-    const isLinking =
-      links.some(({ link }) => link === 'down') && performance.now() - lastBusyAt < LINK_GRACE_MS;
-    return isLinking ? new NotYet('master_link_status:down') : currentTopology;
+    const replicaStates = nodes.map(replicationOf).filter((facts) => facts?.role === 'replica');
+    const loadingAnswer = nodes.find(isLoadingData)?.answer;
+    if (loadingAnswer || replicaStates.some(({ syncInProgress }) => syncInProgress))
+      lastBusyAt = performance.now();
+    if (loadingAnswer?.kind === 'unreachable') return new ConditionNotMet(loadingAnswer.cause);
+    const isConnectingToMaster =
+      replicaStates.some(({ link }) => link === 'down') && performance.now() - lastBusyAt < LINK_GRACE_MS;
+    return isConnectingToMaster ? new ConditionNotMet('master_link_status:down') : currentTopology;
   };
   return waitUntil(what, check, { signal, step, timeoutMs: LOADING_TIMEOUT_MS, everyMs: 200 });
 }

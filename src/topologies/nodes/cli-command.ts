@@ -1,7 +1,7 @@
-import { hostInContainer } from '../../core/model/addresses/addresses';
+import { serverHostInsideContainer } from '../../core/model/addresses/addresses';
 import { USERS_FILE } from '../../core/model/config/acl';
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
-import { SENTINEL_ADMIN } from '../../core/model/secrets';
+import { SENTINEL_ADMIN_USER } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 
 /**
@@ -27,8 +27,8 @@ unquote() {
 setting() { unquote "$(sed -n "s/^$1 //p" "$2" 2>/dev/null | tail -n 1)"; }
 export REDISCLI_AUTH="$(sed -n 's/^admin //p' ${DATA_DIR}/${USERS_FILE} 2>/dev/null)"
 if [ -n "$REDISCLI_AUTH" ]; then user='--user admin'
-elif [ "$(setting 'sentinel sentinel-user' "$2")" = ${SENTINEL_ADMIN} ]; then
-  user='--user ${SENTINEL_ADMIN}' REDISCLI_AUTH="$(setting 'sentinel sentinel-pass' "$2")"
+elif [ "$(setting 'sentinel sentinel-user' "$2")" = ${SENTINEL_ADMIN_USER} ]; then
+  user='--user ${SENTINEL_ADMIN_USER}' REDISCLI_AUTH="$(setting 'sentinel sentinel-pass' "$2")"
 else REDISCLI_AUTH="$(setting requirepass "$2")"; fi
 [ -n "$REDISCLI_AUTH" ] || unset REDISCLI_AUTH
 [ ! -e ${DATA_DIR}/${CA_CERTIFICATE_PATH} ] || tls='--tls --cacert ${DATA_DIR}/${CA_CERTIFICATE_PATH}'
@@ -42,9 +42,12 @@ exit 127
 /**
  * The command that opens redis-cli in a node's container, connected to the node; in a cluster it follows redirections.
  */
-export function cliCommand({ port, intended, container }: NodeSnapshot, isCluster: boolean): string[] {
+export function interactiveRedisCliCommand(
+  { port, intended, container }: NodeSnapshot,
+  isCluster: boolean,
+): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
-  const ip = hostInContainer(port, container);
+  const ip = serverHostInsideContainer(port, container);
   const options = [...(ip ? ['-h', ip] : []), ...(isCluster ? ['-c'] : [])];
   return ['sh', '-c', CLI_SCRIPT, 'redis-cli', String(port), `${DATA_DIR}/${file}`, ...options];
 }

@@ -1,6 +1,6 @@
 export type RedisCommand = readonly string[];
 
-export const REWRITE_COMMAND: RedisCommand = ['CONFIG', 'REWRITE'];
+export const CONFIG_REWRITE_COMMAND: RedisCommand = ['CONFIG', 'REWRITE'];
 
 /** Normal clients only. Replicas, subscribers and the connection that sends this stay. */
 export const DROP_CLIENTS_COMMAND: RedisCommand = ['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes'];

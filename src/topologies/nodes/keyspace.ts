@@ -12,21 +12,21 @@ export interface ConnectedServer {
 }
 
 /** From 7.0 on, EVAL_RO also runs while writes are paused. */
-export type ScriptCommand = 'EVAL' | 'EVAL_RO';
+export type EvalCommandName = 'EVAL' | 'EVAL_RO';
 
-export interface ScriptServer extends ConnectedServer {
+export interface ScriptingServer extends ConnectedServer {
   /** Undefined if it runs no script. */
-  readonly command: ScriptCommand | undefined;
+  readonly command: EvalCommandName | undefined;
 }
 
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
 export const BULK_TIMEOUT_MS = 120_000;
 
 /** The highest index that an array can have (Redis 8.8). */
-export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
+export const MAX_REDIS_ARRAY_INDEX = 2n ** 64n - 2n;
 
 /** Later times, some 285,000 years from now, cannot be exact in Lua. In ms since 1970. */
-export const LATEST_EXPIRY = 9e15;
+export const MAX_EXPIRY_TIMESTAMP = 9e15;
 
 export const SCAN_COUNT = '1000';
 
@@ -40,11 +40,11 @@ export async function tryInDatabase(
   commands: readonly RedisCommand[],
   timeoutMs = BULK_TIMEOUT_MS,
 ): Promise<(BytesReply | ServerError)[]> {
-  const [selected, ...replies] = await connection.batchBytes(
+  const [selectReply, ...replies] = await connection.batchBytes(
     [['SELECT', String(db)], ...commands],
     timeoutMs,
   );
-  if (selected instanceof ServerError) throw selected;
+  if (selectReply instanceof ServerError) throw selectReply;
   return replies;
 }
 
@@ -79,7 +79,7 @@ export function runOnEachKey(
 }
 
 /** Runs a command that not every server has. @returns null if this one lacks it. @throws ServerError */
-export async function runIfKnown(server: ConnectedServer, command: RedisCommand): Promise<BytesReply> {
+export async function runIfSupported(server: ConnectedServer, command: RedisCommand): Promise<BytesReply> {
   const [reply = null] = await tryInDatabase(server, 0, [command]);
   if (!(reply instanceof ServerError)) return reply;
   if (/unknown command/i.test(reply.message)) return null;
@@ -87,7 +87,7 @@ export async function runIfKnown(server: ConnectedServer, command: RedisCommand)
 }
 
 /** Sends commands that must all succeed, to a server that may stall. @throws the first ServerError; NoRoute, NoReply */
-export const sendAll = (
+export const sendAllOrThrow = (
   { connection }: ConnectedServer,
   commands: readonly (readonly string[])[],
 ): Promise<RedisReply[]> => connection.runAll(commands, timeLimits.stalledReply);
@@ -108,7 +108,7 @@ export const queryInfo = async (
   parseInfo(String(await connection.run(['INFO', section], BULK_TIMEOUT_MS)));
 
 /** Undefined if the server does not tell. */
-export async function querySetting(
+export async function queryConfigValue(
   { connection }: ConnectedServer,
   name: string,
 ): Promise<string | undefined> {
@@ -117,7 +117,7 @@ export async function querySetting(
 }
 
 /** The number of keys by database, from lines such as `db0:keys=3,expires=1`. */
-export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number> {
+export function keyCountsByDatabase(info: ReadonlyMap<string, string>): Map<number, number> {
   const counts = new Map<number, number>();
   for (const [field, value] of info)
     if (/^db\d+$/.test(field)) counts.set(Number(field.slice(2)), Number(/keys=(\d+)/.exec(value)?.[1] ?? 0));
@@ -126,17 +126,17 @@ export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number
 
 export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
 
-/** All keys of a server, a page at a time. @param filter options of SCAN. @throws Failure, Cancelled */
+/** All keys of a server, a page at a time. @param scanOptions options of SCAN. @throws Failure, Cancelled */
 export async function* scanKeys(
   server: ConnectedServer,
   signal: AbortSignal,
-  filter: readonly string[] = [],
+  scanOptions: readonly string[] = [],
 ): AsyncGenerator<{ readonly db: number; readonly keys: Buffer[] }> {
-  for (const db of keyCounts(await queryInfo(server, 'keyspace')).keys()) {
+  for (const db of keyCountsByDatabase(await queryInfo(server, 'keyspace')).keys()) {
     let cursor = '0';
     do {
       throwIfCancelled(signal);
-      const [page] = await runInDatabase(server, db, [['SCAN', cursor, 'COUNT', SCAN_COUNT, ...filter]]);
+      const [page] = await runInDatabase(server, db, [['SCAN', cursor, 'COUNT', SCAN_COUNT, ...scanOptions]]);
       const [nextCursor, keys] = replyItems(page);
       cursor = String(nextCursor);
       yield { db, keys: replyItems(keys).filter(Buffer.isBuffer) };
@@ -145,13 +145,13 @@ export async function* scanKeys(
 }
 
 /** Deletes all keys, but unlike FLUSHALL not what modules keep outside of keys. @throws Failure, Cancelled */
-export async function deleteKeys(
+export async function deleteAllKeys(
   server: ConnectedServer,
   signal: AbortSignal,
-  beforeEach?: () => Promise<void>,
+  beforeEachPage?: () => Promise<void>,
 ): Promise<void> {
   for await (const { db, keys } of scanKeys(server, signal)) {
-    await beforeEach?.();
+    await beforeEachPage?.();
     await runOnEachKey(server, db, 'UNLINK', keys);
   }
 }
@@ -165,17 +165,17 @@ export async function forEachWithReadAhead<T>(
   handle: (batch: T) => Promise<unknown>,
   concurrency = 1,
 ): Promise<void> {
-  const running: Promise<unknown>[] = [];
+  const pendingHandlers: Promise<unknown>[] = [];
   try {
     for await (const batch of batches) {
-      if (running.length === concurrency) await running.shift();
-      const handling = handle(batch);
+      if (pendingHandlers.length === concurrency) await pendingHandlers.shift();
+      const handlerPromise = handle(batch);
       // It is awaited in a later iteration; this prevents an unhandled rejection until then.
-      handling.catch(() => {});
-      running.push(handling);
+      handlerPromise.catch(() => {});
+      pendingHandlers.push(handlerPromise);
     }
   } finally {
-    await Promise.allSettled(running);
-    await Promise.all(running);
+    await Promise.allSettled(pendingHandlers);
+    await Promise.all(pendingHandlers);
   }
 }

@@ -1,5 +1,5 @@
 import { Failure } from '../../core/model/failure';
-import { parseLog } from '../../core/model/parse/parse-log';
+import { parseServerLog } from '../../core/model/parse/parse-log';
 import { type Text, text } from '../../core/model/text';
 
 const MALFORMED_RDB_MESSAGE = /Duplicated key found|Unknown (RDB (string )?|length )encoding|Invalid LZF/i;
@@ -68,7 +68,7 @@ const ERROR_MESSAGE =
  * @returns undefined if it did not complain, as when it was killed
  */
 export function findStartupError(output: string): string | undefined {
-  const warnings = parseLog(output)
+  const warnings = parseServerLog(output)
     .filter(({ level, message }) => level !== 'notice' && !IRRELEVANT_WARNING.test(message))
     .map(({ message }) => message);
   return warnings.some((message) => !MODULE_MESSAGE.test(message) && ERROR_MESSAGE.test(message))
@@ -81,7 +81,7 @@ const CRASH_REPORT = /BUG REPORT (START|END)|Preparing to test memory region/;
 
 /** Explains from a server's last output why it exited instead of loading a snapshot. */
 export function snapshotLoadFailure(snapshotName: string, image: string, output: string): Failure {
-  const lines = parseLog(output).map(({ message }) => message);
+  const lines = parseServerLog(output).map(({ message }) => message);
   const what = text('The data of {0} could not be loaded by the image {1}', snapshotName, image);
   for (const [pattern, next] of LOAD_ERROR_ADVICE) {
     const why = lines.find((line) => pattern.test(line));

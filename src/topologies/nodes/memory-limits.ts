@@ -12,10 +12,10 @@ export interface ServerMemory {
   readonly data: number;
   /** `maxmemory`; 0: no limit. */
   readonly limit: number;
-  readonly policy: string;
+  readonly evictionPolicy: string;
   readonly evictedKeys: number;
   /** How much the replication backlog can still grow. Incoming data fills it, and it counts against the limit. */
-  readonly backlogGrowth?: number;
+  readonly backlogGrowthBytes?: number;
   /** The databases that have keys, such as `db0`. */
   readonly databases?: readonly string[];
 }
@@ -39,10 +39,10 @@ export function parseServerMemory(info: ReadonlyMap<string, string>): ServerMemo
     used: Math.max(0, readNumber('used_memory') - readNumber('mem_not_counted_for_evict')),
     data: Math.max(0, readNumber('used_memory') - overhead),
     limit: readNumber('maxmemory'),
-    policy: info.get('maxmemory_policy') ?? 'noeviction',
+    evictionPolicy: info.get('maxmemory_policy') ?? 'noeviction',
     evictedKeys: readNumber('evicted_keys'),
     databases: [...info.keys()].filter((field) => /^db\d+$/.test(field)),
-    backlogGrowth:
+    backlogGrowthBytes:
       readNumber('repl_backlog_active') *
       Math.max(0, readNumber('repl_backlog_size') - readNumber('mem_replication_backlog')),
   };
@@ -52,14 +52,16 @@ export function parseServerMemory(info: ReadonlyMap<string, string>): ServerMemo
 const LIMIT_TOLERANCE_RATIO = 0.1;
 
 /** Whether a server has a limit that is no lower than another's, and does the same when it reaches it. */
-export const hasCompatibleLimit = (memory: ServerMemory, reference: ServerMemory): boolean =>
-  reference.limit > 0 && memory.limit >= reference.limit && memory.policy === reference.policy;
+export const hasCompatibleMaxmemory = (memory: ServerMemory, reference: ServerMemory): boolean =>
+  reference.limit > 0 &&
+  memory.limit >= reference.limit &&
+  memory.evictionPolicy === reference.evictionPolicy;
 
 /** A replica needs about this much more than its master: its own backlog and buffers. In bytes. */
 const REPLICA_OVERHEAD_BYTES = 2 ** 20;
 
 /** Whether a replica holds no more than a master with its limit can have held. */
-export const isWithinReplicaAllowance = ({ used, limit }: ServerMemory): boolean =>
+export const fitsMaxmemoryWithReplicaOverhead = ({ used, limit }: ServerMemory): boolean =>
   used <= limit * (1 + LIMIT_TOLERANCE_RATIO) + REPLICA_OVERHEAD_BYTES;
 
 /**
@@ -67,15 +69,15 @@ export const isWithinReplicaAllowance = ({ used, limit }: ServerMemory): boolean
  * keys, and slots that arrive are no different.
  */
 export const isFullCache = (target: ServerMemory, sources: readonly ServerMemory[]): boolean =>
-  target.policy !== 'noeviction' &&
-  sources.every((source) => hasCompatibleLimit(target, source)) &&
+  target.evictionPolicy !== 'noeviction' &&
+  sources.every((source) => hasCompatibleMaxmemory(target, source)) &&
   [target, ...sources].some(({ used, limit }) => used >= limit * (1 - LIMIT_TOLERANCE_RATIO));
 
 /** Sizes are estimates, and hash tables grow in steps, so this share of the incoming data has to stay free. */
 const SAFETY_MARGIN_RATIO = 0.05;
 
-const bytesNeededFor = (incomingBytes: number, { backlogGrowth = 0 }: ServerMemory): number =>
-  Math.ceil(incomingBytes * (1 + SAFETY_MARGIN_RATIO) + Math.min(incomingBytes, backlogGrowth));
+const bytesNeededFor = (incomingBytes: number, { backlogGrowthBytes = 0 }: ServerMemory): number =>
+  Math.ceil(incomingBytes * (1 + SAFETY_MARGIN_RATIO) + Math.min(incomingBytes, backlogGrowthBytes));
 
 /**
  * Why data does not fit on a server, with the numbers; undefined if it fits. No eviction policy makes room for free.
@@ -89,15 +91,15 @@ export function describeMemoryShortage(
   freedBytes = 0,
 ): Text | undefined {
   const used = Math.max(0, memory.used - freedBytes);
-  const needed = bytesNeededFor(incomingBytes, memory);
-  if (memory.limit === 0 || needed === 0 || used + needed <= memory.limit) return undefined;
+  const neededBytes = bytesNeededFor(incomingBytes, memory);
+  if (memory.limit === 0 || neededBytes === 0 || used + neededBytes <= memory.limit) return undefined;
   return text(
     '{0} does not have enough memory for about {1} of data: it already uses {2}, and its maxmemory is {3}. {4}',
     name,
-    formatBytes(needed),
+    formatBytes(neededBytes),
     formatBytes(used),
     formatBytes(memory.limit),
-    describeFullBehavior(memory),
+    describeMaxmemoryBehavior(memory),
   );
 }
 
@@ -108,7 +110,7 @@ const DATABASE_OVERHEAD_BYTES = 2 ** 20;
 const TRANSFER_OVERHEAD_BYTES = 2 ** 19;
 
 /** The bytes that a cluster node needs to receive slots, besides those of their keys. */
-export function importOverhead(target: ServerMemory, sources: readonly ServerMemory[]): number {
+export function slotImportOverheadBytes(target: ServerMemory, sources: readonly ServerMemory[]): number {
   const newDatabases = new Set(sources.flatMap(({ databases = [] }) => databases));
   for (const database of ['db0', ...(target.databases ?? [])]) newDatabases.delete(database);
   return TRANSFER_OVERHEAD_BYTES + newDatabases.size * DATABASE_OVERHEAD_BYTES;
@@ -121,12 +123,12 @@ export function describeContainerMemoryShortage(
   incomingBytes: number,
   limit: number,
 ): Text | undefined {
-  const needed = bytesNeededFor(incomingBytes, memory);
-  if (limit === 0 || needed === 0 || memory.used + needed <= limit) return undefined;
+  const neededBytes = bytesNeededFor(incomingBytes, memory);
+  if (limit === 0 || neededBytes === 0 || memory.used + neededBytes <= limit) return undefined;
   return text(
     '{0} does not have enough memory for about {1} of data: it already uses {2}, and its container is limited to {3}. The server could be killed.',
     name,
-    formatBytes(needed),
+    formatBytes(neededBytes),
     formatBytes(memory.used),
     formatBytes(limit),
   );
@@ -136,9 +138,12 @@ export function describeContainerMemoryShortage(
 const INFO_REPLY_BYTES = 128 * 1024;
 
 /** Says that a master is beyond its limit after it has evicted what it can; undefined if it is not. */
-export function describeOutOfMemory(name: string, { used, limit, policy }: ServerMemory): Text | undefined {
-  const tolerance = policy === 'noeviction' ? 0 : INFO_REPLY_BYTES;
-  if (limit === 0 || used <= limit + tolerance || policy.startsWith('allkeys-')) return undefined;
+export function describeOutOfMemory(
+  name: string,
+  { used, limit, evictionPolicy }: ServerMemory,
+): Text | undefined {
+  const tolerance = evictionPolicy === 'noeviction' ? 0 : INFO_REPLY_BYTES;
+  if (limit === 0 || used <= limit + tolerance || evictionPolicy.startsWith('allkeys-')) return undefined;
   return text(
     '{0} rejects writes: it uses {1}, and its maxmemory is {2}.',
     name,
@@ -148,20 +153,20 @@ export function describeOutOfMemory(name: string, { used, limit, policy }: Serve
 }
 
 /** What a master does beyond its limit, in a sentence. */
-export function describeFullBehavior({ policy }: ServerMemory): Text {
-  if (policy === 'noeviction') return text('It would reject writes ({0}).', policy);
-  return policy.startsWith('volatile-')
-    ? text('It would evict keys that have an expiry, and then reject writes ({0}).', policy)
-    : text('It would evict keys ({0}).', policy);
+export function describeMaxmemoryBehavior({ evictionPolicy }: ServerMemory): Text {
+  if (evictionPolicy === 'noeviction') return text('It would reject writes ({0}).', evictionPolicy);
+  return evictionPolicy.startsWith('volatile-')
+    ? text('It would evict keys that have an expiry, and then reject writes ({0}).', evictionPolicy)
+    : text('It would evict keys ({0}).', evictionPolicy);
 }
 
 /** How many keys a server evicted between two readings. A restart or CONFIG RESETSTAT starts the count again. */
-export const evictedBetween = (before: ServerMemory, after: ServerMemory): number =>
+export const countEvictionsBetween = (before: ServerMemory, after: ServerMemory): number =>
   after.evictedKeys < before.evictedKeys ? after.evictedKeys : after.evictedKeys - before.evictedKeys;
 
 /** The keys that a server evicted between two readings, in a sentence; undefined if there are none. */
 export function describeEvictions(name: string, before: ServerMemory, after: ServerMemory): Text | undefined {
-  const evicted = evictedBetween(before, after);
+  const evicted = countEvictionsBetween(before, after);
   if (evicted === 0) return undefined;
   return text(
     '{0} evicted {1} keys to stay within its maxmemory of {2}.',

@@ -1,9 +1,9 @@
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { searchVersionIn } from '../../core/redis/queries/query-evidence';
 import { isServerRequestError } from './server-errors';
 
@@ -24,13 +24,15 @@ interface MasterSearchState {
 }
 
 /** Why searches in a cluster fail or give wrong results. Masters that do not respond are left out. */
-export async function findSearchProblems(
-  monitor: ServerAccess,
+export async function findClusterSearchProblems(
+  monitor: RedisServerAccess,
   { nodes }: TopologySnapshot,
 ): Promise<Text[]> {
-  const owners = nodes.filter((node) => observedRole(node) === 'master' && ownSlots(node).length > 0);
+  const mastersWithSlots = nodes.filter(
+    (node) => observedRole(node) === 'master' && claimedSlotsOf(node).length > 0,
+  );
   const searchStates = await Promise.all(
-    owners.map(async (node): Promise<MasterSearchState[]> => {
+    mastersWithSlots.map(async (node): Promise<MasterSearchState[]> => {
       try {
         const connection = await monitor.connectionTo(node.id);
         const [modules] = await connection.batch([['MODULE', 'LIST']]);
@@ -38,7 +40,7 @@ export async function findSearchProblems(
         if (version < CLUSTER_SEARCH_VERSION) return [];
         const reply = await connection.run(['FT._LIST']);
         const indexes = Array.isArray(reply) ? reply.map(String) : [];
-        return [{ name: node.name, version, slotRangeCount: ownSlots(node).length, indexes }];
+        return [{ name: node.name, version, slotRangeCount: claimedSlotsOf(node).length, indexes }];
       } catch (error) {
         if (!isServerRequestError(error)) throw error;
         monitor.log.warn(`the search indexes of ${node.name} were not checked: ${errorMessage(error)}`);
@@ -57,11 +59,11 @@ function describeSearchProblems(
   { name, version, slotRangeCount, indexes }: MasterSearchState,
   allIndexes: readonly string[],
 ): Text[] {
-  const missing = allIndexes.filter((index) => !indexes.includes(index));
+  const missingIndexes = allIndexes.filter((index) => !indexes.includes(index));
   const missingIndexesMessage = text(
     '{0} lacks search indexes that other masters have ({1}), so searches fail or miss its keys. Create them again with FT.CREATE.',
     name,
-    missing.join(', '),
+    missingIndexes.join(', '),
   );
   const duplicateResultsMessage = text(
     '{0} has {1} ranges of slots. Before Redis 8.4, searches return its documents once for each range. Change to Redis 8.4 or later, or give each master one range.',
@@ -69,7 +71,7 @@ function describeSearchProblems(
     slotRangeCount,
   );
   return [
-    ...(missing.length > 0 ? [missingIndexesMessage] : []),
+    ...(missingIndexes.length > 0 ? [missingIndexesMessage] : []),
     ...(slotRangeCount > 1 && version < SHARD_AWARE_SEARCH_VERSION ? [duplicateResultsMessage] : []),
   ];
 }

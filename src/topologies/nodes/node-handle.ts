@@ -12,7 +12,7 @@ import type {
 } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, observedRole, requireContainer } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
@@ -43,11 +43,11 @@ export interface NodeHandle {
   readonly alsoAt?: readonly string[];
   readonly connection: NodeConnection;
   /** Why its container has exited, from the server's last output; undefined while it runs. */
-  readonly postMortem: () => Promise<string | undefined>;
+  readonly readExitReason: () => Promise<string | undefined>;
 }
 
 /** Whether `host:port` refers to this node. */
-export const isHandleAt = ({ address, port, alsoAt }: NodeHandle, hostAndPort: string): boolean =>
+export const handleHasAddress = ({ address, port, alsoAt }: NodeHandle, hostAndPort: string): boolean =>
   hostAndPort === `${address}:${port}` || (alsoAt?.includes(hostAndPort) ?? false);
 
 /**
@@ -57,7 +57,7 @@ export const isHandleAt = ({ address, port, alsoAt }: NodeHandle, hostAndPort: s
 export const addressForPeers = ({ address, port, alsoAt }: NodeHandle): string =>
   address === '' ? (alsoAt?.[0] ?? `:${port}`) : `${address}:${port}`;
 
-export const isDataHandle = (node: NodeHandle) => node.role !== 'sentinel';
+export const isDataNodeHandle = (node: NodeHandle) => node.role !== 'sentinel';
 
 /**
  * The role that a server reports right now: `master`, `slave` or `sentinel`.
@@ -72,7 +72,10 @@ export async function readRole(
 }
 
 /** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
-export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {
+export function createNodeHandles(
+  monitor: RedisServerAccess,
+  topology: TopologySnapshot,
+): Promise<NodeHandle[]> {
   return Promise.all(
     topology.nodes.map(async (node) => ({
       name: node.name,
@@ -84,7 +87,7 @@ export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): 
       port: node.port,
       ...(node.addresses ? { alsoAt: node.addresses } : {}),
       connection: await monitor.connectionTo(node.id),
-      postMortem: () => monitor.readExitReason(node),
+      readExitReason: () => monitor.readExitReason(node),
     })),
   );
 }
@@ -112,8 +115,8 @@ export function parseClusterViewReplies(
 }
 
 /** How to reach a node now. @throws Failure when the node is gone */
-export function targetOf(
-  monitor: Pick<ServerAccess, 'targetTo'>,
+export function serverTargetOf(
+  monitor: Pick<RedisServerAccess, 'targetTo'>,
   { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
 ): ServerTarget {
   const target = monitor.targetTo(id);
@@ -127,10 +130,10 @@ export function targetOf(
  * @throws Failure when the node is gone
  */
 export const openDedicatedConnection = (
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   node: Pick<NodeSnapshot, 'id' | 'name'>,
   clientName?: string,
-): NodeConnection => new NodeConnection({ ...targetOf(monitor, node), clientName });
+): NodeConnection => new NodeConnection({ ...serverTargetOf(monitor, node), clientName });
 
 /** A node that takes part in a failover, with its reference in the plan. */
 export interface FailoverNode extends NodeHandle {
@@ -147,17 +150,17 @@ export interface FailoverNode extends NodeHandle {
 }
 
 /** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
-export async function connectFailoverNodes(
-  task: Task<ServerAccess>,
+export async function createFailoverNodeResolver(
+  task: Task<RedisServerAccess>,
 ): Promise<(ref: NodeRef) => FailoverNode> {
   const { monitor, topology, operation } = task;
-  const nodes = await nodeHandles(monitor, topology);
-  const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
+  const nodes = await createNodeHandles(monitor, topology);
+  const handlesById = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
   return (ref) => {
-    const node = byId.get(ref.id);
+    const node = handlesById.get(ref.id);
     if (!node) throw new Failure(text('Node {0} no longer exists.', ref.name));
     const sendUnderLock: FailoverNode['sendUnderLock'] = async (commands, timeoutMs) => {
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       return node.connection.batch(commands, timeoutMs);
     };
     return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], ref, sendUnderLock };
@@ -184,22 +187,22 @@ export const toRemovedNode = (node: NodeSnapshot | JoiningNode): RemovedNode => 
 });
 
 /** Handles for the nodes that respond and are not being removed, with the roles they reported. */
-export async function remainingNodes(
-  monitor: ServerAccess,
+export async function respondingNodeHandles(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
-  removed: readonly RemovedNode[] = [],
+  nodesBeingRemoved: readonly RemovedNode[] = [],
 ): Promise<NodeHandle[]> {
-  const removedIds = new Set(removed.map((removedNode) => removedNode.containerId));
+  const removedIds = new Set(nodesBeingRemoved.map((removedNode) => removedNode.containerId));
   const nodes = topology.nodes.filter(
     (n) => observedRole(n) !== undefined && !removedIds.has(requireContainer(n).id),
   );
-  const handles = await nodeHandles(monitor, { ...topology, nodes });
+  const handles = await createNodeHandles(monitor, { ...topology, nodes });
   const roles = new Map(nodes.map((n) => [requireContainer(n).id, observedRole(n)]));
   return handles.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
 }
 
 /** @throws Failure unless exactly one of the nodes is master */
-export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
+export function requireSingleMaster(nodes: readonly NodeHandle[]): NodeHandle {
   const [master, ...otherMasters] = nodes.filter((m) => m.role === 'master');
   if (!master || otherMasters.length > 0)
     throw new Failure(

@@ -1,11 +1,11 @@
 import type { Application } from '../../core/application';
 import { followLogs, readLogTail } from '../../core/docker/containers/logs';
-import { maskOutput } from '../../core/known-passwords';
+import { maskServerOutput } from '../../core/known-passwords';
 import { Failure, isFailure, warnOnError } from '../../core/model/failure';
 import type { ContainerNode, NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 
 /** How many lines of a log are read unless the user says otherwise. */
 export const DEFAULT_LOG_LINES = 1000;
@@ -23,12 +23,15 @@ export async function readNodeLogs(
   tail: number,
   signal: AbortSignal,
 ): Promise<NodeLog[]> {
-  const lineCount = linesToRead(tail);
+  const lineCount = toLogLineCount(tail);
   const engine = await monitor.connect();
   await loadPasswordsForMasking(monitor, nodes);
   const logs: NodeLog[] = [];
   for (const { name, container } of onePerContainer(nodes))
-    logs.push({ node: name, text: maskOutput(await readLogTail(engine, container.id, lineCount, signal)) });
+    logs.push({
+      node: name,
+      text: maskServerOutput(await readLogTail(engine, container.id, lineCount, signal)),
+    });
   return logs;
 }
 
@@ -40,12 +43,12 @@ export async function followNodeLogs(
   signal: AbortSignal,
   onLog: (log: NodeLog) => void,
 ): Promise<void> {
-  const lineCount = linesToRead(tail);
+  const lineCount = toLogLineCount(tail);
   const engine = await monitor.connect();
   await loadPasswordsForMasking(monitor, nodes);
   await Promise.all(
     onePerContainer(nodes).map(({ name, container }) => {
-      const onData = (lines: string): void => onLog({ node: name, text: maskOutput(lines) });
+      const onData = (lines: string): void => onLog({ node: name, text: maskServerOutput(lines) });
       return followLogs(engine, container.id, { tail: lineCount, signal, onData, onEnd() {} });
     }),
   );
@@ -56,7 +59,7 @@ export async function followNodeLogs(
  * that the log is still shown.
  */
 export async function loadPasswordsForMasking(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   nodes: readonly NodeSnapshot[],
 ): Promise<void> {
   for (const { id, name } of nodes)
@@ -67,14 +70,14 @@ export async function loadPasswordsForMasking(
 }
 
 /** More lines than any log has, and few enough for every engine. */
-const ALL_LINES = 2 ** 31 - 1;
+const UNLIMITED_LINE_COUNT = 2 ** 31 - 1;
 
 /** As for Docker, a negative number means all lines. @throws Failure if an untyped caller has passed no number of lines */
-export function linesToRead(tail: number): number {
+export function toLogLineCount(tail: number): number {
   const lines = Number(tail);
   if (Math.trunc(lines) !== lines)
     throw new Failure(text('“{0}” must be {1}.', 'tail', text('a whole number')));
-  return lines < 0 ? ALL_LINES : Math.min(lines, ALL_LINES);
+  return lines < 0 ? UNLIMITED_LINE_COUNT : Math.min(lines, UNLIMITED_LINE_COUNT);
 }
 
 /** Servers in one container share their log. */
@@ -84,5 +87,5 @@ const onePerContainer = (nodes: readonly NodeSnapshot[]): ContainerNode[] =>
     .filter((node) => nodes.find((n) => n.container?.id === node.container.id) === node);
 
 /** @param withNodeName whether each line begins with the name of its node */
-export const logLines = (log: NodeLog, withNodeName: boolean): string[] =>
+export const splitNodeLogLines = (log: NodeLog, withNodeName: boolean): string[] =>
   (log.text.match(/[^\r\n]+/g) ?? []).map((line) => (withNodeName ? `${log.node} | ${line}` : line));

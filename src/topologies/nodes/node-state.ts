@@ -1,33 +1,33 @@
 import type { StreamPosition } from '../../core/model/copies/copy';
 import { debugOnError } from '../../core/model/failure';
 import type { Hold } from '../../core/model/observed/hold';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { infoHasReached } from './master-data';
+import { infoShowsPositionReached } from './master-data';
 import { isServerRequestError } from './server-errors';
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
-export async function readInfo(
-  monitor: ServerAccess,
+export async function readNodeInfo(
+  monitor: RedisServerAccess,
   { id }: NodeSnapshot,
   section = 'default',
-): Promise<Info> {
+): Promise<InfoFields> {
   return parseInfo(String(await (await monitor.connectionTo(id)).run(['INFO', section])));
 }
 
 /** Whether a node has everything up to a position. It is false for a node that does not respond. */
-export async function hasReachedPosition(
-  monitor: ServerAccess,
+export async function hasNodeReachedPosition(
+  monitor: RedisServerAccess,
   node: NodeSnapshot,
   position: StreamPosition,
 ): Promise<boolean> {
   const logNoReply = debugOnError(monitor.log, `${node.name} does not tell its offset`, isServerRequestError);
-  const info = await readInfo(monitor, node, 'replication').catch(logNoReply);
-  return info !== undefined && infoHasReached(info, position) === true;
+  const info = await readNodeInfo(monitor, node, 'replication').catch(logNoReply);
+  return info !== undefined && infoShowsPositionReached(info, position) === true;
 }
 
 /** The value that a server has now for the setting of a hold. @throws NoRoute, NoReply, ServerError */

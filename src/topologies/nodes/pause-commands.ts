@@ -1,4 +1,4 @@
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { RedisCommand } from './commands';
 
@@ -6,7 +6,7 @@ import type { RedisCommand } from './commands';
  * How writes are held. `pause`: CLIENT PAUSE WRITE, which expires by itself. `refuse`: min-replicas-to-write set out of
  * reach, so writers get an error instead of waiting. `server`: the server does it itself.
  */
-export type PauseMethod = 'pause' | 'refuse' | 'server';
+export type WritePauseMethod = 'pause' | 'refuse' | 'server';
 
 /**
  * The server resumes writes by itself after this time, even if this process is gone. It is much longer than a switch
@@ -21,21 +21,24 @@ export const REFUSE_WRITES_SETTINGS = {
 } as const;
 
 /** The commands that pause writes on a master. @param durationMs the time after which a pause expires by itself */
-export function pauseCommands(method: PauseMethod, durationMs = WRITE_PAUSE_DURATION_MS): RedisCommand[] {
+export function writePauseCommands(
+  method: WritePauseMethod,
+  durationMs = WRITE_PAUSE_DURATION_MS,
+): RedisCommand[] {
   if (method === 'pause') return [['CLIENT', 'PAUSE', String(durationMs), 'WRITE']];
   return method === 'refuse'
     ? Object.entries(REFUSE_WRITES_SETTINGS).map((one) => ['CONFIG', 'SET', ...one])
     : [];
 }
 
-export const UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
+export const CLIENT_UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
 
 /**
  * How writes can be held on a server: with CLIENT PAUSE WRITE from Redis 6.2 on, by refusing them on older ones;
  * undefined if neither works.
  */
-export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMethod | undefined {
+export function writePauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): WritePauseMethod | undefined {
   if (answer.kind !== 'data') return undefined;
-  if (supports(answer.server, 'clientPauseWrite')) return 'pause';
-  return supports(answer.server, 'replicaTerminology') ? 'refuse' : undefined;
+  if (serverSupports(answer.server, 'clientPauseWrite')) return 'pause';
+  return serverSupports(answer.server, 'replicaTerminology') ? 'refuse' : undefined;
 }

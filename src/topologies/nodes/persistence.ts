@@ -1,19 +1,19 @@
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { errorMessage } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Persistence } from '../../core/model/spec';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { failsToAppend } from './master-data';
+import { hasAofWriteError } from './master-data';
 import type { NodeInTopology } from './node-handle';
 
 /** The files that a server writes to disk while it runs. */
 interface ActivePersistence {
   readonly appendOnlyFile: boolean;
   /** Such a server also saves a snapshot when it is stopped. */
-  readonly snapshots: boolean;
+  readonly writesRdb: boolean;
 }
 
 /**
@@ -23,31 +23,32 @@ interface ActivePersistence {
  * @throws Failure, Cancelled
  */
 export async function readPersistence(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
 ): Promise<Persistence> {
   const specPersistence = topology.spec?.persistence;
   if (!node.container) return specPersistence ?? 'none';
-  const { persistence, dataFolder } = await readStartup(await monitor.connect(), node.container.id);
+  const { persistence, dataFolder } = await readServerStartup(await monitor.connect(), node.container.id);
   if (dataFolder === 'tmpfs') return 'none';
   const startupPersistence = persistence ?? specPersistence;
-  const active = node.container.state === 'running' ? await readActivePersistence(monitor, node) : undefined;
+  const activePersistence =
+    node.container.state === 'running' ? await readActivePersistence(monitor, node) : undefined;
   return persistenceAfterRestart(
-    active ?? lastKnownPersistence(monitor, node, startupPersistence),
+    activePersistence ?? lastKnownPersistence(monitor, node, startupPersistence),
     startupPersistence,
   );
 }
 
 /** The persistence that a server had when it last answered. Its file may be outdated, if CONFIG SET turned it off. */
 function lastKnownPersistence(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   { container }: NodeSnapshot,
   startupPersistence: Persistence | undefined,
 ): ActivePersistence | undefined {
-  const appendOnlyFile = container && monitor.hadAppendOnlyFile(container.id);
-  return appendOnlyFile === undefined
+  const writesAof = container && monitor.hadAppendOnlyFile(container.id);
+  return writesAof === undefined
     ? undefined
-    : { appendOnlyFile, snapshots: startupPersistence === 'rdb' };
+    : { appendOnlyFile: writesAof, writesRdb: startupPersistence === 'rdb' };
 }
 
 /**
@@ -56,17 +57,17 @@ function lastKnownPersistence(
  * @param startupPersistence how the server is configured to start; undefined: unknown
  */
 export function persistenceAfterRestart(
-  active: ActivePersistence | undefined,
+  activePersistence: ActivePersistence | undefined,
   startupPersistence: Persistence | undefined,
 ): Persistence {
-  if (!active) return startupPersistence ?? 'none';
-  if (active.appendOnlyFile && (startupPersistence ?? 'aof') === 'aof') return 'aof';
-  return active.snapshots && startupPersistence !== 'aof' ? 'rdb' : 'none';
+  if (!activePersistence) return startupPersistence ?? 'none';
+  if (activePersistence.appendOnlyFile && (startupPersistence ?? 'aof') === 'aof') return 'aof';
+  return activePersistence.writesRdb && startupPersistence !== 'aof' ? 'rdb' : 'none';
 }
 
 /** Undefined if the server does not respond, or refuses CONFIG. */
 async function readActivePersistence(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { id, name }: NodeSnapshot,
 ): Promise<ActivePersistence | undefined> {
   try {
@@ -78,8 +79,8 @@ async function readActivePersistence(
     const appendOnly = flatReplyToMap(replies[0])?.get('appendonly');
     const save = flatReplyToMap(replies[1])?.get('save');
     if (appendOnly === undefined || save === undefined) return undefined;
-    const isFailing = failsToAppend(parseInfo(String(replies[2])));
-    return { appendOnlyFile: appendOnly === 'yes' && !isFailing, snapshots: save !== '' };
+    const isAofFailing = hasAofWriteError(parseInfo(String(replies[2])));
+    return { appendOnlyFile: appendOnly === 'yes' && !isAofFailing, writesRdb: save !== '' };
   } catch (error) {
     monitor.log.debug(`${name} does not tell how it keeps its data: ${errorMessage(error)}`);
     return undefined;

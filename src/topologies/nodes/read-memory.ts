@@ -5,7 +5,7 @@ import { cancelableDelay } from '../../core/wait';
 import { parseServerMemory, type ServerMemory } from './memory-limits';
 
 /** @throws NoRoute, NoReply, ServerError */
-export async function readMemory(connection: NodeConnection): Promise<ServerMemory> {
+export async function readServerMemory(connection: NodeConnection): Promise<ServerMemory> {
   return parseServerMemory(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
 }
 
@@ -19,11 +19,11 @@ const EVICTION_TIMEOUT_MS = 5000;
  */
 export async function readMemoryAfterEviction(connection: NodeConnection): Promise<ServerMemory> {
   const deadline = performance.now() + EVICTION_TIMEOUT_MS;
-  let memory = await readMemory(connection);
+  let memory = await readServerMemory(connection);
   while (memory.limit > 0 && memory.used > memory.limit && performance.now() < deadline) {
     const { evictedKeys } = memory;
     await cancelableDelay(50);
-    memory = await readMemory(connection);
+    memory = await readServerMemory(connection);
     if (memory.evictedKeys === evictedKeys) break;
   }
   return memory;

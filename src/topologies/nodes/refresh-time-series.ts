@@ -1,13 +1,13 @@
 import { errorMessage, Failure } from '../../core/model/failure';
-import { needsClusterRefresh } from '../../core/model/observed/time-series';
+import { timeSeriesNeedsClusterRefresh } from '../../core/model/observed/time-series';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { isLoading } from '../../core/redis/reply';
+import { isLoadingError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { isServerRequestError } from './server-errors';
-import { NotYet, settleAll, waitUntil, waitWithProgress } from './wait';
+import { ConditionNotMet, settleAll, waitUntil, waitWithProgress } from './wait';
 
 /** Nodes usually exchange pings within a few seconds. */
 const GOSSIP_TIMEOUT_MS = 15_000;
@@ -20,8 +20,8 @@ const GOSSIP_TIMEOUT_MS = 15_000;
  * for
  * @throws Cancelled during that wait
  */
-export async function refreshTimeSeries(
-  monitor: ServerAccess,
+export async function refreshTimeSeriesClusterMap(
+  monitor: RedisServerAccess,
   topologyId: string,
   startOperation?: OperationContext,
 ): Promise<void> {
@@ -34,10 +34,10 @@ export async function refreshTimeSeries(
       const refresh = async (reportCause?: (cause: string) => void): Promise<void> => {
         for (;;)
           try {
-            return await refreshTimeSeriesOn(await monitor.connectionTo(id));
+            return await refreshTimeSeriesClusterMapOn(await monitor.connectionTo(id));
           } catch (error) {
             if (!isServerRequestError(error) && !(error instanceof Failure)) throw error;
-            if (!startOperation || !isLoading(error))
+            if (!startOperation || !isLoadingError(error))
               return monitor.log.warn(
                 `time series on ${name} may not know the other masters: ${errorMessage(error)}`,
               );
@@ -52,22 +52,22 @@ export async function refreshTimeSeries(
   );
 }
 
-/** {@link refreshTimeSeries} for one node. @throws Failure, NoRoute, NoReply, ServerError */
-export async function refreshTimeSeriesOn(connection: NodeConnection): Promise<void> {
+/** {@link refreshTimeSeriesClusterMap} for one node. @throws Failure, NoRoute, NoReply, ServerError */
+export async function refreshTimeSeriesClusterMapOn(connection: NodeConnection): Promise<void> {
   // Unlike MODULE LIST, this is answered while the server is loading.
   const modules = String(await connection.run(['INFO', 'modules']));
-  if (!needsClusterRefresh(modules)) return;
+  if (!timeSeriesNeedsClusterRefresh(modules)) return;
   // Right after a restart, a master's hostname can be unknown for a moment. The module would keep "?" as its address.
   const knowsEndpoints = async (): Promise<boolean> => {
     const ranges: unknown = await connection.run(['CLUSTER', 'SLOTS']);
     return Array.isArray(ranges) && ranges.every(([, , [endpoint]]) => endpoint !== '?');
   };
-  const refresh = async (): Promise<NotYet | undefined> => {
+  const refresh = async (): Promise<ConditionNotMet | undefined> => {
     const knewEndpoints = await knowsEndpoints();
     await connection.run(['TIMESERIES.REFRESHCLUSTER']);
     return knewEndpoints && (await knowsEndpoints())
       ? undefined
-      : new NotYet('the hostname of a master is unknown');
+      : new ConditionNotMet('the hostname of a master is unknown');
   };
   await waitUntil(text('{0}', 'TIMESERIES.REFRESHCLUSTER'), refresh, {
     signal: NEVER_ABORTED,

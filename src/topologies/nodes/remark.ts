@@ -6,5 +6,5 @@ export interface Remark {
   readonly node: string;
   readonly what: Text;
   /** Whether the remark says what became of data that only this node may have had. */
-  readonly isAboutData?: true;
+  readonly reportsFateOfData?: true;
 }

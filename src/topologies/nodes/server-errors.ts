@@ -1,4 +1,4 @@
-import { causedBy, errorMessage, Failure, isFailure } from '../../core/model/failure';
+import { causeOptionsOf, errorMessage, Failure, isFailure } from '../../core/model/failure';
 import type { Text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
@@ -25,7 +25,7 @@ export function wrapServerError(what: Text, error: unknown): unknown {
 }
 
 /** {@link wrapServerError}, as the argument of `catch`. */
-export const failWith =
+export const rethrowAsFailure =
   (what: Text) =>
   (error: unknown): never => {
     throw wrapServerError(what, error);
@@ -33,4 +33,4 @@ export const failWith =
 
 /** Wraps any error of a step that can be repeated. */
 export const retryableFailure = (what: Text, cause: unknown): Failure =>
-  new Failure(what, { ...causedBy(cause), remedies: ['retry', 'showLog'] });
+  new Failure(what, { ...causeOptionsOf(cause), remedies: ['retry', 'showLog'] });

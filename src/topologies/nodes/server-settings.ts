@@ -1,8 +1,8 @@
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
-import { parseDirectives, sentinelLines } from '../../core/model/config/directives';
+import { parseDirectives, sentinelDirectivesIn } from '../../core/model/config/directives';
 import {
-  aclCommands,
+  aclCommandsToMatch,
   differingSettingNames,
   parseAclList,
   type ServerSettings,
@@ -10,7 +10,7 @@ import {
 import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeConnection } from '../../core/redis/connection';
-import { isLoading, ServerError } from '../../core/redis/reply';
+import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { NodeHandle } from './node-handle';
 
@@ -22,7 +22,7 @@ const CONFIG_COMMAND: Readonly<Record<ServerKind, readonly string[]>> = {
 };
 
 /** Reads the settings and ACL users that a server has now. @throws NoRoute, NoReply; ServerError while it loads */
-export async function readSettings(
+export async function readServerSettings(
   connection: NodeConnection,
   kind: ServerKind = 'data',
 ): Promise<ServerSettings> {
@@ -30,7 +30,7 @@ export async function readSettings(
     [...CONFIG_COMMAND[kind], 'GET', '*'],
     ['ACL', 'LIST'],
   ]);
-  if (isLoading(config)) throw config;
+  if (isLoadingError(config)) throw config;
   return {
     config: flatReplyToMap(config),
     users: Array.isArray(users) ? parseAclList(users.map(String)) : undefined,
@@ -46,23 +46,24 @@ interface AppliedSettings {
 
 /**
  * Changes the settings and ACL users that differ from the wanted ones, and reads them back. Does not save them.
- * @param skip settings to leave as they are
+ * @param shouldSkip settings to leave as they are
  * @throws NoRoute, NoReply, ServerError
  */
-export async function applySettings(
+export async function applyServerSettings(
   connection: NodeConnection,
   wantedSettings: ServerSettings,
-  skip: (name: string) => boolean = () => false,
+  shouldSkip: (name: string) => boolean = () => false,
   kind: ServerKind = 'data',
 ): Promise<AppliedSettings> {
   const readPendingCommands = async (): Promise<Map<string, string[]>> => {
-    const currentSettings = await readSettings(connection, kind);
+    const currentSettings = await readServerSettings(connection, kind);
     const commands = new Map<string, string[]>();
     for (const name of differingSettingNames(wantedSettings, currentSettings))
-      if (!skip(name))
+      if (!shouldSkip(name))
         commands.set(name, [...CONFIG_COMMAND[kind], 'SET', name, wantedSettings.config?.get(name) ?? '']);
     // Users come last, because `requirepass` replaces the passwords of the default user.
-    for (const [name, command] of aclCommands(wantedSettings, currentSettings)) commands.set(name, command);
+    for (const [name, command] of aclCommandsToMatch(wantedSettings, currentSettings))
+      commands.set(name, command);
     return commands;
   };
   const commands = await readPendingCommands();
@@ -80,21 +81,26 @@ export async function applySettings(
 }
 
 /** Options of SENTINEL SET that no command reports. */
-const UNREPORTED_OPTIONS = ['auth-user', 'auth-pass', 'rename-command', 'master-reboot-down-after-period'];
+const FILE_ONLY_SENTINEL_OPTIONS = [
+  'auth-user',
+  'auth-pass',
+  'rename-command',
+  'master-reboot-down-after-period',
+];
 
 /**
  * The commands that set those options of a monitored master that only the sentinel's file shows. They may contain a
  * password.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function readSavedMonitorOptions(
+export async function readSentinelSetCommandsFromFile(
   engine: Engine,
   sentinel: NodeHandle,
   masterName: string,
 ): Promise<string[][]> {
   const path = parseInfo(String(await sentinel.connection.run(['INFO', 'server']))).get('config_file');
   const file = path ? await readContainerFile(engine, sentinel.containerId, path) : undefined;
-  return sentinelLines(parseDirectives(file?.toString('utf8') ?? ''))
-    .filter(({ setting, name }) => name === masterName && UNREPORTED_OPTIONS.includes(setting))
+  return sentinelDirectivesIn(parseDirectives(file?.toString('utf8') ?? ''))
+    .filter(({ setting, name }) => name === masterName && FILE_ONLY_SENTINEL_OPTIONS.includes(setting))
     .map(({ setting, name, values }) => ['SENTINEL', 'SET', name, setting, ...values]);
 }

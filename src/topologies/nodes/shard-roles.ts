@@ -5,14 +5,14 @@ import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import {
   findNodeAt,
   observedRole,
-  promotedNodeIn,
+  promotedNodeInSentinelView,
   promotedReplicaIn,
   type Shard,
   topologyStructure,
 } from '../../core/model/topology';
 
 /** The shard that a master or replica belongs to. Without a node, the only shard; undefined if there are several. */
-export function shardFor(snapshot: TopologySnapshot, nodeId: string | undefined): Shard | undefined {
+export function shardOfNode(snapshot: TopologySnapshot, nodeId: string | undefined): Shard | undefined {
   const { shards } = topologyStructure(snapshot);
   if (nodeId === undefined) return shards.length === 1 ? shards[0] : undefined;
   return shards.find((s) => s.master?.id === nodeId || s.replicas.some((r) => r.id === nodeId));
@@ -24,14 +24,14 @@ export function findFailingOverSentinel(snapshot: TopologySnapshot): string | un
     ({ view }) =>
       (view.failoverState || view.flags.includes('failover_in_progress')) &&
       !isElectionFutile(view, snapshot) &&
-      !awaitsPromotedNode(view, snapshot),
+      !waitsForDownPromotedNode(view, snapshot),
   )?.node;
 }
 
 /** A sentinel neither ends nor abandons a failover while the node that it has promoted is down (sentinel.c, sentinelFailoverDetectEnd). */
-function awaitsPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boolean {
+function waitsForDownPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boolean {
   if (view.failoverState !== 'reconf_slaves') return false;
-  const promoted = promotedNodeIn(view, snapshot);
+  const promoted = promotedNodeInSentinelView(view, snapshot);
   return promoted?.container
     ? !isRunningAndConnected(promoted)
     : promotedReplicaIn(view)?.flags.includes('s_down') === true;
@@ -39,9 +39,11 @@ function awaitsPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boo
 
 /** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */
 function isElectionFutile(view: SentinelView, snapshot: TopologySnapshot): boolean {
-  const monitored = findNodeAt(snapshot, view.masterIp, view.masterPort);
+  const monitoredNode = findNodeAt(snapshot, view.masterIp, view.masterPort);
   // Elections are also futile if all addresses that the sentinel knows are outdated.
   // But if its master's address is that of a stopped container, that master may come back.
-  if (!monitored?.container && seesAllDataNodesDown(view)) return true;
-  return view.replicas.length === 0 && monitored !== undefined && observedRole(monitored) === 'replica';
+  if (!monitoredNode?.container && seesAllDataNodesDown(view)) return true;
+  return (
+    view.replicas.length === 0 && monitoredNode !== undefined && observedRole(monitoredNode) === 'replica'
+  );
 }

@@ -1,49 +1,58 @@
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readPlainFile } from '../../core/docker/files/files';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readRegularFile } from '../../core/docker/files/files';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { editContainerFile } from '../../core/docker/servers/start-server';
-import { type ConfigSetting, withSetting } from '../../core/model/config/edit';
-import { findSaveObstacle, type SaveObstacle, type StartConfig } from '../../core/model/config/saving';
+import { type ConfigSetting, withConfigSetting } from '../../core/model/config/edit';
+import {
+  type ConfigSaveObstacle,
+  findConfigSaveObstacle,
+  type ServerStartConfig,
+} from '../../core/model/config/saving';
 import { Failure } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, observedRole } from '../../core/model/topology';
 import { isWithinPath } from '../../core/model/util/is-within-path';
-import type { EngineAccess, NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { OFFICIAL_ENTRY_POINT } from '../../core/startup/images';
 import { settleAll } from './wait';
 
-export interface NodeStartConfig extends StartConfig {
+export interface NodeStartConfig extends ServerStartConfig {
   readonly containerId: string;
 }
 
 /** How each node is configured when it starts, by node id. @throws Failure, and connection errors */
 export async function readStartConfigs(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   { nodes }: TopologySnapshot,
 ): Promise<Map<string, NodeStartConfig>> {
-  const reachable = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
-  const results = await settleAll(reachable.map((node) => readStartConfig(monitor, node)));
+  const reachableNodes = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
+  const results = await settleAll(reachableNodes.map((node) => readStartConfig(monitor, node)));
   return new Map(
     results.map(({ id, fileLocation, start }) => [
       id,
-      { ...start, isShared: results.some((other) => other.id !== id && other.fileLocation === fileLocation) },
+      {
+        ...start,
+        isSharedWithOtherNode: results.some(
+          (other) => other.id !== id && other.fileLocation === fileLocation,
+        ),
+      },
     ]),
   );
 }
 
 async function readStartConfig(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: ContainerNode,
-): Promise<{ id: string; fileLocation: string; start: Omit<NodeStartConfig, 'isShared'> }> {
+): Promise<{ id: string; fileLocation: string; start: Omit<NodeStartConfig, 'isSharedWithOtherNode'> }> {
   const engine = await monitor.connect();
   const containerId = node.container.id;
   const { Path, Args, Mounts, HostConfig } = await inspectContainer(engine, containerId);
-  const { configFile, source, isScripted } = await readStartup(engine, containerId);
+  const { configFile, source, isConfiguredByScript } = await readServerStartup(engine, containerId);
   const path = (observedRole(node) ? await readConfigFilePath(monitor, node.id) : configFile) ?? '';
-  const file = path ? await readPlainFile(engine, containerId, path) : undefined;
+  const file = path ? await readRegularFile(engine, containerId, path) : undefined;
   const [mount] = Mounts.filter(({ Destination }) => isWithinPath(path, Destination)).sort(
     (a, b) => b.Destination.length - a.Destination.length,
   );
@@ -60,12 +69,13 @@ async function readStartConfig(
       content: file?.content.toString('utf8') ?? '',
       options: source.options,
       isWritable: isReplaceable && ((file?.mode ?? 0) & 0o222) !== 0,
-      isScripted: isScripted || (hasEntryPoint && (await entryPointMayWrite(engine, containerId, path))),
+      isScripted:
+        isConfiguredByScript || (hasEntryPoint && (await entryPointMayWrite(engine, containerId, path))),
     },
   };
 }
 
-async function readConfigFilePath(monitor: ServerAccess, nodeId: string): Promise<string | undefined> {
+async function readConfigFilePath(monitor: RedisServerAccess, nodeId: string): Promise<string | undefined> {
   const info = await (await monitor.connectionTo(nodeId)).run(['INFO', 'server']);
   const path = parseInfo(String(info)).get('config_file');
   return path && posix.normalize(path);
@@ -74,7 +84,7 @@ async function readConfigFilePath(monitor: ServerAccess, nodeId: string): Promis
 /** An image that is built on an official one may have replaced its entry point by one that mentions the file. */
 async function entryPointMayWrite(engine: Engine, containerId: string, path: string): Promise<boolean> {
   if (path === '') return false;
-  const script = await readPlainFile(engine, containerId, OFFICIAL_ENTRY_POINT);
+  const script = await readRegularFile(engine, containerId, OFFICIAL_ENTRY_POINT);
   const code = script?.content.toString('utf8').replace(/^[ \t]*#.*$/gm, '');
   return code?.includes(posix.basename(path)) ?? true;
 }
@@ -84,16 +94,17 @@ async function entryPointMayWrite(engine: Engine, containerId: string, path: str
  * command, and the modules of its image, with which it does not start again.
  * @returns why a restart may undo the changes; undefined if it keeps them
  */
-export async function saveSettings(
+export async function saveSettingsToConfigFile(
   monitor: EngineAccess,
   startConfig: NodeStartConfig,
   changes: readonly ConfigSetting[],
-): Promise<SaveObstacle | undefined> {
-  const obstacle = findSaveObstacle(startConfig, changes);
-  const { containerId, path, isWritable, isShared } = startConfig;
-  if (path === undefined || !isWritable || isShared || obstacle === 'overridden') return obstacle;
+): Promise<ConfigSaveObstacle | undefined> {
+  const obstacle = findConfigSaveObstacle(startConfig, changes);
+  const { containerId, path, isWritable, isSharedWithOtherNode } = startConfig;
+  if (path === undefined || !isWritable || isSharedWithOtherNode || obstacle === 'overridden')
+    return obstacle;
   try {
-    const edit = (conf: string): string => changes.reduce(withSetting, conf);
+    const edit = (conf: string): string => changes.reduce(withConfigSetting, conf);
     await editContainerFile(await monitor.connect(), containerId, path, edit, undefined);
     return obstacle;
   } catch (error) {

@@ -1,23 +1,24 @@
 import { formatCount } from '../../core/model/format';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
 
 /**
  * Describes the keys that a cluster master would lose in slots that it does not own.
  * @throws Failure, NoRoute, NoReply
  */
-export async function describeStrandedKeyLoss(
-  monitor: ServerAccess,
+export async function describeUnownedSlotKeyLoss(
+  monitor: RedisServerAccess,
   { id, name, answer }: NodeSnapshot,
   occasion: 'start' | 'failover',
 ): Promise<Text[]> {
   if (answer.kind !== 'data' || !answer.cluster || answer.replication.role !== 'master') return [];
-  const deletion = occasion === 'start' ? 'deletesStrandedKeysOnStart' : 'deletesStrandedKeysOnFailover';
-  if (lacks(serverVersionOf(answer.server), deletion)) return [];
+  const deletionFeature =
+    occasion === 'start' ? 'deletesStrandedKeysOnStart' : 'deletesStrandedKeysOnFailover';
+  if (serverLacks(serverVersionOf(answer.server), deletionFeature)) return [];
   const stranded = await queryStrandedKeys(await monitor.connectionTo(id));
   if (stranded.kind !== 'found') return [];
   const keyCount = formatCount(stranded.keys);

@@ -1,16 +1,16 @@
 /** Who is, or could become, the master of a shard, according to a snapshot. */
 
-import { clusterViewOf, peersOf, selfPeer } from '../../core/model/cluster-facts';
+import { clusterPeersOf, clusterViewOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { allSentinelViews } from '../../core/model/health/node-health';
-import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
+import { FAILOVER_HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import { majorityChoice } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { findNodeAt, masterNamedIn } from '../../core/model/topology';
-import { findFailingOverSentinel, shardFor } from './shard-roles';
+import { findNodeAt, masterInSentinelView } from '../../core/model/topology';
+import { findFailingOverSentinel, shardOfNode } from './shard-roles';
 
 /** The master of a node's shard, if it responds and nobody is about to replace it. */
-export function trustedMasterOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
-  const master = shardFor(topology, node.id)?.master;
+export function undisputedMasterOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
+  const master = shardOfNode(topology, node.id)?.master;
   if (master?.answer.kind !== 'data' || master.answer.server.loading) return undefined;
   if (findFailingOverSentinel(topology) !== undefined) return undefined;
   const isDisputed = allSentinelViews(topology).some(
@@ -19,8 +19,8 @@ export function trustedMasterOf(node: NodeSnapshot, topology: TopologySnapshot):
       (findNodeAt(topology, view.masterIp, view.masterPort) ?? master) !== master,
   );
   // A replica stands for election for as long as it has its master marked as failed, even if that master is back.
-  const id = selfPeer(master)?.id;
-  const peers = peersOf(node);
+  const id = myselfEntryOf(master)?.id;
+  const peers = clusterPeersOf(node);
   const hasFailed = peers.some((peer) => peer.id === id && peer.flags.includes('fail'));
   return isDisputed || hasFailed ? undefined : master;
 }
@@ -29,7 +29,7 @@ export function trustedMasterOf(node: NodeSnapshot, topology: TopologySnapshot):
  * Whether a replica knows of all slots that its master is migrating. Only Valkey tells its replicas. As master, one that
  * does not know would hide the keys that were imported, and report those that were sent away as missing.
  */
-export function knowsOpenSlots(replica: NodeSnapshot, master: NodeSnapshot): boolean {
+export function replicaKnowsOpenSlots(replica: NodeSnapshot, master: NodeSnapshot): boolean {
   const replicaOpenSlots = new Set(openSlotsOf(replica));
   return openSlotsOf(master).every((slot) => replicaOpenSlots.has(slot));
 }
@@ -39,8 +39,8 @@ const openSlotsOf = (node: NodeSnapshot): string[] =>
 
 /** How long sentinels or a cluster need to notice that a master is down, in ms; undefined if a snapshot does not tell. */
 export function failureDetectionMs(topology: TopologySnapshot): number | undefined {
-  const times = allSentinelViews(topology).map(({ view }) => view.downAfterMs);
-  if (times.length > 0) return Math.max(...times);
+  const downAfterValues = allSentinelViews(topology).map(({ view }) => view.downAfterMs);
+  if (downAfterValues.length > 0) return Math.max(...downAfterValues);
   return topology.spec?.shape === 'cluster' ? topology.spec.nodeTimeoutMs : undefined;
 }
 
@@ -49,14 +49,15 @@ export function isHoldInEffect({ setting, masterName }: Hold, node: NodeSnapshot
   const { answer } = node;
   if (answer.kind === 'sentinel')
     return answer.views.some(
-      (v) => v.masterName === masterName && String(v.downAfterMs) === HOLD_VALUES[setting],
+      (v) => v.masterName === masterName && String(v.downAfterMs) === FAILOVER_HOLD_VALUES[setting],
     );
   if (answer.kind !== 'data') return false;
-  if (setting === 'cluster-replica-no-failover') return selfPeer(node)?.flags.includes('nofailover') === true;
+  if (setting === 'cluster-replica-no-failover')
+    return myselfEntryOf(node)?.flags.includes('nofailover') === true;
   return answer.replication.role === 'replica' && answer.replication.priority === 0;
 }
 
 /** The node that most responding sentinels take for the master, whether it responds or not. */
 export function masterNamedBySentinels(topology: TopologySnapshot): NodeSnapshot | undefined {
-  return majorityChoice(allSentinelViews(topology).map(({ view }) => masterNamedIn(view, topology)));
+  return majorityChoice(allSentinelViews(topology).map(({ view }) => masterInSentinelView(view, topology)));
 }

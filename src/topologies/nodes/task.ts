@@ -1,14 +1,14 @@
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 
 /** The context that an operation passes to its steps. */
-export interface Work<Monitor = NodeControl> {
+export interface Work<Monitor = ServerAndContainerAccess> {
   readonly monitor: Monitor;
   readonly operation: OperationContext;
 }
 
 /** The context of an operation on one topology. Steps that need more than the snapshot has query the nodes again. */
-export interface Task<Monitor = NodeControl> extends Work<Monitor> {
+export interface Task<Monitor = ServerAndContainerAccess> extends Work<Monitor> {
   readonly topology: TopologySnapshot;
 }

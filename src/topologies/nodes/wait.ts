@@ -4,7 +4,7 @@ import { type Text, text } from '../../core/model/text';
 import { poll } from '../../core/wait';
 
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
-export class NotYet {
+export class ConditionNotMet {
   constructor(readonly reason: string) {}
 }
 
@@ -28,20 +28,20 @@ interface WaitOptions {
  */
 export async function waitUntil<T>(
   what: Text,
-  test: () => Promise<T | NotYet>,
+  test: () => Promise<T | ConditionNotMet>,
   { signal, timeoutMs, everyMs = 25, next, step, stepText = what }: WaitOptions,
 ): Promise<T> {
-  const wait = (reportCause?: (cause: string) => void): Promise<T | NotYet> => {
-    const check = async (): Promise<T | NotYet> => {
+  const wait = (reportCause?: (cause: string) => void): Promise<T | ConditionNotMet> => {
+    const check = async (): Promise<T | ConditionNotMet> => {
       throwIfCancelled(signal);
       const result = await test();
-      if (result instanceof NotYet) reportCause?.(result.reason);
+      if (result instanceof ConditionNotMet) reportCause?.(result.reason);
       return result;
     };
-    return poll(check, (result) => !(result instanceof NotYet), { timeoutMs, everyMs, signal });
+    return poll(check, (result) => !(result instanceof ConditionNotMet), { timeoutMs, everyMs, signal });
   };
   const lastResult = await (step ? waitWithProgress(step, stepText, wait) : wait());
-  if (!(lastResult instanceof NotYet)) return lastResult;
+  if (!(lastResult instanceof ConditionNotMet)) return lastResult;
   throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(timeoutMs / 1000)), {
     why: lastResult.reason,
     ...(next && { next }),

@@ -7,18 +7,18 @@ import type { OperationOutcome, OperationRun } from './operation-run';
  * ask for one.
  */
 export async function runAsActivityEntry<T>(
-  { app, topology, options: { doing, entry } }: OperationRun<T>,
+  { app, topology, options: { progressTitle, entry } }: OperationRun<T>,
   action: () => Promise<T>,
 ): Promise<T> {
   if (!entry) return action();
-  const { describeOutcome, ...start } = entry;
-  const endEntry = app.activity.beginOperation(topology.id, { what: doing, ...start });
+  const { describeOutcome, ...entryStart } = entry;
+  const endEntry = app.activity.beginOperation(topology.id, { what: progressTitle, ...entryStart });
   try {
     const result = await action();
     endEntry(describeOutcome(result));
     return result;
   } catch (error) {
-    endEntry(failedOutcome(doing, error));
+    endEntry(failedOperationOutcome(progressTitle, error));
     throw error;
   }
 }
@@ -34,9 +34,9 @@ export const outcomeWithRemarks =
   };
 
 /** The activity's description of an operation that failed or was canceled. */
-export function failedOutcome(doing: Text, error: unknown): OperationOutcome {
-  if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', doing) };
+export function failedOperationOutcome(progressTitle: Text, error: unknown): OperationOutcome {
+  if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', progressTitle) };
   if (!(error instanceof Failure))
-    return { severity: 'error', what: text('{0}: {1}', doing, errorMessage(error)) };
+    return { severity: 'error', what: text('{0}: {1}', progressTitle, errorMessage(error)) };
   return { severity: 'error', what: describeWithCause(error) };
 }

@@ -2,7 +2,7 @@ import { removeUnstartedHelpersOfVolume } from '../../core/docker/containers/hel
 import { listBackupVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { isWorkLeaseOf, revokeWorkLeases } from '../../core/locks/work-lease';
 import { errorMessage } from '../../core/model/failure';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 
 /**
@@ -10,16 +10,19 @@ import { LABEL } from '../../core/stored/labels';
  * should they wake up, and deletes the copies of the files that they were importing. The caller holds the topology's lock.
  * @throws Failure
  */
-export async function takeOverEndedWork(monitor: NodeControl, topologyId: string): Promise<void> {
+export async function cleanUpAbandonedOperations(
+  monitor: ServerAndContainerAccess,
+  topologyId: string,
+): Promise<void> {
   const engine = await monitor.connect();
   // Volumes are listed before leases. An import takes its lease before it creates its volume,
   // so in the other order, one that has just begun could seem to have no lease, and lose its volume.
   const volumes = await listBackupVolumes(engine);
-  const hasEnded = await monitor.readWorkEndedCheck(topologyId);
-  await revokeWorkLeases(engine, topologyId, hasEnded);
+  const hasLeaseEnded = await monitor.readWorkEndedCheck(topologyId);
+  await revokeWorkLeases(engine, topologyId, hasLeaseEnded);
   for (const { name, labels } of volumes) {
-    const creator = labels[LABEL.creator] ?? '';
-    if (!isWorkLeaseOf(topologyId, creator) || !hasEnded(creator)) continue;
+    const creatorLease = labels[LABEL.creator] ?? '';
+    if (!isWorkLeaseOf(topologyId, creatorLease) || !hasLeaseEnded(creatorLease)) continue;
     try {
       await removeUnstartedHelpersOfVolume(engine, name);
       await removeVolume(engine, name);

@@ -9,10 +9,10 @@ import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import type { TopologyReader } from '../../core/monitor/roles';
-import { TopologyBusy } from '../../core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { cancelableDelay } from '../../core/wait';
 import type { Work } from '../nodes/task';
-import { takeOverEndedWork } from './ended-work';
+import { cleanUpAbandonedOperations } from './ended-work';
 import type { OperationRun } from './operation-run';
 
 /** How long an operation waits for another of its kind. */
@@ -20,7 +20,7 @@ const SAME_KIND_WAIT_TIMEOUT_MS = 120_000;
 
 const LOCK_RETRY_DELAY_MS = 200;
 
-type Action<O, T> = (operation: O) => Promise<T>;
+type OperationCallback<O, T> = (operation: O) => Promise<T>;
 
 /**
  * Runs `action` with the lock, without it, or with the means to get it later, as the option `exclusive` says.
@@ -29,25 +29,34 @@ type Action<O, T> = (operation: O) => Promise<T>;
 export function runWithLockMode<O extends OperationContext, T>(
   run: OperationRun,
   operation: O,
-  action: Action<O, T>,
+  action: OperationCallback<O, T>,
 ): Promise<T> {
   const { exclusive = true } = run.options;
   if (exclusive === true) return runWithAllLocks(run, operation, action, announcementOf(run));
-  if (exclusive === false) return runAnnounced(run, operation, action);
+  if (exclusive === false) return runWithAnnouncementOnly(run, operation, action);
   const withLock: OperationContext['withLock'] = (step) => waitForTurnAndLock(run, operation, step);
-  return runAnnounced(run, { ...operation, withLock }, action);
+  return runWithAnnouncementOnly(run, { ...operation, withLock }, action);
 }
 
 /** Tells other processes which symptoms the operation causes. Undefined if it declares no effects. */
 function announcementOf({ app, topology, options }: OperationRun): OperationAnnouncement | undefined {
-  const { doing, effects } = options;
+  const { progressTitle, effects } = options;
   return (
-    effects && { topology: topology.id, origin: app.monitor.store.runningOperations.origin, doing, effects }
+    effects && {
+      topology: topology.id,
+      origin: app.monitor.store.runningOperations.origin,
+      doing: progressTitle,
+      effects,
+    }
   );
 }
 
 /** Without the lock, a lease that excludes nobody carries the announcement. */
-async function runAnnounced<O, T>(run: OperationRun, operation: O, action: Action<O, T>): Promise<T> {
+async function runWithAnnouncementOnly<O, T>(
+  run: OperationRun,
+  operation: O,
+  action: OperationCallback<O, T>,
+): Promise<T> {
   const announcement = announcementOf(run);
   if (!announcement) return action(operation);
   const { monitor } = run.app;
@@ -64,14 +73,16 @@ async function runAnnounced<O, T>(run: OperationRun, operation: O, action: Actio
 async function waitForTurnAndLock<T>(
   run: OperationRun,
   operation: OperationContext,
-  action: Action<OperationContext, T>,
+  action: OperationCallback<OperationContext, T>,
 ): Promise<T> {
   const deadline = performance.now() + SAME_KIND_WAIT_TIMEOUT_MS;
   while (true) {
     try {
       return await runWithAllLocks(run, operation, action);
     } catch (error) {
-      const isSameKind = error instanceof TopologyBusy && error.doing?.key === run.options.doing.key;
+      const isSameKind =
+        error instanceof TopologyBusyFailure &&
+        error.blockingOperation?.key === run.options.progressTitle.key;
       if (!isSameKind || performance.now() > deadline) throw error;
     }
     operation.step(text('Waiting for another operation on {0} to finish', run.topology.name));
@@ -83,26 +94,26 @@ async function waitForTurnAndLock<T>(
 function runWithAllLocks<O extends OperationContext, T>(
   run: OperationRun,
   operation: O,
-  action: Action<O, T>,
+  action: OperationCallback<O, T>,
   announcement?: OperationAnnouncement,
 ): Promise<T> {
-  if (!operation.withLock) return runWithOwnLock(run, operation, action, announcement);
-  return operation.withLock((outer) =>
-    runWithOwnLock(run, { ...operation, ...outer, withLock: undefined }, action, announcement),
+  if (!operation.withLock) return runWithTopologyLock(run, operation, action, announcement);
+  return operation.withLock((outerOperation) =>
+    runWithTopologyLock(run, { ...operation, ...outerOperation, withLock: undefined }, action, announcement),
   );
 }
 
-function runWithOwnLock<O extends OperationContext, T>(
+function runWithTopologyLock<O extends OperationContext, T>(
   { app: { locks, monitor }, topology, options }: OperationRun,
   operation: O,
-  action: Action<O, T>,
+  action: OperationCallback<O, T>,
   announcement: OperationAnnouncement | undefined,
 ): Promise<T> {
   const takeOverAndRun = async (lockedOperation: O): Promise<T> => {
-    await takeOverEndedWork(monitor, topology.id);
+    await cleanUpAbandonedOperations(monitor, topology.id);
     return action(lockedOperation);
   };
-  return locks.whileLocked(monitor, topology, options.doing, operation, takeOverAndRun, announcement);
+  return locks.whileLocked(monitor, topology, options.progressTitle, operation, takeOverAndRun, announcement);
 }
 
 /**
@@ -111,17 +122,17 @@ function runWithOwnLock<O extends OperationContext, T>(
  */
 export const runLockedStep = <T>(
   operation: OperationContext,
-  step: Action<OperationContext, T>,
+  step: OperationCallback<OperationContext, T>,
 ): Promise<T> => (operation.withLock ? operation.withLock(step) : step(operation));
 
 /** A change that has looked at the topology, and can tell whether it concerns other operations. */
-export interface PreparedChange<T> {
+export interface LockAwareChange<T> {
   /** Whether the change is safer with the lock, but possible without it. */
-  wantsLock(): Promise<boolean>;
+  prefersLock(): Promise<boolean>;
   /** What the log says if the change goes on without the lock that it wants. */
   readonly warningWithoutLock: string;
   /** Whether the change is impossible without the lock. It is always asked before a run without the lock. */
-  needsLock(): Promise<boolean>;
+  requiresLock(): Promise<boolean>;
   run(): Promise<T>;
 }
 
@@ -132,7 +143,7 @@ export interface PreparedChange<T> {
  */
 export async function runLockedIfNeeded<T>(
   { monitor, operation }: Work<TopologyReader>,
-  prepare: Action<OperationContext, PreparedChange<T>>,
+  prepare: OperationCallback<OperationContext, LockAwareChange<T>>,
 ): Promise<T> {
   const change = await prepare(operation);
   const { withLock } = operation;
@@ -144,11 +155,11 @@ export async function runLockedIfNeeded<T>(
     return (await prepare(lockedOperation)).run();
   };
   try {
-    if (await change.wantsLock()) return await withLock(prepareAgainAndRun);
+    if (await change.prefersLock()) return await withLock(prepareAgainAndRun);
   } catch (error) {
     // A master that has crashed during another operation must still be able to start.
     if (hasLock || !(error instanceof Failure)) throw error;
     monitor.log.warn(`${change.warningWithoutLock}: ${errorMessage(error)}`);
   }
-  return (await change.needsLock()) ? withLock(prepareAgainAndRun) : change.run();
+  return (await change.requiresLock()) ? withLock(prepareAgainAndRun) : change.run();
 }

@@ -12,7 +12,7 @@ export interface OperationOutcome {
 /** How an operation appears to others. */
 export interface OperationOptions<T> {
   /** Shown to anyone who tries to start another operation on the topology. */
-  readonly doing: Text;
+  readonly progressTitle: Text;
   /** The operation's intended effects, which views then show as `doing`. Without them, it explains no symptom. */
   readonly effects?: OperationEffects | undefined;
   /** For an operation that also returns when it was canceled. */
@@ -25,9 +25,9 @@ export interface OperationOptions<T> {
   /** Set if the operation starts servers, whose modules then lack the settings that they were sent before. */
   readonly startsNodes?: boolean;
   /** True if it leaves nothing in the topology that the user would miss, so that runs may still reuse or remove it. */
-  readonly leavesNothing?: boolean;
+  readonly leavesNoUserChanges?: boolean;
   /** Set if it may lock a topology that is partitioned. So may removals, and operations that leave nothing. */
-  readonly duringPartition?: boolean;
+  readonly isAllowedDuringPartition?: boolean;
   /**
    * The activity entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the activity itself.
@@ -49,5 +49,6 @@ export const latestSnapshot = ({ app, topology }: OperationRun): TopologySnapsho
   app.monitor.store.get(topology.id) ?? topology;
 
 /** Whether the operation changes the topology. Others only read, or inject a fault. */
-export const changesNodes = ({ options: { exclusive = true, startsNodes = false } }: OperationRun): boolean =>
-  exclusive === true || startsNodes;
+export const operationChangesNodes = ({
+  options: { exclusive = true, startsNodes = false },
+}: OperationRun): boolean => exclusive === true || startsNodes;

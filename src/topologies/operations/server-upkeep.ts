@@ -1,44 +1,47 @@
 /** What must happen to the servers before and after any operation. */
 
-import { hasProcess } from '../../core/model/node-presence';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { refreshTimeSeries } from '../nodes/refresh-time-series';
-import { secureSentinels } from '../servers/secure-sentinels';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { refreshTimeSeriesClusterMap } from '../nodes/refresh-time-series';
+import { addAclUsersToSentinels } from '../servers/secure-sentinels';
 import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
-import { changesNodes, latestSnapshot, type OperationRun } from './operation-run';
+import { latestSnapshot, type OperationRun, operationChangesNodes } from './operation-run';
 
 /**
  * Secures the sentinels before nodes start, and undoes the temporary changes and lockouts of interrupted operations.
- * @returns the ids of the nodes that are stopped, for {@link tidyUpServers}
+ * @returns the ids of the nodes that are stopped, for {@link tidyUpServersAfterOperation}
  */
-export async function prepareServers(run: OperationRun, operation: OperationContext): Promise<string[]> {
+export async function prepareServersForOperation(
+  run: OperationRun,
+  operation: OperationContext,
+): Promise<string[]> {
   const { app, topology, options } = run;
-  if (options.startsNodes || options.effects?.starts) await secureSentinels(app.monitor, topology.id);
+  if (options.startsNodes || options.effects?.starts) await addAclUsersToSentinels(app.monitor, topology.id);
   await undoAndReportLeftovers(run, operation);
   return latestSnapshot(run)
-    .nodes.filter((node) => !hasProcess(node))
+    .nodes.filter((node) => !isRunningOrPaused(node))
     .map(({ id }) => id);
 }
 
 /** Brings the servers up to date that the operation has changed, started or unpaused. */
-export async function tidyUpServers(
+export async function tidyUpServersAfterOperation(
   run: OperationRun,
   operation: OperationContext,
   previouslyStoppedIds: readonly string[],
 ): Promise<void> {
   const { app, topology, options } = run;
-  if (!changesNodes(run) && !options.entry?.stepActions.includes('unpause')) return;
+  if (!operationChangesNodes(run) && !options.entry?.stepActions.includes('unpause')) return;
   // A node that was paused or down when an earlier operation ended may come back with that one's temporary changes.
   await undoAndReportLeftovers(run, operation, previouslyStoppedIds);
-  if (changesNodes(run))
-    await refreshTimeSeries(app.monitor, topology.id, options.startsNodes ? operation : undefined);
-  await secureSentinels(app.monitor, topology.id);
+  if (operationChangesNodes(run))
+    await refreshTimeSeriesClusterMap(app.monitor, topology.id, options.startsNodes ? operation : undefined);
+  await addAclUsersToSentinels(app.monitor, topology.id);
 }
 
 /** An operation may have started nodes or moved slots before it failed. */
 export async function tidyUpServersAfterFailure(run: OperationRun, error: unknown): Promise<void> {
-  if (changesNodes(run) && !(error instanceof LockLost))
-    await refreshTimeSeries(run.app.monitor, run.topology.id);
+  if (operationChangesNodes(run) && !(error instanceof LockLostFailure))
+    await refreshTimeSeriesClusterMap(run.app.monitor, run.topology.id);
 }
 
 async function undoAndReportLeftovers(

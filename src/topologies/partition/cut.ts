@@ -1,43 +1,43 @@
 /** Makes and removes a partition, and leaves all else to the servers. The caller holds the topology's lock. */
 
 import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
-import { PARTITION_LOOPBACK } from '../../core/docker/networks/observed-cut';
+import { PARTITION_LOOPBACK_IP } from '../../core/docker/networks/observed-cut';
 import {
-  findStillPausedNodes,
-  hasSavedCut,
-  isSameRun,
+  findStillWritePausedNodes,
+  hasPartitionBindInConfig,
+  isSameContainerRun,
   markPartitionComplete,
   markPartitionUnfinished,
   type PartitionRecord,
-  readCurrentRun,
+  readCurrentContainerRun,
   readPartitionRecord,
   removePartitionRecord,
   writePartitionRecord,
 } from '../../core/docker/records/partition-records';
 import { editContainerFile } from '../../core/docker/servers/start-server';
-import { withSetting } from '../../core/model/config/edit';
+import { withConfigSetting } from '../../core/model/config/edit';
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
-import { Failure, requireExisting, throwIfCancelled, warnOnError } from '../../core/model/failure';
+import { Failure, requireTopologyExists, throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
-import { hasProcess } from '../../core/model/node-presence';
-import { areSeparated } from '../../core/model/observed/partition';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { areSeparatedByPartition } from '../../core/model/observed/partition';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import { clientAddressOf, parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole, replicationOf, requireContainer } from '../../core/model/topology';
-import type { EngineAccess, NodeControl } from '../../core/monitor/roles';
+import type { EngineAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { type PartitionPlan, replaceableMasters } from './plan-partition';
-import { assertCanSetRoutes, removeRouteHelpers, setRoutes } from './routes';
+import { mastersReplaceableInPartition, type PartitionPlan } from './plan-partition';
+import { assertCanSetRoutes, removeRouteHelpers, setUnreachableRoutes } from './routes';
 
 /** Checks the conditions that a plan cannot know. Changes nothing. @throws Failure, Cancelled */
-export async function checkPartition(
+export async function assertPartitionPossible(
   { monitor, operation: { signal } }: Work<EngineAccess>,
-  { nodes, bindTo }: PartitionPlan,
+  { nodes, clientBindAddress }: PartitionPlan,
 ): Promise<void> {
   const engine = await monitor.connect();
   if (await isBuiltInEngine(engine))
@@ -47,46 +47,48 @@ export async function checkPartition(
         next: text('Create the topology on a single Docker engine.'),
       },
     );
-  if (bindTo === undefined) await settleAll(nodes.map((node) => assertCanSetRoutes(engine, node, signal)));
+  if (clientBindAddress === undefined)
+    await settleAll(nodes.map((node) => assertCanSetRoutes(engine, node, signal)));
 }
 
 /** Cuts nodes off from the others. @throws Failure, Cancelled; the nodes are then connected, or the record remains */
 export async function cutOffNodes(work: Work, plan: PartitionPlan): Promise<void> {
   const { monitor, operation } = work;
-  const { topology, nodes, others, bindTo } = plan;
+  const { topology, nodes, otherNodes, clientBindAddress } = plan;
   const engine = await monitor.connect();
   const what = text('{0} could not be cut off', joinNames(nodes));
-  await checkPartition(work, plan);
-  const bind =
-    bindTo === undefined
+  await assertPartitionPossible(work, plan);
+  const originalBind =
+    clientBindAddress === undefined
       ? undefined
-      : await readBindSetting(monitor, requireExisting(nodes[0])).catch(failWith(what));
-  const blockedHosts = bindTo === undefined ? others.map((node) => requireExisting(hostOf(node))) : [];
-  const cutRuns = await settleAll(nodes.map((node) => readCurrentRun(engine, node)));
+      : await readBindSetting(monitor, requireTopologyExists(nodes[0])).catch(rethrowAsFailure(what));
+  const blockedHosts =
+    clientBindAddress === undefined ? otherNodes.map((node) => requireTopologyExists(hostOf(node))) : [];
+  const cutOffContainerRuns = await settleAll(nodes.map((node) => readCurrentContainerRun(engine, node)));
   const masters = await settleAll(
-    replaceableMasters(plan).map(async (node) => ({
-      ...(await readCurrentRun(engine, node)),
-      stream: requireExisting(replicationOf(node)).replicationId,
+    mastersReplaceableInPartition(plan).map(async (node) => ({
+      ...(await readCurrentContainerRun(engine, node)),
+      stream: requireTopologyExists(replicationOf(node)).replicationId,
     })),
   );
   throwIfCancelled(operation.signal);
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   try {
     await writePartitionRecord(engine, topology, {
       since: monitor.now(),
-      nodes: cutRuns,
+      nodes: cutOffContainerRuns,
       blocked: blockedHosts,
-      bind,
+      bind: originalBind,
       masters,
       paused: [],
     });
     operation.step(text('Cutting off {0}', joinNames(nodes)));
     await settleAll(
       nodes.map(async (node) => {
-        if (bindTo !== undefined) return leaveLoopback(monitor, node, bindTo);
-        await setRoutes(engine, topology, requireContainer(node).id, 'add', blockedHosts);
+        if (clientBindAddress !== undefined) return unbindFromLoopback(monitor, node, clientBindAddress);
+        await setUnreachableRoutes(engine, topology, requireContainer(node).id, 'add', blockedHosts);
         // Otherwise, the replica would call its link up until `repl-timeout`.
-        if (others.some((other) => other === masterOf(node, topology)))
+        if (otherNodes.some((other) => other === masterOf(node, topology)))
           await (await monitor.connectionTo(node.id)).run(['CLIENT', 'KILL', 'TYPE', 'master']);
       }),
     );
@@ -94,7 +96,7 @@ export async function cutOffNodes(work: Work, plan: PartitionPlan): Promise<void
     throwIfCancelled(operation.signal);
     await markPartitionComplete(engine, topology);
   } catch (error) {
-    if (!(error instanceof LockLost))
+    if (!(error instanceof LockLostFailure))
       await removePartition(monitor, topology.id, operation).catch(
         warnOnError(monitor.log, `undoing the partition of ${topology.name}`),
       );
@@ -104,16 +106,20 @@ export async function cutOffNodes(work: Work, plan: PartitionPlan): Promise<void
   }
 }
 
-async function readBindSetting(monitor: NodeControl, { id }: NodeSnapshot): Promise<string> {
+async function readBindSetting(monitor: ServerAndContainerAccess, { id }: NodeSnapshot): Promise<string> {
   const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', 'bind']);
   return String(Array.isArray(reply) ? reply[1] : reply);
 }
 
 /** The shared connection would not do: it is replaced whenever a listing notices a move to or from the side door. */
-async function leaveLoopback(monitor: NodeControl, node: NodeSnapshot, ip: string): Promise<void> {
+async function unbindFromLoopback(
+  monitor: ServerAndContainerAccess,
+  node: NodeSnapshot,
+  ip: string,
+): Promise<void> {
   using connection = openDedicatedConnection(monitor, node);
   // With the dash, a server that has saved this setting also starts if the address has changed since.
-  await connection.run(['CONFIG', 'SET', 'bind', `-${ip} ${PARTITION_LOOPBACK}`]);
+  await connection.run(['CONFIG', 'SET', 'bind', `-${ip} ${PARTITION_LOOPBACK_IP}`]);
   await connection.run(['CLIENT', 'KILL', 'LADDR', `127.0.0.1:${node.port}`]);
   const replicas = await connection.run(['CLIENT', 'LIST', 'TYPE', 'replica']);
   if (String(replicas).trim() !== '')
@@ -125,7 +131,7 @@ async function leaveLoopback(monitor: NodeControl, node: NodeSnapshot, ip: strin
  * @throws Failure; the record then remains, and running it again continues
  */
 export async function removePartition(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   operation: StepContext,
 ): Promise<void> {
@@ -134,69 +140,69 @@ export async function removePartition(
   const record = topology && (await readPartitionRecord(engine, topology));
   if (!record) return;
   try {
-    await removeCut(monitor, topologyId, record, operation);
+    await reconnectCutOffNodes(monitor, topologyId, record, operation);
     // Only a heal ends the pause that an interrupted heal has left, so the record must remain until then.
-    if ((await findStillPausedNodes(engine, record)).length === 0)
-      await forgetPartition(monitor, topologyId, operation);
+    if ((await findStillWritePausedNodes(engine, record)).length === 0)
+      await clearPartitionRecord(monitor, topologyId, operation);
   } finally {
     await monitor.relistAfterOperation();
   }
 }
 
-type StepContext = Pick<OperationContext, 'step' | 'proveLock'>;
+type StepContext = Pick<OperationContext, 'step' | 'assertLockHeld'>;
 
 /** Lets the nodes reach each other. The partition stays recorded, as unfinished. @throws Failure */
-export async function removeCut(
-  monitor: NodeControl,
+export async function reconnectCutOffNodes(
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   { nodes, bind, blocked }: PartitionRecord,
-  { step, proveLock }: StepContext,
+  { step, assertLockHeld }: StepContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   const topology = await monitor.query(topologyId, { relist: true });
   const closeFunctions = bind === undefined ? await prepareClosingDeadConnections(monitor, topology) : [];
-  await proveLock?.();
+  await assertLockHeld?.();
   await settleAll([markPartitionUnfinished(engine, topologyId), removeRouteHelpers(engine, topologyId)]);
   step(text('Reconnecting the nodes'));
   await settleAll(
-    nodes.map(async (cutRun) => {
-      const node = topology.nodes.find(({ id }) => id === cutRun.id);
+    nodes.map(async (containerRun) => {
+      const node = topology.nodes.find(({ id }) => id === containerRun.id);
       if (bind !== undefined) return node && restoreBind(monitor, engine, node, bind);
-      if (await isSameRun(engine, cutRun))
-        await setRoutes(engine, topology, cutRun.container, 'del', blocked);
+      if (await isSameContainerRun(engine, containerRun))
+        await setUnreachableRoutes(engine, topology, containerRun.container, 'del', blocked);
     }),
   );
   await settleAll(closeFunctions.map((close) => close()));
 }
 
 /** @throws Failure */
-export async function forgetPartition(
-  monitor: NodeControl,
+export async function clearPartitionRecord(
+  monitor: ServerAndContainerAccess,
   topologyId: string,
-  { step, proveLock }: StepContext,
+  { step, assertLockHeld }: StepContext,
 ): Promise<void> {
   step(text('Removing the record of the partition'));
-  await proveLock?.();
-  await removePartitionRecord(await monitor.connect(), requireExisting(monitor.store.get(topologyId)));
+  await assertLockHeld?.();
+  await removePartitionRecord(await monitor.connect(), requireTopologyExists(monitor.store.get(topologyId)));
 }
 
 /** The server comes first, so that no CONFIG REWRITE can put the setting back into the file. */
 async function restoreBind(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   engine: Engine,
   node: NodeSnapshot,
   bind: string,
 ): Promise<void> {
   const { id } = requireContainer(node);
-  if (hasProcess(node)) {
+  if (isRunningOrPaused(node)) {
     // Not the shared connection, as in `leaveLoopback`.
     using connection = openDedicatedConnection(monitor, node);
     const what = text('{0} could not be reconnected', node.name);
-    await connection.run(['CONFIG', 'SET', 'bind', bind]).catch(failWith(what));
+    await connection.run(['CONFIG', 'SET', 'bind', bind]).catch(rethrowAsFailure(what));
   }
-  const withoutCut = (conf: string): string =>
-    hasSavedCut(conf) ? withSetting(conf, { name: 'bind', value: bind }) : conf;
-  await editContainerFile(engine, id, DATA_CONF_PATH, withoutCut, undefined);
+  const withOriginalBind = (conf: string): string =>
+    hasPartitionBindInConfig(conf) ? withConfigSetting(conf, { name: 'bind', value: bind }) : conf;
+  await editContainerFile(engine, id, DATA_CONF_PATH, withOriginalBind, undefined);
 }
 
 /**
@@ -206,7 +212,7 @@ async function restoreBind(
  * connect anew
  */
 function prepareClosingDeadConnections(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
 ): Promise<(() => Promise<unknown>)[]> {
   return settleAll(
@@ -215,7 +221,7 @@ function prepareClosingDeadConnections(
       const subject = `${node.name}: closing connections across the partition`;
       const warnAndSkip = warnOnError(monitor.log, subject, isServerRequestError);
       const separatedHosts = topology.nodes
-        .filter((other) => areSeparated(topology, node, other))
+        .filter((other) => areSeparatedByPartition(topology, node, other))
         .map(hostOf);
       const connection = await monitor.connectionTo(node.id);
       const killCommands = parseClientList(

@@ -1,66 +1,68 @@
 /** Finds what there is to heal: in the record, and on the nodes themselves, which still have a cut whose record is lost. */
 
 import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
-import { readPlainFile } from '../../core/docker/files/files';
-import { observeCut, PARTITION_LOOPBACK } from '../../core/docker/networks/observed-cut';
+import { readRegularFile } from '../../core/docker/files/files';
+import { PARTITION_LOOPBACK_IP, readNetworkCut } from '../../core/docker/networks/observed-cut';
 import {
-  type CutNode,
-  hasSavedCut,
+  hasPartitionBindInConfig,
+  type PartitionedNodeRun,
   type PartitionRecord,
-  readCurrentRun,
+  readCurrentContainerRun,
   readPartitionRecord,
 } from '../../core/docker/records/partition-records';
 import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
 import { isFailure, warnOnError } from '../../core/model/failure';
-import { machinesOf } from '../../core/model/machines';
-import { hasProcess } from '../../core/model/node-presence';
+import { swarmMachinesOf } from '../../core/model/machines';
+import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, hostOf, observedRole } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
 
 export interface DetectedPartition {
   readonly record: PartitionRecord;
   /** False if the nodes have more of a cut than the stored record says. */
-  readonly isRecorded: boolean;
+  readonly isFullyRecorded: boolean;
 }
 
 /** The addresses that a server binds to if its configuration has no `bind`. */
 const DEFAULT_BIND = '* -::*';
 
-interface NodeCut {
-  readonly run: CutNode;
+interface NodeIsolation {
+  readonly run: PartitionedNodeRun;
   readonly blocked: readonly string[];
   /** The value to restore, if the node is cut off by `bind`. */
   readonly bind: string | undefined;
 }
 
 /** Changes nothing. @returns undefined if there is nothing to heal @throws Failure */
-export async function findPartition(
-  monitor: NodeControl,
+export async function detectPartition(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
 ): Promise<DetectedPartition | undefined> {
   const engine = await monitor.connect();
   if (
     topology.origin !== 'created' ||
-    machinesOf(topology.nodes).length > 0 ||
+    swarmMachinesOf(topology.nodes).length > 0 ||
     (await isBuiltInEngine(engine))
   )
     return undefined;
-  const [record, cuts] = await Promise.all([
+  const [record, isolations] = await Promise.all([
     readPartitionRecord(engine, topology),
-    settleAll(topology.nodes.map((node) => detectCut(monitor, engine, topology, node))),
+    settleAll(topology.nodes.map((node) => detectNodeIsolation(monitor, engine, topology, node))),
   ]);
-  const isInRecord = ({ run, blocked, bind }: NodeCut): boolean =>
+  const isInRecord = ({ run, blocked, bind }: NodeIsolation): boolean =>
     (record?.nodes ?? []).some(
       ({ id, startedAt }) => id === run.id && (bind !== undefined || startedAt === run.startedAt),
     ) && blocked.every((ip) => record?.blocked.includes(ip));
-  const unrecorded = cuts.filter((cut) => cut !== undefined).filter((cut) => !isInRecord(cut));
-  if (unrecorded.length === 0) return record && { record, isRecorded: true };
-  const cutNodes = unrecorded.map(({ run }) => run);
-  const responding = dataNodes(topology).filter(observedRole);
+  const unrecordedIsolations = isolations
+    .filter((cut) => cut !== undefined)
+    .filter((cut) => !isInRecord(cut));
+  if (unrecordedIsolations.length === 0) return record && { record, isFullyRecorded: true };
+  const cutNodes = unrecordedIsolations.map(({ run }) => run);
+  const respondingNodes = dataNodes(topology).filter(observedRole);
   return {
-    isRecorded: false,
+    isFullyRecorded: false,
     record: {
       // Nobody knows when the cut was made, but it was not before its containers started.
       since:
@@ -70,22 +72,26 @@ export async function findPartition(
         ...(record?.nodes ?? []).filter(({ id }) => !cutNodes.some((cutNode) => cutNode.id === id)),
         ...cutNodes,
       ],
-      blocked: [...new Set([...(record?.blocked ?? []), ...unrecorded.flatMap(({ blocked }) => blocked)])],
-      bind: record?.bind ?? unrecorded.find(({ bind }) => bind !== undefined)?.bind,
+      blocked: [
+        ...new Set([...(record?.blocked ?? []), ...unrecordedIsolations.flatMap(({ blocked }) => blocked)]),
+      ],
+      bind: record?.bind ?? unrecordedIsolations.find(({ bind }) => bind !== undefined)?.bind,
       masters: record?.masters ?? [],
       // An interrupted heal may have paused any responding node, and a server does not report whether it is paused.
-      paused: record?.paused ?? (await settleAll(responding.map((node) => readCurrentRun(engine, node)))),
+      paused:
+        record?.paused ??
+        (await settleAll(respondingNodes.map((node) => readCurrentContainerRun(engine, node)))),
     },
   };
 }
 
 /** A node that exits or is frozen just now cannot be asked, which must not keep the rest from being healed. */
-async function detectCut(
-  monitor: NodeControl,
+async function detectNodeIsolation(
+  monitor: ServerAndContainerAccess,
   engine: Engine,
   { nodes }: TopologySnapshot,
   node: NodeSnapshot,
-): Promise<NodeCut | undefined> {
+): Promise<NodeIsolation | undefined> {
   const { container, intended } = node;
   if (!container) return undefined;
   const warnUnreadable = warnOnError(monitor.log, `looking for a cut on ${node.name}`, isFailure);
@@ -93,18 +99,20 @@ async function detectCut(
   if (container.sharedNetwork && intended === 'sentinel') return undefined;
   const observedCut =
     container.state === 'running'
-      ? await observeCut(engine, container.id, node.port).catch(warnUnreadable)
+      ? await readNetworkCut(engine, container.id, node.port).catch(warnUnreadable)
       : undefined;
   if (!container.sharedNetwork) {
     const blocked = observedCut?.blocked.filter((ip) => nodes.some((other) => hostOf(other) === ip)) ?? [];
     return blocked.length > 0
-      ? { run: await readCurrentRun(engine, node), blocked, bind: undefined }
+      ? { run: await readCurrentContainerRun(engine, node), blocked, bind: undefined }
       : undefined;
   }
-  if (hasProcess(node) && !observedCut?.usesBind) return undefined;
-  const conf = (await readPlainFile(engine, container.id, DATA_CONF_PATH))?.content.toString('latin1') ?? '';
-  if (!hasProcess(node) && !hasSavedCut(conf)) return undefined;
+  if (isRunningOrPaused(node) && !observedCut?.usesBind) return undefined;
+  const conf =
+    (await readRegularFile(engine, container.id, DATA_CONF_PATH))?.content.toString('latin1') ?? '';
+  if (!isRunningOrPaused(node) && !hasPartitionBindInConfig(conf)) return undefined;
   const savedBind = [...conf.matchAll(/^\s*bind\s+(.+?)\s*$/gim)].at(-1)?.[1];
-  const bind = savedBind === undefined || savedBind.includes(PARTITION_LOOPBACK) ? DEFAULT_BIND : savedBind;
-  return { run: await readCurrentRun(engine, node), blocked: [], bind };
+  const bind =
+    savedBind === undefined || savedBind.includes(PARTITION_LOOPBACK_IP) ? DEFAULT_BIND : savedBind;
+  return { run: await readCurrentContainerRun(engine, node), blocked: [], bind };
 }

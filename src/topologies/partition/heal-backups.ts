@@ -5,13 +5,13 @@ import type { Backup } from '../../core/model/backup';
 import { Failure, NOTHING_CHANGED } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
 import { countUnreplicatedWrites } from '../../core/model/losses/unreplicated-writes';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import { readUnreplicatedWrites } from '../backlog/read-own-writes';
-import { backUpNode, discardBackup } from '../backup/create-backup';
-import { ShardReader } from '../newest-copy/shard-reader';
+import { backUpNode, tryDeleteBackup } from '../backup/create-backup';
+import { ShardAnalyzer } from '../newest-copy/shard-reader';
 import type { Task } from '../nodes/task';
 import { otherNodesInShard } from './plan-heal';
 
@@ -27,37 +27,37 @@ export const replicationIdOf = (node: NodeSnapshot | undefined): string | undefi
  * Compares the data of a node whose backlog is of no help, such as a master that has restarted.
  * @throws Failure, Cancelled
  */
-async function hasSameData(
+async function successorHasAllData(
   { monitor, topology, operation }: Task,
-  winner: NodeSnapshot,
+  successor: NodeSnapshot,
   node: NodeSnapshot,
 ): Promise<boolean> {
-  if (!observedRole(winner)) return false;
-  const reader = new ShardReader(
+  if (!observedRole(successor)) return false;
+  const reader = new ShardAnalyzer(
     monitor,
     topology,
-    { nodes: [node, winner], namedMasterId: undefined },
+    { nodes: [node, successor], namedMasterId: undefined },
     operation,
   );
-  return reader.mayOverwrite(winner.id, node.id).finally(() => reader.close());
+  return reader.mayOverwrite(successor.id, node.id).finally(() => reader.close());
 }
 
 /** The backups that a heal makes of running nodes. */
-export class HealBackups {
+export class PartitionHealBackups {
   /** The backups by node id, each with its node as it was then. */
   readonly #backups = new Map<string, { readonly node: NodeSnapshot; readonly backup: Backup }>();
   /** By node id. */
   readonly #failures = new Map<string, Text>();
   /** By node id, the replication ids of the masters that have no writes of their own. */
-  readonly #idleReplicationIds = new Map<string, string>();
+  readonly #replicationIdsWithoutNewWrites = new Map<string, string>();
   readonly #identicalNodeIds: string[] = [];
   /** By node id, the id of the master that replaces it. */
-  readonly #winners = new Map<string, string>();
+  readonly #successorIds = new Map<string, string>();
 
-  /** @param since when the partition began, in ms since 1970 */
+  /** @param partitionStartedAt when the partition began, in ms since 1970 */
   constructor(
     private readonly task: Task,
-    private readonly since: number,
+    private readonly partitionStartedAt: number,
   ) {}
 
   /** A sentence about each node that could not be backed up. */
@@ -78,11 +78,14 @@ export class HealBackups {
     const at = this.task.monitor.now();
     return topology.nodes.flatMap((node): DataLoss[] => {
       // While it loads its copy, a node does not tell whose replica it is.
-      const successorId = isLoadingData(node) ? this.#winners.get(node.id) : masterOf(node, topology)?.id;
+      const successorId = isLoadingData(node)
+        ? this.#successorIds.get(node.id)
+        : masterOf(node, topology)?.id;
       if (!successorId) return [];
       const loss = { kind: 'discarded', node: node.id, heir: successorId, at } as const;
-      const idleReplicationId = this.#idleReplicationIds.get(node.id);
-      if (idleReplicationId) return [{ ...loss, stream: idleReplicationId, writes: { least: 0, most: 0 } }];
+      const replicationIdWithoutNewWrites = this.#replicationIdsWithoutNewWrites.get(node.id);
+      if (replicationIdWithoutNewWrites)
+        return [{ ...loss, stream: replicationIdWithoutNewWrites, writes: { least: 0, most: 0 } }];
       const entry = this.#backups.get(node.id);
       const replicationId = entry && observedRole(entry.node) === 'master' && replicationIdOf(entry.node);
       return replicationId
@@ -93,43 +96,46 @@ export class HealBackups {
 
   /**
    * Backs a node up, unless it has no writes of its own. It does so only once. The writes of a master have to be paused.
-   * @param winner undefined if any other node of its shard may replace it
+   * @param successor undefined if any other node of its shard may replace it
    * @throws LossRefused, Cancelled
    */
   async save(
     topology: TopologySnapshot,
     node: NodeSnapshot,
-    winner: NodeSnapshot | undefined,
+    successor: NodeSnapshot | undefined,
   ): Promise<void> {
     const { monitor, operation } = this.task;
-    if (winner) this.#winners.set(node.id, winner.id);
+    if (successor) this.#successorIds.set(node.id, successor.id);
     if (this.#backups.has(node.id) || this.#failures.has(node.id)) return;
     try {
       const task = { monitor, topology, operation };
-      const ownWrites = await readUnreplicatedWrites(task, node, { isPaused: true });
-      const successors = winner ? [winner] : otherNodesInShard(node, topology);
+      const unreplicatedWrites = await readUnreplicatedWrites(task, node, { isPaused: true });
+      const successors = successor ? [successor] : otherNodesInShard(node, topology);
       if (
-        ownWrites &&
+        unreplicatedWrites &&
         successors.length > 0 &&
-        successors.every(({ id }) => countUnreplicatedWrites(ownWrites, id) === 0)
+        successors.every(({ id }) => countUnreplicatedWrites(unreplicatedWrites, id) === 0)
       ) {
-        this.#idleReplicationIds.set(node.id, ownWrites.end.replicationId);
+        this.#replicationIdsWithoutNewWrites.set(node.id, unreplicatedWrites.end.replicationId);
         return;
       }
-      const isUncounted =
-        winner &&
-        countUnreplicatedWrites(ownWrites, winner.id) === undefined &&
-        !ownWrites?.overflowedBacklog;
-      if (isUncounted && (await hasSameData(task, winner, node))) {
+      const isWriteCountUnknown =
+        successor &&
+        countUnreplicatedWrites(unreplicatedWrites, successor.id) === undefined &&
+        !unreplicatedWrites?.overflowedBacklog;
+      if (isWriteCountUnknown && (await successorHasAllData(task, successor, node))) {
         this.#identicalNodeIds.push(node.id);
         return;
       }
-      const backup = await backUpNode(monitor, topology, node, operation, { isPaused: true, ownWrites });
+      const backup = await backUpNode(monitor, topology, node, operation, {
+        areWritesPaused: true,
+        unreplicatedWrites,
+      });
       this.#backups.set(node.id, { node, backup });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
-      if (!(await this.#hasResynchronized(node))) refuseLoss(operation, [loss], NOTHING_CHANGED);
+      if (!(await this.#hasResynchronized(node))) assertLossAccepted(operation, [loss], NOTHING_CHANGED);
       this.#failures.set(node.id, loss);
     }
   }
@@ -149,7 +155,7 @@ export class HealBackups {
   }
 
   /** The nodes that still have the data of their backups. With another replication id, one has restarted or copied a master. */
-  unchangedIn({ nodes }: TopologySnapshot): NodeSnapshot[] {
+  nodesUnchangedSinceBackup({ nodes }: TopologySnapshot): NodeSnapshot[] {
     return nodes.filter(
       (node) =>
         this.#backups.has(node.id) &&
@@ -158,10 +164,13 @@ export class HealBackups {
   }
 
   /** Deletes the backups of the masters that have stayed masters, and whose role no node disputes. */
-  async discardNeedless(topology: TopologySnapshot, disputedMasters: readonly NodeSnapshot[]): Promise<void> {
+  async discardUnneededBackups(
+    topology: TopologySnapshot,
+    disputedMasters: readonly NodeSnapshot[],
+  ): Promise<void> {
     const staysMaster = (node: NodeSnapshot): boolean =>
       observedRole(node) === 'master' && !disputedMasters.some(({ id }) => id === node.id);
-    await this.#discard(this.unchangedIn(topology).filter(staysMaster));
+    await this.#discard(this.nodesUnchangedSinceBackup(topology).filter(staysMaster));
   }
 
   discardAll(): Promise<void> {
@@ -172,7 +181,7 @@ export class HealBackups {
     const { monitor } = this.task;
     for (const { id } of nodes) {
       const entry = this.#backups.get(id);
-      if (entry) await discardBackup(monitor, await monitor.connect(), entry.backup);
+      if (entry) await tryDeleteBackup(monitor, await monitor.connect(), entry.backup);
       this.#backups.delete(id);
     }
   }
@@ -181,13 +190,16 @@ export class HealBackups {
   async list(): Promise<NodeBackup[]> {
     const { monitor, topology } = this.task;
     // The record may be from a machine whose clock is ahead.
-    const since = Math.min(this.since, ...[...this.#backups.values()].map(({ backup }) => backup.at));
-    return backupsSince(await monitor.connect(), topology, since);
+    const since = Math.min(
+      this.partitionStartedAt,
+      ...[...this.#backups.values()].map(({ backup }) => backup.at),
+    );
+    return listNodeBackupsSince(await monitor.connect(), topology, since);
   }
 }
 
 /** The backups that were made of single nodes before their data was replaced, oldest first. @throws Failure */
-export async function backupsSince(
+export async function listNodeBackupsSince(
   engine: Engine,
   { id }: TopologySnapshot,
   since: number,

@@ -1,13 +1,13 @@
 /** Finds out whether a master whose writes are paused will stay one, once the nodes reach each other again. */
 
-import { selfPeer } from '../../core/model/cluster-facts';
-import { errorMessage, requireExisting } from '../../core/model/failure';
+import { myselfEntryOf } from '../../core/model/cluster-facts';
+import { errorMessage, requireTopologyExists } from '../../core/model/failure';
 import { clientAddressOf, parseClientList } from '../../core/model/parse/client-list';
 import { parseClusterNodes, respondingPeerIds } from '../../core/model/parse/cluster-nodes';
 import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { isNodeAt, observedRole, sentinelViewsOf } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import { isNodeAtAddress, observedRole, sentinelViewsOf } from '../../core/model/topology';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
@@ -18,8 +18,8 @@ import { settleAll } from '../nodes/wait';
  * @param reconnectedAt by `performance.now()`, like the result
  * @returns 0 if not; otherwise the time from which the pause could make a sentinel consider the master down again
  */
-export async function readTrustDeadline(
-  { monitor, topology }: Task<ServerAccess>,
+export async function readSafeResumeDeadline(
+  { monitor, topology }: Task<RedisServerAccess>,
   master: NodeSnapshot,
   masterConnection: NodeConnection,
   reconnectedAt: number,
@@ -28,19 +28,21 @@ export async function readTrustDeadline(
     const connection = await monitor.connectionTo(node.id);
     if (topology.shape === 'cluster') {
       const reply = String(await connection.run(['CLUSTER', 'NODES']));
-      const peer = parseClusterNodes(reply).peers.find(({ id }) => id === selfPeer(master)?.id);
+      const peer = parseClusterNodes(reply).peers.find(({ id }) => id === myselfEntryOf(master)?.id);
       const isHealthy = peer?.flags.includes('master') && !peer.flags.some((flag) => /^fail\??$/.test(flag));
       return peer && isHealthy && respondingPeerIds(reply).includes(peer.id) ? Number.POSITIVE_INFINITY : 0;
     }
     const masterName = sentinelViewsOf(node)[0]?.masterName;
     if (masterName === undefined) return Number.POSITIVE_INFINITY;
     const sentAt = performance.now();
-    const fields = requireExisting(flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName])));
+    const fields = requireTopologyExists(
+      flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName])),
+    );
     const { masterIp, masterPort, flags, downAfterMs } = parseSentinelView(fields, [], [], '');
     const lastPongAt = sentAt - Number(fields.get('last-ok-ping-reply'));
-    const isWell =
-      isNodeAt(master, masterIp, masterPort) && !flags.some((flag) => /_down|failover/.test(flag));
-    return isWell && lastPongAt > reconnectedAt ? lastPongAt + downAfterMs : 0;
+    const isMasterHealthy =
+      isNodeAtAddress(master, masterIp, masterPort) && !flags.some((flag) => /_down|failover/.test(flag));
+    return isMasterHealthy && lastPongAt > reconnectedAt ? lastPongAt + downAfterMs : 0;
   };
   const others = topology.nodes.filter((node) => node !== master && node.container?.state === 'running');
   try {

@@ -1,12 +1,12 @@
-import { readCurrentRun, writePauseRecords } from '../../core/docker/records/partition-records';
-import { requireExisting } from '../../core/model/failure';
+import { readCurrentContainerRun, recordWritePausedNodes } from '../../core/docker/records/partition-records';
+import { requireTopologyExists } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
-import { failWith } from '../nodes/server-errors';
+import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
+import { rethrowAsFailure } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 
@@ -34,15 +34,18 @@ export class PausedMasters {
   async pause(masters: readonly NodeSnapshot[]): Promise<void> {
     const { monitor, topology } = this.task;
     const engine = await monitor.connect();
-    const unrecorded = masters.filter((node) => !this.has(node));
-    const runs = await settleAll(unrecorded.map((node) => readCurrentRun(engine, node)));
-    if (runs.length > 0) await writePauseRecords(engine, topology, runs);
-    for (const node of unrecorded) this.#connections.set(node.id, openDedicatedConnection(monitor, node));
+    const newlyPausedMasters = masters.filter((node) => !this.has(node));
+    const containerRuns = await settleAll(
+      newlyPausedMasters.map((node) => readCurrentContainerRun(engine, node)),
+    );
+    if (containerRuns.length > 0) await recordWritePausedNodes(engine, topology, containerRuns);
+    for (const node of newlyPausedMasters)
+      this.#connections.set(node.id, openDedicatedConnection(monitor, node));
     for (const node of masters)
       await this.#sendUnderLock(
         node,
-        requireExisting(pauseCommands('pause', INDEFINITE_PAUSE_DURATION_MS)[0]),
-      ).catch(failWith(text('Writes could not be paused on {0}', node.name)));
+        requireTopologyExists(writePauseCommands('pause', INDEFINITE_PAUSE_DURATION_MS)[0]),
+      ).catch(rethrowAsFailure(text('Writes could not be paused on {0}', node.name)));
   }
 
   has({ id }: NodeSnapshot): boolean {
@@ -50,12 +53,12 @@ export class PausedMasters {
   }
 
   connectionTo({ id }: NodeSnapshot): NodeConnection {
-    return requireExisting(this.#connections.get(id));
+    return requireTopologyExists(this.#connections.get(id));
   }
 
   /** @param deadline by `performance.now()`: after it, the node stays paused @throws Failure, and connection errors */
   async resume(node: NodeSnapshot, deadline?: number): Promise<void> {
-    if (!(await this.#sendUnderLock(node, UNPAUSE_COMMAND, deadline))) return;
+    if (!(await this.#sendUnderLock(node, CLIENT_UNPAUSE_COMMAND, deadline))) return;
     this.connectionTo(node).close();
     this.#connections.delete(node.id);
   }
@@ -68,7 +71,7 @@ export class PausedMasters {
   ): Promise<boolean> {
     const connection = this.connectionTo(node);
     await connection.connect(timeLimits.slowReply);
-    await this.task.operation.proveLock?.();
+    await this.task.operation.assertLockHeld?.();
     if (performance.now() >= deadline) return false;
     await connection.run(command, timeLimits.slowReply);
     return true;

@@ -1,20 +1,20 @@
 /** A node whose data may be replaced when the two sides of a partition meet again. */
 
 import { startableNodes } from '../../core/model/capabilities';
-import { configEpochOf, peersOf, selfPeer, slotsOfShard } from '../../core/model/cluster-facts';
+import { clusterPeersOf, configEpochOf, myselfEntryOf, slotsOfShard } from '../../core/model/cluster-facts';
 import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
-import { hasProcess } from '../../core/model/node-presence';
-import { areSeparated } from '../../core/model/observed/partition';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { areSeparatedByPartition } from '../../core/model/observed/partition';
 import { intersectSlots, type SlotRange } from '../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import {
   dataNodes,
-  isNodeAt,
-  masterNamedIn,
+  isNodeAtAddress,
+  masterInSentinelView,
   masterOf,
   mastersOf,
   observedRole,
-  promotedNodeIn,
+  promotedNodeInSentinelView,
   rootMaster,
   sentinelNodes,
   sentinelViewsOf,
@@ -37,7 +37,7 @@ export interface DataAtRisk {
 }
 
 export interface HealPlan {
-  readonly stakes: readonly DataAtRisk[];
+  readonly dataAtRisk: readonly DataAtRisk[];
   /** Data nodes that run but do not respond, so that nobody knows what they would discard. */
   readonly unresponsive: readonly NodeSnapshot[];
   /** The nodes that were killed, stopped or removed meanwhile. */
@@ -46,27 +46,27 @@ export interface HealPlan {
 
 export function planHeal(topology: TopologySnapshot): HealPlan {
   const candidates = dataNodes(topology).flatMap((node) => {
-    const winner = replacementOf(node, topology);
-    return winner || mayBeReplaced(node, topology) ? [{ node, winner }] : [];
+    const successor = findReplacingMaster(node, topology);
+    return successor || mayBeReplaced(node, topology) ? [{ node, winner: successor }] : [];
   });
-  const stakes = candidates.flatMap(({ node, winner }): DataAtRisk[] => {
+  const dataAtRisk = candidates.flatMap(({ node, winner: successor }): DataAtRisk[] => {
     const master = rootMaster(node, topology);
-    const isCovered =
-      (winner && hasAllWritesOf(winner, node)) ||
+    const areWritesKeptElsewhere =
+      (successor && hasAllWritesOf(successor, node)) ||
       candidates.some(
         (other) => other.node !== node && other.node === master && hasAllWritesOf(master, node),
       );
     // The node only has to catch up.
-    if (isCovered && winner && masterOf(node, topology) === winner) return [];
-    const isDecided = winner !== undefined && !mayBeReplaced(winner, topology);
-    return [{ node, winner, needsBackup: !isCovered, isDecided }];
+    if (areWritesKeptElsewhere && successor && masterOf(node, topology) === successor) return [];
+    const isSuccessorFinal = successor !== undefined && !mayBeReplaced(successor, topology);
+    return [{ node, winner: successor, needsBackup: !areWritesKeptElsewhere, isDecided: isSuccessorFinal }];
   });
-  const unresponsive = dataNodes(topology).filter((node) => hasProcess(node) && !observedRole(node));
-  return { stakes, unresponsive, stopped: startableNodes(topology) };
+  const unresponsive = dataNodes(topology).filter((node) => isRunningOrPaused(node) && !observedRole(node));
+  return { dataAtRisk, unresponsive, stopped: startableNodes(topology) };
 }
 
-export const mastersAtStake = ({ stakes }: HealPlan): NodeSnapshot[] =>
-  stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
+export const mastersAtRisk = ({ dataAtRisk }: HealPlan): NodeSnapshot[] =>
+  dataAtRisk.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
 
 /** The nodes that could replace a master. One that does not respond may belong to any shard. */
 export const otherNodesInShard = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
@@ -79,32 +79,46 @@ export const otherNodesInShard = (master: NodeSnapshot, topology: TopologySnapsh
   );
 
 /** The master that a node will have to copy, if it cannot have done so all along. */
-export function replacementOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
+export function findReplacingMaster(
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+): NodeSnapshot | undefined {
   const role = observedRole(node);
-  const namedWinner = role && winnerFor(node, topology);
+  const namedMaster = role && masterWithHighestEpochFor(node, topology);
   // Until a failover ends, the sentinels name the old master, even if the user has made it a replica.
-  const isNamedOutdated = role === 'replica' && namedWinner && observedRole(namedWinner) === 'replica';
-  const winner = isNamedOutdated ? rootMaster(node, topology) : namedWinner;
-  if (!winner || winner === node || (hasProcess(winner) && observedRole(winner) !== 'master'))
+  const isNamedMasterOutdated = role === 'replica' && namedMaster && observedRole(namedMaster) === 'replica';
+  const successor = isNamedMasterOutdated ? rootMaster(node, topology) : namedMaster;
+  if (
+    !successor ||
+    successor === node ||
+    (isRunningOrPaused(successor) && observedRole(successor) !== 'master')
+  )
     return undefined;
   if (role === 'replica') {
     // The start of a stopped master takes care of the replicas that follow it.
-    if (!hasProcess(winner)) return masterOf(node, topology) === winner ? undefined : winner;
+    if (!isRunningOrPaused(successor)) return masterOf(node, topology) === successor ? undefined : successor;
     // A replica that a restart has taken out of the partition still has the writes of its old master.
-    return areSeparated(topology, node, winner) || rootMaster(node, topology) !== winner ? winner : undefined;
+    return areSeparatedByPartition(topology, node, successor) || rootMaster(node, topology) !== successor
+      ? successor
+      : undefined;
   }
   // A promoted replica answers as master before the sentinel that promotes it has noticed.
-  return topology.nodes.flatMap(sentinelViewsOf).some((view) => promotedNodeIn(view, topology) === node)
+  return topology.nodes
+    .flatMap(sentinelViewsOf)
+    .some((view) => promotedNodeInSentinelView(view, topology) === node)
     ? undefined
-    : winner;
+    : successor;
 }
 
 /** As in Redis, the highest configuration epoch wins. Without sentinels or a cluster, every master stays one. */
-export function winnerFor(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
+export function masterWithHighestEpochFor(
+  node: NodeSnapshot,
+  topology: TopologySnapshot,
+): NodeSnapshot | undefined {
   if (topology.shape === 'replication') return rootMaster(node, topology);
   if (topology.shape === 'cluster') return slotOwnerOf(slotsOfShard(node), topology);
   const [view] = topology.nodes.flatMap(sentinelViewsOf).sort((a, b) => b.configEpoch - a.configEpoch);
-  return view && masterNamedIn(view, topology);
+  return view && masterInSentinelView(view, topology);
 }
 
 /** A running master reports its own slots. The claims of a stopped master come from the other nodes. */
@@ -115,7 +129,7 @@ function slotOwnerOf(slots: readonly SlotRange[], topology: TopologySnapshot): N
     epoch: configEpochOf(node),
   }));
   const stoppedClaims = topology.nodes
-    .filter((node) => !hasProcess(node))
+    .filter((node) => !isRunningOrPaused(node))
     .flatMap((node) =>
       peerEntriesFor(node, topology).map((peer) => ({ node, slots: peer.slots, epoch: peer.configEpoch })),
     );
@@ -126,24 +140,26 @@ function slotOwnerOf(slots: readonly SlotRange[], topology: TopologySnapshot): N
 
 /** The entries that the responding nodes of a cluster have for a node. */
 const peerEntriesFor = (node: NodeSnapshot, { nodes }: TopologySnapshot): ClusterPeer[] =>
-  nodes.flatMap((other) => peersOf(other).filter(({ ip, port }) => isNodeAt(node, ip, port)));
+  nodes.flatMap((other) => clusterPeersOf(other).filter(({ ip, port }) => isNodeAtAddress(node, ip, port)));
 
 const mayBeReplaced = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
   observedRole(node) === 'master' &&
   topology.shape !== 'replication' &&
-  (canOtherSideReplace(node, topology) || isContested(node, topology));
+  (canOtherSideReplace(node, topology) || mayHaveElectionStarted(node, topology));
 
 /**
  * Whether an election may be under way or over, wherever the cut is now. For example, Docker has restarted the master
  * that was cut off, or the sentinels that have replaced it were killed.
  */
-function isContested(master: NodeSnapshot, topology: TopologySnapshot): boolean {
+function mayHaveElectionStarted(master: NodeSnapshot, topology: TopologySnapshot): boolean {
   if (topology.shape === 'cluster')
     return peerEntriesFor(master, topology).some((peer) => peer.flags.includes('fail'));
   const sentinels = sentinelNodes(topology);
-  const views = sentinels.flatMap(sentinelViewsOf).filter((view) => masterNamedIn(view, topology) === master);
+  const views = sentinels
+    .flatMap(sentinelViewsOf)
+    .filter((view) => masterInSentinelView(view, topology) === master);
   const reportsDownOrFailover = ({ masterIp, masterPort, flags }: SentinelView): boolean =>
-    isNodeAt(master, masterIp, masterPort) && flags.some((flag) => /o_down|failover/.test(flag));
+    isNodeAtAddress(master, masterIp, masterPort) && flags.some((flag) => /o_down|failover/.test(flag));
   return (
     views.some(reportsDownOrFailover) ||
     (!sentinels.every(observedRole) && views.length * 2 <= sentinels.length)
@@ -152,18 +168,20 @@ function isContested(master: NodeSnapshot, topology: TopologySnapshot): boolean 
 
 /** Whether the other side has both a replica to elect and the majority to do it. */
 function canOtherSideReplace(node: NodeSnapshot, topology: TopologySnapshot): boolean {
-  const otherSide = topology.nodes.filter((other) => areSeparated(topology, node, other));
+  const otherSide = topology.nodes.filter((other) => areSeparatedByPartition(topology, node, other));
   if (topology.shape === 'sentinel') {
     const votes = otherSide.filter(({ intended }) => intended === 'sentinel').length;
     return votes < otherSide.length && votes * 2 > sentinelNodes(topology).length;
   }
-  const voters = peersOf(node).filter(({ slots }) => slots.length > 0);
-  const votes = voters.filter(({ ip, port }) => otherSide.some((other) => isNodeAt(other, ip, port))).length;
+  const voters = clusterPeersOf(node).filter(({ slots }) => slots.length > 0);
+  const votes = voters.filter(({ ip, port }) =>
+    otherSide.some((other) => isNodeAtAddress(other, ip, port)),
+  ).length;
   const hasCandidate = otherSide.some(
     (other) =>
       masterOf(other, topology) === node ||
-      peersOf(node).some(
-        ({ ip, port, masterId }) => masterId === selfPeer(node)?.id && isNodeAt(other, ip, port),
+      clusterPeersOf(node).some(
+        ({ ip, port, masterId }) => masterId === myselfEntryOf(node)?.id && isNodeAtAddress(other, ip, port),
       ),
   );
   return hasCandidate && votes * 2 > voters.length;

@@ -1,37 +1,37 @@
 import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { machinesOf } from '../../core/model/machines';
+import { swarmMachinesOf } from '../../core/model/machines';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { mastersAtStake, planHeal } from './plan-heal';
+import { userActionTitle } from '../../core/model/user-actions';
+import { mastersAtRisk, planHeal } from './plan-heal';
 
 export interface PartitionPlan {
   readonly topology: TopologySnapshot;
   /** The nodes to cut off. */
   readonly nodes: readonly NodeSnapshot[];
-  readonly others: readonly NodeSnapshot[];
+  readonly otherNodes: readonly NodeSnapshot[];
   /**
    * Set if all nodes meet at 127.0.0.1 in one network, where no route can separate them: the address at which clients
    * arrive. A master that listens only there is cut off, because it never dials other nodes itself.
    */
-  readonly bindTo: string | undefined;
+  readonly clientBindAddress: string | undefined;
 }
 
 /** @param ids the nodes that are to reach each other, but not the rest @throws Failure if that cannot be done */
 export function planPartition(topology: TopologySnapshot, ids: readonly string[]): PartitionPlan {
   assertActionPossible(topology, 'partition');
   const { name } = topology;
-  if (machinesOf(topology.nodes).length > 0)
+  if (swarmMachinesOf(topology.nodes).length > 0)
     throw new Failure(text('{0} is on a Swarm, where nodes cannot be partitioned', name), {
       next: text('Create the topology on a single Docker engine.'),
     });
   const nodes = topology.nodes.filter(({ id }) => ids.includes(id));
-  const others = topology.nodes.filter(({ id }) => !ids.includes(id));
+  const otherNodes = topology.nodes.filter(({ id }) => !ids.includes(id));
   const [firstNode] = nodes;
-  if (!firstNode || others.length === 0)
+  if (!firstNode || otherNodes.length === 0)
     throw new Failure(text('A partition needs nodes on both sides'), {
       next: text('Choose some, but not all, of these: {0}.', joinNames(topology.nodes)),
     });
@@ -40,7 +40,7 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
     throw new Failure(
       text('A partition needs all nodes, but these are not responding: {0}', joinNames(unresponsive)),
       {
-        next: text('{0} shows the cause.', userAction('showStatus')),
+        next: text('{0} shows the cause.', userActionTitle('showStatus')),
         remedies: ['openDashboard'],
         about: topology.id,
       },
@@ -55,11 +55,11 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
         ),
       },
     );
-  return { topology, nodes, others, bindTo: sharedNetwork && (sharedNetwork.ip ?? '') };
+  return { topology, nodes, otherNodes, clientBindAddress: sharedNetwork && (sharedNetwork.ip ?? '') };
 }
 
 /** The masters that will have the majority, and a replica to elect, on the other side. */
-export function replaceableMasters({ topology, nodes }: PartitionPlan): NodeSnapshot[] {
+export function mastersReplaceableInPartition({ topology, nodes }: PartitionPlan): NodeSnapshot[] {
   const partitionedTopology = { ...topology, partition: { nodes: nodes.map(({ id }) => id), since: 0 } };
-  return mastersAtStake(planHeal(partitionedTopology));
+  return mastersAtRisk(planHeal(partitionedTopology));
 }

@@ -19,10 +19,10 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, replicationOf } from '../../core/model/topology';
-import { TopologyBusy } from '../../core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { settleAll } from '../nodes/wait';
 import { runOperation } from '../run-operation';
-import { backupsSince, type NodeBackup } from './heal-backups';
+import { listNodeBackupsSince, type NodeBackup } from './heal-backups';
 import { planHeal } from './plan-heal';
 
 /** A master whose server has exited since the cut was made. */
@@ -30,7 +30,7 @@ export interface ExitedMaster {
   readonly id: string;
   readonly stream: string;
   /** Whether the master has not run since, so that its files are as it left them. */
-  readonly isUntouched: boolean;
+  readonly hasNotRestarted: boolean;
 }
 
 /** Must be called before those masters are started. @throws Failure */
@@ -41,8 +41,8 @@ export async function findExitedMasters(
   const results = await settleAll(
     masters.map(async ({ id, stream, container, startedAt }): Promise<ExitedMaster[]> => {
       const state = (await inspectContainer(engine, container).catch(ignoreNotFound))?.State;
-      const isUntouched = state?.StartedAt === startedAt;
-      return isUntouched && state?.Running ? [] : [{ id, stream, isUntouched }];
+      const hasNotRestarted = state?.StartedAt === startedAt;
+      return hasNotRestarted && state?.Running ? [] : [{ id, stream, hasNotRestarted }];
     }),
   );
   return results.flat();
@@ -57,21 +57,22 @@ export function lossesOfExitedMasters(
   topology: TopologySnapshot,
   evidence: {
     readonly backups: readonly NodeBackup[];
-    readonly compared: readonly string[];
+    readonly identicalNodeIds: readonly string[];
     readonly at: number;
   },
 ): DataLoss[] {
-  return masters.flatMap(({ id, stream, isUntouched }): DataLoss[] => {
+  return masters.flatMap(({ id, stream, hasNotRestarted }): DataLoss[] => {
     const node = topology.nodes.find((one) => one.id === id);
     const successor = node && masterOf(node, topology);
     if (!node || !successor) return [];
     const backup = evidence.backups.findLast((one) => one.node === node.name)?.backup;
     // A start backs up all files that may have writes of their own, but only an append-only file has every write.
     const wasChecked =
-      topology.spec?.persistence === 'aof' && (isUntouched || evidence.compared.includes(id));
+      topology.spec?.persistence === 'aof' && (hasNotRestarted || evidence.identicalNodeIds.includes(id));
     // A full synchronization would have cleared its former replication id.
-    const hasContinued = replicationOf(node)?.former !== undefined && topology.spec?.persistence === 'aof';
-    if (backup === undefined && (wasChecked || hasContinued)) return [];
+    const hadPartialResync =
+      replicationOf(node)?.former !== undefined && topology.spec?.persistence === 'aof';
+    if (backup === undefined && (wasChecked || hadPartialResync)) return [];
     return [
       {
         kind: 'discarded',
@@ -87,14 +88,14 @@ export function lossesOfExitedMasters(
 }
 
 /** Returns once the losses are stored, because the record from which they were worked out is removed next. */
-export async function storeLosses(
+export async function storeDataLosses(
   { activity }: Application,
   topologyId: string,
   losses: readonly DataLoss[],
 ): Promise<void> {
   for (const loss of losses) await activity.addLoss(topologyId, loss);
   // Reading the stored activity also writes the new entries to it.
-  if (losses.length > 0) await activity.readStored();
+  if (losses.length > 0) await activity.mergeStoredEntries();
 }
 
 /**
@@ -115,24 +116,27 @@ export async function prepareEndOfPartition(
   const masters = await findExitedMasters(engine, record);
   const finishPartition = async (operation: OperationContext): Promise<void> => {
     const topology = await monitor.query(topologyBefore.id, { relist: true, retry: true });
-    const backups = await backupsSince(engine, topology, record.since);
-    await storeLosses(
+    const backups = await listNodeBackupsSince(engine, topology, record.since);
+    await storeDataLosses(
       app,
       topologyBefore.id,
-      lossesOfExitedMasters(masters, topology, { backups, compared: [], at: monitor.now() }),
+      lossesOfExitedMasters(masters, topology, { backups, identicalNodeIds: [], at: monitor.now() }),
     );
-    const { stakes, unresponsive } = planHeal(topology);
+    const { dataAtRisk, unresponsive } = planHeal(topology);
     if (
       topology.partition ||
-      [stakes, unresponsive, startableNodes(topology)].some(({ length }) => length > 0)
+      [dataAtRisk, unresponsive, startableNodes(topology)].some(({ length }) => length > 0)
     )
       return;
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     await removePartitionRecord(engine, topology);
   };
-  const options = { doing: text('Removing the record of the partition'), duringPartition: true };
+  const options = {
+    progressTitle: text('Removing the record of the partition'),
+    isAllowedDuringPartition: true,
+  };
   // The record then stays for a later start or heal.
-  const ignoreBusy = ignoreErrors((error) => error instanceof TopologyBusy);
+  const ignoreBusy = ignoreErrors((error) => error instanceof TopologyBusyFailure);
   return (operation) =>
     runOperation(app, topologyBefore, options, operation, finishPartition).catch(ignoreBusy);
 }

@@ -15,7 +15,7 @@ import { Failure } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { LABEL, writeTopologyLabels } from '../../core/stored/labels';
+import { buildTopologyLabels, LABEL } from '../../core/stored/labels';
 
 /**
  * SIOCADDRT and SIOCDELRT take a `struct rtentry`: a long, three socket addresses, and the flags, here RTF_UP, RTF_HOST and
@@ -66,7 +66,7 @@ export async function assertCanSetRoutes(
 const helperLabelPrefix = (topologyId: string): string => `partition-${topologyId}-`;
 
 /** Adds or deletes the routes that keep a container from these addresses, and checks the effect. @throws Failure */
-export async function setRoutes(
+export async function setUnreachableRoutes(
   engine: Engine,
   { id: topology, name, file }: TopologySnapshot,
   containerId: string,
@@ -78,7 +78,7 @@ export async function setRoutes(
   const { exitCode, output } = await runInTemporaryContainer(engine, Image, {
     entrypoint: ['sh', '-c', ROUTE_SCRIPT, PERL_ROUTE_SCRIPT, action, ...addresses],
     labels: {
-      ...writeTopologyLabels({ topology, name, file }),
+      ...buildTopologyLabels({ topology, name, file }),
       [LABEL.held]: helperLabelPrefix(topology) + randomUUID(),
     },
     network: { containerId, what, sysctls: action === 'add' ? DROP_PACKETS_FROM_UNREACHABLE : {} },

@@ -5,10 +5,10 @@
  */
 
 import {
-  findStillPausedNodes,
+  findStillWritePausedNodes,
   markPartitionUnfinished,
   type PartitionRecord,
-  removePauseRecords,
+  removeWritePauseRecords,
   writePartitionRecord,
 } from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
@@ -18,33 +18,33 @@ import {
   addChangesToFailure,
   Failure,
   isFailure,
-  nothingChanged,
   throwIfCancelled,
   warnOnError,
+  withNothingChanged,
 } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
 import { joinNames } from '../../core/model/node-names';
-import { hasProcess } from '../../core/model/node-presence';
+import { isRunningOrPaused } from '../../core/model/node-presence';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import { hostOf, mastersOf, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { Provisioner } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
-import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND } from '../nodes/commands';
+import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND } from '../nodes/commands';
 import { wrapServerError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
 import { waitWithProgress } from '../nodes/wait';
-import { forgetPartition, removeCut } from './cut';
+import { clearPartitionRecord, reconnectCutOffNodes } from './cut';
 import { lossesOfDemotedMasters } from './demoted-masters';
-import { findPartition } from './find-partition';
-import { HealBackups, type NodeBackup } from './heal-backups';
-import { readTrustDeadline } from './master-trust';
+import { detectPartition } from './find-partition';
+import { type NodeBackup, PartitionHealBackups } from './heal-backups';
+import { readSafeResumeDeadline } from './master-trust';
 import { PausedMasters } from './paused-masters';
-import { type DataAtRisk, type HealPlan, mastersAtStake, planHeal, replacementOf } from './plan-heal';
+import { type DataAtRisk, findReplacingMaster, type HealPlan, mastersAtRisk, planHeal } from './plan-heal';
 import { findExitedMasters, lossesOfExitedMasters } from './restarted-masters';
 import {
   holdOutdatedReplicas,
@@ -52,11 +52,11 @@ import {
   sentinelsToStartFirst,
   startSentinels,
   startStoppedNodes,
-  waitForRestarts,
+  waitForRestartingNodes,
   waitUntilWritable,
 } from './stopped-nodes';
 
-export interface HealResult {
+export interface PartitionHealResult {
   /** The names of the nodes that were cut off; none if there was no partition. */
   readonly nodes: readonly string[];
   /** The names of the nodes that had stopped meanwhile, and run again. */
@@ -66,7 +66,12 @@ export interface HealResult {
   readonly remarks: readonly Text[];
 }
 
-export const NOT_PARTITIONED: HealResult = { nodes: [], started: [], backups: [], remarks: [] };
+export const NOT_PARTITIONED_RESULT: PartitionHealResult = {
+  nodes: [],
+  started: [],
+  backups: [],
+  remarks: [],
+};
 
 /** An election of sentinels takes up to 10 s, and a cluster keeps a master's FAIL for twice the node timeout. */
 const AGREEMENT_TIMEOUT_MS = 60_000;
@@ -76,12 +81,14 @@ const MAX_PAUSE_ATTEMPTS = 3;
 
 /** @throws LossRefused if a node may discard data that cannot be backed up */
 export function refuseLossOnUnresponsiveNodes({ unresponsive }: HealPlan, operation: OperationContext): void {
-  refuseLoss(
+  assertLossAccepted(
     operation,
     unresponsive.map(({ name }) =>
       text('{0} is not responding, so data that it may discard cannot be backed up.', name),
     ),
-    nothingChanged(text('Wait until it responds. If it is paused, use {0}.', userAction('unpauseNode'))),
+    withNothingChanged(
+      text('Wait until it responds. If it is paused, use {0}.', userActionTitle('unpauseNode')),
+    ),
   );
 }
 
@@ -89,33 +96,33 @@ export function refuseLossOnUnresponsiveNodes({ unresponsive }: HealPlan, operat
 type LossListener = (losses: readonly DataLoss[]) => Promise<void>;
 
 /** @throws LossRefused, Failure, Cancelled; running it again continues */
-export async function runHeal(
-  work: Work<Provisioner>,
+export async function runPartitionHeal(
+  work: Work<NodeProvisioner>,
   topologyId: string,
   onLosses?: LossListener,
-): Promise<HealResult> {
+): Promise<PartitionHealResult> {
   const { monitor, operation } = work;
   const engine = await monitor.connect();
   const listedTopology = await monitor.query(topologyId, { relist: true, retry: true });
-  const detected = await findPartition(monitor, listedTopology);
-  if (!detected) return NOT_PARTITIONED;
-  const { record } = detected;
-  await operation.proveLock?.();
-  if (!detected.isRecorded) await writePartitionRecord(engine, listedTopology, record);
+  const detectedPartition = await detectPartition(monitor, listedTopology);
+  if (!detectedPartition) return NOT_PARTITIONED_RESULT;
+  const { record } = detectedPartition;
+  await operation.assertLockHeld?.();
+  if (!detectedPartition.isFullyRecorded) await writePartitionRecord(engine, listedTopology, record);
   // If that fails, the start at the end says why, once the other nodes are healed.
   await recreateRemovedNodes({ ...work, topology: listedTopology }).catch(
     warnOnError(monitor.log, `creating the removed nodes of ${listedTopology.name}`, isFailure),
   );
-  const topology = await waitForRestarts(work, topologyId);
+  const topology = await waitForRestartingNodes(work, topologyId);
   refuseLossOnUnresponsiveNodes(planHeal(topology), operation);
   const task = { monitor, topology, operation };
-  using paused = new PausedMasters(task, await findStillPausedNodes(engine, record));
+  using pausedMasters = new PausedMasters(task, await findStillWritePausedNodes(engine, record));
   try {
-    const result = await new PartitionHealer(task, record, paused).run(onLosses);
+    const result = await new PartitionHealer(task, record, pausedMasters).run(onLosses);
     const nodes = topology.nodes.filter((node) => record.nodes.some(({ id }) => id === node.id));
     return { nodes: nodes.map(({ name }) => name), ...result };
   } catch (error) {
-    const stillPausedNodes = topology.nodes.filter((node) => paused.has(node));
+    const stillPausedNodes = topology.nodes.filter((node) => pausedMasters.has(node));
     throw addChangesToFailure(
       wrapServerError(text('The partition of {0} could not be healed', topology.name), error),
       stillPausedNodes.length > 0
@@ -123,7 +130,7 @@ export async function runHeal(
             text(
               'Writes on {0} stay paused until you use {1} again.',
               joinNames(stillPausedNodes),
-              userAction('heal'),
+              userActionTitle('heal'),
             ),
           ]
         : [],
@@ -137,41 +144,44 @@ const describeBackup = ({ node, backup }: NodeBackup): Text =>
   text('The previous data of {0} is in the backup “{1}”.', node, backup);
 
 class PartitionHealer {
-  readonly #backups: HealBackups;
+  readonly #backups: PartitionHealBackups;
   readonly #remarks: Text[] = [];
   /** The ids of the nodes that we have made replicas. */
-  readonly #demoted = new Set<string>();
+  readonly #demotedIds = new Set<string>();
   /** Only a complete partition keeps the other side from making a master discard its data at any moment. */
-  #isCutIntact: boolean;
+  #isPartitionIntact: boolean;
 
   constructor(
-    private readonly task: Task<Provisioner>,
+    private readonly task: Task<NodeProvisioner>,
     private readonly record: PartitionRecord,
-    private readonly paused: PausedMasters,
+    private readonly pausedMasters: PausedMasters,
   ) {
     const { partition } = task.topology;
-    this.#backups = new HealBackups(task, record.since);
-    this.#isCutIntact = partition?.nodes.length === record.nodes.length && !partition.isUnfinished;
+    this.#backups = new PartitionHealBackups(task, record.since);
+    this.#isPartitionIntact = partition?.nodes.length === record.nodes.length && !partition.isUnfinished;
   }
 
-  async run(onLosses: LossListener | undefined): Promise<Omit<HealResult, 'nodes'>> {
+  async run(onLosses: LossListener | undefined): Promise<Omit<PartitionHealResult, 'nodes'>> {
     const { monitor, operation, topology: initialTopology } = this.task;
-    const { topology, stakes } = await this.#pauseAndBackUp().catch(async (error: unknown) => {
-      if (this.#isCutIntact)
-        await this.#undo().catch(warnOnError(monitor.log, `resuming the writes of ${initialTopology.name}`));
+    const { topology, dataAtRisk } = await this.#pauseAndBackUp().catch(async (error: unknown) => {
+      if (this.#isPartitionIntact)
+        await this.#undoPausesAndBackups().catch(
+          warnOnError(monitor.log, `resuming the writes of ${initialTopology.name}`),
+        );
       throw error;
     });
     // From here on, only the end of the pauses lets clients write again, so it cannot be canceled until then.
     await holdOutdatedReplicas({ ...this.task, topology }, this.record);
-    for (const { node, winner, isDecided } of stakes) if (isDecided) await this.#demote(node, winner);
-    await removeCut(monitor, initialTopology.id, this.record, operation);
+    for (const { node, winner: successor, isDecided } of dataAtRisk)
+      if (isDecided) await this.#demote(node, successor);
+    await reconnectCutOffNodes(monitor, initialTopology.id, this.record, operation);
     const disputedMasters = await this.#waitForAgreementAndResume();
     const exitedMasters = await findExitedMasters(await monitor.connect(), this.record);
-    const startRemarks = await this.#startStopped();
+    const startRemarks = await this.#startStoppedNodes();
     const finalTopology = await this.#query();
-    await this.#backups.discardNeedless(finalTopology, disputedMasters);
+    await this.#backups.discardUnneededBackups(finalTopology, disputedMasters);
     const backups = await this.#backups.list();
-    const evidence = { backups, compared: this.#backups.identicalNodeIds, at: monitor.now() };
+    const evidence = { backups, identicalNodeIds: this.#backups.identicalNodeIds, at: monitor.now() };
     const exitedLosses = lossesOfExitedMasters(exitedMasters, finalTopology, evidence);
     // A master that has restarted has a new stream, but its backup has the writes of both.
     const runningLosses = [
@@ -179,11 +189,11 @@ class PartitionHealer {
       ...lossesOfDemotedMasters(this.record, topology, backups, evidence.at),
     ].filter(({ node }) => !exitedLosses.some((one) => one.node === node));
     await onLosses?.([...runningLosses, ...exitedLosses]);
-    await forgetPartition(monitor, initialTopology.id, operation);
+    await clearPartitionRecord(monitor, initialTopology.id, operation);
     const masters = mastersOf(finalTopology);
     if (initialTopology.shape === 'replication' && masters.length > 1)
       this.#remarks.push(
-        text('{0} are still masters. Use {1} to choose one.', joinNames(masters), userAction('repair')),
+        text('{0} are still masters. Use {1} to choose one.', joinNames(masters), userActionTitle('repair')),
       );
     // A start names its own backups.
     const unmentionedBackups = backups.filter(
@@ -205,66 +215,69 @@ class PartitionHealer {
     return this.task.monitor.query(this.task.topology.id, { retry: true });
   }
 
-  async #pauseAndBackUp(): Promise<{ topology: TopologySnapshot; stakes: readonly DataAtRisk[] }> {
+  async #pauseAndBackUp(): Promise<{ topology: TopologySnapshot; dataAtRisk: readonly DataAtRisk[] }> {
     const { monitor, operation, topology: initialTopology } = this.task;
-    await this.paused.pause(mastersAtStake(planHeal(initialTopology)));
+    await this.pausedMasters.pause(mastersAtRisk(planHeal(initialTopology)));
     const sentinels = sentinelsToStartFirst(initialTopology);
     if (sentinels.length > 0) {
       // A sentinel that starts has lost its routes, and may reach both sides.
-      this.#isCutIntact = false;
+      this.#isPartitionIntact = false;
       await markPartitionUnfinished(await monitor.connect(), initialTopology.id);
       await startSentinels(this.task, sentinels);
-      await waitForRestarts(this.task, initialTopology.id);
+      await waitForRestartingNodes(this.task, initialTopology.id);
     }
     for (let attempt = 1; attempt <= MAX_PAUSE_ATTEMPTS; attempt++) {
       // Only now do the offsets stand still.
       const topology = await this.#query();
       const plan = planHeal(topology);
       refuseLossOnUnresponsiveNodes(plan, operation);
-      const writable = mastersAtStake(plan).filter((node) => !this.paused.has(node));
-      await this.paused.pause(writable);
-      if (writable.length > 0) continue;
-      for (const { node, winner, needsBackup } of plan.stakes)
-        if (needsBackup) await this.#backups.save(topology, node, winner);
+      const unpausedMasters = mastersAtRisk(plan).filter((node) => !this.pausedMasters.has(node));
+      await this.pausedMasters.pause(unpausedMasters);
+      if (unpausedMasters.length > 0) continue;
+      for (const { node, winner: successor, needsBackup } of plan.dataAtRisk)
+        if (needsBackup) await this.#backups.save(topology, node, successor);
       throwIfCancelled(operation.signal);
-      return { topology, stakes: plan.stakes };
+      return { topology, dataAtRisk: plan.dataAtRisk };
     }
     throw new Failure(text('The masters changed while their writes were being paused'), {
-      next: nothingChanged(text('Try again.')),
+      next: withNothingChanged(text('Try again.')),
       remedies: ['retry'],
     });
   }
 
-  async #undo(): Promise<void> {
+  async #undoPausesAndBackups(): Promise<void> {
     const { monitor, operation, topology } = this.task;
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     await this.#backups.discardAll();
-    for (const node of topology.nodes) if (this.paused.has(node)) await this.paused.resume(node);
-    await removePauseRecords(await monitor.connect(), topology);
+    for (const node of topology.nodes)
+      if (this.pausedMasters.has(node)) await this.pausedMasters.resume(node);
+    await removeWritePauseRecords(await monitor.connect(), topology);
   }
 
   /** Sentinels would take ten seconds to demote a master, and minutes for replicas. Cluster nodes do it at once. */
-  async #demote(node: NodeSnapshot, winner: NodeSnapshot | undefined): Promise<void> {
+  async #demote(node: NodeSnapshot, successor: NodeSnapshot | undefined): Promise<void> {
     const { operation, topology } = this.task;
-    if (!winner || topology.shape !== 'sentinel') return;
-    operation.step(text('Making {0} a replica of {1}', node.name, winner.name));
+    if (!successor || topology.shape !== 'sentinel') return;
+    operation.step(text('Making {0} a replica of {1}', node.name, successor.name));
     const connection = await this.#connectionTo(node);
-    await operation.proveLock?.();
-    await connection.run(['REPLICAOF', hostOf(winner) ?? '', String(winner.port)]);
-    this.#demoted.add(node.id);
+    await operation.assertLockHeld?.();
+    await connection.run(['REPLICAOF', hostOf(successor) ?? '', String(successor.port)]);
+    this.#demotedIds.add(node.id);
   }
 
   async #connectionTo(node: NodeSnapshot): Promise<NodeConnection> {
-    return this.paused.has(node) ? this.paused.connectionTo(node) : this.task.monitor.connectionTo(node.id);
+    return this.pausedMasters.has(node)
+      ? this.pausedMasters.connectionTo(node)
+      : this.task.monitor.connectionTo(node.id);
   }
 
   /** Ends every pause, once the nodes reach each other again. @returns the masters whose role is still disputed */
   async #waitForAgreementAndResume(): Promise<NodeSnapshot[]> {
-    const { paused } = this;
+    const { pausedMasters } = this;
     const { operation } = this.task;
     const reconnectedAt = performance.now();
     const pollOptions = { timeoutMs: AGREEMENT_TIMEOUT_MS, everyMs: 100, signal: NEVER_ABORTED };
-    const check = (): Promise<NodeSnapshot[]> => this.#resolveMasters(reconnectedAt);
+    const check = (): Promise<NodeSnapshot[]> => this.#demoteOrResumeMasters(reconnectedAt);
     const stepText = text('Waiting for the nodes to agree on their masters');
     const disputedMasters = await waitWithProgress(operation.step, stepText, () =>
       poll(check, (remaining) => remaining.length === 0, pollOptions),
@@ -272,61 +285,65 @@ class PartitionHealer {
     const losses = disputedMasters.map(({ name }) =>
       text('The nodes do not agree yet on {0}, so it may discard the writes that it accepts.', name),
     );
-    refuseLoss(operation, losses, text('{0} shows the cause.', userAction('showStatus')));
+    assertLossAccepted(operation, losses, text('{0} shows the cause.', userActionTitle('showStatus')));
     this.#remarks.push(...losses);
     const topology = await this.#query();
-    for (const node of topology.nodes.filter(hasProcess)) {
+    for (const node of topology.nodes.filter(isRunningOrPaused)) {
       // An interrupted heal may have demoted it.
       const wasDemoted =
-        topology.shape === 'sentinel' && paused.has(node) && observedRole(node) === 'replica';
-      if (wasDemoted || this.#demoted.has(node.id)) {
+        topology.shape === 'sentinel' && pausedMasters.has(node) && observedRole(node) === 'replica';
+      if (wasDemoted || this.#demotedIds.has(node.id)) {
         const connection = await this.#connectionTo(node);
         // Not earlier, because the file must not get the `bind` of the partition.
-        await connection.run(REWRITE_COMMAND);
+        await connection.run(CONFIG_REWRITE_COMMAND);
         // As sentinels do, so that clients ask them for the master again.
-        if (paused.has(node)) await connection.run(DROP_CLIENTS_COMMAND);
+        if (pausedMasters.has(node)) await connection.run(DROP_CLIENTS_COMMAND);
       }
-      if (paused.has(node)) await paused.resume(node);
+      if (pausedMasters.has(node)) await pausedMasters.resume(node);
     }
     return disputedMasters;
   }
 
   /** The masters that may still be replaced. Demotes those that have been, and resumes those that will not be. */
-  async #resolveMasters(reconnectedAt: number): Promise<NodeSnapshot[]> {
+  async #demoteOrResumeMasters(reconnectedAt: number): Promise<NodeSnapshot[]> {
     const { monitor, operation, topology: initialTopology } = this.task;
-    const isUndecided = (node: NodeSnapshot): boolean => this.paused.has(node) && !this.#demoted.has(node.id);
+    const isUndecided = (node: NodeSnapshot): boolean =>
+      this.pausedMasters.has(node) && !this.#demotedIds.has(node.id);
     if (!initialTopology.nodes.some(isUndecided)) return [];
     const topology = await monitor.query(initialTopology.id);
     // A node that was a master a moment ago loads only what its new master has sent.
     const masters = topology.nodes.filter(
       (node) =>
-        isUndecided(node) && hasProcess(node) && observedRole(node) !== 'replica' && !isLoadingData(node),
+        isUndecided(node) &&
+        isRunningOrPaused(node) &&
+        observedRole(node) !== 'replica' &&
+        !isLoadingData(node),
     );
     for (const node of masters) {
-      const winner = replacementOf(node, topology);
+      const successor = findReplacingMaster(node, topology);
       // Its pause can make the sentinels replace a master that was not at stake.
-      if (winner && !hasAllWritesOf(winner, node)) await this.#backups.save(topology, node, winner);
-      await this.#demote(node, winner);
-      if (winner || !observedRole(node)) continue;
-      const connection = this.paused.connectionTo(node);
-      const trustDeadline = await readTrustDeadline(
+      if (successor && !hasAllWritesOf(successor, node)) await this.#backups.save(topology, node, successor);
+      await this.#demote(node, successor);
+      if (successor || !observedRole(node)) continue;
+      const connection = this.pausedMasters.connectionTo(node);
+      const resumeDeadline = await readSafeResumeDeadline(
         { monitor, topology, operation },
         node,
         connection,
         reconnectedAt,
       );
-      if (trustDeadline > 0) await this.paused.resume(node, trustDeadline);
+      if (resumeDeadline > 0) await this.pausedMasters.resume(node, resumeDeadline);
     }
     return masters.filter(isUndecided);
   }
 
   /** @returns remarks */
-  async #startStopped(): Promise<Text[]> {
+  async #startStoppedNodes(): Promise<Text[]> {
     const { monitor, operation, topology: initialTopology } = this.task;
     if (startableNodes(await this.#query()).length > 0) {
       // A start refuses a topology that is partitioned. This record names no run that is cut off, but leaves something to heal.
       const nodes = this.record.nodes.map((node) => ({ ...node, startedAt: '' }));
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       await writePartitionRecord(await monitor.connect(), initialTopology, {
         ...this.record,
         nodes,
@@ -335,11 +352,13 @@ class PartitionHealer {
       await monitor.relist();
     }
     const topology = await this.#query();
-    const backedUp = this.#backups.unchangedIn(topology).filter((node) => observedRole(node) === 'replica');
+    const backedUpReplicas = this.#backups
+      .nodesUnchangedSinceBackup(topology)
+      .filter((node) => observedRole(node) === 'replica');
     const task = { monitor, topology, operation };
     const remarks = await startStoppedNodes(
       task,
-      backedUp.map(({ id }) => id),
+      backedUpReplicas.map(({ id }) => id),
     ).catch(async (error: unknown) => {
       throw addChangesToFailure(error, (await this.#backups.list()).map(describeBackup));
     });

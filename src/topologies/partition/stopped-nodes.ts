@@ -7,10 +7,10 @@ import { isLoadingData } from '../../core/model/answers/node-answers';
 import { startableNodes } from '../../core/model/capabilities';
 import { reportsClusterDown } from '../../core/model/cluster-facts';
 import { outageOf } from '../../core/model/health/outage';
-import { joinFirstNames } from '../../core/model/node-names';
-import { hasProcess, isRunningAndConnected } from '../../core/model/node-presence';
-import { areSeparated } from '../../core/model/observed/partition';
-import { LossRefused } from '../../core/model/refuse-loss';
+import { joinFirstThreeNames } from '../../core/model/node-names';
+import { isRunningAndConnected, isRunningOrPaused } from '../../core/model/node-presence';
+import { areSeparatedByPartition } from '../../core/model/observed/partition';
+import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -21,19 +21,19 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { Provisioner } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import { poll } from '../../core/wait';
-import { failsOverByItself, holdReplica } from '../holds/holds';
+import { hasAutomaticFailover, holdReplicaFromPromotion } from '../holds/holds';
 import { releaseHolds } from '../holds/release-holds';
 import type { Remark } from '../nodes/remark';
 import type { Task, Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
-import { resumeSentinels } from '../start-stop/misled-sentinels';
+import { resumePausedSentinels } from '../start-stop/misled-sentinels';
 import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-starter';
-import { confirmStarted } from '../verify/node-states';
-import { replacementOf, winnerFor } from './plan-heal';
+import { confirmNodesStarted } from '../verify/node-states';
+import { findReplacingMaster, masterWithHighestEpochFor } from './plan-heal';
 
 /** A server that was started a moment ago replies within this time, unless it has much data to load. */
 const STARTUP_GRACE_MS = 5000;
@@ -41,7 +41,7 @@ const STARTUP_GRACE_MS = 5000;
 const LOADING_TIMEOUT_MS = 60_000;
 
 /** The topology, once the nodes that Docker has just killed are listed as stopped, and those it has started reply. */
-export async function waitForRestarts(
+export async function waitForRestartingNodes(
   { monitor, operation }: Work,
   topologyId: string,
 ): Promise<TopologySnapshot> {
@@ -58,10 +58,10 @@ export async function waitForRestarts(
     signal,
   );
   const graceDeadline = performance.now() + STARTUP_GRACE_MS;
-  const isOver = (currentTopology: TopologySnapshot): boolean =>
+  const isWaitOver = (currentTopology: TopologySnapshot): boolean =>
     !pendingNodesIn(currentTopology).some((node) => isLoadingData(node) || performance.now() < graceDeadline);
-  return waitWithProgress(step, text('Waiting for {0} to respond', joinFirstNames(pendingNodes)), () =>
-    poll(query, isOver, { timeoutMs: LOADING_TIMEOUT_MS, everyMs: 100, signal }),
+  return waitWithProgress(step, text('Waiting for {0} to respond', joinFirstThreeNames(pendingNodes)), () =>
+    poll(query, isWaitOver, { timeoutMs: LOADING_TIMEOUT_MS, everyMs: 100, signal }),
   );
 }
 
@@ -70,7 +70,7 @@ export async function waitForRestarts(
  * left to {@link startStoppedNodes}: it needs all nodes stopped.
  * @throws Failure, Cancelled
  */
-export async function recreateRemovedNodes(task: Task<Provisioner>): Promise<void> {
+export async function recreateRemovedNodes(task: Task<NodeProvisioner>): Promise<void> {
   const { missing } = task.topology;
   if (missing && missing.nodes.length > 0 && !missing.network && !missing.holder) await stopAndRebuild(task);
 }
@@ -78,7 +78,7 @@ export async function recreateRemovedNodes(task: Task<Provisioner>): Promise<voi
 /** The stopped sentinels that have to be asked first, since they may be the only ones to know which master was elected. */
 export const sentinelsToStartFirst = (topology: TopologySnapshot): NodeSnapshot[] =>
   mastersOf(topology).length > 0 && !topology.missing
-    ? sentinelNodes(topology).filter((node) => !hasProcess(node))
+    ? sentinelNodes(topology).filter((node) => !isRunningOrPaused(node))
     : [];
 
 /** @throws Failure, Cancelled */
@@ -87,8 +87,8 @@ export async function startSentinels(
   sentinels: readonly NodeSnapshot[],
 ): Promise<void> {
   const engine = await monitor.connect();
-  await operation.proveLock?.();
-  operation.step(text('Starting {0}', joinFirstNames(sentinels)));
+  await operation.assertLockHeld?.();
+  operation.step(text('Starting {0}', joinFirstThreeNames(sentinels)));
   await settleAll(
     sentinels.map((node) => startServerContainer(engine, requireContainer(node).id, operation.signal)),
   );
@@ -103,46 +103,46 @@ export async function holdOutdatedReplicas(
   { monitor, topology, operation }: Task,
   record: PartitionRecord,
 ): Promise<void> {
-  if (!failsOverByItself(topology)) return;
+  if (!hasAutomaticFailover(topology)) return;
   const recordedPartition = { partition: { nodes: record.nodes.map(({ id }) => id), since: record.since } };
   for (const node of dataNodes(topology).filter(observedRole)) {
-    const master = winnerFor(node, topology);
+    const master = masterWithHighestEpochFor(node, topology);
     if (
       !master ||
-      hasProcess(master) ||
-      !(areSeparated(recordedPartition, node, master) || replacementOf(node, topology))
+      isRunningOrPaused(master) ||
+      !(areSeparatedByPartition(recordedPartition, node, master) || findReplacingMaster(node, topology))
     )
       continue;
-    await operation.proveLock?.();
-    await holdReplica(monitor, topology, node);
+    await operation.assertLockHeld?.();
+    await holdReplicaFromPromotion(monitor, topology, node);
   }
 }
 
 /**
  * Starts all stopped nodes as `start` does, and ends what an interrupted start has left.
- * @param backedUp the ids of the nodes whose present data is in a backup
+ * @param backedUpNodeIds the ids of the nodes whose present data is in a backup
  * @returns remarks
  * @throws Failure, Cancelled
  */
 export async function startStoppedNodes(
-  task: Task<Provisioner>,
-  backedUp: readonly string[],
+  task: Task<NodeProvisioner>,
+  backedUpNodeIds: readonly string[],
 ): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const ids = startableNodes(topology).map(({ id }) => id);
   const start = (acceptLoss: boolean): Promise<readonly Remark[]> =>
-    startNodes(monitor, ids, { ...operation, acceptLoss }, { afterPartition: { backedUp } });
+    startNodes(monitor, ids, { ...operation, acceptLoss }, { afterPartition: { backedUp: backedUpNodeIds } });
   const remarks: Remark[] = [];
   if (ids.length > 0) {
     // A start that may lose data makes no backups at all, whereas a heal gives up only those that fail.
     const startRemarks = await start(false).catch((error: unknown) => {
-      if (error instanceof LossRefused && operation.acceptLoss) return start(true);
+      if (error instanceof LossNotAcceptedFailure && operation.acceptLoss) return start(true);
       throw error;
     });
-    remarks.push(...startRemarks, ...(await confirmStarted(monitor, ids, operation)));
+    remarks.push(...startRemarks, ...(await confirmNodesStarted(monitor, ids, operation)));
   }
   if ((await readSentinelPauses(await monitor.connect(), topology)).length > 0)
-    remarks.push(...(await resumeSentinels(monitor, topology.id, operation)));
+    remarks.push(...(await resumePausedSentinels(monitor, topology.id, operation)));
   if (ids.length === 0)
     remarks.push(...(await releaseHolds(task, topology.id, { waitMs: NODE_RETURN_TIMEOUT_MS })));
   return remarks.map(({ what }) => what);
@@ -169,7 +169,7 @@ export async function waitUntilWritable({ monitor, topology, operation }: Task):
         text(
           '{0} does not accept all writes yet. {1} shows the cause.',
           topology.name,
-          userAction('showStatus'),
+          userActionTitle('showStatus'),
         ),
       ];
 }

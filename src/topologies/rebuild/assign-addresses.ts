@@ -2,11 +2,11 @@ import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import { editContainerFile } from '../../core/docker/servers/start-server';
-import { isInSubnet, subnetAddresses } from '../../core/model/addresses/subnets';
-import { CLUSTER_FILE, configurationFile } from './orphaned-nodes';
+import { createSubnetAddressLookup, isInSubnet } from '../../core/model/addresses/subnets';
+import { NODES_CONF_PATH, nodeConfigFilePath } from './orphaned-nodes';
 
 /** A node, with or without a container of its own. */
-export interface NodeToAddress {
+export interface NodeNeedingAddress {
   readonly port: number;
   readonly isSentinel: boolean;
   /** The id of a container that mounts the node's volume. */
@@ -14,67 +14,70 @@ export interface NodeToAddress {
   /** The address that its container was given. */
   readonly address: string | undefined;
   /** Whether its server runs. It then keeps its address, and its files must not be changed. */
-  readonly isUp: boolean;
+  readonly isRunning: boolean;
 }
 
 /**
  * Gives each node an address in a network, and puts the addresses into the files of those that do not run. A node keeps
  * the one that the others know, unless the network has another subnet now. The addresses of servers outside
  * the topology stay as they are. May be repeated.
- * @param reserved addresses of other stopped containers
+ * @param reservedAddresses addresses of other stopped containers
  * @returns the addresses by port
  * @throws Failure, Cancelled
  */
-export async function assignAddresses(
+export async function assignNodeAddresses(
   engine: Engine,
   network: string,
-  nodes: readonly NodeToAddress[],
-  reserved: readonly (string | undefined)[],
+  nodes: readonly NodeNeedingAddress[],
+  reservedAddresses: readonly (string | undefined)[],
   signal: AbortSignal,
 ): Promise<Map<number, string>> {
   const { subnet, gateway, addressesInUse } = await readNetworkAddresses(engine, network, signal);
-  const files: { node: NodeToAddress; path: string; content: string }[] = [];
+  const files: { node: NodeNeedingAddress; path: string; content: string }[] = [];
   for (const node of nodes)
-    for (const path of [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])]) {
+    for (const path of [nodeConfigFilePath(node.isSentinel), ...(node.isSentinel ? [] : [NODES_CONF_PATH])]) {
       const content = (await readContainerFile(engine, node.access, path, signal))?.toString() ?? '';
       files.push({ node, path, content });
     }
-  const knownAddresses = [
+  const recordedNodeAddresses = [
     ...nodes.map(({ address }) => address),
-    ...reserved,
-    ...files.map(({ content }) => ownAddressIn(content)),
+    ...reservedAddresses,
+    ...files.map(({ content }) => myselfAddressIn(content)),
   ].flatMap((address) => address || []);
   const refersToNode = ({ node, path }: (typeof files)[number], { address, port }: AddressMention): boolean =>
     // Each node has its own port. So if the node on 7001 has `replicaof 10.0.0.5 7001`, that server is not one of ours.
-    (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, knownAddresses);
+    (port !== node.port || path === NODES_CONF_PATH) &&
+    couldBeNodeAddress(address, subnet, recordedNodeAddresses);
   const mentions = files.flatMap((file) =>
     findAddressMentions(file.content).filter((one) => refersToNode(file, one)),
   );
 
-  const assigned = new Map<number, string>();
-  const usedAddresses = new Set([gateway, ...addressesInUse, ...reserved]);
+  const addressesByPort = new Map<number, string>();
+  const usedAddresses = new Set([gateway, ...addressesInUse, ...reservedAddresses]);
   const tryAssign = (port: number, address: string | undefined): void => {
-    if (!address || assigned.has(port) || usedAddresses.has(address) || !isInSubnet(address, subnet)) return;
-    assigned.set(port, address);
+    if (!address || addressesByPort.has(port) || usedAddresses.has(address) || !isInSubnet(address, subnet))
+      return;
+    addressesByPort.set(port, address);
     usedAddresses.add(address);
   };
-  for (const { port, address, isUp } of nodes) {
-    if (isUp && address) assigned.set(port, address);
+  for (const { port, address, isRunning } of nodes) {
+    if (isRunning && address) addressesByPort.set(port, address);
     else tryAssign(port, address);
   }
   for (const { port, address } of mentions)
     if (nodes.some((node) => node.port === port)) tryAssign(port, address);
-  const addressAt = subnetAddresses(subnet, gateway);
-  for (const { port } of nodes) for (let i = 0; !assigned.has(port); i++) tryAssign(port, addressAt(i));
+  const addressAt = createSubnetAddressLookup(subnet, gateway);
+  for (const { port } of nodes)
+    for (let i = 0; !addressesByPort.has(port); i++) tryAssign(port, addressAt(i));
 
-  for (const file of files.filter(({ node }) => !node.isUp)) {
+  for (const file of files.filter(({ node }) => !node.isRunning)) {
     const edit = (content: string) =>
-      replaceAddresses(content, (mention) =>
-        refersToNode(file, mention) ? assigned.get(mention.port) : undefined,
+      replaceAddressesInConfig(content, (mention) =>
+        refersToNode(file, mention) ? addressesByPort.get(mention.port) : undefined,
       );
     await editContainerFile(engine, file.node.access, file.path, edit, signal);
   }
-  return assigned;
+  return addressesByPort;
 }
 
 /** Docker's default address pools, with the prefix length of the networks that it makes from each. */
@@ -87,14 +90,18 @@ const DEFAULT_POOLS = [
  * Whether an address in a node's file can be one that a node of the topology has or had. An outside server may use the
  * same port as a node, and a replica that is redirected from it to that node loses its data.
  * @param subnet that of the topology's network now
- * @param known addresses that nodes are known to have or have had
+ * @param nodeAddresses addresses that nodes are known to have or have had
  */
-export function couldBeNodeAddress(address: string, subnet: string, known: readonly string[]): boolean {
-  if (known.includes(address)) return true;
+export function couldBeNodeAddress(
+  address: string,
+  subnet: string,
+  nodeAddresses: readonly string[],
+): boolean {
+  if (nodeAddresses.includes(address)) return true;
   const prefix = Number(subnet.split('/')[1]);
   if (isInSubnet(address, subnet)) return isAmongFirstAddresses(address, prefix);
-  if (known.length > 0)
-    return !address.endsWith('.1') && known.some((one) => isInSubnet(address, `${one}/25`));
+  if (nodeAddresses.length > 0)
+    return !address.endsWith('.1') && nodeAddresses.some((one) => isInSubnet(address, `${one}/25`));
   // Nothing records the former subnet, but the same engine chose it.
   const pools = [[subnet.replace(/\d+$/, '8'), prefix] as const, ...DEFAULT_POOLS];
   return pools.some(([pool, length]) => isInSubnet(address, pool) && isAmongFirstAddresses(address, length));
@@ -102,7 +109,7 @@ export function couldBeNodeAddress(address: string, subnet: string, known: reado
 
 /** Nodes, of which there are at most 100, get the first addresses of their subnet after the gateway's. */
 function isAmongFirstAddresses(address: string, prefix: number): boolean {
-  const gateway = subnetAddresses(`${address}/${prefix}`, '')(0);
+  const gateway = createSubnetAddressLookup(`${address}/${prefix}`, '')(0);
   return address !== gateway && isInSubnet(address, `${gateway}/${Math.max(prefix, 25)}`);
 }
 
@@ -128,7 +135,7 @@ interface AddressMention {
 /** The addresses of nodes in a redis.conf, a sentinel.conf or a nodes.conf. */
 function findAddressMentions(content: string): AddressMention[] {
   const mentions: AddressMention[] = [];
-  replaceAddresses(content, (mention) => {
+  replaceAddressesInConfig(content, (mention) => {
     mentions.push(mention);
     return undefined;
   });
@@ -136,21 +143,21 @@ function findAddressMentions(content: string): AddressMention[] {
 }
 
 /** The address that a cluster node has recorded for itself in its nodes.conf; undefined if there is none. */
-const ownAddressIn = (content: string): string | undefined =>
+const myselfAddressIn = (content: string): string | undefined =>
   /^[0-9a-f]{40} (\d+\.\d+\.\d+\.\d+):\S+ myself\b/m.exec(content)?.[1];
 
 /**
  * Replaces the addresses in a redis.conf, a sentinel.conf or a nodes.conf.
  * @param addressFor returns undefined to leave an address as it is
  */
-export function replaceAddresses(
+export function replaceAddressesInConfig(
   content: string,
   addressFor: (mention: AddressMention) => string | undefined,
 ): string {
-  const replacer = (offset: number) => (match: string, prefix: string, address: string, port: string) =>
+  const replacer = (portOffset: number) => (match: string, prefix: string, address: string, port: string) =>
     address === LOCALHOST
       ? match
-      : prefix + (addressFor({ address, port: Number(port) - offset }) ?? address);
+      : prefix + (addressFor({ address, port: Number(port) - portOffset }) ?? address);
   return content
     .replace(CONFIG_ADDRESS_PATTERN, replacer(0))
     .replace(NODES_CONF_ADDRESS_PATTERN, replacer(BUS_PORT_OFFSET));

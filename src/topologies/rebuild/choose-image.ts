@@ -6,17 +6,17 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import { ensureImage, readServerVersion } from '../servers/inspect-image';
-import { runningImage } from '../servers/running-image';
+import { readContainerImageName } from '../servers/running-image';
 import type { OrphanedNode } from './orphaned-nodes';
 
 /** The images that a topology is known to run: first those of its containers, whose tags may have moved since. */
-export async function knownImages(
+export async function listTopologyImages(
   engine: Engine,
   { nodes, unfinishedChange, spec }: TopologySnapshot,
 ): Promise<string[]> {
   const reachableNodes = nodes.filter(({ container }) => !container?.machineIsAway);
   const runningImages = await Promise.all(
-    reachableNodes.map((node) => runningImage(engine, requireContainer(node).id)),
+    reachableNodes.map((node) => readContainerImageName(engine, requireContainer(node).id)),
   );
   const specImages = runningImages.length > 0 ? [] : [spec?.image];
   return [...new Set([...runningImages, unfinishedChange?.image, ...specImages])].flatMap(
@@ -43,37 +43,45 @@ async function findImageWithRelease(
 
 /**
  * The image for a node. If an upgrade was interrupted, the one that wrote its data: the other may be unable to read it.
- * @param known from {@link knownImages}, at least one
+ * @param topologyImages from {@link listTopologyImages}, at least one
  * @throws Failure, Cancelled
  */
 export async function chooseNodeImage(
   engine: Engine,
   { server }: OrphanedNode,
-  known: readonly string[],
+  topologyImages: readonly string[],
   operation: OperationContext,
 ): Promise<string> {
-  for (const image of known) await ensureImage(engine, image, operation);
+  for (const image of topologyImages) await ensureImage(engine, image, operation);
   const writerImage =
-    server && known.length > 1 && (await findImageWithRelease(engine, server, known, operation.signal));
-  return writerImage || (known[0] ?? NEWEST_REDIS_IMAGE);
+    server &&
+    topologyImages.length > 1 &&
+    (await findImageWithRelease(engine, server, topologyImages, operation.signal));
+  return writerImage || (topologyImages[0] ?? NEWEST_REDIS_IMAGE);
 }
 
 /**
  * The image for a topology of which nothing records one: the newest release that has written any of its data.
- * @param suggested is taken if it contains that release
+ * @param suggestedImage is taken if it contains that release
  * @throws Failure, Cancelled
  */
 export async function chooseImageForData(
   engine: Engine,
   nodes: readonly OrphanedNode[],
-  suggested: string | undefined,
+  suggestedImage: string | undefined,
   signal: AbortSignal,
 ): Promise<string> {
-  const [newest] = nodes
+  const [newestVersion] = nodes
     .flatMap(({ server }) => server ?? [])
     .sort((a, b) => b.major - a.major || b.minor - a.minor);
-  if (!newest) return suggested ?? NEWEST_REDIS_IMAGE;
-  const official = officialImage(newest);
-  const preferred = [...(suggested ? [suggested] : []), official, ...OFFICIAL_IMAGES];
-  return (await findImageWithRelease(engine, newest, preferred, signal)) ?? official;
+  if (!newestVersion) return suggestedImage ?? NEWEST_REDIS_IMAGE;
+  const matchingOfficialImage = officialImage(newestVersion);
+  const candidateImages = [
+    ...(suggestedImage ? [suggestedImage] : []),
+    matchingOfficialImage,
+    ...OFFICIAL_IMAGES,
+  ];
+  return (
+    (await findImageWithRelease(engine, newestVersion, candidateImages, signal)) ?? matchingOfficialImage
+  );
 }

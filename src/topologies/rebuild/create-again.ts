@@ -1,13 +1,13 @@
 import { portRangeOf, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
-import { choosePorts, releasePorts } from '../create/choose-ports';
-import { createTopology, type LoadData } from '../create/create-topology';
+import type { NodeProvisioner } from '../../core/monitor/roles';
+import { removeAndWaitForPortRelease, withFreePortRanges } from '../create/choose-ports';
+import { createTopology, type InitialDataLoader } from '../create/create-topology';
 import { createSecrets } from '../create/new-secrets';
 import { formatPortRange } from '../create/spec-summary';
 import type { Task } from '../nodes/task';
-import { removeByLabel } from '../removal/remove-topology';
-import { assertCreatorGone, readSpecIfUnused } from './unused-remains';
+import { removeTopologyResources } from '../removal/remove-topology';
+import { assertCreationNotRunning, readSpecIfNeverUsed } from './unused-remains';
 
 const formatPorts = (spec: Spec): string =>
   [
@@ -23,9 +23,9 @@ interface RecreationOptions {
   readonly file?: string;
   /** Generated if it is needed and omitted. */
   readonly password?: string | undefined;
-  readonly prepareSeed?: () => Promise<LoadData | undefined>;
+  readonly prepareSeed?: () => Promise<InitialDataLoader | undefined>;
   /** Refuses a spec whose required ports are taken. It is called once the first attempt has released its own. */
-  readonly assertPorts?: () => Promise<void>;
+  readonly assertPortsFree?: () => Promise<void>;
 }
 
 /**
@@ -34,17 +34,17 @@ interface RecreationOptions {
  * @returns false, having changed nothing, if the topology is in another state, may hold data, or lacks its seed
  * @throws Failure, Cancelled
  */
-export async function restartCreation(
-  task: Task<Provisioner>,
-  { spec: requestedSpec, file, password, prepareSeed, assertPorts }: RecreationOptions = {},
+export async function restartInterruptedCreation(
+  task: Task<NodeProvisioner>,
+  { spec: requestedSpec, file, password, prepareSeed, assertPortsFree }: RecreationOptions = {},
 ): Promise<boolean> {
   const { monitor, topology, operation } = task;
   const { id, name, state, nodes, missing } = topology;
   if (state !== 'partial') return false;
   // Before its first container exists, a creation that is running looks the same.
-  await assertCreatorGone(monitor, topology);
+  await assertCreationNotRunning(monitor, topology);
   const hasOnlyNetwork = nodes.length === 0 && !missing;
-  const originalSpec = hasOnlyNetwork ? requestedSpec : await readSpecIfUnused(task);
+  const originalSpec = hasOnlyNetwork ? requestedSpec : await readSpecIfNeverUsed(task);
   if (!originalSpec) return false;
   // What can still be refused comes before anything is removed.
   const spec = requestedSpec ?? originalSpec;
@@ -58,13 +58,17 @@ export async function restartCreation(
     ),
   );
   const engine = await monitor.connect();
-  await operation.proveLock?.();
-  await releasePorts(engine, () => removeByLabel(engine, id, operation.proveLock), operation.signal);
+  await operation.assertLockHeld?.();
+  await removeAndWaitForPortRelease(
+    engine,
+    () => removeTopologyResources(engine, id, operation.assertLockHeld),
+    operation.signal,
+  );
   monitor.credentials.forget(id);
   await monitor.refresh();
   const origin = { id, file: file || topology.file, loadData };
-  await assertPorts?.();
-  const specWithFreePorts = await choosePorts(engine, spec);
+  await assertPortsFree?.();
+  const specWithFreePorts = await withFreePortRanges(engine, spec);
   await createTopology(monitor, specWithFreePorts, secrets, operation, origin);
   if (formatPorts(specWithFreePorts) !== formatPorts(spec))
     (operation.onRemark ?? operation.step)(

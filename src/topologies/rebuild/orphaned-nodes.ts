@@ -10,15 +10,15 @@ import {
 import type { OperationContext } from '../../core/model/operation-context';
 import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import { text } from '../../core/model/text';
-import { readConfiguration } from '../../core/startup/configuration';
+import { parseServerConfiguration } from '../../core/startup/configuration';
 import type { NodeVolume } from '../../core/stored/node-volumes';
-import type { NodeFiles } from '../../core/stored/recover-labels';
+import type { NodeVolumeWithFiles } from '../../core/stored/recover-labels';
 import { readSnapshotHeader } from '../data-files/decode-snapshot';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { confFileName } from '../server-config/server-config';
 
 /** A node without a container, as its volume shows it. */
-export interface OrphanedNode extends NodeFiles {
+export interface OrphanedNode extends NodeVolumeWithFiles {
   /** The id of a container that mounts the node's volume. */
   readonly access: string;
   readonly isMarked: boolean;
@@ -28,9 +28,9 @@ export interface OrphanedNode extends NodeFiles {
   readonly hasSyncSnapshot: boolean;
 }
 
-export const configurationFile = (isSentinel: boolean): string => `${DATA_DIR}/${confFileName(isSentinel)}`;
+export const nodeConfigFilePath = (isSentinel: boolean): string => `${DATA_DIR}/${confFileName(isSentinel)}`;
 
-export const CLUSTER_FILE = `${DATA_DIR}/nodes.conf`;
+export const NODES_CONF_PATH = `${DATA_DIR}/nodes.conf`;
 
 /** @throws Failure, Cancelled */
 export async function readOrphanedNode(
@@ -41,23 +41,25 @@ export async function readOrphanedNode(
 ): Promise<OrphanedNode> {
   const readText = async (path: string) =>
     (await readContainerFile(engine, volumeContainerId, path, signal))?.toString() ?? '';
-  const configuration = await readText(configurationFile(volume.isSentinel));
+  const configuration = await readText(nodeConfigFilePath(volume.isSentinel));
   const { port, tls, clusterFile, persistence, snapshotFile, appendOnlyManifest } =
-    readConfiguration(configuration);
+    parseServerConfiguration(configuration);
   const manifest = persistence === 'aof' ? await readText(`${DATA_DIR}/${appendOnlyManifest}`) : '';
   const baseFile = /^file (\S+) seq \d+ type b\b/m.exec(manifest)?.[1];
   const dataFile = baseFile ? appendOnlyManifest.replace(/[^/]+$/, baseFile) : snapshotFile;
-  const { bytes, unknown } =
+  const { bytes, whyUnreadable } =
     (await readSnapshotHeader(engine, volumeContainerId, `${DATA_DIR}/${dataFile}`, signal)) ?? {};
-  const mayBeReplicated = bytes ? readRdbAuxField(bytes, 'repl-id') !== undefined : unknown !== undefined;
+  const mayBeReplicated = bytes
+    ? readRdbAuxField(bytes, 'repl-id') !== undefined
+    : whyUnreadable !== undefined;
   return {
     ...volume,
     port: volume.port ?? tls?.port ?? port,
     access: volumeContainerId,
     configuration,
-    clusterFile: clusterFile ? await readText(CLUSTER_FILE) : '',
+    clusterFile: clusterFile ? await readText(NODES_CONF_PATH) : '',
     isMarked: (await readText(`${DATA_DIR}/${COMPLETION_MARKER_FILE}`)) !== '',
-    server: unknown ? parseServerVersion(FIRST_COMPRESSING_VERSION) : writerVersionOf(bytes),
+    server: whyUnreadable ? parseServerVersion(FIRST_COMPRESSING_VERSION) : writerVersionOf(bytes),
     hasSyncSnapshot: persistence === 'none' && dataFile === 'dump.rdb' && mayBeReplicated,
   };
 }
@@ -80,7 +82,7 @@ const RENAME_TIMEOUT_MS = 30_000;
  * saved the snapshot on purpose, so the file is kept under another name.
  * @throws Failure, Cancelled
  */
-export async function setSyncSnapshotAside(
+export async function renameSyncSnapshot(
   engine: Engine,
   { node, volume, hasSyncSnapshot }: OrphanedNode,
   image: string,
@@ -97,7 +99,7 @@ export async function setSyncSnapshotAside(
   const options = { image, script, volume: { name: volume, target: DATA_DIR, readOnly: false } };
   const helper = await startHelperContainer(engine, options, undefined, signal);
   try {
-    const isDone = async () => helper.output().startsWith('renamed') || new NotYet(helper.output());
+    const isDone = async () => helper.output().startsWith('renamed') || new ConditionNotMet(helper.output());
     await waitUntil(what, isDone, { signal, timeoutMs: RENAME_TIMEOUT_MS, everyMs: 50 });
   } finally {
     await helper.release();

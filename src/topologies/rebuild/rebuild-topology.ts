@@ -1,35 +1,35 @@
 import { X509Certificate } from 'node:crypto';
-import { findNetworkHolder } from '../../core/docker/containers/container-row';
+import { findSharedNetworkContainer } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readContainerFile } from '../../core/docker/files/files';
 import { createVolumeAccessContainer } from '../../core/docker/files/volume-access';
 import { listLocalImages } from '../../core/docker/images/images';
-import { appliedRecordsIn, readAppliedCopy } from '../../core/docker/records/applied-records';
+import { appliedSpecRecordsIn, readAppliedSpecFromNode } from '../../core/docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure, formatFailure } from '../../core/model/failure';
 import { NEWEST_REDIS_IMAGE } from '../../core/model/images/official-images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { sharesNetwork } from '../../core/model/spec';
+import { sharesNetworkNamespace } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import { wasRewrittenByServer } from '../../core/monitor/listing/completion-marks';
-import type { NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
+import { hasConfigRewriteHeader } from '../../core/monitor/listing/completion-marks';
+import type { NodeProvisioner, ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';
-import { recoverLabels, specFromFiles } from '../../core/stored/recover-labels';
-import { markComplete } from '../create/create-topology';
-import { nodeSpecs } from '../create/plan-topology';
+import { recoverNodeLabels, specFromNodeFiles } from '../../core/stored/recover-labels';
+import { writeCompletionMarker } from '../create/create-topology';
+import { nodeSpecsOf } from '../create/plan-topology';
 import type { Task, Work } from '../nodes/task';
-import { NODE_CERTIFICATE } from '../server-config/tls';
+import { NODE_CERTIFICATE_PATH } from '../server-config/tls';
 import { ensureImage } from '../servers/inspect-image';
-import { issueCertificate } from '../tls/topology-certificates';
-import { chooseImageForData, chooseNodeImage, knownImages } from './choose-image';
-import { restartCreation } from './create-again';
-import { type OrphanedNode, readOrphanedNode, setSyncSnapshotAside } from './orphaned-nodes';
+import { issueNodeCertificate } from '../tls/topology-certificates';
+import { chooseImageForData, chooseNodeImage, listTopologyImages } from './choose-image';
+import { restartInterruptedCreation } from './create-again';
+import { type OrphanedNode, readOrphanedNode, renameSyncSnapshot } from './orphaned-nodes';
 import {
-  ensureNetwork,
+  ensureTopologyNetwork,
   type RebuildContext,
   readOriginalContainerSettings,
   recreateNodeContainers,
@@ -44,27 +44,27 @@ import {
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, Cancelled
  */
-export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
+export async function rebuildTopology(task: Task<NodeProvisioner>, suggestedImage?: string): Promise<void> {
   const { monitor, topology, operation } = task;
   assertNameUnused(monitor, topology);
-  if (await restartCreation(task)) return;
+  if (await restartInterruptedCreation(task)) return;
   const engine = await monitor.connect();
   const helperIds: string[] = [];
   try {
     const orphans = await readOrphanedNodes(engine, task, helperIds);
-    assertFinished(topology, orphans);
+    assertCreationFinished(topology, orphans);
     const containers = (await listTopologyContainers(engine)).filter(
       ({ labels }) => labels?.topology === topology.id,
     );
     const currentTopology = await withAppliedSpecFromVolume(engine, topology, orphans);
-    const images = await knownImages(engine, currentTopology);
+    const images = await listTopologyImages(engine, currentTopology);
     if (images.length === 0)
       images.push(await chooseImageForData(engine, orphans, suggestedImage, operation.signal));
     const [image = NEWEST_REDIS_IMAGE] = images;
-    const spec = currentTopology.spec ?? specFromFiles(topology.name, image, orphans);
-    const owner = { topology: topology.id, name: topology.name, file: topology.file };
+    const spec = currentTopology.spec ?? specFromNodeFiles(topology.name, image, orphans);
+    const topologyLabels = { topology: topology.id, name: topology.name, file: topology.file };
     const existingLabels = containers.flatMap((row) => row.labels ?? []);
-    const labels = recoverLabels(owner, spec, orphans, existingLabels, nodeSpecs);
+    const labels = recoverNodeLabels(topologyLabels, spec, orphans, existingLabels, nodeSpecsOf);
     const nodes = [];
     for (const [i, node] of orphans.entries()) {
       const nodeLabels = labels[i];
@@ -75,22 +75,22 @@ export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: 
           image: await chooseNodeImage(engine, node, images, operation),
         });
     }
-    const holder = findNetworkHolder(await listTopologyContainers(engine), topology.id);
-    const settings = await readOriginalContainerSettings(monitor, orphans, containers, holder);
+    const networkHolder = findSharedNetworkContainer(await listTopologyContainers(engine), topology.id);
+    const settings = await readOriginalContainerSettings(monitor, orphans, containers, networkHolder);
     const rebuild: RebuildContext = {
       engine,
-      owner,
+      owner: topologyLabels,
       image,
       settings,
       rows: containers,
-      holder,
+      holder: networkHolder,
       nodes,
       operation,
     };
-    await operation.proveLock?.();
-    for (const node of nodes) await setSyncSnapshotAside(engine, node, node.image, operation);
-    const networkId = await ensureNetwork(rebuild);
-    const setUpNetworking = sharesNetwork(spec) ? setUpSharedNetwork : setUpNodeAddresses;
+    await operation.assertLockHeld?.();
+    for (const node of nodes) await renameSyncSnapshot(engine, node, node.image, operation);
+    const networkId = await ensureTopologyNetwork(rebuild);
+    const setUpNetworking = sharesNetworkNamespace(spec) ? setUpSharedNetwork : setUpNodeAddresses;
     await recreateNodeContainers(rebuild, await setUpNetworking(rebuild, networkId));
   } finally {
     for (const id of helperIds) await removeContainer(engine, id);
@@ -98,7 +98,7 @@ export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: 
     monitor.credentials.forget(topology.id);
     await monitor.relistAfterOperation();
   }
-  if (topology.state !== 'complete') await restoreCompleteMark(monitor, topology.id);
+  if (topology.state !== 'complete') await restoreCompletionMarker(monitor, topology.id);
   await reissueCertificates(task, topology.id);
 }
 
@@ -113,9 +113,11 @@ async function withAppliedSpecFromVolume(
 ): Promise<TopologySnapshot> {
   const originalNode = orphans.find(({ addition }) => addition === undefined) ?? orphans[0];
   if (!originalNode || topology.nodes.length > 0) return topology;
-  if (appliedRecordsIn(await listTopologyVolumes(engine)).has(topology.id)) return topology;
-  const copy = await readAppliedCopy(engine, originalNode.access);
-  return copy ? { ...topology, spec: copy.spec, unfinishedChange: copy.unfinished } : topology;
+  if (appliedSpecRecordsIn(await listTopologyVolumes(engine)).has(topology.id)) return topology;
+  const appliedSpecCopy = await readAppliedSpecFromNode(engine, originalNode.access);
+  return appliedSpecCopy
+    ? { ...topology, spec: appliedSpecCopy.spec, unfinishedChange: appliedSpecCopy.unfinished }
+    : topology;
 }
 
 /** A second topology of the same name may have been created while the containers of the first were gone. */
@@ -148,7 +150,7 @@ async function readOrphanedNodes(
   );
   if (volumes.length === 0) return [];
   const image =
-    (await knownImages(engine, topology))[0] ??
+    (await listTopologyImages(engine, topology))[0] ??
     (await listLocalImages(engine, operation.signal))[0] ??
     NEWEST_REDIS_IMAGE;
   await ensureImage(engine, image, operation);
@@ -160,7 +162,7 @@ async function readOrphanedNodes(
     const node = await readOrphanedNode(engine, volume, helperId, operation.signal);
     if (node.configuration === '' && node.addition !== undefined && !node.isMarked && !node.server) {
       // An addition was interrupted before any server used this volume.
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       await removeContainer(engine, helperId);
       await removeVolume(engine, volume.volume);
     } else nodes.push(node);
@@ -169,9 +171,12 @@ async function readOrphanedNodes(
 }
 
 /** @throws Failure unless the topology's creation was finished, and each node still has its configuration */
-function assertFinished({ id, name, state, spec }: TopologySnapshot, orphans: readonly OrphanedNode[]): void {
+function assertCreationFinished(
+  { id, name, state, spec }: TopologySnapshot,
+  orphans: readonly OrphanedNode[],
+): void {
   const provesCompletion = ({ isMarked, configuration }: OrphanedNode) =>
-    isMarked || (!spec?.seeded && wasRewrittenByServer(configuration));
+    isMarked || (!spec?.seeded && hasConfigRewriteHeader(configuration));
   if (state !== 'complete' && !orphans.some(provesCompletion))
     throw beyondRepairFailure(id, text('{0} cannot be rebuilt: its creation was never finished', name));
   const unconfiguredNode = orphans.find(
@@ -190,10 +195,10 @@ function assertFinished({ id, name, state, spec }: TopologySnapshot, orphans: re
 }
 
 /** Rewrites the completion mark, because the node that had it may have been deleted. */
-async function restoreCompleteMark(monitor: NodeControl, id: string): Promise<void> {
+async function restoreCompletionMarker(monitor: ServerAndContainerAccess, id: string): Promise<void> {
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;
-  await markComplete(await monitor.connect(), nodes.map(requireContainer));
+  await writeCompletionMarker(await monitor.connect(), nodes.map(requireContainer));
   await monitor.relist();
 }
 
@@ -202,7 +207,7 @@ async function restoreCompleteMark(monitor: NodeControl, id: string): Promise<vo
  * all the same: a finding then names the certificates.
  * @throws Cancelled
  */
-async function reissueCertificates(work: Work<Provisioner>, topologyId: string): Promise<void> {
+async function reissueCertificates(work: Work<NodeProvisioner>, topologyId: string): Promise<void> {
   const { monitor, operation } = work;
   const topology = monitor.store.get(topologyId);
   if (!topology?.spec?.tls) return;
@@ -214,12 +219,12 @@ async function reissueCertificates(work: Work<Provisioner>, topologyId: string):
       const certificate = await readContainerFile(
         engine,
         id,
-        `${DATA_DIR}/${NODE_CERTIFICATE}`,
+        `${DATA_DIR}/${NODE_CERTIFICATE_PATH}`,
         operation.signal,
       );
       if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;
       operation.step(text('Issuing a certificate for the new address of {0}', node.name));
-      await issueCertificate({ ...work, topology }, node);
+      await issueNodeCertificate({ ...work, topology }, node);
     }
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

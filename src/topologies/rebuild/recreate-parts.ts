@@ -1,7 +1,7 @@
 import {
   type ContainerRow,
-  isInFormerNetwork,
-  isRunningOrPaused,
+  isAttachedToReplacedNetwork,
+  isContainerRunningOrPaused,
 } from '../../core/docker/containers/container-row';
 import {
   createContainer,
@@ -13,7 +13,7 @@ import type { Engine } from '../../core/docker/engine';
 import {
   createTopologyNetwork,
   listTopologyNetworks,
-  moveToNetwork,
+  reconnectToRecreatedNetwork,
   removeNetwork,
 } from '../../core/docker/networks/networks';
 import { createNetworkHolder } from '../../core/docker/networks/shared-network';
@@ -24,19 +24,19 @@ import type { ContainerSettings } from '../../core/model/container-settings';
 import type { OperationContext } from '../../core/model/operation-context';
 import { networkHolderName } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import {
+  buildNodeLabels,
+  buildTopologyLabels,
   LABEL,
   type NodeLabels,
   type TopologyLabels,
-  writeNodeLabels,
-  writeTopologyLabels,
 } from '../../core/stored/labels';
-import { chooseSharedPorts } from '../create/choose-ports';
-import { withBusSetting } from '../server-config/cluster-bus';
-import { serverCommand } from '../server-config/server-config';
+import { chooseSharedNetworkPorts } from '../create/choose-ports';
+import { withBusProtectedModeAdapted } from '../server-config/cluster-bus';
+import { serverStartCommand } from '../server-config/server-config';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
-import { assignAddresses } from './assign-addresses';
+import { assignNodeAddresses } from './assign-addresses';
 import type { OrphanedNode } from './orphaned-nodes';
 
 type NodeToRecreate = OrphanedNode & { readonly labels: NodeLabels; readonly image: string };
@@ -65,24 +65,25 @@ type NetworkOptionsFactory = (
  * @throws Failure
  */
 export async function readOriginalContainerSettings(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   orphans: readonly OrphanedNode[],
-  [peer]: readonly ContainerRow[],
-  holder: ContainerRow | undefined,
+  [existingContainer]: readonly ContainerRow[],
+  networkHolder: ContainerRow | undefined,
 ): Promise<ContainerSettings> {
-  const stored = orphans.find(({ settings }) => settings)?.settings;
+  const storedSettings = orphans.find(({ settings }) => settings)?.settings;
   const currentSettings = monitor.containerSettings();
-  if (stored || !peer) return stored ?? currentSettings;
+  if (storedSettings || !existingContainer) return storedSettings ?? currentSettings;
   const engine = await monitor.connect();
-  const { Memory = 0, PidsLimit } = (await inspectContainer(engine, peer.facts.id)).HostConfig;
-  const { PortBindings } = (await inspectContainer(engine, (holder ?? peer).facts.id)).HostConfig;
+  const { Memory = 0, PidsLimit } = (await inspectContainer(engine, existingContainer.facts.id)).HostConfig;
+  const { PortBindings } = (await inspectContainer(engine, (networkHolder ?? existingContainer).facts.id))
+    .HostConfig;
   const [binding] = Object.values<readonly { HostIp?: string }[]>(PortBindings ?? {}).flat();
   const publishOn = binding?.HostIp || currentSettings.publishOn;
   return { ...currentSettings, memoryMb: Memory / 2 ** 20, pidsLimit: PidsLimit ?? 0, publishOn };
 }
 
 /** Creates the topology's network unless it exists. @returns its id @throws Failure, Cancelled */
-export async function ensureNetwork(rebuild: RebuildContext): Promise<string> {
+export async function ensureTopologyNetwork(rebuild: RebuildContext): Promise<string> {
   const { engine, owner, settings, operation } = rebuild;
   const networks = await listTopologyNetworks(engine, operation.signal);
   const existingNetwork = networks.find(({ labels }) => labels[LABEL.topology] === owner.topology);
@@ -91,7 +92,7 @@ export async function ensureNetwork(rebuild: RebuildContext): Promise<string> {
   operation.step(text('Creating the network {0}', owner.name));
   const options = {
     name: owner.name,
-    labels: writeTopologyLabels(owner),
+    labels: buildTopologyLabels(owner),
     encrypted: settings.encryptNetwork,
   };
   return (await createTopologyNetwork(engine, options, operation.signal)).id;
@@ -111,25 +112,26 @@ export async function setUpNodeAddresses(
       ...row.labels,
       access: row.facts.id,
       address: row.facts.ip,
-      isUp: isRunningOrPaused(row),
+      isRunning: isContainerRunningOrPaused(row),
     })),
-    ...nodes.map(({ labels, access }) => ({ ...labels, access, address: undefined, isUp: false })),
+    ...nodes.map(({ labels, access }) => ({ ...labels, access, address: undefined, isRunning: false })),
   ]
     .sort((a, b) => a.index - b.index)
     .map((node) => ({ ...node, isSentinel: node.role === 'sentinel' }));
   const unreachableAddresses = rows.flatMap(({ facts }) => (facts.machineIsAway ? [facts.ip] : []));
-  const addresses = await assignAddresses(
+  const addresses = await assignNodeAddresses(
     engine,
     owner.name,
     nodesToAddress,
     unreachableAddresses,
     operation.signal,
   );
-  for (const { facts, labels } of reachableRows.filter((row) => !isRunningOrPaused(row))) {
+  for (const { facts, labels } of reachableRows.filter((row) => !isContainerRunningOrPaused(row))) {
     const address = addresses.get(labels.port);
-    if (facts.ip === address && !isInFormerNetwork(facts, { id: networkId, name: owner.name })) continue;
-    await operation.proveLock?.();
-    await moveToNetwork(engine, facts.id, owner.name, { address, aliases: [labels.node] });
+    if (facts.ip === address && !isAttachedToReplacedNetwork(facts, { id: networkId, name: owner.name }))
+      continue;
+    await operation.assertLockHeld?.();
+    await reconnectToRecreatedNetwork(engine, facts.id, owner.name, { address, aliases: [labels.node] });
   }
   return ({ labels: { node, port } }) => ({
     network: { name: owner.name, ip: addresses.get(port), aliases: [node] },
@@ -147,25 +149,28 @@ export async function setUpSharedNetwork(
   networkId: string,
 ): Promise<NetworkOptionsFactory> {
   const { engine, owner, rows, holder, operation } = rebuild;
-  const isUsable =
-    holder?.facts.networkName && !isInFormerNetwork(holder.facts, { id: networkId, name: owner.name });
-  const holderId = isUsable ? holder.facts.id : await replaceHolder(rebuild);
-  for (const { facts } of rows.filter(({ joins }) => !isUsable || (joins ?? holderId) !== holderId)) {
-    await operation.proveLock?.();
+  const isHolderUsable =
+    holder?.facts.networkName &&
+    !isAttachedToReplacedNetwork(holder.facts, { id: networkId, name: owner.name });
+  const holderId = isHolderUsable ? holder.facts.id : await replaceNetworkHolder(rebuild);
+  for (const { facts } of rows.filter(
+    ({ networkContainerId }) => !isHolderUsable || (networkContainerId ?? holderId) !== holderId,
+  )) {
+    await operation.assertLockHeld?.();
     operation.step(text('Recreating {0}', facts.name));
     await recreateInHolderNetwork(engine, facts.id, holderId);
   }
   return () => ({ joinNetworkOf: holderId });
 }
 
-async function replaceHolder(rebuild: RebuildContext): Promise<string> {
+async function replaceNetworkHolder(rebuild: RebuildContext): Promise<string> {
   const { engine, owner, image, settings, rows, holder, nodes, operation } = rebuild;
   operation.step(text('Recreating {0}', networkHolderName(owner.name)));
   await ensureImage(engine, image, operation);
   if (holder) await removeContainer(engine, holder.facts.id);
   const nodeLabels = [...rows, ...nodes].flatMap(({ labels }) => labels ?? []);
   const topology = { ...owner, machine: nodeLabels[0]?.machine };
-  const ports = await chooseSharedPorts(engine, nodeLabels);
+  const ports = await chooseSharedNetworkPorts(engine, nodeLabels);
   const options = { topology, image, network: owner.name, ports, publishOn: settings.publishOn };
   return createNetworkHolder(engine, options, operation.signal);
 }
@@ -173,14 +178,14 @@ async function replaceHolder(rebuild: RebuildContext): Promise<string> {
 /** Creates the containers of the missing nodes, without starting them. @throws Failure, Cancelled */
 export async function recreateNodeContainers(
   { engine, nodes, settings, operation }: RebuildContext,
-  networking: NetworkOptionsFactory,
+  networkOptionsFor: NetworkOptionsFactory,
 ): Promise<void> {
   const { signal } = operation;
   for (const node of nodes) {
     const { container: name, image, labels } = node;
     const server = await readServerVersion(engine, image, signal);
-    const serverStart = await readImageStartOptions(engine, image, signal);
-    await operation.proveLock?.();
+    const imageStartOptions = await readImageStartOptions(engine, image, signal);
+    await operation.assertLockHeld?.();
     operation.step(text('Recreating {0}', labels.node));
     // The tag may mean another release than when the node last ran.
     if (!node.isSentinel)
@@ -188,18 +193,18 @@ export async function recreateNodeContainers(
         engine,
         node.access,
         DATA_CONF_PATH,
-        (conf) => withBusSetting(conf, server),
+        (conf) => withBusProtectedModeAdapted(conf, server),
         signal,
       );
     const options = {
       name,
       image,
-      command: serverCommand(server, node.isSentinel),
-      labels: writeNodeLabels(labels),
-      ...networking(node),
-      ...serverStart.runsAs,
+      command: serverStartCommand(server, node.isSentinel),
+      labels: buildNodeLabels(labels),
+      ...networkOptionsFor(node),
+      ...imageStartOptions.runsAs,
       // Sentinels load no modules.
-      entrypoint: node.isSentinel ? undefined : serverStart.entryPoint,
+      entrypoint: node.isSentinel ? undefined : imageStartOptions.entryPoint,
       limits: toContainerLimits(settings),
       volume: { name: node.volume, target: DATA_DIR },
     };

@@ -7,24 +7,24 @@ import { readFileBeginning } from '../../core/docker/files/files';
 import { createVolumeAccessContainer } from '../../core/docker/files/volume-access';
 import { listTopologyNetworks } from '../../core/docker/networks/networks';
 import { listAllLeaseVolumes, listTopologyVolumes } from '../../core/docker/volumes/volumes';
-import { readAnnouncement } from '../../core/locks/announcement';
+import { parseOperationAnnouncement } from '../../core/locks/announcement';
 import { isWorkLeaseOf } from '../../core/locks/work-lease';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
-import { hasProcess } from '../../core/model/node-presence';
+import { isRunningOrPaused } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { wasRewrittenByServer } from '../../core/monitor/listing/completion-marks';
-import type { NodeControl } from '../../core/monitor/roles';
+import { hasConfigRewriteHeader } from '../../core/monitor/listing/completion-marks';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 import { readNodeVolume } from '../../core/stored/node-volumes';
-import { releasePorts } from '../create/choose-ports';
+import { removeAndWaitForPortRelease } from '../create/choose-ports';
 import type { Task } from '../nodes/task';
-import { removeByLabel } from '../removal/remove-topology';
+import { removeTopologyResources } from '../removal/remove-topology';
 import { ensureImage } from '../servers/inspect-image';
-import { knownImages } from './choose-image';
+import { listTopologyImages } from './choose-image';
 import { type OrphanedNode, readOrphanedNode } from './orphaned-nodes';
 
 /**
@@ -33,7 +33,7 @@ import { type OrphanedNode, readOrphanedNode } from './orphaned-nodes';
  * @returns undefined if that is not certain
  * @throws Failure, Cancelled
  */
-export async function readSpecIfUnused(task: Task): Promise<Spec | undefined> {
+export async function readSpecIfNeverUsed(task: Task): Promise<Spec | undefined> {
   const { monitor, operation } = task;
   const { id, state, spec } = task.topology;
   if (state !== 'partial' || !spec) return undefined;
@@ -47,7 +47,7 @@ export async function readSpecIfUnused(task: Task): Promise<Spec | undefined> {
   // The sizes in the snapshot's spec count only what is left.
   const plannedSpec = volumes.find(({ labels }) => labels?.spec)?.labels?.spec ?? spec;
   if (topology.nodes.some(({ name }) => !volumes.some(({ node }) => node === name))) return undefined;
-  const [image = spec.image] = await knownImages(engine, topology);
+  const [image = spec.image] = await listTopologyImages(engine, topology);
   await ensureImage(engine, image, operation);
   for (const volume of volumes) {
     const node = topology.nodes.find(({ name }) => name === volume.node);
@@ -74,9 +74,9 @@ async function mayHaveBeenUsed(
 ): Promise<boolean> {
   if (isMarked || addition !== undefined) return true;
   if (isSentinel) return false;
-  if (wasRewrittenByServer(configuration)) return true;
+  if (hasConfigRewriteHeader(configuration)) return true;
   // A server writes its append-only file as soon as it starts, so it is asked instead.
-  if (node && hasProcess(node))
+  if (node && isRunningOrPaused(node))
     return node.answer.kind !== 'data' || node.answer.server.loading || node.answer.server.keys > 0;
   if (server) return true;
   for (const file of DATA_FILES)
@@ -85,16 +85,16 @@ async function mayHaveBeenUsed(
 }
 
 /** Takes some seconds if the creator was killed only a moment ago. @throws Failure if it is still at work */
-export async function assertCreatorGone(
-  monitor: NodeControl,
+export async function assertCreationNotRunning(
+  monitor: ServerAndContainerAccess,
   { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
 ): Promise<void> {
   const leases = await listAllLeaseVolumes(await monitor.connect());
-  const hasEnded = await monitor.readWorkEndedCheck(id);
+  const hasLeaseEnded = await monitor.readWorkEndedCheck(id);
   const leaseNames = leases
-    .filter(({ labels }) => !readAnnouncement(labels[LABEL.leaseHolder]))
+    .filter(({ labels }) => !parseOperationAnnouncement(labels[LABEL.leaseHolder]))
     .map(({ labels }) => labels[LABEL.lease] ?? '');
-  if (leaseNames.some((lease) => isWorkLeaseOf(id, lease) && !hasEnded(lease)))
+  if (leaseNames.some((lease) => isWorkLeaseOf(id, lease) && !hasLeaseEnded(lease)))
     throw new Failure(text('{0} is still being created', name), { next: text('Wait until it is ready.') });
 }
 
@@ -104,7 +104,7 @@ export async function assertCreatorGone(
  * @throws Failure, Cancelled
  */
 export async function removeUnusedNetwork(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   name: string,
   { signal, step }: OperationContext,
 ): Promise<void> {
@@ -114,7 +114,7 @@ export async function removeUnusedNetwork(
   if (!network || engine.absentMachines.length > 0) return;
   step(text('Checking whether another operation on {0} is still running', name));
   const id = network.labels[LABEL.topology] ?? '';
-  await assertCreatorGone(monitor, { id, name });
+  await assertCreationNotRunning(monitor, { id, name });
   const [containers, volumes] = await Promise.all([
     listTopologyContainers(engine),
     listTopologyVolumes(engine),
@@ -123,5 +123,5 @@ export async function removeUnusedNetwork(
     containers.some(({ labels }) => labels?.topology === id) ||
     volumes.some(({ labels }) => labels[LABEL.topology] === id);
   // The container that holds a shared network may exist already.
-  if (!hasNodes) await releasePorts(engine, () => removeByLabel(engine, id), signal);
+  if (!hasNodes) await removeAndWaitForPortRelease(engine, () => removeTopologyResources(engine, id), signal);
 }

@@ -1,26 +1,26 @@
-import { type ContainerRow, findNetworkHolder } from '../../core/docker/containers/container-row';
+import { type ContainerRow, findSharedNetworkContainer } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { connectionProblemOf } from '../../core/docker/engine-errors';
+import { engineConnectionProblemOf } from '../../core/docker/engine-errors';
 import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { revokeWorkLeases } from '../../core/locks/work-lease';
-import { causedBy, Failure } from '../../core/model/failure';
-import { machinesOf } from '../../core/model/machines';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
+import { swarmMachinesOf } from '../../core/model/machines';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 import { forEachLimit, settleAll } from '../nodes/wait';
 
 /** The topology was removed, except for its parts on machines of a Swarm that do not respond. */
-export class PartlyRemoved extends Failure {
+export class PartialRemovalFailure extends Failure {
   constructor(topologyName: string, machines: readonly string[], cause: unknown) {
     const names = machines.join(', ');
     super(text('{0} was removed, except for its parts on {1}', topologyName, names), {
-      ...causedBy(cause),
+      ...causeOptionsOf(cause),
       next: text(
         'The rest is removed when {1} responds again, if VS Code is still open. Otherwise, remove {0} again.',
         topologyName,
@@ -36,7 +36,7 @@ export class PartlyRemoved extends Failure {
  * @throws PartlyRemoved, Failure
  */
 export async function removeTopology(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   operation: OperationContext,
 ): Promise<void> {
@@ -44,17 +44,18 @@ export async function removeTopology(
   const topology = monitor.store.get(topologyId);
   if (topology) assertRemovable(topology);
   try {
-    await removeByLabel(engine, topologyId, async (name) => {
-      await operation.proveLock?.();
+    await removeTopologyResources(engine, topologyId, async (name) => {
+      await operation.assertLockHeld?.();
       operation.step(text('Removing {0}', name));
     });
   } catch (error) {
     await monitor.relistAfterOperation();
     const { name = '', nodes = [] } = monitor.store.get(topologyId) ?? {};
-    const machines = machinesOf(nodes);
+    const machines = swarmMachinesOf(nodes);
     const hasReachableNode = nodes.some(({ container }) => !container?.machineIsAway);
-    if (machines.length === 0 || hasReachableNode || connectionProblemOf(error) === undefined) throw error;
-    throw new PartlyRemoved(name, machines, error);
+    if (machines.length === 0 || hasReachableNode || engineConnectionProblemOf(error) === undefined)
+      throw error;
+    throw new PartialRemovalFailure(name, machines, error);
   }
   await monitor.relist();
   const remainingTopology = monitor.store.get(topologyId);
@@ -72,30 +73,30 @@ const MAX_CONCURRENT_REMOVALS = 8;
  * Removes everything labeled with a topology's id: containers, then volumes and networks. Because it looks for labels
  * on the engine, it also cleans up a topology that was only partly created or removed. Objects that are already gone
  * are ignored, and what is on a machine that does not respond comes last.
- * @param onContainer awaited before each container is removed
+ * @param beforeContainerRemoval awaited before each container is removed
  * @throws Failure naming what could not be removed
  */
-export async function removeByLabel(
+export async function removeTopologyResources(
   engine: Engine,
   topologyId: string,
-  onContainer?: (name: string) => Promise<void>,
+  beforeContainerRemoval?: (name: string) => Promise<void>,
 ): Promise<void> {
   const containers = (await listTopologyContainers(engine)).filter(
     (container) => container.rawLabels[LABEL.topology] === topologyId,
   );
   const remove = (rows: readonly ContainerRow[]) =>
     forEachLimit(rows, MAX_CONCURRENT_REMOVALS, async (container) => {
-      await onContainer?.(container.facts.name);
+      await beforeContainerRemoval?.(container.facts.name);
       await removeContainer(engine, container.facts.id);
     });
   const reachable = containers.filter(({ facts }) => !facts.machineIsAway);
-  const holder = findNetworkHolder(reachable, topologyId);
-  const others = reachable.filter((container) => container !== holder);
+  const networkHolder = findSharedNetworkContainer(reachable, topologyId);
+  const otherContainers = reachable.filter((container) => container !== networkHolder);
   // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
-  if (holder && engine.dockerVersion !== undefined) await remove([holder, ...others]);
+  if (networkHolder && engine.dockerVersion !== undefined) await remove([networkHolder, ...otherContainers]);
   else {
-    await remove(others);
-    if (holder) await remove([holder]);
+    await remove(otherContainers);
+    if (networkHolder) await remove([networkHolder]);
   }
   const [volumes, networks] = await Promise.all([listTopologyVolumes(engine), listTopologyNetworks(engine)]);
   const ofThisTopology = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
@@ -110,7 +111,7 @@ export async function removeByLabel(
   if (unreachable.length > 0) {
     // Fails unless their machine has just come back, with more volumes.
     await remove(unreachable);
-    return removeByLabel(engine, topologyId, onContainer);
+    return removeTopologyResources(engine, topologyId, beforeContainerRemoval);
   }
   for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
   await revokeWorkLeases(engine, topologyId);

@@ -5,10 +5,10 @@ import { readLeasePins } from '../../core/docker/records/run-pins';
 import {
   readTemporaryTopologies,
   removeRunPin,
-  type TemporaryStatus,
+  type TemporaryTopologyStatus,
 } from '../../core/docker/records/temporary-marks';
 import { listAllLeaseVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { readAnnouncement } from '../../core/locks/announcement';
+import { parseOperationAnnouncement } from '../../core/locks/announcement';
 import { LeaseTaken } from '../../core/locks/lease';
 import { ignoreErrors, isInstanceOf } from '../../core/model/failure';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
@@ -16,19 +16,19 @@ import { text } from '../../core/model/text';
 import { LABEL } from '../../core/stored/labels';
 import { scaleTimeout } from '../../core/time-limits';
 import { tearDownTopology } from '../create/create';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { removeByLabel } from '../removal/remove-topology';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { removeTopologyResources } from '../removal/remove-topology';
 import { takeOverRunLease } from '../temporary/run-lease';
 
 /** A cleanup must not be canceled together with the operation that it cleans up after. */
 export const UNCANCELABLE_OPERATION: OperationContext = { signal: NEVER_ABORTED, step() {} };
 
 /** Whether any run removes a topology: its run is gone, or it has waited too long for the next one. */
-export const isDueForRemoval = ({ state, offer }: TemporaryStatus, now: number): boolean =>
+export const isDueForRemoval = ({ state, offer }: TemporaryTopologyStatus, now: number): boolean =>
   state === 'abandoned' || (offer !== undefined && offer.until <= now);
 
 /** Removes a temporary topology whose lease the caller holds. @throws Failure */
-export async function removeTemporary(
+export async function removeTemporaryTopology(
   app: Application,
   id: string,
   operation: OperationContext,
@@ -39,14 +39,14 @@ export async function removeTemporary(
   // The removal would otherwise make it an ordinary topology first.
   if (topology) await tearDownTopology(app, { ...topology, temporary: undefined }, operation, true);
   // Without containers, a topology is not listed at once.
-  else await removeByLabel(await monitor.connect(), id, operation.proveLock);
+  else await removeTopologyResources(await monitor.connect(), id, operation.assertLockHeld);
 }
 
 /** How long another run may take to remove its topology. */
 const REMOVAL_TIMEOUT_MS = 60_000;
 
 /** Waits for the runs that are removing their topologies now, as the library does after its test. @throws Failure, Cancelled */
-export async function waitForRemovals(
+export async function waitForOtherRunsRemovals(
   { monitor }: Application,
   { signal, step }: OperationContext,
 ): Promise<void> {
@@ -54,7 +54,7 @@ export async function waitForRemovals(
   const listIdsBeingRemoved = async (): Promise<string[]> => {
     const [leases, pins] = await Promise.all([listAllLeaseVolumes(engine), readLeasePins(engine)]);
     return leases.flatMap(({ labels }) => {
-      const { topology = '', effects } = readAnnouncement(labels[LABEL.leaseHolder]) ?? {};
+      const { topology = '', effects } = parseOperationAnnouncement(labels[LABEL.leaseHolder]) ?? {};
       return effects?.removesAll && pins.get(topology)?.state === 'connected' ? topology : [];
     });
   };
@@ -64,36 +64,46 @@ export async function waitForRemovals(
     text('Waiting until an earlier run has removed its topology'),
     async () =>
       (await listIdsBeingRemoved()).some((id) => awaitedIds.includes(id))
-        ? new NotYet('it is still being removed')
+        ? new ConditionNotMet('it is still being removed')
         : true,
     { signal, step, timeoutMs: scaleTimeout(REMOVAL_TIMEOUT_MS) },
   );
   await monitor.relist();
 }
 
-type TemporaryFilter = (temporary: TemporaryStatus, id: string) => boolean;
+type TemporaryFilter = (temporary: TemporaryTopologyStatus, id: string) => boolean;
 
 /** Removes the chosen temporary topologies, except those that a run uses. @throws Failure; the next run tries again */
-export async function removeLeftovers(app: Application, isChosen: TemporaryFilter): Promise<void> {
-  const temporaries = await readTemporaryTopologies(await app.monitor.connect());
+export async function removeLeftoverTopologies(
+  app: Application,
+  shouldRemove: TemporaryFilter,
+): Promise<void> {
+  const temporaryTopologies = await readTemporaryTopologies(await app.monitor.connect());
   await settleAll(
-    [...temporaries]
-      .filter(([id, one]) => isChosen(one, id))
-      .map(([id]) => removeLeftover(app, id, isChosen)),
+    [...temporaryTopologies]
+      .filter(([id, one]) => shouldRemove(one, id))
+      .map(([id]) => removeLeftoverTopology(app, id, shouldRemove)),
   );
 }
 
-async function removeLeftover(app: Application, id: string, isChosen: TemporaryFilter): Promise<void> {
+async function removeLeftoverTopology(
+  app: Application,
+  id: string,
+  shouldRemove: TemporaryFilter,
+): Promise<void> {
   const engine = await app.monitor.connect();
   const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoreErrors(isInstanceOf(LeaseTaken)));
   if (!lease) return;
   try {
     // Until we had the lease, it could be reused or become an ordinary topology.
     const temporary = (await readTemporaryTopologies(engine)).get(id);
-    if (!temporary || !isChosen(temporary, id)) return;
+    if (!temporary || !shouldRemove(temporary, id)) return;
     // A removal that is interrupted must not leave half a topology on offer.
     if (temporary.offer) await removeVolume(engine, temporary.offer.volume);
-    await removeTemporary(app, id, { ...UNCANCELABLE_OPERATION, proveLock: () => lease.prove() });
+    await removeTemporaryTopology(app, id, {
+      ...UNCANCELABLE_OPERATION,
+      assertLockHeld: () => lease.assertHeld(),
+    });
     await removeRunPin(engine, id);
   } finally {
     await lease.release();

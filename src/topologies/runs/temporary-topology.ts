@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
-import type { ReuseOffer } from '../../core/docker/records/reuse-offers';
-import { readTemporaryTopologies, removeTemporaryMarks } from '../../core/docker/records/temporary-marks';
+import type { TopologyReuseOffer } from '../../core/docker/records/reuse-offers';
+import { readTemporaryTopologies, removeTemporaryMarkers } from '../../core/docker/records/temporary-marks';
 import { hasVolume, removeVolume } from '../../core/docker/volumes/volumes';
 import { LeaseLost, LeaseTaken } from '../../core/locks/lease';
 import { NAT_MAP_VARIABLE } from '../../core/model/client-environment';
@@ -15,38 +15,41 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySecrets } from '../../core/model/secrets';
 import { dataNodeCount, type Spec } from '../../core/model/spec';
 import type { Text } from '../../core/model/text';
-import { reachesContainers } from '../../core/monitor/reachability';
-import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
-import { type ProgramAccess, prepareProgramAccess } from '../connection-code/program-access';
-import { firstFreePort } from '../create/choose-ports';
+import { canReachContainerAddresses } from '../../core/monitor/reachability';
+import { createSeedLoader, type SeedData, withImageForSeed } from '../backup/seed';
+import {
+  type ProgramConnectionSettings,
+  prepareProgramConnectionSettings,
+} from '../connection-code/program-access';
+import { findFreePortRangeStart } from '../create/choose-ports';
 import { type CreationOptions, createTopology } from '../create/create-topology';
 import { createSecrets } from '../create/new-secrets';
-import { waitForPorts } from '../create/published-ports';
-import { searchWarning } from '../create/search-warning';
+import { waitForPublishedPorts } from '../create/published-ports';
+import { findSearchModuleWarning } from '../create/search-warning';
 import {
-  assertFreePorts,
-  needsPort,
-  type PortNeeds,
+  assertRequiredPortsFree,
+  isPortRequested,
+  type PortRequirements,
   randomDataPort,
   withoutPreferredPorts,
   withPortsForRun,
 } from '../create/wanted-ports';
-import { removeByLabel } from '../removal/remove-topology';
+import { removeTopologyResources } from '../removal/remove-topology';
 import { ensureImage } from '../servers/inspect-image';
-import { RUN_HOLDER, type RunLease, takeRunLease } from '../temporary/run-lease';
+import { RUN_LEASE_HOLDER, type RunLease, takeRunLease } from '../temporary/run-lease';
 import {
   isDueForRemoval,
-  removeLeftovers,
-  removeTemporary,
+  removeLeftoverTopologies,
+  removeTemporaryTopology,
   UNCANCELABLE_OPERATION,
-  waitForRemovals,
+  waitForOtherRunsRemovals,
 } from './run-cleanup';
 
 /** A topology that is removed when it is no longer used, even if this process is killed. */
 export interface TemporaryTopology {
   readonly id: string;
   readonly name: string;
-  readonly access: ProgramAccess;
+  readonly access: ProgramConnectionSettings;
   /** Whether its servers announce addresses that do not work on this machine. */
   readonly needsAddressMap: boolean;
   /** Describes what will not work in this topology. */
@@ -74,14 +77,14 @@ export interface LeasedTopology extends TemporaryTopology {
 
 export interface TemporaryTopologyRequest {
   readonly spec: Spec;
-  readonly ports: PortNeeds;
+  readonly ports: PortRequirements;
   /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
-  readonly seed?: Seed | undefined;
+  readonly seed?: SeedData | undefined;
   /** First ports that are not chosen, because a program may still connect to them. */
   readonly avoidedFirstPorts?: readonly number[];
   /** Whether the first node's port stays free on the host, for a forwarder. In its network, the node still has it. */
-  readonly freesFirstPort?: boolean | undefined;
+  readonly leavesFirstHostPortFree?: boolean | undefined;
 }
 
 /** Other processes may take the chosen ports before the containers start. */
@@ -100,10 +103,10 @@ export async function createTemporaryTopology(
   const { ports, password, seed } = request;
   const spec = await withImageForSeed(request.spec, seed);
   const secrets = createSecrets(spec, password);
-  const loadData = await prepareSeed(app, seed);
+  const loadData = await createSeedLoader(app, seed);
   const engine = await app.monitor.connect();
   const cleanupDone = removeDueLeftovers(app);
-  const isNeededPort = (port: number): boolean => needsPort(spec, ports, port);
+  const isNeededPort = (port: number): boolean => isPortRequested(spec, ports, port);
   const conflictingIds = app.monitor.store.topologies
     .filter(
       ({ name, nodes }) =>
@@ -116,10 +119,10 @@ export async function createTemporaryTopology(
   // A run that was killed or is just ending, or an unused topology, may still have the ports or the name.
   // A shared network keeps its ports for a moment after its last node has gone.
   if (Object.keys(ports).length > 0 || conflictingIds.length > 0)
-    await Promise.all([cleanupDone, waitForRemovals(app, operation)]);
+    await Promise.all([cleanupDone, waitForOtherRunsRemovals(app, operation)]);
   if (conflictingIds.length > 0)
-    await removeLeftovers(app, (_, leftoverId) => conflictingIds.includes(leftoverId));
-  await assertFreePorts(app, spec, ports);
+    await removeLeftoverTopologies(app, (_, leftoverId) => conflictingIds.includes(leftoverId));
+  await assertRequiredPortsFree(app, spec, ports);
   await ensureImage(engine, spec.image, operation);
   const id = randomUUID();
   const options = { id, loadData, temporary: true };
@@ -128,7 +131,7 @@ export async function createTemporaryTopology(
   );
 }
 
-type PreparedTopology<T> = LeasedTopology & { readonly prepared: T };
+type PreparedTopology<T> = LeasedTopology & { readonly preparationResult: T };
 
 /**
  * Makes an unused topology a temporary one of this process.
@@ -137,19 +140,19 @@ type PreparedTopology<T> = LeasedTopology & { readonly prepared: T };
  */
 export const adoptTemporaryTopology = <T>(
   app: Application,
-  offer: ReuseOffer,
+  offer: TopologyReuseOffer,
   operation: OperationContext,
   prepare: () => Promise<T>,
 ): Promise<PreparedTopology<T>> => withRunLease(app, offer, removeDueLeftovers(app), operation, prepare);
 
 /** Removes the topologies of killed processes, and unused ones whose time is up. */
 const removeDueLeftovers = (app: Application): Promise<unknown> =>
-  removeLeftovers(app, (leftover) => isDueForRemoval(leftover, Date.now())).catch(
+  removeLeftoverTopologies(app, (leftover) => isDueForRemoval(leftover, Date.now())).catch(
     warnOnError(app.log, 'cleaning up after earlier runs'),
   );
 
 /** A topology that is about to be created, or an unused one with the volume that offers it. */
-type LeaseTarget = Pick<ReuseOffer, 'topology' | 'image'> & { readonly volume?: string };
+type LeaseTarget = Pick<TopologyReuseOffer, 'topology' | 'image'> & { readonly volume?: string };
 
 /**
  * Takes the lease on a topology, and begins to prepare the topology while the lease is being pinned.
@@ -161,24 +164,24 @@ async function leaseAndPrepare<T>(
   target: LeaseTarget,
   signal: AbortSignal,
   prepare: () => Promise<T>,
-): Promise<{ readonly lease: RunLease; readonly preparing: Promise<T> }> {
+): Promise<{ readonly lease: RunLease; readonly preparation: Promise<T> }> {
   const { topology, volume } = target;
-  let preparing: Promise<T> | undefined;
+  let preparation: Promise<T> | undefined;
   let preparationSettled: Promise<unknown> | undefined;
   try {
     const lease = await takeRunLease(engine, target, signal, async () => {
       if (volume !== undefined) {
-        if (!(await hasVolume(engine, volume))) throw new LeaseTaken(RUN_HOLDER);
+        if (!(await hasVolume(engine, volume))) throw new LeaseTaken(RUN_LEASE_HOLDER);
         await removeVolume(engine, volume);
       }
-      preparing = prepare();
-      preparationSettled = Promise.allSettled([preparing]);
+      preparation = prepare();
+      preparationSettled = Promise.allSettled([preparation]);
     });
-    return { lease, preparing: preparing as Promise<T> };
+    return { lease, preparation: preparation as Promise<T> };
   } catch (error) {
     if (!preparationSettled) throw error;
     await preparationSettled;
-    await removeByLabel(engine, topology);
+    await removeTopologyResources(engine, topology);
     throw error;
   }
 }
@@ -192,13 +195,13 @@ async function withRunLease<T>(
 ): Promise<PreparedTopology<T>> {
   const id = target.topology;
   const engine = await app.monitor.connect();
-  const { lease, preparing } = await leaseAndPrepare(engine, target, operation.signal, prepare);
+  const { lease, preparation } = await leaseAndPrepare(engine, target, operation.signal, prepare);
   // The folder is created only if there is a certificate to put there.
-  const folder = join(tmpdir(), `redis-topology-lab-${randomUUID()}`);
-  const removeFolder = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  const certificateDir = join(tmpdir(), `redis-topology-lab-${randomUUID()}`);
+  const removeFolder = (): Promise<void> => rm(certificateDir, { recursive: true, force: true });
   const isStillOwned = async (): Promise<boolean> => {
     try {
-      await lease.prove();
+      await lease.assertHeld();
       return true;
     } catch (error) {
       if (!(error instanceof LeaseLost)) throw error;
@@ -221,14 +224,15 @@ async function withRunLease<T>(
     await release();
   };
   const remove = (removalOperation: OperationContext): Promise<void> =>
-    releaseAfter(() => removeTemporary(app, id, removalOperation));
-  const keep = (): Promise<void> => releaseAfter(() => removeTemporaryMarks(engine, id));
+    releaseAfter(() => removeTemporaryTopology(app, id, removalOperation));
+  const keep = (): Promise<void> => releaseAfter(() => removeTemporaryMarkers(engine, id));
   try {
-    const prepared = await preparing;
-    const programAccess = await prepareProgramAccess(app.monitor, id, folder);
-    await waitForPorts(app.monitor, id, operation);
+    const preparationResult = await preparation;
+    const programAccess = await prepareProgramConnectionSettings(app.monitor, id, certificateDir);
+    await waitForPublishedPorts(app.monitor, id, operation);
     const needsAddressMap =
-      allAddressMappings(programAccess.info).length > 0 && !(await reachesContainers(app.monitor, id));
+      allAddressMappings(programAccess.info).length > 0 &&
+      !(await canReachContainerAddresses(app.monitor, id));
     const topology = app.monitor.store.get(id);
     // Programs that pass the map on to their client find one in either layout.
     const variables = {
@@ -236,9 +240,20 @@ async function withRunLease<T>(
       ...programAccess.variables,
     };
     const access = { ...programAccess, variables };
-    const warning = topology && (await searchWarning(app.monitor, topology, operation.signal));
+    const warning = topology && (await findSearchModuleWarning(app.monitor, topology, operation.signal));
     const name = topology?.name ?? id;
-    return { id, name, access, needsAddressMap, warning, remove, keep, isStillOwned, release, prepared };
+    return {
+      id,
+      name,
+      access,
+      needsAddressMap,
+      warning,
+      remove,
+      keep,
+      isStillOwned,
+      release,
+      preparationResult,
+    };
   } catch (error) {
     // If the removal fails too, the next run that creates a topology retries it.
     await remove(UNCANCELABLE_OPERATION).catch(logFailure);
@@ -248,7 +263,7 @@ async function withRunLease<T>(
 
 async function createOnFreePorts(
   app: Application,
-  { spec, ports, avoidedFirstPorts = [], freesFirstPort }: TemporaryTopologyRequest,
+  { spec, ports, avoidedFirstPorts = [], leavesFirstHostPortFree }: TemporaryTopologyRequest,
   operation: OperationContext,
   secrets: TopologySecrets,
   options: CreationOptions,
@@ -261,13 +276,15 @@ async function createOnFreePorts(
       attempt > 1 ? withoutPreferredPorts(ports) : ports,
       avoidedFirstPorts,
     );
-    const firstPublishedAs = freesFirstPort ? await findPortOutsideSpec(app, specWithPorts) : undefined;
+    const firstNodeHostPort = leavesFirstHostPortFree
+      ? await findPortOutsideSpec(app, specWithPorts)
+      : undefined;
     try {
-      await createTopology(app.monitor, specWithPorts, secrets, operation, { ...options, firstPublishedAs });
+      await createTopology(app.monitor, specWithPorts, secrets, operation, { ...options, firstNodeHostPort });
       return;
     } catch (error) {
       const isPortTaken = error instanceof Failure && error.remedies.includes('choosePorts');
-      const canChooseOtherPorts = ports.firstPort !== 'required' || freesFirstPort;
+      const canChooseOtherPorts = ports.firstPort !== 'required' || leavesFirstHostPortFree;
       if (!canChooseOtherPorts || !isPortTaken || attempt === MAX_CREATE_ATTEMPTS) throw error;
       app.log.info(`choosing other ports: ${errorMessage(error)}`);
     }
@@ -276,7 +293,7 @@ async function createOnFreePorts(
 
 /** A random free port that none of the data nodes has. */
 async function findPortOutsideSpec(app: Application, spec: Spec): Promise<number> {
-  const port = await firstFreePort(await app.monitor.connect(), randomDataPort(), 1, 65_535);
+  const port = await findFreePortRangeStart(await app.monitor.connect(), randomDataPort(), 1, 65_535);
   return port >= spec.firstPort && port < spec.firstPort + dataNodeCount(spec)
     ? findPortOutsideSpec(app, spec)
     : port;

@@ -1,17 +1,17 @@
-import type { TemporaryState } from '../../core/model/snapshot';
+import type { TemporaryTopologyState } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
 /** The label that lists show for a temporary topology. */
-export const temporaryLabel = (state: TemporaryState): Text => STATE_LABELS[state];
+export const temporaryTopologyLabel = (state: TemporaryTopologyState): Text => STATE_LABELS[state];
 
-const STATE_LABELS: Readonly<Record<TemporaryState, Text>> = {
+const STATE_LABELS: Readonly<Record<TemporaryTopologyState, Text>> = {
   inUse: text('in use by a run'),
   reusable: text('left for reuse'),
   abandoned: text('left by a run'),
 };
 
 /** Warns of what will happen to a temporary topology's data. */
-export function temporaryWarning(state: TemporaryState): Text {
+export function temporaryTopologyWarning(state: TemporaryTopologyState): Text {
   return state === 'inUse'
     ? text('This topology’s data is deleted when the run ends.')
     : text(

@@ -4,15 +4,15 @@ import type { Engine } from '../../core/docker/engine';
 import { startServerContainer } from '../../core/docker/servers/start-server';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { takeWorkLease } from '../../core/locks/work-lease';
-import { startupLines } from '../../core/model/config/server-settings';
+import { startupOnlyConfigLines } from '../../core/model/config/server-settings';
 import { Failure, nothingChangedFailure, throwIfCancelled } from '../../core/model/failure';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl, Provisioner } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { NodeProvisioner, ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { LABEL } from '../../core/stored/labels';
 import { checkSwarmNetwork } from '../create/check-network';
@@ -20,22 +20,27 @@ import { rollBackCreation } from '../create/create-topology';
 import { connectToNewNode, launchNodes } from '../create/launch-nodes';
 import { planNode } from '../create/plan-topology';
 import { releaseHolds } from '../holds/release-holds';
-import { nodeHandles } from '../nodes/node-handle';
+import { createNodeHandles } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
-import { readSettings } from '../nodes/server-settings';
+import { readServerSettings } from '../nodes/server-settings';
 import type { Task, Work } from '../nodes/task';
 import { ensureImage, readImageStartOptions, readServerVersion } from '../servers/inspect-image';
-import { imageIdOf, runningImage } from '../servers/running-image';
-import { loadIssuer } from '../tls/topology-certificates';
-import { allocateAddresses } from './allocate-addresses';
-import { findTemplateMaster, joinNodes } from './join-nodes';
-import { type AdditionPlan, type AdditionRequest, additionObstacle, planAddition } from './plan-addition';
-import { mayHoldLastCopy } from './plan-removal';
-import { forgetAndErase, listNodesOfAddition } from './remove-node';
+import { imageIdOf, readContainerImageName } from '../servers/running-image';
+import { loadCertificateIssuer } from '../tls/topology-certificates';
+import { allocateNewNodeAddresses } from './allocate-addresses';
+import { findMasterToCopySettingsFrom, joinNewNodes } from './join-nodes';
+import {
+  describeAdditionObstacle,
+  type NodeAdditionPlan,
+  type NodeAdditionRequest,
+  planAddition,
+} from './plan-addition';
+import { mayHaveLastDataCopy } from './plan-removal';
+import { forgetAndRemoveNodes, listNodesOfAddition } from './remove-node';
 
 interface AdditionOptions {
   /** The caller moves slots to a new shard, and then checks its search indexes: an atomic migration brings them along. */
-  readonly slotsFollow?: boolean;
+  readonly willReceiveSlots?: boolean;
 }
 
 /**
@@ -46,57 +51,65 @@ interface AdditionOptions {
  * @throws Failure with the step, the node and the cause; Cancelled
  */
 export async function addNodes(
-  work: Work<Provisioner>,
-  plan: AdditionPlan,
-  { slotsFollow = false }: AdditionOptions = {},
+  work: Work<NodeProvisioner>,
+  plan: NodeAdditionPlan,
+  { willReceiveSlots = false }: AdditionOptions = {},
 ): Promise<Text[]> {
   const { monitor, operation } = work;
   const engine = await monitor.connect();
   // New nodes copy the settings of their peers, which an interrupted restart may have left changed.
   await releaseHolds(work, plan.topologyId);
   const topology = await monitor.query(plan.topologyId);
-  const obstacle = additionObstacle(topology, plan.request);
+  const obstacle = describeAdditionObstacle(topology, plan.request);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
   const masterId = plan.request.kind === 'replica' ? plan.request.of : undefined;
-  const templateNode = findTemplateMaster(topology, masterId);
-  const image = await imageOfPeer(engine, templateNode, plan.spec, operation.signal);
+  const settingsSourceNode = findMasterToCopySettingsFrom(topology, masterId);
+  const image = await imageOfPeer(engine, settingsSourceNode, plan.spec, operation.signal);
   await ensureImage(engine, image, operation);
-  const addition = randomUUID();
+  const additionId = randomUUID();
   const connections: NodeConnection[] = [];
   let joinedContainerIds: string[] = [];
   let remarks: Text[];
   const lease = await takeWorkLease(engine, topology.id, monitor.log);
-  monitor.beginAdding(addition);
+  monitor.beginAdding(additionId);
   try {
     const secrets = {
       ...(await monitor.credentials.secretsOf(topology.id)),
-      ...(topology.spec?.tls && { issuer: await loadIssuer(monitor, topology, operation.signal) }),
+      ...(topology.spec?.tls && { issuer: await loadCertificateIssuer(monitor, topology, operation.signal) }),
     };
-    const inheritedLines = templateNode
-      ? startupLines(await readSettings(await monitor.connectionTo(templateNode.id)))
+    const inheritedLines = settingsSourceNode
+      ? startupOnlyConfigLines(await readServerSettings(await monitor.connectionTo(settingsSourceNode.id)))
       : [];
-    const containers = monitor.containerSettings();
-    const { spec, topologyId, newNodes: places } = plan;
+    const containerSettings = monitor.containerSettings();
+    const { spec, topologyId, newNodes: addressedNodes } = plan;
     const server = await readServerVersion(engine, image, operation.signal);
-    const start = await readImageStartOptions(engine, image, operation.signal);
+    const imageStartOptions = await readImageStartOptions(engine, image, operation.signal);
     const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
     const configuredSpec = { ...spec, extraConfig: [...spec.extraConfig, ...inheritedLines] };
-    const nodes = places.map((addressedNode) =>
+    const nodes = addressedNodes.map((addressedNode) =>
       planNode(addressedNode, { id: topologyId, spec: configuredSpec, secrets, server }, nodeTimeoutMs),
     );
-    const launch = { ...plan, image, nodes, start, containers, addition, creator: lease.creator };
-    const newNodes = await launchNodes(engine, launch, secrets, operation, connections);
-    const responding = topology.nodes.filter((node) => observedRole(node) !== undefined);
+    const launchOptions = {
+      ...plan,
+      image,
+      nodes,
+      start: imageStartOptions,
+      containers: containerSettings,
+      additionId,
+      creator: lease.creator,
+    };
+    const newNodes = await launchNodes(engine, launchOptions, secrets, operation, connections);
+    const respondingNodes = topology.nodes.filter((node) => observedRole(node) !== undefined);
     await checkSwarmNetwork(
       engine,
       newNodes,
-      await nodeHandles(monitor, { ...topology, nodes: responding }),
+      await createNodeHandles(monitor, { ...topology, nodes: respondingNodes }),
       operation,
     );
-    await operation.proveLock?.();
-    remarks = await joinNodes({ ...work, topology }, newNodes, plan.spec, {
+    await operation.assertLockHeld?.();
+    remarks = await joinNewNodes({ ...work, topology }, newNodes, plan.spec, {
       of: masterId,
-      slotsFollow,
+      slotsFollow: willReceiveSlots,
     });
     throwIfCancelled(operation.signal);
     joinedContainerIds = newNodes.map((m) => m.containerId);
@@ -104,17 +117,17 @@ export async function addNodes(
     operation.step(text('Cleaning up'));
     const silentOperation = { ...operation, signal: NEVER_ABORTED, step: () => {} };
     await rollBackCreation(
-      () => eraseAddition({ monitor, topology, operation: silentOperation }, addition),
+      () => removeNodesOfAddition({ monitor, topology, operation: silentOperation }, additionId),
       error,
       {
         what: text('Adding nodes to {0} did not finish, and could not be fully rolled back', topology.name),
-        next: text('Use {0} to remove the partly added nodes.', userAction('removeNode')),
+        next: text('Use {0} to remove the partly added nodes.', userActionTitle('removeNode')),
       },
     );
     throw wrapServerError(text('No nodes were added to {0}', topology.name), error);
   } finally {
     for (const connection of connections) connection.close();
-    monitor.endAdding(addition, joinedContainerIds);
+    monitor.endAdding(additionId, joinedContainerIds);
     await lease.release();
     await monitor.relistAfterOperation();
   }
@@ -130,7 +143,7 @@ async function imageOfPeer(
   signal: AbortSignal,
 ): Promise<string> {
   if (!peer) return spec.image;
-  const image = await runningImage(engine, requireContainer(peer).id, signal);
+  const image = await readContainerImageName(engine, requireContainer(peer).id, signal);
   const id = await imageIdOf(engine, image, signal);
   return id === undefined || id === (await imageIdOf(engine, spec.image, signal)) ? spec.image : image;
 }
@@ -141,14 +154,17 @@ async function imageOfPeer(
  * @param nodeId one of the added nodes
  * @throws Failure, Cancelled
  */
-export async function finishAddition(work: Work<Provisioner>, nodeId: string): Promise<Text[]> {
+export async function finishInterruptedAddition(
+  work: Work<NodeProvisioner>,
+  nodeId: string,
+): Promise<Text[]> {
   const { monitor, operation } = work;
   const engine = await monitor.connect();
   await monitor.relist();
-  const joining = monitor.store.findJoining(nodeId);
-  if (!joining) throw new Failure(text('This node no longer exists.'));
-  const { addition, container, name, planned: plannedCount } = joining.node;
-  const topology = (await monitor.queryNodes(joining.topology.id)) ?? joining.topology;
+  const joiningEntry = monitor.store.findJoiningNode(nodeId);
+  if (!joiningEntry) throw new Failure(text('This node no longer exists.'));
+  const { addition, container, name, planned: plannedCount } = joiningEntry.node;
+  const topology = (await monitor.queryNodes(joiningEntry.topology.id)) ?? joiningEntry.topology;
   const nodes = (topology.joining ?? []).filter((n) => n.addition === addition);
   // The labels of the new containers have the spec of the topology after the addition.
   const rows = await listTopologyContainers(engine);
@@ -170,17 +186,17 @@ export async function finishAddition(work: Work<Provisioner>, nodeId: string): P
   monitor.beginAdding(addition);
   try {
     const secrets = await monitor.credentials.secretsOf(topology.id);
-    const authority = await monitor.credentials.caCertificateOf(topology.id);
+    const caCertificate = await monitor.credentials.caCertificateOf(topology.id);
     const newNodes = [];
     for (const node of nodes) {
       operation.step(text('Starting {0}', node.name));
       await startServerContainer(engine, node.container.id, operation.signal);
       newNodes.push(
-        connectToNewNode(engine, { ...node, role: node.intended }, secrets, connections, authority),
+        connectToNewNode(engine, { ...node, role: node.intended }, secrets, connections, caCertificate),
       );
     }
-    await operation.proveLock?.();
-    remarks = await joinNodes({ ...work, topology }, newNodes, spec);
+    await operation.assertLockHeld?.();
+    remarks = await joinNewNodes({ ...work, topology }, newNodes, spec);
     joinedContainerIds = newNodes.map((m) => m.containerId);
   } catch (error) {
     throw wrapServerError(text('The new nodes could not join {0}', topology.name), error);
@@ -194,19 +210,19 @@ export async function finishAddition(work: Work<Provisioner>, nodeId: string): P
 }
 
 /** Plans an addition with ports and addresses that are currently free. Changes nothing. @throws Failure */
-export async function prepareAddition(
-  monitor: NodeControl,
+export async function prepareNodeAddition(
+  monitor: ServerAndContainerAccess,
   topologyId: string,
-  request: AdditionRequest,
-): Promise<AdditionPlan> {
+  request: NodeAdditionRequest,
+): Promise<NodeAdditionPlan> {
   const engine = await monitor.connect();
   const topology = await monitor.query(topologyId);
-  const refusal = (why: Failure['what']) =>
+  const cannotAddFailure = (why: Failure['what']) =>
     new Failure(text('No nodes can be added to {0} now: {1}', topology.name, why));
-  const obstacle = additionObstacle(topology, request);
-  if (obstacle) throw refusal(obstacle);
-  const plan = planAddition(topology, request, await allocateAddresses(engine, topology, request));
-  if (plan.kind === 'cannot') throw refusal(plan.why);
+  const obstacle = describeAdditionObstacle(topology, request);
+  if (obstacle) throw cannotAddFailure(obstacle);
+  const plan = planAddition(topology, request, await allocateNewNodeAddresses(engine, topology, request));
+  if (plan.kind === 'cannot') throw cannotAddFailure(plan.why);
   return plan;
 }
 
@@ -215,10 +231,10 @@ export async function prepareAddition(
  * @throws Failure, also if another window has finished it or if one of its nodes may have the only copy of some data;
  *   Cancelled
  */
-export async function removeAddition(task: Task, addition: string): Promise<void> {
+export async function removeUnfinishedAddition(task: Task, additionId: string): Promise<void> {
   const { monitor, topology } = task;
   await monitor.relist();
-  const createdNodes = await listNodesOfAddition(await monitor.connect(), addition);
+  const createdNodes = await listNodesOfAddition(await monitor.connect(), additionId);
   const joinedNodes = monitor.store.get(topology.id)?.nodes ?? [];
   const joinedNode = joinedNodes.find(({ container }) =>
     createdNodes.some(({ containerId }) => containerId === container?.id),
@@ -227,23 +243,23 @@ export async function removeAddition(task: Task, addition: string): Promise<void
     throw nothingChangedFailure(
       text('{0} has finished joining the topology in the meantime', joinedNode.name),
     );
-  await eraseAddition(task, addition);
+  await removeNodesOfAddition(task, additionId);
 }
 
-async function eraseAddition(task: Task, addition: string): Promise<void> {
+async function removeNodesOfAddition(task: Task, additionId: string): Promise<void> {
   const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
-  const createdNodes = await listNodesOfAddition(engine, addition);
+  const createdNodes = await listNodesOfAddition(engine, additionId);
   // A window that died while it created a node may have created only its volume.
   const orphanedVolumes = (await listTopologyVolumes(engine)).filter(
     ({ name, labels }) =>
-      labels[LABEL.addition] === addition && !createdNodes.some(({ volume }) => volume === name),
+      labels[LABEL.addition] === additionId && !createdNodes.some(({ volume }) => volume === name),
   );
-  if (orphanedVolumes.length > 0) await operation.proveLock?.();
+  if (orphanedVolumes.length > 0) await operation.assertLockHeld?.();
   for (const { name } of orphanedVolumes) await removeVolume(engine, name);
   const currentTopology = (await monitor.queryNodes(topology.id)) ?? topology;
   const lastCopyNode = createdNodes.find(
-    ({ role, port }) => role !== 'sentinel' && mayHoldLastCopy(currentTopology, port),
+    ({ role, port }) => role !== 'sentinel' && mayHaveLastDataCopy(currentTopology, port),
   );
   if (lastCopyNode)
     throw new Failure(text('{0} may have the only copy of the data of its master', lastCopyNode.name), {
@@ -252,5 +268,6 @@ async function eraseAddition(task: Task, addition: string): Promise<void> {
         lastCopyNode.name,
       ),
     });
-  if (createdNodes.length > 0) await forgetAndErase({ ...task, topology: currentTopology }, createdNodes);
+  if (createdNodes.length > 0)
+    await forgetAndRemoveNodes({ ...task, topology: currentTopology }, createdNodes);
 }

@@ -1,36 +1,36 @@
 import type { Engine } from '../../core/docker/engine';
 import { readNetworkAddresses } from '../../core/docker/networks/networks';
-import { subnetAddresses } from '../../core/model/addresses/subnets';
+import { createSubnetAddressLookup } from '../../core/model/addresses/subnets';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { sharesNetwork } from '../../core/model/spec';
+import { sharesNetworkNamespace } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { hostOf } from '../../core/model/topology';
 import type { AddressAllocation } from '../create/address-allocation';
-import { allocateSparePorts, firstFreePort, highestPort } from '../create/choose-ports';
-import { type AdditionRequest, additionObstacle, requestedNodeCount } from './plan-addition';
+import { allocateSparePorts, findFreePortRangeStart, highestUsablePort } from '../create/choose-ports';
+import { describeAdditionObstacle, type NodeAdditionRequest, requestedNodeCount } from './plan-addition';
 
 /** First sentinel port for a topology without sentinels. */
 const FIRST_SENTINEL_PORT = 26_379;
 
 /** Finds free ports and addresses for an addition. @throws Failure when there are none; Cancelled */
-export async function allocateAddresses(
+export async function allocateNewNodeAddresses(
   engine: Engine,
   topology: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
 ): Promise<AddressAllocation> {
   const count = requestedNodeCount(request);
   const isSentinels = request.kind === 'sentinels';
-  if (sharesNetwork(topology.spec))
+  if (sharesNetworkNamespace(topology.spec))
     return allocateSparePorts(engine, topology, isSentinels ? 'sentinels' : 'data', count);
   // A node whose container was removed still has its volume, which is named after its port.
   const sameKindPorts = [...topology.nodes, ...(topology.missing?.nodes ?? [])]
     .filter((n) => (n.intended === 'sentinel') === isSentinels && n.port > 0)
     .map((n) => n.port);
   // The numbering continues after the ports of the same kind of node.
-  const from = sameKindPorts.length > 0 ? Math.max(...sameKindPorts) + 1 : FIRST_SENTINEL_PORT;
+  const firstCandidatePort = sameKindPorts.length > 0 ? Math.max(...sameKindPorts) + 1 : FIRST_SENTINEL_PORT;
   const [firstPort, addresses] = await Promise.all([
-    firstFreePort(engine, from, count, highestPort(topology.shape)),
+    findFreePortRangeStart(engine, firstCandidatePort, count, highestUsablePort(topology.shape)),
     findFreeAddresses(engine, topology, count),
   ]);
   const ports = Array.from({ length: count }, (_, i) => firstPort + i);
@@ -45,7 +45,7 @@ async function findFreeAddresses(
   const network = nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (network === undefined) throw new Failure(text('{0} has no network', name));
   const { subnet, gateway, addressesInUse } = await readNetworkAddresses(engine, network);
-  const addressAt = subnetAddresses(subnet, gateway);
+  const addressAt = createSubnetAddressLookup(subnet, gateway);
   const usedAddresses = new Set([...addressesInUse, ...[...nodes, ...joining].map((n) => hostOf(n))]);
   const addresses: string[] = [];
   try {
@@ -62,20 +62,20 @@ async function findFreeAddresses(
  * Makes sure that several additions can be made one after the other. Changes nothing.
  * @throws Failure, Cancelled
  */
-export async function assertRoomForAdditions(
+export async function assertFreeAddressesForAdditions(
   engine: Engine,
   topology: TopologySnapshot,
-  requests: readonly AdditionRequest[],
+  requests: readonly NodeAdditionRequest[],
 ): Promise<void> {
   const [firstRequest] = requests;
   if (!firstRequest) return;
   // What an interrupted change has left is cleaned up first.
   const cleanedTopology = topology.unfinishedChange ? { ...topology, joining: [] } : topology;
-  const obstacle = topology.unfinishedChange ? undefined : additionObstacle(topology, firstRequest);
+  const obstacle = topology.unfinishedChange ? undefined : describeAdditionObstacle(topology, firstRequest);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
-  const countNodes = (subset: readonly AdditionRequest[]): number =>
+  const countNodes = (subset: readonly NodeAdditionRequest[]): number =>
     subset.reduce((sum, request) => sum + requestedNodeCount(request), 0);
-  if (!sharesNetwork(topology.spec)) {
+  if (!sharesNetworkNamespace(topology.spec)) {
     await findFreeAddresses(engine, cleanedTopology, countNodes(requests));
     return;
   }

@@ -1,14 +1,18 @@
 import type { Engine } from '../../core/docker/engine';
-import { keepsOwnValue } from '../../core/model/config/server-settings';
+import { shouldSkipCopyingSetting } from '../../core/model/config/server-settings';
 import { parseServerFacts } from '../../core/model/parse/info';
-import { flatReplyToMap, moduleNames } from '../../core/model/parse/sentinel';
+import { flatReplyToMap, parseModuleNames } from '../../core/model/parse/sentinel';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { listSearchIndexes } from '../compare-data/non-key-data';
 import { readRemonitorCommands } from '../create/configure-sentinels';
 import { queryInfo } from '../nodes/keyspace';
 import type { NodeHandle } from '../nodes/node-handle';
-import { applySettings, readSavedMonitorOptions, readSettings } from '../nodes/server-settings';
+import {
+  applyServerSettings,
+  readSentinelSetCommandsFromFile,
+  readServerSettings,
+} from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
 
 /**
@@ -17,18 +21,18 @@ import { settleAll } from '../nodes/wait';
  * @returns remarks on what still differs
  * @throws NoRoute, NoReply, ServerError
  */
-export async function copySettings(
+export async function copySettingsToNewNode(
   source: NodeHandle,
   newNode: NodeHandle,
   peers: readonly NodeHandle[],
 ): Promise<Text[]> {
   const kind = newNode.role === 'sentinel' ? 'sentinel' : 'data';
-  const sourceSettings = await readSettings(source.connection, kind);
-  const peerSettings = await settleAll(peers.map(({ connection }) => readSettings(connection, kind)));
-  const { changed, refused } = await applySettings(
+  const sourceSettings = await readServerSettings(source.connection, kind);
+  const peerSettings = await settleAll(peers.map(({ connection }) => readServerSettings(connection, kind)));
+  const { changed, refused } = await applyServerSettings(
     newNode.connection,
     sourceSettings,
-    (name) => keepsOwnValue(name, peerSettings),
+    (name) => shouldSkipCopyingSetting(name, peerSettings),
     kind,
   );
   if (changed.length > 0) await saveConfig(newNode);
@@ -66,14 +70,14 @@ export async function missingIndexRemarks(source: NodeHandle, newNode: NodeHandl
     listSearchIndexes(source),
     listSearchIndexes(newNode),
   ]);
-  const missing = sourceIndexes.filter((name) => !existingIndexes.includes(name));
-  if (missing.length === 0) return [];
+  const missingIndexes = sourceIndexes.filter((name) => !existingIndexes.includes(name));
+  if (missingIndexes.length === 0) return [];
   return [
     text(
       '{0} started without the search indexes of {1} ({2}). If FT._LIST on the new node does not show them, create them with FT.CREATE. Otherwise, searches will miss the keys on that node.',
       newNode.name,
       source.name,
-      missing.join(', '),
+      missingIndexes.join(', '),
     ),
   ];
 }
@@ -91,7 +95,7 @@ async function saveConfig({ role, connection }: NodeHandle): Promise<void> {
 /** None for a sentinel, which lacks the command. */
 async function readModuleNames({ connection }: NodeHandle): Promise<string[]> {
   const [reply] = await connection.batch([['MODULE', 'LIST']]);
-  return moduleNames(reply);
+  return parseModuleNames(reply);
 }
 
 /**
@@ -99,14 +103,14 @@ async function readModuleNames({ connection }: NodeHandle): Promise<string[]> {
  * @returns remarks on what it refused
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function copyMonitorOptions(
+export async function copySentinelMonitorOptions(
   engine: Engine,
   source: NodeHandle,
   newNode: NodeHandle,
   masterName: string,
 ): Promise<Text[]> {
   const { settings } = await readRemonitorCommands(source.connection, masterName, undefined);
-  const commands = [...settings, ...(await readSavedMonitorOptions(engine, source, masterName))];
+  const commands = [...settings, ...(await readSentinelSetCommandsFromFile(engine, source, masterName))];
   const replies = await newNode.connection.batch(commands);
   return commands.flatMap(([, , , option], i) => {
     const reply = replies[i];

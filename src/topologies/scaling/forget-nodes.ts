@@ -11,13 +11,13 @@ import {
   type RemovedNode,
   readClusterView,
   readSentinelView,
-  singleMaster,
+  requireSingleMaster,
 } from '../nodes/node-handle';
-import { readSavedMonitorOptions } from '../nodes/server-settings';
+import { readSentinelSetCommandsFromFile } from '../nodes/server-settings';
 import type { Task } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { countConnectedReplicas } from './join-nodes';
-import { isListedAt } from './plan-removal';
+import { matchesListedAddress } from './plan-removal';
 
 const FORGET_TIMEOUT_MS = 20_000;
 
@@ -27,18 +27,18 @@ const FORGET_TIMEOUT_MS = 20_000;
  * The removed servers must have stopped by then, or they would add the others again. Repeated until no node knows them.
  * @throws Failure naming the node that does not forget; Cancelled, NoRoute, NoReply
  */
-export async function forgetInCluster(
+export async function makeClusterForgetNodes(
   nodes: readonly NodeHandle[],
-  removed: readonly RemovedNode[],
+  removedNodes: readonly RemovedNode[],
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
-    text('waiting for every node to forget {0}', joinNames(removed)),
+    text('waiting for every node to forget {0}', joinNames(removedNodes)),
     async () => {
-      const reports = (await Promise.all(nodes.map((m) => forgetRemovedOn(m, removed)))).filter(
+      const reports = (await Promise.all(nodes.map((m) => forgetRemovedOn(m, removedNodes)))).filter(
         (report) => report !== undefined,
       );
-      return reports.length === 0 ? true : new NotYet(reports.join('; '));
+      return reports.length === 0 ? true : new ConditionNotMet(reports.join('; '));
     },
     { signal, timeoutMs: FORGET_TIMEOUT_MS, everyMs: 100 },
   );
@@ -47,11 +47,11 @@ export async function forgetInCluster(
 /** @returns a description of the removed nodes that the node still knew; undefined if it knew none */
 async function forgetRemovedOn(
   node: NodeHandle,
-  removed: readonly RemovedNode[],
+  removedNodes: readonly RemovedNode[],
 ): Promise<string | undefined> {
   const view = await readClusterView(node);
   const knownPeers = view.peers.filter(
-    (p) => p.id !== view.myId && removed.some((removedNode) => isListedAt(removedNode, p)),
+    (p) => p.id !== view.myId && removedNodes.some((removedNode) => matchesListedAddress(removedNode, p)),
   );
   if (knownPeers.length === 0) return undefined;
   const slotOwner = knownPeers.find((p) => p.slots.length > 0);
@@ -86,27 +86,31 @@ const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
  * sentinels are introduced to it with the hello messages they would send within 2 s anyway.
  * @throws Failure with the sentinel and what it does not know; Cancelled between two sentinels; NoRoute, NoReply
  */
-export async function forgetInSentinels(
+export async function makeSentinelsForgetNodes(
   { monitor, topology, operation }: Task,
   nodes: readonly NodeHandle[],
-  removed: readonly RemovedNode[],
+  removedNodes: readonly RemovedNode[],
 ): Promise<void> {
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
   if (sentinels.length === 0) return;
   const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
   const masterName = monitoredMasterName(topology);
-  const master = singleMaster(nodes);
-  await waitForReplicasGone(master, removed, operation.signal);
+  const master = requireSingleMaster(nodes);
+  await waitForReplicasGone(master, removedNodes, operation.signal);
   for (const sentinel of sentinels) {
     const view = await readSentinelView(sentinel, masterName);
-    if (!knowsRemovedNode(view, removed)) continue;
+    if (!knowsRemovedNode(view, removedNodes)) continue;
     operation.step(text('{0} rediscovers the other nodes', sentinel.name));
-    const savedOptionCommands = await readSavedMonitorOptions(await monitor.connect(), sentinel, masterName);
-    const remonitor = await readRemonitorCommands(sentinel.connection, masterName, login);
+    const savedOptionCommands = await readSentinelSetCommandsFromFile(
+      await monitor.connect(),
+      sentinel,
+      masterName,
+    );
+    const remonitorCommands = await readRemonitorCommands(sentinel.connection, masterName, login);
     // Sent in one batch: after half of it, the sentinel would monitor nothing.
     const commands = [
-      ...remonitor.master(master.address, master.port),
-      ...remonitor.settings,
+      ...remonitorCommands.master(master.address, master.port),
+      ...remonitorCommands.settings,
       ...savedOptionCommands,
     ];
     for (const reply of await sentinel.connection.batch(commands))
@@ -118,13 +122,13 @@ export async function forgetInSentinels(
       masterName,
       operation.signal,
     );
-    monitor.log.debug(`${sentinel.name} forgot ${joinNames(removed)}`);
+    monitor.log.debug(`${sentinel.name} forgot ${joinNames(removedNodes)}`);
   }
 }
 
-const knowsRemovedNode = (view: SentinelView, removed: readonly RemovedNode[]) =>
+const knowsRemovedNode = (view: SentinelView, removedNodes: readonly RemovedNode[]) =>
   [...view.replicas, ...view.otherSentinels].some((p) =>
-    removed.some((removedNode) => isListedAt(removedNode, p)),
+    removedNodes.some((removedNode) => matchesListedAddress(removedNode, p)),
   );
 
 /**
@@ -132,7 +136,7 @@ const knowsRemovedNode = (view: SentinelView, removed: readonly RemovedNode[]) =
  */
 async function waitForReplicasGone(
   master: NodeHandle,
-  removed: readonly RemovedNode[],
+  removedNodes: readonly RemovedNode[],
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
@@ -141,10 +145,14 @@ async function waitForReplicasGone(
       const replication = parseReplicationFacts(
         parseInfo(String(await master.connection.run(['INFO', 'replication']))),
       );
-      if (!replication) return new NotYet(`${master.name} names no role`);
+      if (!replication) return new ConditionNotMet(`${master.name} names no role`);
       const replicas = replication.role === 'master' ? replication.replicas : [];
-      const linked = removed.filter((removedNode) => replicas.some((r) => isListedAt(removedNode, r)));
-      return linked.length === 0 ? true : new NotYet(`${joinNames(linked)}: still linked`);
+      const stillConnected = removedNodes.filter((removedNode) =>
+        replicas.some((r) => matchesListedAddress(removedNode, r)),
+      );
+      return stillConnected.length === 0
+        ? true
+        : new ConditionNotMet(`${joinNames(stillConnected)}: still linked`);
     },
     { signal, timeoutMs: REPLICA_DISCONNECT_TIMEOUT_MS, everyMs: 50 },
   );

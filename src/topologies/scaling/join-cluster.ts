@@ -6,12 +6,16 @@ import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
-import { functionLoadCommands, listLibraries, readLibraries } from '../compare-data/non-key-data';
+import {
+  functionLoadCommands,
+  listFunctionLibraries,
+  readFunctionLibraryCode,
+} from '../compare-data/non-key-data';
 import { waitForLinkUp } from '../create/configure-replication';
 import { waitForClusterAgreement } from '../create/form-cluster';
 import { replyField, replyItems } from '../nodes/keyspace';
 import { type NodeHandle, readClusterView } from '../nodes/node-handle';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { functionsNotCopiedFailure } from '../slots/copy-non-key-data';
 import { nonConflictingLibraries } from '../slots/plans/plan-non-key-data';
 
@@ -75,7 +79,7 @@ async function meetNewNodes(
       });
       if (pendingNodes.length === 0) return true;
       if (round++ % 40 === 0) await Promise.all(existingNodes.map((m) => m.connection.batch(meetCommands)));
-      return new NotYet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
+      return new ConditionNotMet(`${joinNames(pendingNodes)} do not know all other nodes yet`);
     },
     { signal, timeoutMs: MEET_TIMEOUT_MS, everyMs: 50 },
   );
@@ -111,27 +115,28 @@ const FUNCTION_COPY_TIMEOUT_MS = 30_000;
  * @throws Failure when they are rejected; NoRoute, NoReply, ServerError
  */
 async function copyFunctions(masters: readonly NodeHandle[], newMaster: NodeHandle): Promise<void> {
-  const libraries = nonConflictingLibraries((await Promise.all(masters.map(listLibraries))).flat());
+  const libraries = nonConflictingLibraries((await Promise.all(masters.map(listFunctionLibraries))).flat());
   // An interrupted addition may have copied some already.
-  const existingLibraries = await readLibraries(newMaster);
-  const loads = functionLoadCommands(libraries.filter(({ name }) => !existingLibraries.has(name)));
-  if (loads.length === 0) return;
+  const existingLibraries = await readFunctionLibraryCode(newMaster);
+  const loadCommands = functionLoadCommands(libraries.filter(({ name }) => !existingLibraries.has(name)));
+  if (loadCommands.length === 0) return;
   const minReplicas = await readMinReplicasToWrite(newMaster);
-  const setMinReplicas = (count: number) => ['CONFIG', 'SET', MIN_REPLICAS, String(count)];
+  const setMinReplicas = (count: number) => ['CONFIG', 'SET', MIN_REPLICAS_SETTING, String(count)];
   // The new master has no replica yet, and may never get one. It has no slots either, so no client can write meanwhile.
-  const commands = minReplicas > 0 ? [setMinReplicas(0), ...loads, setMinReplicas(minReplicas)] : loads;
+  const commands =
+    minReplicas > 0 ? [setMinReplicas(0), ...loadCommands, setMinReplicas(minReplicas)] : loadCommands;
   const refusal = (await newMaster.connection.batchBytes(commands, FUNCTION_COPY_TIMEOUT_MS)).find(
     (r) => r instanceof ServerError,
   );
   if (refusal) throw functionsNotCopiedFailure(newMaster.name, joinNames(masters), refusal);
 }
 
-const MIN_REPLICAS = 'min-replicas-to-write';
+const MIN_REPLICAS_SETTING = 'min-replicas-to-write';
 
 /** How many replicas a master needs to accept writes; 0 if it refuses CONFIG. @throws NoRoute, NoReply */
 export async function readMinReplicasToWrite({ connection }: NodeHandle): Promise<number> {
-  const [reply] = await connection.batch([['CONFIG', 'GET', MIN_REPLICAS]]);
-  return Number(flatReplyToMap(reply)?.get(MIN_REPLICAS) ?? 0);
+  const [reply] = await connection.batch([['CONFIG', 'GET', MIN_REPLICAS_SETTING]]);
+  return Number(flatReplyToMap(reply)?.get(MIN_REPLICAS_SETTING) ?? 0);
 }
 
 /** Nodes exchange pings within half the node timeout, which is rarely set higher than this. */
@@ -145,19 +150,19 @@ const SHARD_ID_TIMEOUT_MS = 15_000;
  * @throws Cancelled
  */
 async function waitForShardIds(nodes: readonly NodeHandle[], signal: AbortSignal): Promise<void> {
-  const areKnown = async (): Promise<boolean> => {
+  const areShardIdsKnown = async (): Promise<boolean> => {
     throwIfCancelled(signal);
     const replies = await Promise.all(nodes.map((m) => m.connection.batchBytes([['CLUSTER', 'SHARDS']])));
-    return !replies.some(([shards]) => hasLoneReplica(shards));
+    return !replies.some(([shards]) => hasShardWithoutMaster(shards));
   };
-  await poll(areKnown, Boolean, { signal, timeoutMs: SHARD_ID_TIMEOUT_MS, everyMs: 100 });
+  await poll(areShardIdsKnown, Boolean, { signal, timeoutMs: SHARD_ID_TIMEOUT_MS, everyMs: 100 });
 }
 
 /**
  * Whether some shard consists of replicas only, which means that its id is an invented one. Servers before 7.0 lack the
  * command.
  */
-const hasLoneReplica = (shards: BytesReply | ServerError | undefined): boolean =>
+const hasShardWithoutMaster = (shards: BytesReply | ServerError | undefined): boolean =>
   replyItems(shards).some(
     (shard) =>
       !replyItems(replyField(shard, 'nodes')).some((node) => String(replyField(node, 'role')) === 'master'),

@@ -1,7 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { execInContainer } from '../../core/docker/exec/exec';
-import { assertChecks } from '../../core/model/checks';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { assertChecksPassed } from '../../core/model/checks';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { Failure, isFailure, warnOnError } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -12,19 +12,24 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
-import { introduceSentinels, monitorMaster } from '../create/configure-sentinels';
-import { markComplete, VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
-import { removeUnwantedSnapshots } from '../data-files/discard-sync-snapshots';
-import { cliCommand } from '../nodes/cli-command';
-import { isDataHandle, type NodeHandle, remainingNodes, singleMaster } from '../nodes/node-handle';
-import type { Task } from '../nodes/task';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { checkTopology } from '../verify/verify-topology';
+import { introduceSentinels, makeSentinelMonitorMaster } from '../create/configure-sentinels';
+import { VERIFICATION_TIMEOUT_MS, writeCompletionMarker } from '../create/create-topology';
+import { removeDumpsUnlessSavePoints } from '../data-files/discard-sync-snapshots';
+import { interactiveRedisCliCommand } from '../nodes/cli-command';
 import {
-  copyMonitorOptions,
-  copySettings,
+  isDataNodeHandle,
+  type NodeHandle,
+  requireSingleMaster,
+  respondingNodeHandles,
+} from '../nodes/node-handle';
+import type { Task } from '../nodes/task';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { runReadinessChecks } from '../verify/verify-topology';
+import {
+  copySentinelMonitorOptions,
+  copySettingsToNewNode,
   missingIndexRemarks,
   versionMismatchRemarks,
 } from './copy-settings';
@@ -39,33 +44,36 @@ import { FULL_SYNC_TIMEOUT_MS, joinCluster, readMinReplicasToWrite } from './joi
  * @returns remarks on how the new nodes still differ from their peers
  * @throws Failure, Cancelled
  */
-export async function joinNodes(
+export async function joinNewNodes(
   { monitor, topology, operation }: Task,
   newNodes: readonly NodeHandle[],
   spec: Spec,
-  { of, slotsFollow }: { readonly of?: string | undefined; readonly slotsFollow?: boolean } = {},
+  {
+    of: masterId,
+    slotsFollow: willReceiveSlots,
+  }: { readonly of?: string | undefined; readonly slotsFollow?: boolean } = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
-  const existingNodes = await remainingNodes(monitor, topology);
+  const existingNodes = await respondingNodeHandles(monitor, topology);
   const remarksByNode = await settleAll(
     newNodes.map(async (node) => {
       await waitForServer(node, operation.signal);
-      const peers = existingNodes.filter((peer) => isDataHandle(peer) === isDataHandle(node));
-      const master = findTemplateMaster(topology, of, node.shard);
+      const peers = existingNodes.filter((peer) => isDataNodeHandle(peer) === isDataNodeHandle(node));
+      const master = findMasterToCopySettingsFrom(topology, masterId, node.shard);
       const source = peers.find(({ containerId }) => containerId === master?.container?.id) ?? peers[0];
       if (!source) return [];
       const remarks = [
-        ...(await copySettings(source, node, peers)),
+        ...(await copySettingsToNewNode(source, node, peers)),
         ...(await versionMismatchRemarks(source, node)),
       ];
-      return node.role === 'master' && !slotsFollow
+      return node.role === 'master' && !willReceiveSlots
         ? [...remarks, ...(await missingIndexRemarks(source, node))]
         : remarks;
     }),
   );
   const remarks = remarksByNode.flat();
   if (spec.shape === 'cluster') {
-    const masterContainerId = topology.nodes.find(({ id }) => id === of)?.container?.id;
+    const masterContainerId = topology.nodes.find(({ id }) => id === masterId)?.container?.id;
     const chosenMaster = existingNodes.find(({ containerId }) => containerId === masterContainerId);
     const masterOf = (r: NodeHandle) =>
       chosenMaster ?? masterFor(r, topology, [...existingNodes, ...newNodes]);
@@ -73,7 +81,7 @@ export async function joinNodes(
     for (const master of newNodes.filter(({ role }) => role === 'master'))
       remarks.push(...(await tooFewReplicasRemarks(master)));
   } else {
-    const master = singleMaster(existingNodes);
+    const master = requireSingleMaster(existingNodes);
     const sentinels = existingNodes.filter((m) => m.role === 'sentinel');
     const newReplicas = newNodes.filter((m) => m.role !== 'sentinel');
     const newSentinels = newNodes.filter((m) => m.role === 'sentinel');
@@ -84,9 +92,9 @@ export async function joinNodes(
       }),
     );
     if (newReplicas.length > 0 && sentinels.length > 0) {
-      const ownNodes = topology.origin === 'created' ? topology.nodes : [];
+      const managedNodes = topology.origin === 'created' ? topology.nodes : [];
       const refreshSentinel = async ({ containerId }: NodeHandle): Promise<void> => {
-        const node = ownNodes.find(({ container }) => container?.id === containerId);
+        const node = managedNodes.find(({ container }) => container?.id === containerId);
         if (node) await triggerSentinelRefresh(monitor, node);
       };
       await waitForReplicaDiscovery(master, sentinels, masterNameOf(spec), refreshSentinel, operation);
@@ -97,17 +105,23 @@ export async function joinNodes(
     }
   }
   operation.step(text('Checking that the topology is ready'));
-  assertChecks(
-    await checkTopology(spec, [...existingNodes, ...newNodes], VERIFICATION_TIMEOUT_MS, operation.signal),
+  assertChecksPassed(
+    await runReadinessChecks(
+      spec,
+      [...existingNodes, ...newNodes],
+      VERIFICATION_TIMEOUT_MS,
+      operation.signal,
+    ),
   );
   if (newNodes.some(({ role }) => role === 'replica')) {
-    const followedContainerId = findTemplateMaster(topology, of, newNodes[0]?.shard)?.container?.id;
-    const master = newNodes.some(({ role }) => role === 'master')
+    const followedContainerId = findMasterToCopySettingsFrom(topology, masterId, newNodes[0]?.shard)
+      ?.container?.id;
+    const followedMasters = newNodes.some(({ role }) => role === 'master')
       ? []
       : existingNodes.filter(({ containerId }) => containerId === followedContainerId);
-    await removeUnwantedSnapshots(monitor, [...master, ...newNodes]);
+    await removeDumpsUnlessSavePoints(monitor, [...followedMasters, ...newNodes]);
   }
-  for (const node of newNodes) await markComplete(engine, [{ id: node.containerId }]);
+  for (const node of newNodes) await writeCompletionMarker(engine, [{ id: node.containerId }]);
   return remarks;
 }
 
@@ -126,7 +140,7 @@ async function tooFewReplicasRemarks(master: NodeHandle): Promise<Text[]> {
 }
 
 /** The master whose settings a new data node gets: the one that it may have to replace, or else one that serves slots. */
-export function findTemplateMaster(
+export function findMasterToCopySettingsFrom(
   { nodes }: TopologySnapshot,
   masterId: string | undefined,
   shard?: number,
@@ -135,7 +149,7 @@ export function findTemplateMaster(
   return (
     masters.find(({ id }) => id === masterId) ??
     masters.find((node) => node.shard === shard) ??
-    masters.find((node) => ownSlots(node).length > 0) ??
+    masters.find((node) => claimedSlotsOf(node).length > 0) ??
     masters[0]
   );
 }
@@ -179,13 +193,15 @@ async function waitForReplicaDiscovery(
     text('waiting for every sentinel to detect the new replica'),
     async () => {
       const replicaCount = await countConnectedReplicas(master);
-      const knownCounts = await Promise.all(sentinels.map((s) => countReplicasKnownTo(s, masterName)));
-      const pendingSentinels = sentinels.filter((_, i) => (knownCounts[i] ?? 0) < replicaCount);
+      const replicaCountsBySentinel = await Promise.all(
+        sentinels.map((s) => countReplicasKnownTo(s, masterName)),
+      );
+      const pendingSentinels = sentinels.filter((_, i) => (replicaCountsBySentinel[i] ?? 0) < replicaCount);
       // On a busy machine, a sentinel may miss its moment.
       if (pollCount++ % POLLS_BETWEEN_REFRESHES === 0) await settleAll(pendingSentinels.map(refreshSentinel));
       return pendingSentinels.length === 0
         ? true
-        : new NotYet(`${joinNames(pendingSentinels)} know fewer than ${replicaCount} replicas`);
+        : new ConditionNotMet(`${joinNames(pendingSentinels)} know fewer than ${replicaCount} replicas`);
     },
     { signal: operation.signal, timeoutMs: REPLICA_DISCOVERY_TIMEOUT_MS, everyMs: 50 },
   );
@@ -218,10 +234,12 @@ async function joinSentinels(
 ): Promise<Text[]> {
   operation.step(text('The new sentinels start monitoring {0}', master.name));
   const masterName = masterNameOf(spec);
-  await Promise.all(newSentinels.map((s) => monitorMaster(s, master, { ...spec, name: masterName }, login)));
+  await Promise.all(
+    newSentinels.map((s) => makeSentinelMonitorMaster(s, master, { ...spec, name: masterName }, login)),
+  );
   const [source] = existingSentinels;
   const remarks = source
-    ? await settleAll(newSentinels.map((s) => copyMonitorOptions(engine, source, s, masterName)))
+    ? await settleAll(newSentinels.map((s) => copySentinelMonitorOptions(engine, source, s, masterName)))
     : [];
   await introduceSentinels(
     [...existingSentinels, ...newSentinels],
@@ -230,12 +248,12 @@ async function joinSentinels(
     masterName,
     operation.signal,
   );
-  await setQuorum([...existingSentinels, ...newSentinels], masterName, spec.quorum);
+  await setSentinelQuorum([...existingSentinels, ...newSentinels], masterName, spec.quorum);
   return remarks.flat();
 }
 
 /** Sets the quorum of sentinels, which save it, and reads it back. @throws Failure, ServerError, NoRoute, NoReply */
-export async function setQuorum(
+export async function setSentinelQuorum(
   sentinels: readonly NodeHandle[],
   masterName: string,
   quorum: number,
@@ -267,13 +285,22 @@ const SHORTEN_INFO_PERIOD_SCRIPT = `exec >/dev/null 2>&1
  * the other sentinels. Before Redis 7 the period is fixed, and this does nothing.
  * @throws NoRoute, NoReply, ServerError
  */
-async function triggerSentinelRefresh(monitor: NodeControl, sentinel: NodeSnapshot): Promise<void> {
+async function triggerSentinelRefresh(
+  monitor: ServerAndContainerAccess,
+  sentinel: NodeSnapshot,
+): Promise<void> {
   const connection = await monitor.connectionTo(sentinel.id);
   const [periods] = await connection.batch([['SENTINEL', 'DEBUG']]);
   const usualPeriod = flatReplyToMap(periods)?.get('INFO-PERIOD');
   // The script of a process that was just killed may not have ended yet.
   if (usualPeriod === undefined || Number(usualPeriod) <= SHORT_INFO_INTERVAL_MS) return;
-  const command = ['sh', '-c', SHORTEN_INFO_PERIOD_SCRIPT, usualPeriod, ...cliCommand(sentinel, false)];
+  const command = [
+    'sh',
+    '-c',
+    SHORTEN_INFO_PERIOD_SCRIPT,
+    usualPeriod,
+    ...interactiveRedisCliCommand(sentinel, false),
+  ];
   const warnOnFailure = warnOnError(
     monitor.log,
     `${sentinel.name} looks for replicas at its usual time`,

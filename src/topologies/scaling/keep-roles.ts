@@ -1,6 +1,6 @@
 import { warnOnError } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 
 /**
@@ -11,7 +11,7 @@ import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
  * @throws Failure; what `drain` throws
  */
 export async function withoutReplicaMigration<T>(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeRefs: readonly Pick<NodeRef, 'id'>[],
   drain: () => Promise<T>,
 ): Promise<T> {

@@ -1,4 +1,4 @@
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { formatCount } from '../../core/model/format';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -19,11 +19,11 @@ export function describeLastCopyLoss(snapshot: TopologySnapshot, node: NodeSnaps
           node.name,
         );
   }
-  const isSafe =
+  const isDataKeptElsewhere =
     observedRole(node) === 'master'
-      ? snapshot.shape !== 'cluster' || ownSlots(node).length > 0
+      ? snapshot.shape !== 'cluster' || claimedSlotsOf(node).length > 0
       : snapshot.nodes.some((other) => other !== node && hasDataOf(other, node));
-  return isSafe || keyCountOf(node) === 0
+  return isDataKeptElsewhere || keyCountOf(node) === 0
     ? undefined
     : text(
         '{0} may have the last copy of its {1} keys, because no responding node has all of its data. Removing {0} deletes that copy.',

@@ -9,13 +9,13 @@ import { type Text, text } from '../../core/model/text';
 import { hostOf, mastersOf, observedRole, sentinelNodes } from '../../core/model/topology';
 import { MAX_NODES } from '../../core/model/validate-spec';
 import type { AddressAllocation } from '../create/address-allocation';
-import { placeNodes } from '../create/placement';
+import { assignNodesToMachines } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
-import { machineToWaitFor } from '../create/unseen-machines';
-import { type FailoverStep, setQuorumStep, stepOn } from '../failover/failover-plan';
+import { findMachineBlockingChange } from '../create/unseen-machines';
+import { createFailoverStep, type FailoverStep, setQuorumStep } from '../failover/failover-plan';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 
-export type AdditionRequest =
+export type NodeAdditionRequest =
   /** A master without slots, and its replicas. */
   | { readonly kind: 'shard'; readonly replicas: number }
   /** One more replica. */
@@ -33,9 +33,9 @@ export type AdditionRequest =
     };
 
 /** Everything that an addition will do, as plain data. */
-export interface AdditionPlan {
+export interface NodeAdditionPlan {
   readonly kind: 'add';
-  readonly request: AdditionRequest;
+  readonly request: NodeAdditionRequest;
   readonly topologyId: string;
   /** The topology's spec after the addition, which is written to the labels of the new containers. */
   readonly spec: Spec;
@@ -52,11 +52,14 @@ interface ImpossibleAddition {
 }
 
 /** Why this addition is not possible right now; undefined if it is. */
-export function additionObstacle(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {
+export function describeAdditionObstacle(
+  snapshot: TopologySnapshot,
+  request: NodeAdditionRequest,
+): Text | undefined {
   return generalObstacle(snapshot, request) ?? stateObstacle(snapshot) ?? requestObstacle(snapshot, request);
 }
 
-function generalObstacle(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {
+function generalObstacle(snapshot: TopologySnapshot, request: NodeAdditionRequest): Text | undefined {
   const { name, origin, state, spec, nodes, joining = [] } = snapshot;
   if (origin !== 'created')
     return text('{0} was not created by this extension, so nodes cannot be added to it here', name);
@@ -73,7 +76,8 @@ function generalObstacle(snapshot: TopologySnapshot, request: AdditionRequest): 
 function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
   // A machine without a Docker context is up, and may never have had one.
   const machine =
-    snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ?? machineToWaitFor(snapshot);
+    snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ??
+    findMachineBlockingChange(snapshot);
   if (machine !== undefined)
     return text('The machine {0} is not responding, and more nodes of this topology may be on it', machine);
   const unresponsiveNode = snapshot.nodes.find(
@@ -90,8 +94,10 @@ function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
   const masters = mastersOf(snapshot);
   if (masters.length !== 1)
     return text('{0} nodes claim to be master, but there must be exactly one master', masters.length);
-  const busySentinel = findFailingOverSentinel(snapshot);
-  return busySentinel === undefined ? undefined : text('{0} is already failing over', busySentinel);
+  const failingOverSentinel = findFailingOverSentinel(snapshot);
+  return failingOverSentinel === undefined
+    ? undefined
+    : text('{0} is already failing over', failingOverSentinel);
 }
 
 function clusterObstacle(snapshot: TopologySnapshot): Text | undefined {
@@ -104,7 +110,7 @@ function clusterObstacle(snapshot: TopologySnapshot): Text | undefined {
 
 function requestObstacle(
   { shape, nodes, name }: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
 ): Text | undefined {
   switch (request.kind) {
     case 'shard':
@@ -122,7 +128,7 @@ function requestObstacle(
   }
 }
 
-function createStep(node: AddressedNode): FailoverStep {
+function containerCreationStep(node: AddressedNode): FailoverStep {
   const { container, port, address, machine } = node;
   const args = [container, port, address];
   const what =
@@ -133,12 +139,12 @@ function createStep(node: AddressedNode): FailoverStep {
           ...args,
           machine,
         );
-  return stepOn(node, what);
+  return createFailoverStep(node, what);
 }
 
 function joinSteps(
   snapshot: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
   newNodes: readonly AddressedNode[],
 ): FailoverStep[] {
   const { nodes } = snapshot;
@@ -149,35 +155,35 @@ function joinSteps(
     const monitorCommand = `SENTINEL MONITOR ${masterName} ${address} ${port} ${quorum}`;
     return [
       ...sentinelNodes(snapshot).map((s) => setQuorumStep(s, masterName, quorum)),
-      ...newNodes.map((p) => stepOn(p, text('{0} monitors {1}', p.name, master), monitorCommand)),
+      ...newNodes.map((p) => createFailoverStep(p, text('{0} monitors {1}', p.name, master), monitorCommand)),
     ];
   }
   const describeFollow = ({ name }: AddressedNode): Text => text('{0} follows {1}', name, master);
   if (snapshot.shape !== 'cluster')
     return newNodes.map((p) =>
-      stepOn(p, describeFollow(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'),
+      createFailoverStep(p, describeFollow(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'),
     );
   const meetCommands = newNodes.map((p) => `CLUSTER MEET ${p.address} ${p.port}`);
   const describeFunctionCopy = ({ name }: AddressedNode): Text =>
     text('{0} gets a copy of the function libraries that the other masters have', name);
   return [
-    stepOn(
+    createFailoverStep(
       nodes[0] ?? { name: '' },
       text('Each of the {0} nodes meets the new ones', nodes.length),
       ...meetCommands,
     ),
     ...newNodes
       .filter((p) => p.role === 'master')
-      .map((p) => stepOn(p, describeFunctionCopy(p), 'FUNCTION RESTORE')),
+      .map((p) => createFailoverStep(p, describeFunctionCopy(p), 'FUNCTION RESTORE')),
     ...newNodes
       .filter((p) => p.role === 'replica')
-      .map((p) => stepOn(p, describeFollow(p), 'CLUSTER REPLICATE')),
+      .map((p) => createFailoverStep(p, describeFollow(p), 'CLUSTER REPLICATE')),
   ];
 }
 
 function masterFor(
   { nodes }: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
   newNodes: readonly AddressedNode[],
 ): { name: string; address: string | undefined; port: number } | undefined {
   if (request.kind === 'shard') return newNodes[0];
@@ -187,7 +193,7 @@ function masterFor(
   return master && { name: master.name, address: hostOf(master), port: master.port };
 }
 
-export function requestedNodeCount(request: AdditionRequest): number {
+export function requestedNodeCount(request: NodeAdditionRequest): number {
   switch (request.kind) {
     case 'shard':
       return 1 + request.replicas;
@@ -201,14 +207,14 @@ export function requestedNodeCount(request: AdditionRequest): number {
 /** The new nodes, with unused names and indexes and the allocated addresses and ports. */
 function planNewNodes(
   snapshot: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
   allocation: AddressAllocation,
 ): AddressedNode[] {
   const nodes = [...snapshot.nodes, ...(snapshot.joining ?? [])];
   // A node whose container was removed still has its volume, which is named after it.
-  const knownNodes = [...nodes, ...(snapshot.missing?.nodes ?? [])];
-  const firstNewIndex = 1 + Math.max(-1, ...knownNodes.map((n) => n.index));
-  const firstSentinelNumber = 1 + Math.max(0, ...knownNodes.map((n) => sentinelNumber(n.name)));
+  const nodesIncludingRemoved = [...nodes, ...(snapshot.missing?.nodes ?? [])];
+  const firstNewIndex = 1 + Math.max(-1, ...nodesIncludingRemoved.map((n) => n.index));
+  const firstSentinelNumber = 1 + Math.max(0, ...nodesIncludingRemoved.map((n) => sentinelNumber(n.name)));
   const shard = shardOfNewNodes(snapshot, request);
   const newNodes = Array.from({ length: requestedNodeCount(request) }, (_, i): AddressedNode => {
     const port = allocation.ports[i] ?? 0;
@@ -231,17 +237,17 @@ function planNewNodes(
     shard: node.shard,
     machine: node.container?.machine,
   }));
-  return placeNodes(newNodes, allocation.machines, existingNodes);
+  return assignNodesToMachines(newNodes, allocation.machines, existingNodes);
 }
 
 const sentinelNumber = (name: string) => Number(/^sentinel-(\d+)$/.exec(name)?.[1] ?? 0);
 
-function roleOfNewNode(request: AdditionRequest, index: number): IntendedRole {
+function roleOfNewNode(request: NodeAdditionRequest, index: number): IntendedRole {
   if (request.kind === 'sentinels') return 'sentinel';
   return request.kind === 'shard' && index === 0 ? 'master' : 'replica';
 }
 
-function shardOfNewNodes({ nodes }: TopologySnapshot, request: AdditionRequest): number | undefined {
+function shardOfNewNodes({ nodes }: TopologySnapshot, request: NodeAdditionRequest): number | undefined {
   switch (request.kind) {
     case 'shard':
       return 1 + Math.max(-1, ...nodes.map((n) => n.shard ?? -1));
@@ -255,13 +261,13 @@ function shardOfNewNodes({ nodes }: TopologySnapshot, request: AdditionRequest):
 /** Plans an addition from a snapshot and the engine's free addresses and ports. Pure. */
 export function planAddition(
   snapshot: TopologySnapshot,
-  request: AdditionRequest,
+  request: NodeAdditionRequest,
   allocation: AddressAllocation,
-): AdditionPlan | ImpossibleAddition {
-  const why = additionObstacle(snapshot, request);
+): NodeAdditionPlan | ImpossibleAddition {
+  const why = describeAdditionObstacle(snapshot, request);
   if (why) return { kind: 'cannot', why };
   const newNodes = planNewNodes(snapshot, request, allocation);
-  const spec = snapshot.spec && specAfter(snapshot.spec, request, allocation.ports[0] ?? 0);
+  const spec = snapshot.spec && specAfterAddition(snapshot.spec, request, allocation.ports[0] ?? 0);
   const network = snapshot.nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (!spec || network === undefined)
     return { kind: 'cannot', why: text('{0} is incomplete', snapshot.name) };
@@ -272,14 +278,14 @@ export function planAddition(
     spec,
     network,
     newNodes,
-    steps: [...newNodes.map(createStep), ...joinSteps(snapshot, request, newNodes)],
+    steps: [...newNodes.map(containerCreationStep), ...joinSteps(snapshot, request, newNodes)],
     remarks: additionRemarks(snapshot, request),
   };
 }
 
 export const NO_SLOTS_YET_REMARK: Text = text('The new master has no slots until some are moved to it.');
 
-function additionRemarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
+function additionRemarks(snapshot: TopologySnapshot, request: NodeAdditionRequest): Text[] {
   switch (request.kind) {
     case 'shard':
       return [
@@ -300,7 +306,7 @@ function additionRemarks(snapshot: TopologySnapshot, request: AdditionRequest): 
 }
 
 /** The spec after an addition; undefined if the request does not fit the topology's shape. */
-function specAfter(spec: Spec, request: AdditionRequest, firstPort: number): Spec | undefined {
+function specAfterAddition(spec: Spec, request: NodeAdditionRequest, firstPort: number): Spec | undefined {
   if (spec.shape === 'cluster') {
     if (request.kind === 'sentinels') return undefined;
     return request.kind === 'shard' ? { ...spec, masters: spec.masters + 1 } : spec;

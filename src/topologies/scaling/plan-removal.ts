@@ -1,4 +1,4 @@
-import { clusterViewOf, ownSlots, peersOf, selfPeer } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, clusterPeersOf, clusterViewOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -16,14 +16,14 @@ import {
   requireContainer,
   type Shard,
   shardNodesOf,
+  slotOwningMasters,
   topologyStructure,
-  votingMasters,
 } from '../../core/model/topology';
-import { vitalMachines } from '../create/placement';
-import { type FailoverStep, nodeRef, setQuorumStep, stepOn } from '../failover/failover-plan';
-import { successorIn } from '../failover/plan-failover';
+import { singlePointOfFailureMachines } from '../create/placement';
+import { createFailoverStep, type FailoverStep, setQuorumStep, toNodeRef } from '../failover/failover-plan';
+import { findBestSuccessor } from '../failover/plan-failover';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
-import { planMoves } from '../slots/plans/plan-migration';
+import { planSlotMoves } from '../slots/plans/plan-migration';
 import { describeLastCopyLoss } from './last-copy';
 
 /** A failover needs votes from a majority of the masters with slots. With fewer than three, losing one leaves none. */
@@ -65,23 +65,23 @@ function planReplicaRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Rem
 }
 
 function planMasterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard: Shard): RemovalChoices {
-  const plans: RemovalPlan[] = [];
-  const successor = successorIn(shard, snapshot);
-  if (successor && ownSlots(node).length > 0) {
+  const plans: NodeRemovalPlan[] = [];
+  const successor = findBestSuccessor(shard, snapshot);
+  if (successor && claimedSlotsOf(node).length > 0) {
     const remarks = shard.replicas.length > 1 ? [] : [noReplicaRemark(successor.node)];
     plans.push(
-      withFailoverFirst(clusterRemovalPlan(snapshot, [node], remarks), node, nodeRef(successor.node)),
+      withFailoverFirst(clusterRemovalPlan(snapshot, [node], remarks), node, toNodeRef(successor.node)),
     );
   }
-  const drain = planMoves(snapshot, { kind: 'drain', from: node.id, includeEmpty: false });
-  if (drain.kind === 'cannot')
-    return plans.length > 0 ? { kind: 'ways', plans } : impossibleRemoval(drain.why);
-  const moves = drain.kind === 'move' ? drain.moves : [];
+  const drainPlan = planSlotMoves(snapshot, { kind: 'drain', from: node.id, includeEmpty: false });
+  if (drainPlan.kind === 'cannot')
+    return plans.length > 0 ? { kind: 'ways', plans } : impossibleRemoval(drainPlan.why);
+  const moves = drainPlan.kind === 'move' ? drainPlan.moves : [];
   const planWithDrain = (removedNodes: readonly NodeSnapshot[]) => {
     const plan = clusterRemovalPlan(snapshot, removedNodes, fewMastersRemarks(snapshot, node));
     return {
       ...plan,
-      moves,
+      slotMoves: moves,
       steps: [...moves.map((move) => drainStep(snapshot, node, move)), ...plan.steps],
     };
   };
@@ -89,32 +89,36 @@ function planMasterRemoval(snapshot: TopologySnapshot, node: NodeSnapshot, shard
     plans.push({ ...planWithDrain([node]), way: moves.length > 0 ? 'together' : 'leave' });
   else {
     if (shard.replicas.every((r) => observedRole(r) === 'replica'))
-      plans.push(withRepointedReplicas(planWithDrain([node]), shard.replicas));
+      plans.push(withReassignedReplicas(planWithDrain([node]), shard.replicas));
     plans.push({ ...planWithDrain([node, ...shard.replicas]), way: 'together' });
   }
   return { kind: 'ways', plans };
 }
 
-function withRepointedReplicas(plan: RemovalPlan, replicas: readonly NodeSnapshot[]): RemovalPlan {
+function withReassignedReplicas(plan: NodeRemovalPlan, replicas: readonly NodeSnapshot[]): NodeRemovalPlan {
   const steps = replicas.map((r) =>
-    stepOn(r, text('{0} follows one of the remaining masters', r.name), 'CLUSTER REPLICATE'),
+    createFailoverStep(r, text('{0} follows one of the remaining masters', r.name), 'CLUSTER REPLICATE'),
   );
   const insertIndex = plan.steps.findIndex((s) => s.commands.length === 0);
   return {
     ...plan,
     way: 'repoint',
-    repointed: replicas.map(nodeRef),
+    repointed: replicas.map(toNodeRef),
     steps: [...plan.steps.slice(0, insertIndex), ...steps, ...plan.steps.slice(insertIndex)],
   };
 }
 
 function drainStep({ nodes }: TopologySnapshot, node: NodeSnapshot, { to, slots }: SlotMove): FailoverStep {
   const target = nodes.find((n) => n.id === to)?.name ?? to;
-  return stepOn(node, text('{0} slots move to {1}', countSlots(slots), target), formatSlots(slots));
+  return createFailoverStep(
+    node,
+    text('{0} slots move to {1}', countSlots(slots), target),
+    formatSlots(slots),
+  );
 }
 
 function fewMastersRemarks(snapshot: TopologySnapshot, node: NodeSnapshot): Text[] {
-  const remainingMasters = votingMasters(snapshot).filter((n) => n !== node);
+  const remainingMasters = slotOwningMasters(snapshot).filter((n) => n !== node);
   return remainingMasters.length >= MIN_MASTERS
     ? []
     : [
@@ -129,13 +133,13 @@ function clusterRemovalPlan(
   snapshot: TopologySnapshot,
   removedNodes: readonly NodeSnapshot[],
   remarks: readonly Text[],
-): RemovalPlan {
+): NodeRemovalPlan {
   const ids = removedNodes.flatMap((n) => clusterViewOf(n)?.myId ?? []);
   const names = joinNames(removedNodes);
-  const others = snapshot.nodes.filter((n) => !removedNodes.includes(n) && observedRole(n) !== undefined);
+  const otherNodes = snapshot.nodes.filter((n) => !removedNodes.includes(n) && observedRole(n) !== undefined);
   const forgetStep = {
-    what: text('Each of the {0} other nodes forgets {1}', others.length, names),
-    node: others[0]?.name ?? '',
+    what: text('Each of the {0} other nodes forgets {1}', otherNodes.length, names),
+    node: otherNodes[0]?.name ?? '',
     commands: ids.length > 0 ? ids.map((id) => `CLUSTER FORGET ${id}`) : ['CLUSTER FORGET'],
   };
   return basicRemovalPlan(snapshot, removedNodes, {
@@ -148,13 +152,13 @@ function clusterRemovalPlan(
 function basicRemovalPlan(
   snapshot: TopologySnapshot,
   removedNodes: readonly NodeSnapshot[],
-  { steps, remarks }: Pick<RemovalPlan, 'steps' | 'remarks'>,
-): RemovalPlan {
+  { steps, remarks }: Pick<NodeRemovalPlan, 'steps' | 'remarks'>,
+): NodeRemovalPlan {
   const stopSteps = removedNodes.map((removedNode) =>
-    stepOn(removedNode, text('{0} is stopped', removedNode.name)),
+    createFailoverStep(removedNode, text('{0} is stopped', removedNode.name)),
   );
   const deleteSteps = removedNodes.map((removedNode) =>
-    stepOn(
+    createFailoverStep(
       removedNode,
       text(
         'Container {0} and its volume are removed, including the data',
@@ -166,10 +170,10 @@ function basicRemovalPlan(
   if (!node) throw new RangeError('nobody leaves');
   return {
     way: 'leave',
-    node: nodeRef(node),
-    leavers: removedNodes.map(nodeRef),
+    node: toNodeRef(node),
+    leavers: removedNodes.map(toNodeRef),
     successor: undefined,
-    moves: [],
+    slotMoves: [],
     repointed: [],
     quorum: undefined,
     steps: [...stopSteps, ...steps, ...deleteSteps],
@@ -187,7 +191,9 @@ function sentinelForgetSteps(
   const commands = [`SENTINEL REMOVE ${masterName}`, `SENTINEL MONITOR ${masterName} …`];
   return snapshot.nodes
     .filter((n) => observedRole(n) === 'sentinel' && !removedNodes.includes(n))
-    .map((s) => stepOn(s, text('{0} forgets {1} and rediscovers the others', s.name, names), ...commands));
+    .map((s) =>
+      createFailoverStep(s, text('{0} forgets {1} and rediscovers the others', s.name, names), ...commands),
+    );
 }
 
 /** Remarks about remaining nodes that do not respond. They will still know the removed node when they come back. */
@@ -212,10 +218,10 @@ function planDataNodeRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): Re
   });
   if (masters[0] !== node) return { kind: 'ways', plans: [basePlan] };
   const [shard] = topologyStructure(snapshot).shards;
-  const successor = shard && successorIn(shard, snapshot);
+  const successor = shard && findBestSuccessor(shard, snapshot);
   if (!successor)
     return impossibleRemoval(text('{0} is the master, and no replica can take over from it', node.name));
-  return { kind: 'ways', plans: [withFailoverFirst(basePlan, node, nodeRef(successor.node))] };
+  return { kind: 'ways', plans: [withFailoverFirst(basePlan, node, toNodeRef(successor.node))] };
 }
 
 interface IpAndPort {
@@ -227,13 +233,16 @@ interface IpAndPort {
  * Whether a node that we created is the one that others list at an address. Podman does not tell the address of a stopped
  * container. The port is enough then, as no two nodes that we create have the same.
  */
-export const isListedAt = (node: IpAndPort, listed: IpAndPort): boolean =>
+export const matchesListedAddress = (node: IpAndPort, listed: IpAndPort): boolean =>
   node.port === listed.port && (node.ip === undefined || node.ip === listed.ip);
 
 /** The slots that others list for a node that does not answer itself. */
 function reportedSlots({ nodes }: TopologySnapshot, node: NodeSnapshot): readonly SlotRange[] {
   const address = { ip: hostOf(node), port: node.port };
-  return nodes.flatMap(peersOf).find((p) => isListedAt(address, p) && p.slots.length > 0)?.slots ?? [];
+  return (
+    nodes.flatMap(clusterPeersOf).find((p) => matchesListedAddress(address, p) && p.slots.length > 0)
+      ?.slots ?? []
+  );
 }
 
 /** Plans how a node can be removed from a topology, or says why it cannot. Pure. */
@@ -248,7 +257,7 @@ export function planNodeRemoval(snapshot: TopologySnapshot, nodeId: string): Rem
   const plans = removal.plans.map((plan) => ({
     ...plan,
     loss,
-    remarks: [...(loss ? [loss] : []), ...plan.remarks, ...machineRemarks(snapshot, plan)],
+    remarks: [...(loss ? [loss] : []), ...plan.remarks, ...machineFailureRemarks(snapshot, plan)],
   }));
   return { kind: 'ways', plans };
 }
@@ -264,33 +273,35 @@ function planByRole(snapshot: TopologySnapshot, node: NodeSnapshot): RemovalChoi
  * Warns if a removal leaves a whole shard, or too many of the nodes that vote on a failover, on one machine of a Swarm.
  * Where too few nodes are left for any failover, other remarks say so.
  */
-function machineRemarks(
+function machineFailureRemarks(
   snapshot: TopologySnapshot,
-  { leavers: removedNodes, repointed, successor, quorum }: RemovalPlan,
+  { leavers: removedNodes, repointed, successor, quorum }: NodeRemovalPlan,
 ): Text[] {
-  const stays = (node: NodeSnapshot) => ![...removedNodes, ...repointed].some(({ id }) => id === node.id);
-  const newlyVitalMachines = (
+  const isStaying = (node: NodeSnapshot) => ![...removedNodes, ...repointed].some(({ id }) => id === node.id);
+  const newSinglePointsOfFailure = (
     before: readonly NodeSnapshot[],
     after: readonly NodeSnapshot[],
     neededBefore = 1,
     neededAfter = 1,
   ) => {
     if (after.length <= neededAfter) return [];
-    const alreadyVital = vitalMachines(before, neededBefore);
-    return vitalMachines(after, neededAfter).filter((machine) => !alreadyVital.includes(machine));
+    const existingSinglePoints = singlePointOfFailureMachines(before, neededBefore);
+    return singlePointOfFailureMachines(after, neededAfter).filter(
+      (machine) => !existingSinglePoints.includes(machine),
+    );
   };
   const { shards, sentinels } = topologyStructure(snapshot);
   const isCluster = snapshot.shape === 'cluster';
-  const voters = isCluster ? votingMasters(snapshot) : sentinels;
+  const voters = isCluster ? slotOwningMasters(snapshot) : sentinels;
   const promoted = snapshot.nodes.filter(({ id }) => isCluster && id === successor?.id);
   const nodesByShard = shards.map(shardNodesOf);
-  const remainingVoters = [...voters.filter(stays), ...promoted];
+  const remainingVoters = [...voters.filter(isStaying), ...promoted];
   const currentQuorum = Math.max(0, ...allSentinelViews(snapshot).map(({ view }) => view.quorum));
   const votesBefore = Math.max(majorityOf(voters.length), currentQuorum);
   const votesAfter = Math.max(majorityOf(remainingVoters.length), quorum ?? currentQuorum);
   const machines = new Set([
-    ...newlyVitalMachines(voters, remainingVoters, votesBefore, votesAfter),
-    ...nodesByShard.flatMap((nodes) => newlyVitalMachines(nodes, nodes.filter(stays))),
+    ...newSinglePointsOfFailure(voters, remainingVoters, votesBefore, votesAfter),
+    ...nodesByShard.flatMap((nodes) => newSinglePointsOfFailure(nodes, nodes.filter(isStaying))),
   ]);
   return [...machines].map((machine) =>
     text('Afterwards, the other machines cannot take over if machine {0} fails', machine),
@@ -302,15 +313,16 @@ function machineRemarks(
  * not respond. Pure.
  * @param port identifies the node: a stopped one has no address, and no two nodes that we create have the same port
  */
-export function mayHoldLastCopy({ shape, nodes }: TopologySnapshot, port: number): boolean {
+export function mayHaveLastDataCopy({ shape, nodes }: TopologySnapshot, port: number): boolean {
   const masters = nodes.filter((n) => observedRole(n) === 'master');
   if (shape !== 'cluster' || masters.length === 0) return masters.length === 0;
   const views = nodes.flatMap((n) => clusterViewOf(n) ?? []);
-  const responding = new Set(masters.map((m) => selfPeer(m)?.id));
+  const respondingMasterIds = new Set(masters.map((m) => myselfEntryOf(m)?.id));
   return views.some(({ peers }) => {
-    const self = peers.find((p) => p.port === port);
-    const owner = self?.masterId === undefined ? self : peers.find((p) => p.id === self.masterId);
-    return owner !== undefined && owner.slots.length > 0 && !responding.has(owner.id);
+    const nodeEntry = peers.find((p) => p.port === port);
+    const slotOwner =
+      nodeEntry?.masterId === undefined ? nodeEntry : peers.find((p) => p.id === nodeEntry.masterId);
+    return slotOwner !== undefined && slotOwner.slots.length > 0 && !respondingMasterIds.has(slotOwner.id);
   });
 }
 
@@ -321,8 +333,10 @@ function removalObstacle(snapshot: TopologySnapshot): Text | undefined {
   if (state !== 'complete') return text('{0} is incomplete', name);
   if (joining.length > 0)
     return text('{0} is still being added. First finish adding it, or remove it', joinNames(joining));
-  const busySentinel = findFailingOverSentinel(snapshot);
-  return busySentinel === undefined ? undefined : text('{0} is already failing over', busySentinel);
+  const failingOverSentinel = findFailingOverSentinel(snapshot);
+  return failingOverSentinel === undefined
+    ? undefined
+    : text('{0} is already failing over', failingOverSentinel);
 }
 
 /**
@@ -336,7 +350,7 @@ function removalObstacle(snapshot: TopologySnapshot): Text | undefined {
 export type RemovalStrategy = 'leave' | 'failover' | 'repoint' | 'together';
 
 /** Everything that a removal will do, as plain data. */
-export interface RemovalPlan {
+export interface NodeRemovalPlan {
   readonly way: RemovalStrategy;
   readonly node: NodeRef;
   /** All nodes to be removed, starting with the selected one. */
@@ -344,7 +358,7 @@ export interface RemovalPlan {
   /** The replica that becomes master first. */
   readonly successor: NodeRef | undefined;
   /** Slots to move first. */
-  readonly moves: readonly SlotMove[];
+  readonly slotMoves: readonly SlotMove[];
   /** Replicas of its shard that will follow other masters. */
   readonly repointed: readonly NodeRef[];
   /** New quorum for the remaining sentinels; undefined: unchanged. */
@@ -358,25 +372,25 @@ export interface RemovalPlan {
 
 /** The possible ways, least intrusive first, or the reason why there are none. */
 type RemovalChoices =
-  | { readonly kind: 'ways'; readonly plans: readonly RemovalPlan[] }
+  | { readonly kind: 'ways'; readonly plans: readonly NodeRemovalPlan[] }
   | { readonly kind: 'cannot'; readonly why: Text };
 
 /** The ways to remove a sentinel. */
 function planSentinelRemoval(snapshot: TopologySnapshot, node: NodeSnapshot): RemovalChoices {
-  const others = snapshot.nodes.filter((n) => n.intended === 'sentinel' && n.id !== node.id);
-  if (others.length === 0)
+  const otherSentinels = snapshot.nodes.filter((n) => n.intended === 'sentinel' && n.id !== node.id);
+  if (otherSentinels.length === 0)
     return impossibleRemoval(
       text('{0} is the last sentinel: the master would no longer be monitored', node.name),
     );
   const masters = mastersOf(snapshot);
   if (masters.length !== 1) return refuseWithoutSingleMaster(masters);
   const currentQuorum = Math.max(0, ...allSentinelViews(snapshot).map(({ view }) => view.quorum));
-  const quorum = quorumAfterRemoval(currentQuorum, others.length + 1);
+  const quorum = quorumAfterRemoval(currentQuorum, otherSentinels.length + 1);
   const forgetSteps = sentinelForgetSteps(snapshot, [node]);
-  const quorumSteps = others.map((s) => setQuorumStep(s, monitoredMasterName(snapshot), quorum));
+  const quorumSteps = otherSentinels.map((s) => setQuorumStep(s, monitoredMasterName(snapshot), quorum));
   const plan = basicRemovalPlan(snapshot, [node], {
     steps: [...forgetSteps, ...(quorum === currentQuorum ? [] : quorumSteps)],
-    remarks: quorumRemarks(others.length, quorum),
+    remarks: quorumRemarks(otherSentinels.length, quorum),
   });
   return { kind: 'ways', plans: [{ ...plan, quorum: quorum === currentQuorum ? undefined : quorum }] };
 }
@@ -388,8 +402,12 @@ function quorumAfterRemoval(quorum: number, countBefore: number): number {
 }
 
 /** A removal that starts with a failover to a replica. */
-function withFailoverFirst(basePlan: RemovalPlan, node: NodeSnapshot, successor: NodeRef): RemovalPlan {
-  const failoverStep = stepOn(
+function withFailoverFirst(
+  basePlan: NodeRemovalPlan,
+  node: NodeSnapshot,
+  successor: NodeRef,
+): NodeRemovalPlan {
+  const failoverStep = createFailoverStep(
     successor,
     text('{0} fails over to {1} without losing a write', node.name, successor.name),
   );

@@ -3,12 +3,12 @@ import { removeContainer, stopContainer } from '../../core/docker/containers/con
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { removeVolume } from '../../core/docker/volumes/volumes';
-import { assertChecks } from '../../core/model/checks';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { assertChecksPassed } from '../../core/model/checks';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import {
   addChangesToFailure,
   Cancelled,
-  causedBy,
+  causeOptionsOf,
   errorMessage,
   Failure,
   throwIfCancelled,
@@ -17,40 +17,40 @@ import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, requireContainer, runIdOf, topologyStructure } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { isLoading } from '../../core/redis/reply';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
+import { isLoadingError } from '../../core/redis/reply';
 import { LABEL } from '../../core/stored/labels';
 import { waitForLinkUp } from '../create/configure-replication';
-import { markComplete, VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
+import { VERIFICATION_TIMEOUT_MS, writeCompletionMarker } from '../create/create-topology';
 import { waitForClusterAgreement } from '../create/form-cluster';
-import { nodeRef } from '../failover/failover-plan';
+import { toNodeRef } from '../failover/failover-plan';
 import { runFailover } from '../failover/run-failover';
 import {
-  nodeHandles,
+  createNodeHandles,
   type RemovedNode,
   readClusterView,
-  remainingNodes,
+  respondingNodeHandles,
   toRemovedNode,
 } from '../nodes/node-handle';
 import { wrapServerError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
-import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, forEachLimit, waitUntil } from '../nodes/wait';
 import { preserveNonKeyData } from '../slots/copy-non-key-data';
-import { type MoveOptions, moveSlots } from '../slots/move-slots';
+import { moveSlots, type SlotMoveOptions } from '../slots/move-slots';
 import { copyCaKey } from '../tls/topology-certificates';
-import { checkTopology } from '../verify/verify-topology';
-import { forgetInCluster, forgetInSentinels } from './forget-nodes';
+import { runReadinessChecks } from '../verify/verify-topology';
+import { makeClusterForgetNodes, makeSentinelsForgetNodes } from './forget-nodes';
 import { clusterReplicate, FULL_SYNC_TIMEOUT_MS } from './join-cluster';
-import { setQuorum } from './join-nodes';
+import { setSentinelQuorum } from './join-nodes';
 import { withoutReplicaMigration } from './keep-roles';
 import { describeLastCopyLoss } from './last-copy';
-import { planNodeRemoval, type RemovalPlan, type RemovalStrategy } from './plan-removal';
+import { type NodeRemovalPlan, planNodeRemoval, type RemovalStrategy } from './plan-removal';
 
 /**
  * Removes a node from a topology, with its container and volume. First its role is reassigned: a master fails over, or
@@ -66,10 +66,10 @@ export async function removeNode(
   topologyId: string,
   nodeId: string,
   strategy: RemovalStrategy,
-  options: MoveOptions = {},
+  options: SlotMoveOptions = {},
 ): Promise<Text[]> {
-  const steps = new RemovalSteps(monitor, topologyId, operation);
-  let { topology, plan } = await steps.replan(nodeId, strategy);
+  const remover = new NodeRemover(monitor, topologyId, operation);
+  let { topology, plan } = await remover.replan(nodeId, strategy);
   refuseLastCopyLoss(plan, operation);
   const remarks: Text[] = [];
   const completedChanges: Text[] = [];
@@ -78,15 +78,15 @@ export async function removeNode(
       const outcome = await runFailover(monitor, topologyId, plan.successor.id, operation);
       remarks.push(...(outcome.remarks ?? []));
       completedChanges.push(text('{0} has already become master.', outcome.to));
-      ({ topology, plan } = await steps.replan(nodeId, 'leave'));
+      ({ topology, plan } = await remover.replan(nodeId, 'leave'));
       // If the new master has died since, that is not the loss that the user may have accepted.
       refuseLastCopyLoss(plan, { acceptLoss: false });
     } else if (plan.way !== 'leave') {
-      remarks.push(...(await steps.drainMaster(topology, plan, migrations, options)));
-      topology = await steps.queryTopology();
+      remarks.push(...(await remover.drainMaster(topology, plan, migrations, options)));
+      topology = await remover.queryTopology();
     } else remarks.push(...(await preserveNonKeyData(monitor, topology, plan.leavers, operation, 'copy')));
     throwIfCancelled(operation.signal);
-    return [...remarks, ...(await steps.removeAndVerify(topology, plan))];
+    return [...remarks, ...(await remover.removeAndVerify(topology, plan))];
   } catch (error) {
     throw addChangesToFailure(
       wrapServerError(text('{0} was not removed', plan.node.name), error),
@@ -103,33 +103,33 @@ export async function removeNode(
  * already. The quorum stays as it is.
  * @throws Failure, also if one of them is needed after all; Cancelled
  */
-export async function removeSpareNodes(
+export async function removeUnneededNodes(
   { monitor, operation }: Work,
   topologyId: string,
   nodeIds: readonly string[],
 ): Promise<Text[]> {
-  const steps = new RemovalSteps(monitor, topologyId, operation);
-  const topology = await steps.queryTopology();
-  const nodesToRemove = topology.nodes.filter(({ id }) => nodeIds.includes(id));
-  const remaining = { ...topology, nodes: topology.nodes.filter((n) => !nodesToRemove.includes(n)) };
-  const removedNodes = nodesToRemove.map(nodeRef);
+  const remover = new NodeRemover(monitor, topologyId, operation);
+  const topology = await remover.queryTopology();
+  const selectedNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
+  const remainingTopology = { ...topology, nodes: topology.nodes.filter((n) => !selectedNodes.includes(n)) };
+  const removedNodes = selectedNodes.map(toNodeRef);
   const [node] = removedNodes;
   if (!node) return [];
-  for (const candidate of nodesToRemove) {
-    const why = whyNeeded(candidate, topology, remaining);
+  for (const candidate of selectedNodes) {
+    const why = explainWhyNodeIsNeeded(candidate, topology, remainingTopology);
     if (why)
       throw new Failure(text('{0} cannot be removed: {1}', candidate.name, why), {
-        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+        next: text('Use {0} to see what is wrong.', userActionTitle('showStatus')),
       });
   }
   try {
     if (topology.shape === 'cluster')
-      for (const removedNode of removedNodes) await steps.waitUntilSlotless(remaining, removedNode);
-    const inheritanceRemarks = await preserveNonKeyData(monitor, topology, removedNodes, operation, 'copy');
+      for (const removedNode of removedNodes) await remover.waitUntilSlotless(remainingTopology, removedNode);
+    const nonKeyDataRemarks = await preserveNonKeyData(monitor, topology, removedNodes, operation, 'copy');
     throwIfCancelled(operation.signal);
     return [
-      ...inheritanceRemarks,
-      ...(await steps.removeAndVerify(topology, { node, leavers: removedNodes, quorum: undefined })),
+      ...nonKeyDataRemarks,
+      ...(await remover.removeAndVerify(topology, { node, leavers: removedNodes, quorum: undefined })),
     ];
   } catch (error) {
     throw wrapServerError(text('{0} was not removed', joinNames(removedNodes)), error);
@@ -138,37 +138,42 @@ export async function removeSpareNodes(
   }
 }
 
-function whyNeeded(
+function explainWhyNodeIsNeeded(
   node: NodeSnapshot,
   topology: TopologySnapshot,
-  { nodes: others }: TopologySnapshot,
+  { nodes: otherNodes }: TopologySnapshot,
 ): Text | undefined {
-  const unresponsiveNode = others.find((other) => observedRole(other) === undefined);
+  const unresponsiveNode = otherNodes.find((other) => observedRole(other) === undefined);
   if (unresponsiveNode) return text('{0} is not responding', unresponsiveNode.name);
   if (openSlots(topology).length > 0) return text('Slots are being migrated, or were left open');
-  if (observedRole(node) === 'master' && (topology.shape !== 'cluster' || ownSlots(node).length > 0))
+  if (observedRole(node) === 'master' && (topology.shape !== 'cluster' || claimedSlotsOf(node).length > 0))
     return text('{0} became master', node.name);
   // The keys of a shard that leaves as a whole have moved with its slots.
-  return others.some(({ shard }) => shard === node.shard) ? describeLastCopyLoss(topology, node) : undefined;
+  return otherNodes.some(({ shard }) => shard === node.shard)
+    ? describeLastCopyLoss(topology, node)
+    : undefined;
 }
 
-function refuseLastCopyLoss({ loss }: RemovalPlan, operation: Pick<OperationContext, 'acceptLoss'>): void {
+function refuseLastCopyLoss(
+  { loss }: NodeRemovalPlan,
+  operation: Pick<OperationContext, 'acceptLoss'>,
+): void {
   if (loss)
-    refuseLoss(
+    assertLossAccepted(
       operation,
       [loss],
-      text('To keep the data, use {0} or {1} first.', userAction('failover'), userAction('repair')),
+      text('To keep the data, use {0} or {1} first.', userActionTitle('failover'), userActionTitle('repair')),
     );
 }
 
 const SLOT_RELEASE_TIMEOUT_MS = 20_000;
 
-type RemovalTarget = Pick<RemovalPlan, 'node' | 'leavers' | 'quorum'>;
+type RemovalTarget = Pick<NodeRemovalPlan, 'node' | 'leavers' | 'quorum'>;
 
 /** The steps by which nodes leave a topology. */
-class RemovalSteps {
+class NodeRemover {
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly topologyId: string,
     private readonly operation: OperationContext,
   ) {}
@@ -189,7 +194,7 @@ class RemovalSteps {
       throw new Failure(text('{0} can no longer be removed with the chosen method', name), {
         next: text(
           'Use {0} again, and choose one of the methods that it offers now.',
-          userAction('removeNode'),
+          userActionTitle('removeNode'),
         ),
       });
     return { topology, plan };
@@ -198,15 +203,15 @@ class RemovalSteps {
   /** Moves a master's slots away, and its remaining replicas to other masters. */
   async drainMaster(
     topology: TopologySnapshot,
-    plan: RemovalPlan,
+    plan: NodeRemovalPlan,
     migrations: MigrationRegistry,
-    options: MoveOptions,
+    options: SlotMoveOptions,
   ): Promise<readonly Text[]> {
     const { monitor, operation } = this;
     let remarks: readonly Text[] = [];
-    if (plan.moves.length > 0) {
+    if (plan.slotMoves.length > 0) {
       const moveResult = await withoutReplicaMigration(monitor, [...plan.leavers, ...plan.repointed], () =>
-        moveSlots({ monitor, operation }, migrations, topology.id, plan.moves, options),
+        moveSlots({ monitor, operation }, migrations, topology.id, plan.slotMoves, options),
       );
       if (moveResult.outcome === 'cancelled') throw new Cancelled();
       remarks = moveResult.remarks;
@@ -214,15 +219,15 @@ class RemovalSteps {
     await this.waitUntilSlotless(topology, plan.node);
     // Also after a move, during which a client may have loaded a library.
     const drainedTopology = await monitor.query(topology.id);
-    const inheritanceRemarks = await preserveNonKeyData(
+    const nonKeyDataRemarks = await preserveNonKeyData(
       monitor,
       drainedTopology,
       plan.leavers,
       operation,
       'copy',
     );
-    await this.#repointReplicas(plan);
-    return [...remarks, ...inheritanceRemarks];
+    await this.#reassignReplicas(plan);
+    return [...remarks, ...nonKeyDataRemarks];
   }
 
   /**
@@ -232,13 +237,13 @@ class RemovalSteps {
   #retryWhileLoading(step: () => Promise<void>): Promise<void> {
     const { operation } = this;
     const what = text('Waiting for the nodes to load their data');
-    let isReported = false;
+    let isWaitReported = false;
     const attempt = () =>
       step().catch((error: unknown) => {
-        if (!isLoading(error)) throw error;
-        if (!isReported) operation.step(what);
-        isReported = true;
-        return new NotYet(errorMessage(error));
+        if (!isLoadingError(error)) throw error;
+        if (!isWaitReported) operation.step(what);
+        isWaitReported = true;
+        return new ConditionNotMet(errorMessage(error));
       });
     return waitUntil(what, attempt, {
       signal: operation.signal,
@@ -250,38 +255,44 @@ class RemovalSteps {
   async removeAndVerify(topology: TopologySnapshot, plan: RemovalTarget): Promise<Text[]> {
     const { monitor, operation } = this;
     const removedIds = new Set(plan.leavers.map((removedNode) => removedNode.id));
-    const remaining = { ...topology, nodes: topology.nodes.filter((n) => !removedIds.has(n.id)) };
+    const remainingTopology = { ...topology, nodes: topology.nodes.filter((n) => !removedIds.has(n.id)) };
     // The removed node may hold the completeness mark and the key of the certificate authority, so a remaining node gets
     // both.
-    const remainingContainers = [...remaining.nodes]
+    const remainingContainers = [...remainingTopology.nodes]
       .sort((a, b) => a.index - b.index)
       .map(requireContainer)
       .filter(({ machineIsAway }) => !machineIsAway);
     const [firstContainer] = remainingContainers;
     if (firstContainer) {
       const engine = await monitor.connect();
-      await markComplete(engine, remainingContainers);
+      await writeCompletionMarker(engine, remainingContainers);
       if (topology.spec?.tls) await copyCaKey(engine, topology, firstContainer.id);
     }
-    const removed = topology.nodes.filter((n) => removedIds.has(n.id)).map(toRemovedNode);
-    await forgetAndErase({ monitor, topology, operation }, removed);
+    const removedNodes = topology.nodes.filter((n) => removedIds.has(n.id)).map(toRemovedNode);
+    await forgetAndRemoveNodes({ monitor, topology, operation }, removedNodes);
     // From here on the node is gone, so errors must not suggest removing it again.
-    if (plan.quorum !== undefined) await this.#lowerQuorum(remaining, plan.node, plan.quorum);
-    return this.#checkRemaining(remaining, plan.node);
+    if (plan.quorum !== undefined) await this.#lowerQuorum(remainingTopology, plan.node, plan.quorum);
+    return this.#checkRemaining(remainingTopology, plan.node);
   }
 
-  async #lowerQuorum(remaining: TopologySnapshot, removed: NodeRef, quorum: number): Promise<void> {
+  async #lowerQuorum(
+    remainingTopology: TopologySnapshot,
+    removedNode: NodeRef,
+    quorum: number,
+  ): Promise<void> {
     try {
-      const sentinels = (await remainingNodes(this.monitor, remaining)).filter((m) => m.role === 'sentinel');
-      await setQuorum(sentinels, monitoredMasterName(remaining), quorum);
+      const sentinels = (await respondingNodeHandles(this.monitor, remainingTopology)).filter(
+        (m) => m.role === 'sentinel',
+      );
+      await setSentinelQuorum(sentinels, monitoredMasterName(remainingTopology), quorum);
     } catch (error) {
       throw new Failure(
-        text('{0} was removed, but the quorum was not changed on every sentinel', removed.name),
+        text('{0} was removed, but the quorum was not changed on every sentinel', removedNode.name),
         {
           why: errorMessage(error),
           next: text(
             'Run "{0}" on each sentinel.',
-            `SENTINEL SET ${monitoredMasterName(remaining)} quorum ${quorum}`,
+            `SENTINEL SET ${monitoredMasterName(remainingTopology)} quorum ${quorum}`,
           ),
           remedies: ['showLog'],
           cause: error,
@@ -290,10 +301,10 @@ class RemovalSteps {
     }
   }
 
-  async #checkRemaining(remaining: TopologySnapshot, removed: NodeRef): Promise<Text[]> {
+  async #checkRemaining(remainingTopology: TopologySnapshot, removedNode: NodeRef): Promise<Text[]> {
     const { monitor, operation } = this;
     // A node that was already unresponsive would fail checks that are not about it.
-    const unresponsiveNode = remaining.nodes.find((n) => observedRole(n) === undefined);
+    const unresponsiveNode = remainingTopology.nodes.find((n) => observedRole(n) === undefined);
     if (unresponsiveNode)
       return [
         text('The remaining nodes were not checked, because {0} is not responding.', unresponsiveNode.name),
@@ -301,25 +312,25 @@ class RemovalSteps {
     operation.step(text('Checking the remaining nodes'));
     try {
       const expectation = {
-        shape: remaining.shape,
-        name: monitoredMasterName(remaining),
+        shape: remainingTopology.shape,
+        name: monitoredMasterName(remainingTopology),
         rejectsRemovedNodes: true,
       };
-      assertChecks(
-        await checkTopology(
+      assertChecksPassed(
+        await runReadinessChecks(
           expectation,
-          await nodeHandles(monitor, remaining),
+          await createNodeHandles(monitor, remainingTopology),
           VERIFICATION_TIMEOUT_MS,
           NEVER_ABORTED,
         ),
       );
       return [];
     } catch (error) {
-      throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removed.name), {
-        ...causedBy(error),
-        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      throw new Failure(text('{0} was removed, but the remaining nodes have a problem', removedNode.name), {
+        ...causeOptionsOf(error),
+        next: text('Use {0} to see what is wrong.', userActionTitle('showStatus')),
         remedies: ['openDashboard', 'showLog'],
-        about: remaining.id,
+        about: remainingTopology.id,
       });
     }
   }
@@ -333,13 +344,13 @@ class RemovalSteps {
     const isOwner = ({ ip, port, slots }: ClusterPeer) =>
       ip === node.ip && port === node.port && slots.length > 0;
     return this.#retryWhileLoading(async () => {
-      const nodes = await remainingNodes(monitor, topology);
-      const check = async (): Promise<true | NotYet> => {
+      const nodes = await respondingNodeHandles(monitor, topology);
+      const check = async (): Promise<true | ConditionNotMet> => {
         const views = await Promise.all(nodes.map(readClusterView));
         const outdatedNodes = nodes.filter((_, i) => views[i]?.peers.some(isOwner));
         return (
           outdatedNodes.length === 0 ||
-          new NotYet(`${joinNames(outdatedNodes)} still list it as an owner of slots`)
+          new ConditionNotMet(`${joinNames(outdatedNodes)} still list it as an owner of slots`)
         );
       };
       await waitUntil(what, check, {
@@ -355,35 +366,35 @@ class RemovalSteps {
    * another machine than the replica's come first.
    * @throws Failure, Cancelled
    */
-  async #repointReplicas(plan: RemovalPlan): Promise<void> {
+  async #reassignReplicas(plan: NodeRemovalPlan): Promise<void> {
     const { monitor, topologyId, operation } = this;
     if (plan.repointed.length === 0) return;
     const topology = await monitor.query(topologyId);
-    const nodes = await nodeHandles(monitor, topology);
-    const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
-    const stays = ({ id }: NodeSnapshot): boolean =>
+    const nodes = await createNodeHandles(monitor, topology);
+    const handlesById = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
+    const isStaying = ({ id }: NodeSnapshot): boolean =>
       ![...plan.leavers, ...plan.repointed].some((n) => n.id === id);
     // The remaining masters with slots, by id, with the number of replicas that stay with each.
     const replicaCounts = new Map<string, number>();
     for (const { master, replicas } of topologyStructure(topology).shards)
-      if (master && stays(master) && ownSlots(master).length > 0)
-        replicaCounts.set(master.id, replicas.filter(stays).length);
+      if (master && isStaying(master) && claimedSlotsOf(master).length > 0)
+        replicaCounts.set(master.id, replicas.filter(isStaying).length);
     const machineOf = (id: string) => topology.nodes.find((n) => n.id === id)?.container?.machine;
     for (const replica of plan.repointed) {
       const sameMachinePenalty = (id: string) => Number(machineOf(id) === machineOf(replica.id));
       const [bestEntry] = [...replicaCounts].sort(
         (a, b) => sameMachinePenalty(a[0]) - sameMachinePenalty(b[0]) || a[1] - b[1],
       );
-      const node = byId.get(replica.id);
-      const master = bestEntry && byId.get(bestEntry[0]);
+      const node = handlesById.get(replica.id);
+      const master = bestEntry && handlesById.get(bestEntry[0]);
       if (!bestEntry || !node || !master) throw new Failure(text('Node {0} no longer exists.', replica.name));
       replicaCounts.set(bestEntry[0], bestEntry[1] + 1);
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       operation.step(text('{0} follows {1}', node.name, master.name));
       await this.#retryWhileLoading(() => clusterReplicate(node, master));
       await waitForLinkUp(node, operation.signal, FULL_SYNC_TIMEOUT_MS);
     }
-    const respondingNodes = topology.nodes.filter(observedRole).flatMap((n) => byId.get(n.id) ?? []);
+    const respondingNodes = topology.nodes.filter(observedRole).flatMap((n) => handlesById.get(n.id) ?? []);
     await this.#retryWhileLoading(() => waitForClusterAgreement(respondingNodes, operation.signal));
   }
 }
@@ -397,31 +408,31 @@ const MAX_CONCURRENT_REMOVALS = 3;
  * continues where it stopped.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]): Promise<void> {
+export async function forgetAndRemoveNodes(task: Task, removedNodes: readonly RemovedNode[]): Promise<void> {
   const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
-  const nodes = await remainingNodes(monitor, topology, removed);
-  await operation.proveLock?.();
+  const nodes = await respondingNodeHandles(monitor, topology, removedNodes);
+  await operation.assertLockHeld?.();
   // Stopped servers cannot introduce themselves again.
-  await forEachLimit(removed, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
+  await forEachLimit(removedNodes, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
     operation.step(text('Stopping {0}', removedNode.name));
     await stopContainer(engine, removedNode.containerId, {}, operation.signal);
   });
   if (topology.shape === 'cluster') {
-    operation.step(text('The other nodes forget {0}', joinNames(removed)));
-    await forgetInCluster(nodes, removed, operation.signal);
+    operation.step(text('The other nodes forget {0}', joinNames(removedNodes)));
+    await makeClusterForgetNodes(nodes, removedNodes, operation.signal);
   }
-  await forgetInSentinels(task, nodes, removed);
-  if (removed.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removed);
-  await operation.proveLock?.();
+  await makeSentinelsForgetNodes(task, nodes, removedNodes);
+  if (removedNodes.some(({ role }) => role !== 'sentinel')) await assertMastersSurvived(task, removedNodes);
+  await operation.assertLockHeld?.();
   // Containers and volumes that are already gone are ignored.
-  await forEachLimit(removed, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
+  await forEachLimit(removedNodes, MAX_CONCURRENT_REMOVALS, async (removedNode) => {
     operation.step(text('Removing {0}', removedNode.name));
     await removeContainer(engine, removedNode.containerId);
     if (removedNode.volume !== undefined) await removeVolume(engine, removedNode.volume);
   });
   const listedIds = new Set((await listTopologyContainers(engine)).map(({ facts }) => facts.id));
-  const stillListed = removed.find(({ containerId }) => listedIds.has(containerId));
+  const stillListed = removedNodes.find(({ containerId }) => listedIds.has(containerId));
   if (stillListed)
     throw new Failure(text('The engine still lists the container of {0}', stillListed.name), {
       remedies: ['retry', 'showLog'],
@@ -431,15 +442,15 @@ export async function forgetAndErase(task: Task, removed: readonly RemovedNode[]
 /** If a master has died or restarted since the snapshot, a removed node's volume may hold the last copy. @throws Failure */
 async function assertMastersSurvived(
   task: Task<TopologyReader>,
-  removed: readonly RemovedNode[],
+  removedNodes: readonly RemovedNode[],
 ): Promise<void> {
   const { monitor, topology: topologyBefore } = task;
   const runIds = new Set((await monitor.query(topologyBefore.id, { retry: true })).nodes.map(runIdOf));
   const lostMaster = topologyBefore.nodes
-    .filter(({ container }) => !removed.some(({ containerId }) => containerId === container?.id))
+    .filter(({ container }) => !removedNodes.some(({ containerId }) => containerId === container?.id))
     .find((node) => observedRole(node) === 'master' && !runIds.has(runIdOf(node)));
   if (!lostMaster) return;
-  const names = joinNames(removed);
+  const names = joinNames(removedNodes);
   throw new Failure(
     text(
       '{0} was stopped but not removed, because the master {1} has failed in the meantime and the stopped node’s data may be needed',
@@ -447,7 +458,7 @@ async function assertMastersSurvived(
       lostMaster.name,
     ),
     {
-      next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      next: text('Use {0} to see what is wrong.', userActionTitle('showStatus')),
       remedies: ['openDashboard'],
     },
   );

@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
 import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { removeEffects } from '../../core/model/health/effects';
+import { nodeRemovalEffects } from '../../core/model/health/effects';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { majorityOf } from '../../core/model/sizes';
@@ -9,38 +9,43 @@ import type { JoiningNode, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, mastersOf, sentinelNodes } from '../../core/model/topology';
 import { selectNode } from '../../core/select-node';
-import { waitForPortsOrNotify } from '../create/published-ports';
+import { waitForPublishedPortsOrNotify } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
-import { stepLines } from '../failover/failover-plan';
+import { describeFailoverSteps } from '../failover/failover-plan';
 import { outcomeWithRemarks } from '../operations/activity-entry';
 import { type Proposal, withoutRoutineRemarks } from '../proposal';
 import { runOperation } from '../run-operation';
-import { checkMoves, checkNonKeyDataPreserved } from '../slots/check-moves';
-import { addNodes, finishAddition, prepareAddition, removeAddition } from './add-nodes';
-import type { AdditionPlan, AdditionRequest } from './plan-addition';
-import { planNodeRemoval, type RemovalPlan } from './plan-removal';
+import { checkNonKeyDataPreserved, checkSlotMoves } from '../slots/check-moves';
+import {
+  addNodes,
+  finishInterruptedAddition,
+  prepareNodeAddition,
+  removeUnfinishedAddition,
+} from './add-nodes';
+import type { NodeAdditionPlan, NodeAdditionRequest } from './plan-addition';
+import { type NodeRemovalPlan, planNodeRemoval } from './plan-removal';
 import { removeNode } from './remove-node';
 
 /** Adds nodes as planned. @returns what was done, in a sentence. @throws Failure, Cancelled; nothing is left behind */
 export async function growTopology(
   app: Application,
   topology: TopologySnapshot,
-  plan: AdditionPlan,
+  plan: NodeAdditionPlan,
   operation: OperationContext,
 ): Promise<Text> {
   const names = joinNames(plan.newNodes);
-  const nodes = plan.newNodes.map((p) => `${topology.id}/${p.name}`);
+  const nodeIds = plan.newNodes.map((p) => `${topology.id}/${p.name}`);
   const addedMessage = text('Added to {1}: {0}', names, topology.name);
   const describeEnd = outcomeWithRemarks(addedMessage);
   const options = {
-    doing: text('Adding {0}', names),
-    effects: { starts: nodes },
-    entry: { nodes, stepActions: ['making', 'start'] as const, describeOutcome: describeEnd },
+    progressTitle: text('Adding {0}', names),
+    effects: { starts: nodeIds },
+    entry: { nodes: nodeIds, stepActions: ['making', 'start'] as const, describeOutcome: describeEnd },
   };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
     addNodes({ monitor: app.monitor, operation: innerOperation }, plan),
   );
-  await waitForPortsOrNotify(app, topology.id, operation);
+  await waitForPublishedPortsOrNotify(app, topology.id, operation);
   return describeEnd(remarks).what;
 }
 
@@ -51,20 +56,20 @@ export const resumeAddition = (
   { id, name }: JoiningNode,
   operation: OperationContext,
 ): Promise<Text[]> =>
-  runOperation(app, topology, { doing: text('Adding {0}', name) }, operation, (innerOperation) =>
-    finishAddition({ monitor: app.monitor, operation: innerOperation }, id),
+  runOperation(app, topology, { progressTitle: text('Adding {0}', name) }, operation, (innerOperation) =>
+    finishInterruptedAddition({ monitor: app.monitor, operation: innerOperation }, id),
   );
 
 /** Removes what is left of an interrupted addition. @throws Failure, Cancelled */
 export function discardAddition(
   app: Application,
   topology: TopologySnapshot,
-  addition: string,
+  additionId: string,
   operation: OperationContext,
 ): Promise<void> {
-  const doing = text('Removing nodes that were only partly added');
-  return runOperation(app, topology, { doing }, operation, async (innerOperation) => {
-    await removeAddition({ monitor: app.monitor, topology, operation: innerOperation }, addition);
+  const progressTitle = text('Removing nodes that were only partly added');
+  return runOperation(app, topology, { progressTitle }, operation, async (innerOperation) => {
+    await removeUnfinishedAddition({ monitor: app.monitor, topology, operation: innerOperation }, additionId);
     await app.monitor.relist();
   });
 }
@@ -73,20 +78,20 @@ export function discardAddition(
 export async function shrinkTopology(
   app: Application,
   topology: TopologySnapshot,
-  plan: RemovalPlan,
+  plan: NodeRemovalPlan,
   operation: OperationContext,
 ): Promise<Text> {
   const { monitor, migrations } = app;
   const names = joinNames(plan.leavers);
-  const nodes = plan.leavers.map((l) => l.id);
+  const nodeIds = plan.leavers.map((l) => l.id);
   const removedMessage = text('Removed from {1}: {0}', names, topology.name);
   const describeEnd = outcomeWithRemarks(removedMessage);
   const options = {
-    doing: text('Removing {0}', names),
-    effects: removeEffects(topology, nodes),
-    entry: { nodes, stepActions: ['end', 'removal'] as const, describeOutcome: describeEnd },
+    progressTitle: text('Removing {0}', names),
+    effects: nodeRemovalEffects(topology, nodeIds),
+    entry: { nodes: nodeIds, stepActions: ['end', 'removal'] as const, describeOutcome: describeEnd },
   };
-  const moveOptions = { budgetMs: app.blockBudgetMs() };
+  const slotMoveOptions = { blockBudgetMs: app.maxBlockingCallMs() };
   const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
     removeNode(
       { monitor, operation: innerOperation },
@@ -94,7 +99,7 @@ export async function shrinkTopology(
       topology.id,
       plan.node.id,
       plan.way,
-      moveOptions,
+      slotMoveOptions,
     ),
   );
   return describeEnd(remarks).what;
@@ -125,20 +130,20 @@ export async function proposeAddition(
   input: AdditionInput,
 ): Promise<Proposal<ScalingOutcome>> {
   assertActionPossible(topology, 'addNodes');
-  const plan = await prepareAddition(app.monitor, topology.id, additionRequest(topology, input));
+  const plan = await prepareNodeAddition(app.monitor, topology.id, toAdditionRequest(topology, input));
   const nodes = plan.newNodes.map(({ name }) => name);
   return {
     title: text('Add {0}?', nodes.join(', ')),
     remarks: plan.remarks,
-    lines: stepLines(plan.steps),
+    lines: describeFailoverSteps(plan.steps),
     run: async (operation) => ({ nodes, summary: await growTopology(app, topology, plan, operation) }),
   };
 }
 
-function additionRequest(
+function toAdditionRequest(
   topology: TopologySnapshot,
   { kind, of, replicas = 1, count, quorum }: AdditionInput,
-): AdditionRequest {
+): NodeAdditionRequest {
   switch (kind) {
     case 'shard':
       return { kind, replicas };
@@ -160,7 +165,7 @@ function additionRequest(
 }
 
 export interface RemovalProposal extends Proposal<ScalingOutcome> {
-  readonly plan: RemovalPlan;
+  readonly plan: NodeRemovalPlan;
 }
 
 /**
@@ -192,19 +197,21 @@ export function proposeNodeRemovals(
       remarks: plan.remarks,
       brief: [
         ...(plan.successor ? [text('{0} becomes master first.', plan.successor.name)] : []),
-        ...(plan.moves.length > 0 ? [text('Its slots move to other masters first, with their keys.')] : []),
+        ...(plan.slotMoves.length > 0
+          ? [text('Its slots move to other masters first, with their keys.')]
+          : []),
         text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
         ...withoutRoutineRemarks(
           plan.remarks,
           text('For 60 s, the other nodes do not let {0} rejoin the cluster', ''),
         ),
       ],
-      lines: stepLines(plan.steps),
+      lines: describeFailoverSteps(plan.steps),
       async check(operation) {
         if (plan.successor)
           await proposeFailover(app, topology, { node: plan.successor.name }).check?.(operation);
-        else if (plan.moves.length > 0)
-          await checkMoves({ monitor: app.monitor, topology, operation }, plan.moves);
+        else if (plan.slotMoves.length > 0)
+          await checkSlotMoves({ monitor: app.monitor, topology, operation }, plan.slotMoves);
         else await checkNonKeyDataPreserved({ monitor: app.monitor, topology, operation }, plan.leavers);
       },
       run: async (operation) => ({ nodes, summary: await shrinkTopology(app, topology, plan, operation) }),

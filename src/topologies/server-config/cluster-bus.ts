@@ -5,22 +5,23 @@
  */
 
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 
 export const BUS_PROTECTION_DIRECTIVE = 'cluster-bus-port-protected-mode';
 
-export const ALLOW_PLAIN_BUS = `${BUS_PROTECTION_DIRECTIVE} no`;
+export const DISABLE_BUS_PROTECTION_LINE = `${BUS_PROTECTION_DIRECTIVE} no`;
 
-export const protectsBus = (server: ServerVersion): boolean => supports(server, 'clusterBusProtectedMode');
+export const hasBusProtectedMode = (server: ServerVersion): boolean =>
+  serverSupports(server, 'clusterBusProtectedMode');
 
 const isDirectiveOn = (directive: string, conf: string): boolean =>
   lastDirectiveArgs(directive, parseDirectives(conf))?.[0]?.toLowerCase() === 'yes';
 
-const hasPlainBus = (conf: string): boolean =>
+const hasBusWithoutTls = (conf: string): boolean =>
   isDirectiveOn('cluster-enabled', conf) && !isDirectiveOn('tls-cluster', conf);
 
-const allowsPlainBus = (line: string): boolean =>
+const disablesBusProtection = (line: string): boolean =>
   lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(line))?.[0]?.toLowerCase() === 'no';
 
 /**
@@ -28,19 +29,20 @@ const allowsPlainBus = (line: string): boolean =>
  * not know it. Patches of older releases that know the setting have it off anyway. A user's own `yes` is left for the
  * server to judge.
  */
-export function withBusSetting(conf: string, server: ServerVersion): string {
+export function withBusProtectedModeAdapted(conf: string, server: ServerVersion): string {
   const lines = conf.split('\n');
-  if (!protectsBus(server)) return lines.filter((line) => !allowsPlainBus(line)).join('\n');
-  if (!hasPlainBus(conf) || lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(conf))) return conf;
+  if (!hasBusProtectedMode(server)) return lines.filter((line) => !disablesBusProtection(line)).join('\n');
+  if (!hasBusWithoutTls(conf) || lastDirectiveArgs(BUS_PROTECTION_DIRECTIVE, parseDirectives(conf)))
+    return conf;
   const clusterEnabledIndex = lines.findLastIndex((line) => isDirectiveOn('cluster-enabled', line));
-  return lines.toSpliced(clusterEnabledIndex + 1, 0, ALLOW_PLAIN_BUS).join('\n');
+  return lines.toSpliced(clusterEnabledIndex + 1, 0, DISABLE_BUS_PROTECTION_LINE).join('\n');
 }
 
 /**
- * A shell command that does what {@link withBusSetting} does, but on the machine where an export runs, because a tag
+ * A shell command that does what {@link withBusProtectedModeAdapted} does, but on the machine where an export runs, because a tag
  * such as `redis:8` may mean another release there. A server that knows the setting has its name in its executable. The
  * command contains no single quotes.
  * @param executable and `file` are shell words
  */
-export const busSettingCommand = (executable: string, file: string): string =>
-  `sed -i "/^${ALLOW_PLAIN_BUS}/d" ${file}; if grep -q ${BUS_PROTECTION_DIRECTIVE} "$(command -v ${executable})"; then echo ${ALLOW_PLAIN_BUS} >> ${file}; fi`;
+export const adaptBusProtectedModeCommand = (executable: string, file: string): string =>
+  `sed -i "/^${DISABLE_BUS_PROTECTION_LINE}/d" ${file}; if grep -q ${BUS_PROTECTION_DIRECTIVE} "$(command -v ${executable})"; then echo ${DISABLE_BUS_PROTECTION_LINE} >> ${file}; fi`;

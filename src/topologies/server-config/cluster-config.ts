@@ -1,5 +1,5 @@
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { IntendedRole } from '../../core/model/snapshot';
@@ -23,7 +23,7 @@ export function newClusterLines(
   masterCount: number,
   randomId: () => string,
 ): NodesConfLine[] {
-  const shards = allotSlots(masterCount).map((range) => ({ shardId: randomId(), slots: [range] }));
+  const shards = splitSlotsEvenly(masterCount).map((range) => ({ shardId: randomId(), slots: [range] }));
   const nodesWithIds = nodes.map((member) => ({ ...member, id: randomId(), shard: member.shard ?? 0 }));
   return nodesWithIds.map(({ id, address, port, shard }, i) => {
     const { shardId = '', slots = [] } = shards[shard] ?? {};
@@ -61,7 +61,7 @@ export function nodesConfText(
   server: ServerVersion,
   tls: boolean,
 ): string {
-  const hasAuxFields = supports(server, 'nodesConfAuxFields');
+  const hasAuxFields = serverSupports(server, 'nodesConfAuxFields');
   const textLines = lines.map((line) => {
     const aux = hasAuxFields ? `,,tls-port=${tls ? line.port : 0},shard-id=${line.shardId}` : '';
     const port = hasAuxFields && tls ? 0 : line.port;
@@ -109,13 +109,13 @@ function formingNodeTimeoutMs(spec: ClusterSpec): number {
  * Configuration lines for the time while the cluster is being formed. With such a short timeout, replicas would start
  * elections for masters that have not even started, so failover is off.
  */
-export const formingConfigLines = (spec: ClusterSpec): string[] => [
+export const clusterFormationConfigLines = (spec: ClusterSpec): string[] => [
   `cluster-node-timeout ${formingNodeTimeoutMs(spec)}`,
   'cluster-replica-no-failover yes',
 ];
 
 /** Applies the settings the spec asks for once the cluster is formed. */
-export const commandsAfterForming = (spec: ClusterSpec): string[][] => [
+export const commandsAfterClusterFormation = (spec: ClusterSpec): string[][] => [
   ['CONFIG', 'SET', 'cluster-node-timeout', String(spec.nodeTimeoutMs)],
   ['CONFIG', 'SET', 'cluster-replica-no-failover', configuredNoFailover(spec.extraConfig) ?? 'no'],
   ['CONFIG', 'REWRITE'],
@@ -131,7 +131,7 @@ const configuredNoFailover = (lines: readonly string[]): string | undefined =>
  * Splits the slots among masters into contiguous, even ranges, exactly as `redis-cli --cluster create` does
  * (redis-cli.c, clusterManagerCommandCreate): 3 masters get 0-5460, 5461-10922, 10923-16383.
  */
-export function allotSlots(masterCount: number): SlotRange[] {
+export function splitSlotsEvenly(masterCount: number): SlotRange[] {
   const slotsPerMaster = SLOT_COUNT / masterCount;
   const ranges: SlotRange[] = [];
   let first = 0;

@@ -1,24 +1,24 @@
 import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import {
   type AclUserOptions,
-  dataUserLines,
+  dataNodeAclLines,
+  sentinelAclLines,
   sentinelPasswordLines,
-  sentinelUserLines,
 } from '../../core/model/config/acl';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import { configString } from '../../core/model/quoting';
+import { quoteConfigString } from '../../core/model/quoting';
 import { type Login, passwordForSentinels, type TopologySecrets } from '../../core/model/secrets';
 import {
   DEFAULT_APP_RIGHTS,
   type Persistence,
-  type Shape,
   type Spec,
+  type TopologyShape,
   type UserPasswords,
 } from '../../core/model/spec';
-import { withBusSetting } from './cluster-bus';
-import { formingConfigLines } from './cluster-config';
+import { withBusProtectedModeAdapted } from './cluster-bus';
+import { clusterFormationConfigLines } from './cluster-config';
 import { portConfigLines } from './tls';
 
 /**
@@ -48,14 +48,16 @@ export function dataNodeConf(
     'repl-diskless-load on-empty-db',
     ...PERSISTENCE_LINES[spec.persistence],
   ];
-  if (supports(server, 'enableDebugCommand')) lines.push('enable-debug-command local');
+  if (serverSupports(server, 'enableDebugCommand')) lines.push('enable-debug-command local');
   if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
   lines.push(...dataAuthLines(spec, secrets, server));
   if (spec.shape === 'cluster') {
     lines.push(
       'cluster-enabled yes',
       'cluster-config-file nodes.conf',
-      ...(nodeTimeoutMs === undefined ? formingConfigLines(spec) : [`cluster-node-timeout ${nodeTimeoutMs}`]),
+      ...(nodeTimeoutMs === undefined
+        ? clusterFormationConfigLines(spec)
+        : [`cluster-node-timeout ${nodeTimeoutMs}`]),
     );
     if (spec.clients === 'host')
       lines.push(
@@ -63,13 +65,13 @@ export function dataNodeConf(
         'cluster-preferred-endpoint-type hostname',
       );
   }
-  return withBusSetting(`${[...lines, ...spec.extraConfig].join('\n')}\n`, server);
+  return withBusProtectedModeAdapted(`${[...lines, ...spec.extraConfig].join('\n')}\n`, server);
 }
 
 export const confFileName = (isSentinel: boolean): string => (isSentinel ? 'sentinel.conf' : 'redis.conf');
 
 /** The command that starts a server with the configuration file in a folder. */
-export function serverCommand(
+export function serverStartCommand(
   { product }: ServerVersion,
   isSentinel: boolean,
   folder = DATA_DIR,
@@ -99,7 +101,7 @@ export function initialSentinelConf(
 }
 
 /** Pairs of a spec's field and the matching option of a monitored master. */
-export const SENTINEL_TIMINGS = [
+export const SENTINEL_OPTIONS_BY_SPEC_FIELD = [
   ['downAfterMs', 'down-after-milliseconds'],
   ['failoverTimeoutMs', 'failover-timeout'],
   ['parallelSyncs', 'parallel-syncs'],
@@ -116,24 +118,24 @@ export function sentinelAuthCommand(masterName: string, { user, password }: Logi
  * master or replica.
  */
 export function dataAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
-  const users = usersOf(spec, secrets, server);
-  if (users) return dataUserLines(users);
-  return secrets.password === undefined ? [] : passwordLines(secrets.password, spec.shape);
+  const users = aclUserOptionsOf(spec, secrets, server);
+  if (users) return dataNodeAclLines(users);
+  return secrets.password === undefined ? [] : requirepassConfigLines(secrets.password, spec.shape);
 }
 
 /** The configuration lines of a data node that is protected by a password alone. */
-export function passwordLines(password: string, shape: Shape): string[] {
-  const lines = [`requirepass ${configString(password)}`, `masterauth ${configString(password)}`];
+export function requirepassConfigLines(password: string, shape: TopologyShape): string[] {
+  const lines = [`requirepass ${quoteConfigString(password)}`, `masterauth ${quoteConfigString(password)}`];
   const sentinelPassword = passwordForSentinels(password);
   // Sentinels can be added to a replication topology later, but never to a cluster.
   if (shape === 'cluster' || sentinelPassword === password) return lines;
-  return [...lines, `user default on ${configString(`>${password}`)} >${sentinelPassword} ~* &* +@all`];
+  return [...lines, `user default on ${quoteConfigString(`>${password}`)} >${sentinelPassword} ~* &* +@all`];
 }
 
 /** Who can log in to a sentinel, and how it logs in to other sentinels. */
 export function sentinelAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
-  const users = usersOf(spec, secrets, server);
-  if (users) return sentinelUserLines(users);
+  const users = aclUserOptionsOf(spec, secrets, server);
+  if (users) return sentinelAclLines(users);
   return secrets.password === undefined ? [] : sentinelPasswordLines(secrets.password, server);
 }
 
@@ -142,7 +144,11 @@ export function samePasswordForAllUsers(password: string): UserPasswords {
   return { admin: password, app: password, replication: password, sentinel: password };
 }
 
-function usersOf(spec: Spec, { users }: TopologySecrets, server: ServerVersion): AclUserOptions | undefined {
+function aclUserOptionsOf(
+  spec: Spec,
+  { users }: TopologySecrets,
+  server: ServerVersion,
+): AclUserOptions | undefined {
   return (
     users && { shape: spec.shape, rights: spec.appRights ?? DEFAULT_APP_RIGHTS, server, passwords: users }
   );

@@ -1,15 +1,15 @@
 import { CA_CERTIFICATE_PATH, TLS_FOLDER } from '../../core/model/config/node-paths';
 import type { CertificateIssuer, CertificateSubject } from '../../core/model/secrets';
 
-export const NODE_CERTIFICATE = `${TLS_FOLDER}/node.crt`;
+export const NODE_CERTIFICATE_PATH = `${TLS_FOLDER}/node.crt`;
 
-const NODE_KEY = `${TLS_FOLDER}/node.key`;
+const NODE_KEY_PATH = `${TLS_FOLDER}/node.key`;
 
 /**
  * The authority's private key, kept only in the first node's volume. Nodes added later get their certificates from it.
  * When the first node is removed, the key moves to another node together with the completeness mark.
  */
-export const CA_KEY = `${TLS_FOLDER}/ca.key`;
+export const CA_KEY_PATH = `${TLS_FOLDER}/ca.key`;
 
 /** Certificates that expire within this time are reported, and renewed when the occasion arises. */
 export const CERTIFICATE_EXPIRY_THRESHOLD_MS = 30 * 86_400_000;
@@ -22,10 +22,10 @@ export const RELOAD_CERTIFICATES_COMMAND: readonly string[] = [
   'CONFIG',
   'SET',
   'tls-cert-file',
-  `/data/${NODE_CERTIFICATE}`,
+  `/data/${NODE_CERTIFICATE_PATH}`,
 ];
 
-export const INDEX_WITHOUT_CA_KEY = -1;
+export const NODE_INDEX_WITHOUT_CA_KEY = -1;
 
 /**
  * The files a node needs to identify itself and to verify others. Paths are relative to its data directory.
@@ -39,9 +39,9 @@ export function tlsFiles(
   const { certificate, key } = issuer.issue(node);
   return [
     { name: CA_CERTIFICATE_PATH, content: issuer.certificate },
-    { name: NODE_CERTIFICATE, content: certificate },
-    { name: NODE_KEY, content: key },
-    ...(node.index === 0 ? [{ name: CA_KEY, content: issuer.key }] : []),
+    { name: NODE_CERTIFICATE_PATH, content: certificate },
+    { name: NODE_KEY_PATH, content: key },
+    ...(node.index === 0 ? [{ name: CA_KEY_PATH, content: issuer.key }] : []),
   ];
 }
 
@@ -58,8 +58,8 @@ export function portConfigLines(
   return [
     'port 0',
     `tls-port ${port}`,
-    `tls-cert-file /data/${NODE_CERTIFICATE}`,
-    `tls-key-file /data/${NODE_KEY}`,
+    `tls-cert-file /data/${NODE_CERTIFICATE_PATH}`,
+    `tls-key-file /data/${NODE_KEY_PATH}`,
     `tls-ca-cert-file /data/${CA_CERTIFICATE_PATH}`,
     // Clients need only the authority's certificate; if they present one of their own, it is verified. Between cluster
     // nodes both sides must present one regardless.

@@ -2,7 +2,7 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import { runInTemporaryContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { readFolderOwner } from '../../core/docker/files/file-owners';
-import { readPlainFile } from '../../core/docker/files/files';
+import { readRegularFile } from '../../core/docker/files/files';
 import {
   copyImage,
   hasImage,
@@ -11,10 +11,10 @@ import {
   withProbeContainer,
 } from '../../core/docker/images/images';
 import { pullImage } from '../../core/docker/images/pull-image';
-import { askOncePerImage } from '../../core/docker/records/image-records';
+import { probeOncePerImage } from '../../core/docker/records/image-records';
 import { readBundledModules } from '../../core/docker/servers/start-server';
-import { moduleCleanupEntryPoint, moduleConf } from '../../core/model/config/bundled-modules';
-import { bundledSearchNeedsRelay, relayingEntryPoint } from '../../core/model/config/loopback-relay';
+import { loadModuleLinesOf, moduleCleanupEntryPoint } from '../../core/model/config/bundled-modules';
+import { bundledSearchNeedsRelay, entryPointWithLoopbackRelay } from '../../core/model/config/loopback-relay';
 import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
 import { CHOOSE_OFFICIAL_IMAGE } from '../../core/model/images/official-images';
@@ -23,7 +23,7 @@ import type { BundledModules } from '../../core/model/observed/evidence/engine';
 import type { OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { isBoolean, listOf, matching, objectWith, oneOf, optional } from '../../core/model/util/guards';
+import { isBoolean, listOf, objectWith, oneOf, optional, stringMatching } from '../../core/model/util/guards';
 import { isRecord } from '../../core/model/util/json';
 import { LABEL } from '../../core/stored/labels';
 
@@ -47,14 +47,14 @@ async function copyToMachines(engine: Engine, image: string, operation: Operatio
   if (engine.members.length === 1) return;
   const checks = engine.members.map(async (member) => ({
     member,
-    has: await hasImage(member, image, operation.signal),
+    hasCopy: await hasImage(member, image, operation.signal),
   }));
   const outcomes = await Promise.allSettled(checks);
   // Machines that do not respond get no containers.
   const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
-  const source = replies.find(({ has }) => has)?.member;
-  for (const { member, has } of replies) {
-    if (has || !source) continue;
+  const source = replies.find(({ hasCopy }) => hasCopy)?.member;
+  for (const { member, hasCopy } of replies) {
+    if (hasCopy || !source) continue;
     operation.step(text('Copying {0} to {1}', image, member.name));
     await copyImage(source, member, image, operation.signal);
   }
@@ -70,7 +70,7 @@ export const SERVER_UID = 999;
 export const SERVER_GID = 999;
 
 /** The owner and mode of a file that only the server may read. */
-export const PRIVATE_FILE = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID } as const;
+export const SERVER_ONLY_FILE_ATTRIBUTES = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID } as const;
 
 /** The user a node's container runs as, and the root capabilities it keeps. */
 interface ServerUser {
@@ -96,19 +96,19 @@ type ReadFromImage = (path: string) => Promise<string>;
  * @throws Failure, Cancelled
  */
 async function chooseServerUser(
-  read: ReadFromImage,
+  readImageFile: ReadFromImage,
   imageUser: string,
-  owner: { readonly uid: number; readonly gid: number } | undefined,
+  dataFolderOwner: { readonly uid: number; readonly gid: number } | undefined,
 ): Promise<ServerUser> {
   const [name = '', group] = imageUser.split(':');
   if (!['', '0', 'root'].includes(name)) {
-    const entries = (await read('/etc/passwd')).split('\n').map((line) => line.split(':'));
+    const entries = (await readImageFile('/etc/passwd')).split('\n').map((line) => line.split(':'));
     // Like Docker, which gives a user without an entry the group 0.
     const [, , uid = name, gid = '0'] = entries.find((entry) => entry[0] === name || entry[2] === name) ?? [];
     return { ...(uid !== String(SERVER_UID) && { user: `${SERVER_UID}:${group ?? gid}` }), capabilities: [] };
   }
-  return owner?.uid === SERVER_UID
-    ? { user: `${owner.uid}:${owner.gid}`, capabilities: [] }
+  return dataFolderOwner?.uid === SERVER_UID
+    ? { user: `${dataFolderOwner.uid}:${dataFolderOwner.gid}`, capabilities: [] }
     : { capabilities: DROP_ROOT_CAPABILITIES };
 }
 
@@ -129,12 +129,12 @@ export async function readServerVersion(
 }
 
 async function detectVersion(engine: Engine, image: ImageFacts, signal: AbortSignal): Promise<ServerVersion> {
-  const question = {
+  const imageQuery = {
     name: 'version',
-    isAnswer: isVersion,
-    ask: () => runVersionCommand(engine, image.reference, signal),
+    isValidResult: isVersion,
+    run: () => runVersionCommand(engine, image.reference, signal),
   };
-  return versionFromEnv(image.env) ?? askOncePerImage(engine, image, question, signal);
+  return versionFromEnv(image.env) ?? probeOncePerImage(engine, image, imageQuery, signal);
 }
 
 const isVersion = (value: unknown): value is ServerVersion =>
@@ -184,8 +184,8 @@ export async function assertImageSupportsTls(
   image: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const question = { name: 'tls', isAnswer: isBoolean, ask: () => supportsTls(engine, image, signal) };
-  if (await askOncePerImage(engine, await inspectImage(engine, image, signal), question, signal)) return;
+  const imageQuery = { name: 'tls', isValidResult: isBoolean, run: () => supportsTls(engine, image, signal) };
+  if (await probeOncePerImage(engine, await inspectImage(engine, image, signal), imageQuery, signal)) return;
   throw new Failure(text('The server in the image {0} was built without TLS', image), {
     next: CHOOSE_OFFICIAL_IMAGE,
     remedies: ['chooseImage'],
@@ -223,22 +223,22 @@ export interface ImageStartOptions {
 }
 
 /** The part that is read from the image's files. */
-type StartFacts = Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
+type ImageStartFacts = Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
 
 /**
  * These facts reach a shell, a configuration file and the rights of a container, so only values that an image can yield
  * are accepted.
  */
-const areStartFacts = objectWith<StartFacts>({
+const areStartFacts = objectWith<ImageStartFacts>({
   runsAs: objectWith({
-    user: optional(matching(new RegExp(`^${SERVER_UID}:[\\w.-]+$`))),
+    user: optional(stringMatching(new RegExp(`^${SERVER_UID}:[\\w.-]+$`))),
     capabilities: (value) => [[], DROP_ROOT_CAPABILITIES].some((known) => deepEqual(value, known)),
   }),
   ownsFolder: isBoolean,
   modules: optional(
-    objectWith({ configFile: oneOf([DATA_CONF_PATH]), from: listOf(matching(/^\/[\w./-]+$/)) }),
+    objectWith({ configFile: oneOf([DATA_CONF_PATH]), from: listOf(stringMatching(/^\/[\w./-]+$/)) }),
   ),
-  moduleConf: matching(/^(?:loadmodule[\w./ \t-]+\n)*$/),
+  moduleConf: stringMatching(/^(?:loadmodule[\w./ \t-]+\n)*$/),
 });
 
 /** Finds out how to start an image's servers. @throws Failure, Cancelled */
@@ -248,21 +248,21 @@ export async function readImageStartOptions(
   signal: AbortSignal,
 ): Promise<ImageStartOptions> {
   const imageFacts = await inspectImage(engine, image, signal);
-  const question = {
+  const imageQuery = {
     name: 'start',
-    isAnswer: areStartFacts,
-    ask: () => readStartFacts(engine, imageFacts, signal),
+    isValidResult: areStartFacts,
+    run: () => readStartFacts(engine, imageFacts, signal),
   };
-  const startFacts = await askOncePerImage(engine, imageFacts, question, signal);
+  const startFacts = await probeOncePerImage(engine, imageFacts, imageQuery, signal);
   const cleanupEntryPoint =
     startFacts.modules && moduleCleanupEntryPoint(imageFacts.entrypoint, startFacts.modules);
-  const needsRelay =
+  const needsSearchRelay =
     cleanupEntryPoint && bundledSearchNeedsRelay(await detectVersion(engine, imageFacts, signal));
   const { user, capabilities } = startFacts.runsAs;
   return {
     ...startFacts,
     runsAs: { ...(user && { user }), capabilities },
-    entryPoint: needsRelay ? relayingEntryPoint(cleanupEntryPoint) : cleanupEntryPoint,
+    entryPoint: needsSearchRelay ? entryPointWithLoopbackRelay(cleanupEntryPoint) : cleanupEntryPoint,
     exportedEntryPoint: cleanupEntryPoint,
   };
 }
@@ -271,7 +271,7 @@ function readStartFacts(
   engine: Engine,
   { reference, user, cmd }: ImageFacts,
   signal: AbortSignal,
-): Promise<StartFacts> {
+): Promise<ImageStartFacts> {
   const probe = {
     image: reference,
     command: ['redis-server', DATA_CONF_PATH],
@@ -279,14 +279,14 @@ function readStartFacts(
   };
   return withProbeContainer(engine, probe, async (containerId) => {
     const container = await inspectContainer(engine, containerId, signal);
-    const owner = await readFolderOwner(engine, containerId, DATA_DIR, signal);
-    const read: ReadFromImage = async (path) =>
-      String((await readPlainFile(engine, containerId, path, signal))?.content ?? '');
+    const dataFolderOwner = await readFolderOwner(engine, containerId, DATA_DIR, signal);
+    const readImageFile: ReadFromImage = async (path) =>
+      String((await readRegularFile(engine, containerId, path, signal))?.content ?? '');
     const facts = {
-      runsAs: await chooseServerUser(read, user, owner),
-      ownsFolder: owner?.uid === SERVER_UID,
+      runsAs: await chooseServerUser(readImageFile, user, dataFolderOwner),
+      ownsFolder: dataFolderOwner?.uid === SERVER_UID,
       modules: await readBundledModules(engine, container, signal),
-      moduleConf: moduleConf(await withScripts(read, cmd)),
+      moduleConf: loadModuleLinesOf(await joinCommandAndScripts(readImageFile, cmd)),
     };
     // Had a prune removed the container meanwhile, its files would have seemed not to exist.
     await inspectContainer(engine, containerId, signal);
@@ -295,7 +295,10 @@ function readStartFacts(
 }
 
 /** A command, followed by the content of the scripts in it. */
-async function withScripts(read: ReadFromImage, command: readonly string[]): Promise<string> {
+async function joinCommandAndScripts(
+  readImageFile: ReadFromImage,
+  command: readonly string[],
+): Promise<string> {
   const paths = command.filter((arg) => /^\/.*\.sh$/.test(arg));
-  return [command.join(' '), ...(await Promise.all(paths.map(read)))].join('\n');
+  return [command.join(' '), ...(await Promise.all(paths.map(readImageFile)))].join('\n');
 }

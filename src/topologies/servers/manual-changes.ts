@@ -7,12 +7,12 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readSettings } from '../nodes/server-settings';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { readServerSettings } from '../nodes/server-settings';
 import { dataNodeConf } from '../server-config/server-config';
 import { readImageStartOptions, readServerVersion } from './inspect-image';
 import { utf8AsLatin1 } from './node-config';
-import { runningImage } from './running-image';
+import { readContainerImageName } from './running-image';
 import { withTrialServer } from './trial-server';
 
 /**
@@ -21,8 +21,8 @@ import { withTrialServer } from './trial-server';
  * @param options `withLogLevel` replaces the log level with which a temporary server starts
  * @throws Failure, Cancelled, and connection errors
  */
-export async function readBaselineSettings(
-  monitor: NodeControl,
+export async function readSettingsOfFreshServer(
+  monitor: ServerAndContainerAccess,
   topology: TopologySnapshot,
   spec: Spec,
   node: NodeSnapshot,
@@ -30,7 +30,7 @@ export async function readBaselineSettings(
   { withLogLevel = false } = {},
 ): Promise<ServerSettings> {
   const engine = await monitor.connect();
-  const image = await runningImage(engine, requireContainer(node).id, signal);
+  const image = await readContainerImageName(engine, requireContainer(node).id, signal);
   const secrets = await monitor.credentials.secretsOf(topology.id);
   const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const conf =
@@ -40,10 +40,10 @@ export async function readBaselineSettings(
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
     const [level] = lastDirectiveArgs('loglevel', parseDirectives(conf)) ?? [];
     if (withLogLevel && level) await connection.run(['CONFIG', 'SET', 'loglevel', level]);
-    return readSettings(connection);
+    return readServerSettings(connection);
   });
 }
 
-/** The names of the settings that were changed by hand. @param baseline see {@link readBaselineSettings} */
+/** The names of the settings that were changed by hand. @param baseline see {@link readSettingsOfFreshServer} */
 export const manuallyChangedSettings = (running: ServerSettings, baseline: ServerSettings): string[] =>
   differingSettingNames(running, baseline).filter((name) => !isNodeSpecificSetting(name));

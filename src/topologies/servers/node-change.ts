@@ -5,17 +5,17 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 export type SettingValues = ReadonlyMap<string, string>;
 
 /** The differences that the nodes have after a rolling restart. */
-export interface RestartChange {
+export interface RollingRestartChange {
   readonly image?: string | undefined;
   /** For data nodes only. */
   readonly config?: ConfigChange | undefined;
 }
 
 /** Podman lists images with their registry and tag. */
-const shortImage = (image: string): string =>
+const shortImageName = (image: string): string =>
   image.replace(/^(docker\.io\/|localhost\/)?(library\/)?/, '').replace(/:latest$/, '');
 
-export const needsImage = ({ container }: NodeSnapshot, { image }: RestartChange): boolean =>
-  image !== undefined && container !== undefined && shortImage(container.image) !== shortImage(image);
+export const needsImageChange = ({ container }: NodeSnapshot, { image }: RollingRestartChange): boolean =>
+  image !== undefined && container !== undefined && shortImageName(container.image) !== shortImageName(image);
 
 export const isDataNode = ({ intended }: NodeSnapshot): boolean => intended !== 'sentinel';

@@ -6,7 +6,7 @@ import { applyConfigChange, type ConfigChange, changedDirectives } from '../../c
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { withMastersShardIds } from '../../core/model/config/shard-ids';
 import { Failure } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
@@ -15,22 +15,22 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { TarFile } from '../../core/model/util/tar-file';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { REWRITE_COMMAND } from '../nodes/commands';
-import { failWith } from '../nodes/server-errors';
-import { withBusSetting } from '../server-config/cluster-bus';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
+import { rethrowAsFailure } from '../nodes/server-errors';
+import { withBusProtectedModeAdapted } from '../server-config/cluster-bus';
 import {
   confFileName,
   dataAuthLines,
   samePasswordForAllUsers,
   sentinelAuthLines,
 } from '../server-config/server-config';
-import { PRIVATE_FILE, readImageStartOptions, readServerVersion } from './inspect-image';
+import { readImageStartOptions, readServerVersion, SERVER_ONLY_FILE_ATTRIBUTES } from './inspect-image';
 import type { SettingValues } from './node-change';
-import { isDataNode, needsImage, type RestartChange } from './node-change';
-import { runningImage } from './running-image';
+import { isDataNode, needsImageChange, type RollingRestartChange } from './node-change';
+import { readContainerImageName } from './running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
 export interface NodeConfig {
@@ -43,11 +43,11 @@ const NODES_CONF = 'nodes.conf';
 const confFileNameOf = (node: NodeSnapshot): string => confFileName(!isDataNode(node));
 
 /** Makes a server write what was set while it ran, and its role, to its file. @throws Failure */
-export async function saveNodeConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
+export async function saveNodeConfig(monitor: RedisServerAccess, node: NodeSnapshot): Promise<void> {
   const connection = await monitor.connectionTo(node.id);
   await connection
-    .run(isDataNode(node) ? REWRITE_COMMAND : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
-    .catch(failWith(text('{0} could not save its configuration', node.name)));
+    .run(isDataNode(node) ? CONFIG_REWRITE_COMMAND : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
+    .catch(rethrowAsFailure(text('{0} could not save its configuration', node.name)));
 }
 
 /** Reads a node's files, or their copies in another container. @throws Failure */
@@ -68,15 +68,15 @@ export async function readNodeConfig(
   };
 }
 
-export const serverFile = (path: string, latin1: string): TarFile => ({
+export const serverOwnedTarFile = (path: string, latin1: string): TarFile => ({
   path,
   content: Buffer.from(latin1, 'latin1'),
-  ...PRIVATE_FILE,
+  ...SERVER_ONLY_FILE_ATTRIBUTES,
 });
 
-export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
-  serverFile(confFileNameOf(node), conf),
-  ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
+export const nodeConfigTarFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
+  serverOwnedTarFile(confFileNameOf(node), conf),
+  ...(nodesConf === undefined ? [] : [serverOwnedTarFile(NODES_CONF, nodesConf)]),
 ];
 
 /** Text as the bytes of its UTF-8 form, which is how {@link NodeConfig} holds it. */
@@ -97,13 +97,13 @@ export async function configAfterChange(
   spec: Spec | undefined,
   node: NodeSnapshot,
   { conf, nodesConf }: NodeConfig,
-  { image, config }: RestartChange,
+  { image, config }: RollingRestartChange,
   writerImage?: string,
 ): Promise<NodeConfig> {
-  const sourceImage = writerImage ?? (await runningImage(engine, requireContainer(node).id));
+  const sourceImage = writerImage ?? (await readContainerImageName(engine, requireContainer(node).id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
   const sourceTraits = await readImageTraits(engine, sourceImage);
-  const adapted = adaptConfigToImage(
+  const adaptedConf = adaptConfigToImage(
     conf,
     kind,
     spec,
@@ -111,7 +111,7 @@ export async function configAfterChange(
     await readImageTraits(engine, image ?? sourceImage),
   );
   return {
-    conf: config && kind === 'data' ? applyConfigChange(adapted, inLatin1(config)) : adapted,
+    conf: config && kind === 'data' ? applyConfigChange(adaptedConf, inLatin1(config)) : adaptedConf,
     nodesConf: nodesConf && withMastersShardIds(nodesConf),
   };
 }
@@ -142,9 +142,9 @@ export async function readConfigValues(
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function findNodesLackingChange(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   { nodes }: TopologySnapshot,
-  change: RestartChange,
+  change: RollingRestartChange,
   settings: SettingValues,
 ): Promise<Set<string>> {
   const lacksConfig = async (node: NodeSnapshot, config: ConfigChange): Promise<boolean> => {
@@ -161,7 +161,7 @@ export async function findNodesLackingChange(
   const nodeIds = new Set<string>();
   for (const node of nodes)
     if (
-      needsImage(node, change) ||
+      needsImageChange(node, change) ||
       (change.config && isDataNode(node) && (await lacksConfig(node, change.config)))
     )
       nodeIds.add(node.id);
@@ -185,15 +185,15 @@ export function adaptConfigToImage(
   conf: string,
   kind: 'data' | 'sentinel',
   spec: Spec | undefined,
-  from: ImageTraits,
-  to: ImageTraits,
+  oldImage: ImageTraits,
+  newImage: ImageTraits,
 ): string {
-  const lines = withoutBundledModules(conf, [...from.modulePaths, ...to.modulePaths])
+  const lines = withoutBundledModules(conf, [...oldImage.modulePaths, ...newImage.modulePaths])
     .trimEnd()
     .split('\n');
-  const oldUsers = generatedUserLines(kind, spec, from);
-  const newUsers = generatedUserLines(kind, spec, to);
-  const adapted = lines.map((line) => {
+  const oldUsers = generatedUserLines(kind, spec, oldImage);
+  const newUsers = generatedUserLines(kind, spec, newImage);
+  const adaptedLines = lines.map((line) => {
     const tokens = line.split(' ');
     const [oldRules, newRules] = [oldUsers, newUsers].map((users) =>
       users.find(([, name]) => name === tokens[1]),
@@ -205,12 +205,14 @@ export function adaptConfigToImage(
     ].join(' ');
   });
   const lacksDebug =
-    !supports(from.server, 'enableDebugCommand') &&
+    !serverSupports(oldImage.server, 'enableDebugCommand') &&
     !lines.some((line) => /^enable-debug-command /.test(line));
-  if (kind === 'data' && lacksDebug && supports(to.server, 'enableDebugCommand'))
-    adapted.push('enable-debug-command local');
-  const adaptedConf = `${adapted.join('\n')}\n`;
-  return kind === 'data' ? withBusSetting(adaptedConf, to.server) + to.moduleConf : adaptedConf;
+  if (kind === 'data' && lacksDebug && serverSupports(newImage.server, 'enableDebugCommand'))
+    adaptedLines.push('enable-debug-command local');
+  const adaptedConf = `${adaptedLines.join('\n')}\n`;
+  return kind === 'data'
+    ? withBusProtectedModeAdapted(adaptedConf, newImage.server) + newImage.moduleConf
+    : adaptedConf;
 }
 
 /** The words of the `user` lines that a new node would get, without passwords. */

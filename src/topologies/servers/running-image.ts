@@ -17,7 +17,7 @@ export function imageIdOf(engine: Engine, image: string, signal?: AbortSignal): 
  * deleted by force, the tag is all that is left.
  * @throws Failure, Cancelled
  */
-export async function runningImage(
+export async function readContainerImageName(
   engine: Engine,
   containerId: string,
   signal?: AbortSignal,
@@ -33,7 +33,7 @@ export async function runningImage(
  * Returns a remark if a tag refers to another image than the one that the topology runs under that name.
  * @throws Failure, Cancelled
  */
-export async function movedTagRemarks(
+export async function movedImageTagRemarks(
   monitor: EngineAccess,
   topology: TopologySnapshot,
   image: string,
@@ -42,7 +42,7 @@ export async function movedTagRemarks(
   if (!node || image !== topology.spec?.image || topology.unfinishedChange?.image !== undefined) return [];
   const engine = await monitor.connect();
   const taggedId = await imageIdOf(engine, image);
-  const runningId = await imageIdOf(engine, await runningImage(engine, requireContainer(node).id));
+  const runningId = await imageIdOf(engine, await readContainerImageName(engine, requireContainer(node).id));
   return taggedId === undefined || taggedId === runningId
     ? []
     : [text('{0} now refers to a different image from the one that {1} is running.', image, topology.name)];

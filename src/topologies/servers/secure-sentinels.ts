@@ -3,22 +3,26 @@ import { editContainerFile } from '../../core/docker/servers/start-server';
 import { sentinelPasswordLines } from '../../core/model/config/acl';
 import { parseDirectives } from '../../core/model/config/directives';
 import { SENTINEL_CONF_PATH } from '../../core/model/config/node-paths';
-import { requireExisting, warnOnError } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { requireTopologyExists, warnOnError } from '../../core/model/failure';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
-import { clientAddressOf, OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
-import { SENTINEL_ADMIN } from '../../core/model/secrets';
+import {
+  clientAddressOf,
+  parseClientList,
+  TOPOLOGY_LAB_CLIENT_NAME,
+} from '../../core/model/parse/client-list';
+import { SENTINEL_ADMIN_USER } from '../../core/model/secrets';
 import type { ContainerNode } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { admitsEveryone } from '../../core/stored/node-files';
+import { allowsAllWithoutPassword } from '../../core/stored/node-files';
 import { isExpectedError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
 import { readServerVersion } from './inspect-image';
 import { utf8AsLatin1 } from './node-config';
-import { runningImage } from './running-image';
+import { readContainerImageName } from './running-image';
 
 /**
  * Adds the missing ACL users to the sentinels of a topology with one password, if they still admit everyone. A secured
@@ -26,16 +30,19 @@ import { runningImage } from './running-image';
  * that is paused or fails stays open until the next call. Its failure is logged, so that it keeps no node from
  * starting.
  */
-export async function secureSentinels(monitor: NodeControl, topologyId: string): Promise<void> {
+export async function addAclUsersToSentinels(
+  monitor: ServerAndContainerAccess,
+  topologyId: string,
+): Promise<void> {
   const topology = monitor.store.get(topologyId);
   if (topology?.origin !== 'created' || topology.spec?.auth !== 'password') return;
   const sentinels = topology.nodes
     .filter(hasContainer)
     .filter(({ intended, container }) => intended === 'sentinel' && container.state !== 'paused')
     .map((node) => new SentinelSecurer(monitor, topologyId, node));
-  const openSentinels = await filterSucceeding(sentinels, (one) => one.admitsAnonymousClients());
-  if (openSentinels.length === 0) return;
-  const stopped = openSentinels.filter((one) => !one.isRunning);
+  const unprotectedSentinels = await filterSucceeding(sentinels, (one) => one.admitsAnonymousClients());
+  if (unprotectedSentinels.length === 0) return;
+  const stopped = unprotectedSentinels.filter((one) => !one.isRunning);
   const running = sentinels.filter((one) => one.isRunning);
   await filterSucceeding(stopped, (one) => one.secureConfigFile());
   // Sentinels that are secured already may have connections from the others that were made without a login.
@@ -48,10 +55,10 @@ export async function secureSentinels(monitor: NodeControl, topologyId: string):
     candidates: SentinelSecurer[],
     action: (sentinel: SentinelSecurer) => Promise<unknown>,
   ): Promise<SentinelSecurer[]> {
-    const warnStillOpen = ({ node }: SentinelSecurer) =>
+    const warnStillUnprotected = ({ node }: SentinelSecurer) =>
       warnOnError(monitor.log, `${node.name} may still need no login`, isExpectedError);
     const succeeds = (sentinel: SentinelSecurer) =>
-      action(sentinel).then((result) => result !== false, warnStillOpen(sentinel));
+      action(sentinel).then((result) => result !== false, warnStillUnprotected(sentinel));
     const results = await settleAll(candidates.map(succeeds));
     return candidates.filter((_, i) => results[i]);
   }
@@ -59,13 +66,13 @@ export async function secureSentinels(monitor: NodeControl, topologyId: string):
 
 /** The lines that {@link sentinelPasswordLines} replace. A sentinel refuses to start with two lines for one user. */
 const REPLACED_LINES_PATTERN = new RegExp(
-  `^(user (default|${SENTINEL_ADMIN})|sentinel sentinel-(user|pass)) .*\\n?`,
+  `^(user (default|${SENTINEL_ADMIN_USER})|sentinel sentinel-(user|pass)) .*\\n?`,
   'gm',
 );
 
 class SentinelSecurer {
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly topologyId: string,
     readonly node: ContainerNode,
   ) {}
@@ -89,7 +96,8 @@ class SentinelSecurer {
       name === 'user' && user === 'default';
     const rules = parseDirectives(conf.toString('utf8')).find(isDefaultUserLine);
     return (
-      (rules === undefined || admitsEveryone(rules)) && supports(await this.#serverVersion(), 'sentinelAcl')
+      (rules === undefined || allowsAllWithoutPassword(rules)) &&
+      serverSupports(await this.#serverVersion(), 'sentinelAcl')
     );
   }
 
@@ -105,10 +113,10 @@ class SentinelSecurer {
    */
   async restrictDefaultUser(): Promise<void> {
     const connection = await this.#connection();
-    await connection.run(['AUTH', SENTINEL_ADMIN, await this.#password()]);
+    await connection.run(['AUTH', SENTINEL_ADMIN_USER, await this.#password()]);
     const anonymousClients = parseClientList(String(await connection.run(['CLIENT', 'LIST']))).filter(
       ({ user, name }) =>
-        user === 'default' && (/^sentinel-\w+-cmd$/.test(name) || name.startsWith(OWN_CLIENT_NAME)),
+        user === 'default' && (/^sentinel-\w+-cmd$/.test(name) || name.startsWith(TOPOLOGY_LAB_CLIENT_NAME)),
     );
     const [defaultUserCommand = []] = await this.#commands();
     const killCommands = anonymousClients.map((client) => [
@@ -139,7 +147,7 @@ class SentinelSecurer {
   async #commands(): Promise<string[][]> {
     return parseDirectives((await this.#configLines()).join('\n')).map(([directive, name = '', ...values]) =>
       directive === 'user'
-        ? ['ACL', 'SETUSER', name, name === SENTINEL_ADMIN ? 'resetpass' : 'resetkeys', ...values]
+        ? ['ACL', 'SETUSER', name, name === SENTINEL_ADMIN_USER ? 'resetpass' : 'resetkeys', ...values]
         : ['SENTINEL', 'CONFIG', 'SET', name, ...values],
     );
   }
@@ -150,11 +158,15 @@ class SentinelSecurer {
 
   async #serverVersion(): Promise<ServerVersion> {
     const engine = await this.monitor.connect();
-    return readServerVersion(engine, await runningImage(engine, this.node.container.id), NEVER_ABORTED);
+    return readServerVersion(
+      engine,
+      await readContainerImageName(engine, this.node.container.id),
+      NEVER_ABORTED,
+    );
   }
 
   async #password(): Promise<string> {
-    return requireExisting((await this.monitor.credentials.secretsOf(this.topologyId)).password);
+    return requireTopologyExists((await this.monitor.credentials.secretsOf(this.topologyId)).password);
   }
 
   #connection(): Promise<NodeConnection> {

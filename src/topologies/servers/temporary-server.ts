@@ -12,11 +12,11 @@ import { parseInfo } from '../../core/model/parse/info';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
-import { serverTarget } from '../../core/monitor/server-target';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { buildServerTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
 import { hasLoggedFatalError } from '../nodes/load-failure';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 
 /** Loading several gigabytes takes a while. */
 export const DATA_LOAD_TIMEOUT_MS = 600_000;
@@ -32,7 +32,7 @@ interface TemporaryServerOptions extends Omit<HelperContainerOptions, 'script' |
   /** Shell commands: what has to succeed first, and the server itself. */
   readonly setup: string;
   readonly command: string;
-  readonly waitingFor: Text;
+  readonly waitMessage: Text;
   /** Puts the server's files into its container. */
   fill(containerId: string, port: number): Promise<void>;
   login(): Promise<Login | undefined>;
@@ -55,7 +55,7 @@ export async function startTemporaryServer(
   options: TemporaryServerOptions,
   signal: AbortSignal,
 ): Promise<TemporaryServer> {
-  const { name, setup, command, waitingFor, fill, login, failure, ...attachOptions } = options;
+  const { name, setup, command, waitMessage, fill, login, failure, ...attachOptions } = options;
   // The shell turns into the server; a process beside it stops the server when the input closes.
   const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
   for (let attemptsLeft = 30; ; attemptsLeft--) {
@@ -67,24 +67,24 @@ export async function startTemporaryServer(
       signal,
     );
     const container = { id: helper.id, ip: undefined, publishedPort: undefined };
-    const connection = new NodeConnection(serverTarget(engine, { name, port, container }, login));
-    const end = async (): Promise<void> => {
+    const connection = new NodeConnection(buildServerTarget(engine, { name, port, container }, login));
+    const stopAndRemove = async (): Promise<void> => {
       connection.close();
       await helper.release();
     };
     const hasEnded = (): boolean => helper.hasEnded() || hasLoggedFatalError(helper.output());
     let hasFailed = false;
-    const isReady = async (): Promise<true | NotYet> => {
+    const isReady = async (): Promise<true | ConditionNotMet> => {
       if (hasFailed || helper.hasEnded()) throw failure(helper.output());
       // The failure is thrown in the next poll, because the cause follows the first line of a crash report.
       hasFailed = hasEnded();
-      return READY_PATTERN.test(helper.output()) || new NotYet(`${name}: still loading`);
+      return READY_PATTERN.test(helper.output()) || new ConditionNotMet(`${name}: still loading`);
     };
     try {
-      await waitUntil(waitingFor, isReady, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 50 });
-      return { ...helper, name, connection, containerId: helper.id, hasEnded, end };
+      await waitUntil(waitMessage, isReady, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 50 });
+      return { ...helper, name, connection, containerId: helper.id, hasEnded, end: stopAndRemove };
     } catch (error) {
-      await end();
+      await stopAndRemove();
       if (attemptsLeft === 0 || !PORT_TAKEN_PATTERN.test(helper.output())) throw error;
     }
   }
@@ -92,16 +92,17 @@ export async function startTemporaryServer(
 
 /** A server responds while it loads its data, and may still exit over it. */
 export async function waitUntilLoaded(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   containerId: string,
 ): Promise<void> {
-  const hasLoaded = async (): Promise<true | NotYet> => {
-    const exit = await readExitReport(await monitor.connect(), containerId);
-    if (exit !== undefined) throw new Failure(text('{0}: its server exited', node.name), { why: exit });
+  const hasLoaded = async (): Promise<true | ConditionNotMet> => {
+    const exitReport = await readExitReport(await monitor.connect(), containerId);
+    if (exitReport !== undefined)
+      throw new Failure(text('{0}: its server exited', node.name), { why: exitReport });
     return (await monitor.connectionTo(node.id)).run(['INFO']).then(
-      (info) => parseInfo(String(info)).get('loading') !== '1' || new NotYet('loading:1'),
-      (error: unknown) => new NotYet(errorMessage(error)),
+      (info) => parseInfo(String(info)).get('loading') !== '1' || new ConditionNotMet('loading:1'),
+      (error: unknown) => new ConditionNotMet(errorMessage(error)),
     );
   };
   await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { copyBetweenContainers, putFiles } from '../../core/docker/files/files';
+import { copyBetweenContainers, writeContainerFiles } from '../../core/docker/files/files';
 import { inspectImage } from '../../core/docker/images/images';
 import { directiveLines } from '../../core/model/config/directives';
 import { applyConfigChange } from '../../core/model/config/edit';
@@ -9,12 +9,12 @@ import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { quoteConfigArg, quoteShellArg } from '../../core/model/quoting';
 import { text } from '../../core/model/text';
 import { requireContainer, usesTls } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { findStartupError, snapshotLoadFailure } from '../nodes/load-failure';
 import type { NodeInTopology } from '../nodes/node-handle';
-import { serverCommand } from '../server-config/server-config';
+import { serverStartCommand } from '../server-config/server-config';
 import { readImageStartOptions, readServerVersion, SERVER_GID, SERVER_UID } from './inspect-image';
-import { configFiles, type NodeConfig } from './node-config';
+import { type NodeConfig, nodeConfigTarFiles } from './node-config';
 import { startTemporaryServer, type TemporaryServer } from './temporary-server';
 
 export interface TrialServerOptions extends NodeInTopology {
@@ -25,23 +25,23 @@ export interface TrialServerOptions extends NodeInTopology {
 }
 
 /** A temporary server exited instead of starting. */
-export class TrialExited extends Failure {}
+export class TrialServerExitFailure extends Failure {}
 
 /** A temporary server exited, and named a problem in its files. */
-export class TrialRejected extends TrialExited {}
+export class TrialFilesRejectedFailure extends TrialServerExitFailure {}
 
 export const UNTESTED_CHANGE_MESSAGE = text(
   'The change could not be tested on a temporary server, so no node was changed',
 );
 
-export const trialPurpose = (topologyId: string): string => `trial-${topologyId}`;
+export const trialContainerPurpose = (topologyId: string): string => `trial-${topologyId}`;
 
 /**
  * Starts a temporary server the way a node would be started, with copies of its files, while `use` runs.
  * @throws TrialRejected, Failure, Cancelled; nothing is left behind
  */
 export async function withTrialServer<T>(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   trial: TrialServerOptions,
   signal: AbortSignal,
   use: (server: TemporaryServer) => Promise<T>,
@@ -51,14 +51,14 @@ export async function withTrialServer<T>(
   const { entrypoint } = await inspectImage(engine, image, signal);
   const { runsAs } = await readImageStartOptions(engine, image, signal);
   const version = await readServerVersion(engine, image, NEVER_ABORTED);
-  const command = [...entrypoint, ...serverCommand(version, node.intended === 'sentinel', TRIAL_DIR)];
-  const fill = async (id: string, port: number): Promise<void> => {
+  const command = [...entrypoint, ...serverStartCommand(version, node.intended === 'sentinel', TRIAL_DIR)];
+  const copyFilesIn = async (id: string, port: number): Promise<void> => {
     const folder = { path: posix.basename(TRIAL_DIR), mode: 0o700, uid: SERVER_UID, gid: SERVER_GID };
-    const files = configFiles(node, isolatedConfig(trial, port)).map((file) => ({
+    const files = nodeConfigTarFiles(node, isolatedConfig(trial, port)).map((file) => ({
       ...file,
       path: `${folder.path}/${file.path}`,
     }));
-    await putFiles(engine, id, '/', files, { folders: [folder], signal });
+    await writeContainerFiles(engine, id, '/', files, { folders: [folder], signal });
     const tlsSource = usesTls(topology) && {
       container: requireContainer(node).id,
       path: `${DATA_DIR}/${TLS_FOLDER}`,
@@ -70,11 +70,11 @@ export async function withTrialServer<T>(
     name: node.name,
     image,
     user: runsAs.user ?? '',
-    purpose: trialPurpose(topology.id),
+    purpose: trialContainerPurpose(topology.id),
     setup: `cd ${TRIAL_DIR}`,
     command: command.map(quoteShellArg).join(' '),
-    waitingFor: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
-    fill,
+    waitMessage: text('{0}: waiting for a temporary server to start with this node’s files', node.name),
+    fill: copyFilesIn,
     login: async () => monitor.targetTo(node.id)?.login?.(),
     failure: (output: string) => trialFailure(trial, output),
   };
@@ -94,10 +94,10 @@ function isolatedConfig(
       ]
     : [];
   // The log has to say when the server is ready.
-  const add = [...snapshotLines, 'loglevel notice'];
+  const addedLines = [...snapshotLines, 'loglevel notice'];
   return {
-    conf: applyConfigChange(trialConf(conf, port), { remove: [], add }),
-    nodesConf: nodesConf && trialNodesConf(nodesConf),
+    conf: applyConfigChange(isolateConfForTrial(conf, port), { remove: [], add: addedLines }),
+    nodesConf: nodesConf && isolateNodesConfForTrial(nodesConf),
   };
 }
 
@@ -114,20 +114,20 @@ function trialFailure({ node, image, snapshot }: TrialServerOptions, output: str
   const { why } = loadError;
   // Without an error message, the server was killed, which says nothing about its files.
   if (findStartupError(output) === undefined)
-    return new TrialExited(UNTESTED_CHANGE_MESSAGE, {
+    return new TrialServerExitFailure(UNTESTED_CHANGE_MESSAGE, {
       why,
       next: text(
         'A temporary server exited. Check that the engine has enough memory for two more copies of a node.',
       ),
     });
   return snapshot
-    ? new TrialRejected(loadError.what, {
+    ? new TrialFilesRejectedFailure(loadError.what, {
         why,
         next: text(
           'No node was changed. The new server needs the modules and databases that the data uses, and must support the format of the data. A newer version of the same product supports that format.',
         ),
       })
-    : new TrialRejected(
+    : new TrialFilesRejectedFailure(
         text('{0} would not start with this configuration and the image {1}', node.name, image),
         {
           why,
@@ -154,7 +154,7 @@ const LOCATION_DIRECTIVES = [
  * is not enough: on the built-in engine, all containers share this machine's.
  * @param port for plain connections; TLS gets the next one
  */
-export function trialConf(conf: string, port: number): string {
+export function isolateConfForTrial(conf: string, port: number): string {
   const tlsLines = directiveLines('tls-port', conf).length > 0 ? [`tls-port ${port + 1}`] : [];
   const isolatedConf = conf
     .replace(/^sentinel (known-|myid ).*\n?/gm, '')
@@ -167,5 +167,5 @@ export function trialConf(conf: string, port: number): string {
 }
 
 /** Marks all other nodes as having no address, the way a server does. */
-export const trialNodesConf = (nodesConf: string): string =>
+export const isolateNodesConfForTrial = (nodesConf: string): string =>
   nodesConf.replace(/^([0-9a-f]{40}) [^\s,]+(\S*) (?!myself)(\S+)/gm, '$1 :0@0$2 $3,noaddr');

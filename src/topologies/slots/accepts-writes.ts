@@ -4,10 +4,10 @@ import { type Text, text } from '../../core/model/text';
 import { type RedisCommand, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
-import { failWith } from '../nodes/server-errors';
+import { rethrowAsFailure } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
-import type { CountedMove } from './count-keys';
-import type { MigrationNode, MigrationNodes } from './migration-node';
+import type { SlotMoveWithKeyCounts } from './count-keys';
+import type { MigrationNode, MigrationNodePool } from './migration-node';
 
 /** A replica that has just connected counts once it has acknowledged, which it does every second. */
 const REPLICA_ACK_TIMEOUT_MS = 2500;
@@ -25,7 +25,7 @@ const ADVICE_BY_ERROR_CODE: Readonly<Record<string, () => Text>> = {
  * From version 7 on, a script that has this first line is rejected whenever a write would be (script.c,
  * scriptPrepareForRun), so nothing has to be written to find out.
  */
-const probeScript = (flags: string): string => `#!lua${flags}
+const writeProbeScript = (flags: string): string => `#!lua${flags}
 if #ARGV > 0 and not redis.acl_check_cmd(unpack(ARGV)) then
   return redis.error_reply('NOPERM this user may not run ' .. ARGV[1])
 end`;
@@ -37,17 +37,17 @@ end`;
  * @throws Failure if the master does not respond
  */
 export async function probeWriteRefusal(
-  { name, control }: MigrationNode,
+  { name, controlConnection }: MigrationNode,
   side: 'source' | 'target',
   command: RedisCommand = [],
 ): Promise<ServerError | undefined> {
-  const script = probeScript(side === 'source' ? ' flags=allow-oom' : '');
-  const [pong, info, scriptReply] = await control
+  const script = writeProbeScript(side === 'source' ? ' flags=allow-oom' : '');
+  const [pong, info, scriptReply] = await controlConnection
     .batchBytes(
       [['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]],
       timeLimits.stalledReply,
     )
-    .catch(failWith(text('{0} does not respond to writes', name)));
+    .catch(rethrowAsFailure(text('{0} does not respond to writes', name)));
   const refusal = [pong, scriptReply].find(
     (reply): reply is ServerError =>
       reply instanceof ServerError &&
@@ -64,9 +64,9 @@ export async function probeWriteRefusal(
  * Checks that the targets of keys accept writes. To send keys one by one, their sources have to as well.
  * @throws Failure with the server's reason
  */
-export async function assertAcceptWrites(
-  nodes: Pick<MigrationNodes, 'of'>,
-  moves: readonly CountedMove[],
+export async function assertMigrationNodesWritable(
+  nodes: Pick<MigrationNodePool, 'of'>,
+  moves: readonly SlotMoveWithKeyCounts[],
   method: MigrationMethod,
 ): Promise<void> {
   await settleAll(
@@ -75,17 +75,30 @@ export async function assertAcceptWrites(
       if (!slotWithKeys) return;
       const source = nodes.of(from);
       const target = nodes.of(to);
-      const cannotTake = text('{0} rejects writes, so no keys can be moved to it', target.name);
-      if (method === 'atomic') return assertWritable(target, 'target', [], cannotTake);
+      const targetRejectsMessage = text('{0} rejects writes, so no keys can be moved to it', target.name);
+      if (method === 'atomic') return assertWritable(target, 'target', [], targetRejectsMessage);
       // The ACL may depend on the key.
-      const [keysReply] = await source.control.batchBytes(
+      const [keysReply] = await source.controlConnection.batchBytes(
         [['CLUSTER', 'GETKEYSINSLOT', String(slotWithKeys.slot), '1']],
         timeLimits.stalledReply,
       );
       const key = [keysReply].flat().find(Buffer.isBuffer);
-      await assertWritable(target, 'target', key ? ['RESTORE-ASKING', key, '0', ''] : [], cannotTake);
-      const cannotSend = text('{0} rejects writes, so no keys can be moved away from it', source.name);
-      await assertWritable(source, 'source', key ? ['MIGRATE', '', '0', key, '0', '0'] : [], cannotSend);
+      await assertWritable(
+        target,
+        'target',
+        key ? ['RESTORE-ASKING', key, '0', ''] : [],
+        targetRejectsMessage,
+      );
+      const sourceRejectsMessage = text(
+        '{0} rejects writes, so no keys can be moved away from it',
+        source.name,
+      );
+      await assertWritable(
+        source,
+        'source',
+        key ? ['MIGRATE', '', '0', key, '0', '0'] : [],
+        sourceRejectsMessage,
+      );
     }),
   );
 }

@@ -1,33 +1,42 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { causedBy, Failure, ignoreErrors, isInstanceOf } from '../../core/model/failure';
-import { parseSlotJobs, type SlotJob, type SlotJobState } from '../../core/model/parse/slot-jobs';
+import { causeOptionsOf, Failure, ignoreErrors, isInstanceOf } from '../../core/model/failure';
+import {
+  type AtomicMigrationJob,
+  type AtomicMigrationState,
+  parseAtomicMigrationJobs,
+} from '../../core/model/parse/slot-jobs';
 import { toSlotRanges } from '../../core/model/slot-ranges';
 import type { ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import type { NodeConnection } from '../../core/redis/connection';
-import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
+import { ConnectionLost, isLoadingError, ServerError } from '../../core/redis/reply';
 import { settleAll } from '../nodes/wait';
-import { assertAcceptWrites } from './accepts-writes';
-import { recopyNonKeyData } from './copy-non-key-data';
-import { type CountedMove, countKeysInSlots, totalKeysOf } from './count-keys';
-import { HandoverGuard, listMigrationJobs, PauseRefused, withWritesPaused } from './handover-guard';
-import { KeysMissing, readRemovalCounters } from './key-ledger';
+import { assertMigrationNodesWritable } from './accepts-writes';
+import { copyNewlyLoadedLibraries } from './copy-non-key-data';
+import { countNodeKeysInSlots, type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
+import {
+  listMigrationJobs,
+  PauseRefusedFailure,
+  SlotHandoverGuard,
+  withWritesPaused,
+} from './handover-guard';
+import { KeysMissingFailure, readKeyRemovalCounters } from './key-ledger';
 import type { MigrationContext } from './migrate';
-import { MAX_RESENDS, type MigrationNode, type MigrationNodes, ownsAnySlot } from './migration-node';
-import { atomicBatchesOf, dropsRejectedKeys, parseMigrationTasks } from './plans/migration-method';
+import { MAX_RESENDS, type MigrationNode, type MigrationNodePool, ownsAnySlot } from './migration-node';
+import { atomicBatchesOf, losesRejectedMigrationKeys, parseMigrationTasks } from './plans/migration-method';
 
 const POLL_INTERVAL_MS = 20;
 
 /** Slots that the servers move by themselves. Each part moves completely or not at all. */
 interface AtomicJob {
-  readonly parts: readonly CountedMove[];
+  readonly parts: readonly SlotMoveWithKeyCounts[];
   /** @throws ServerError when the server refuses */
-  start(parts: readonly CountedMove[]): Promise<void>;
+  start(parts: readonly SlotMoveWithKeyCounts[]): Promise<void>;
   /** The state of each part that was started. */
-  readStates(): Promise<readonly SlotJobState[]>;
+  readStates(): Promise<readonly AtomicMigrationState[]>;
   /** Cancels the parts that are not done, so that their slots stay with their owner. */
-  cancel(guard: Pick<HandoverGuard, 'interrupt'>): Promise<void>;
+  cancel(guard: Pick<SlotHandoverGuard, 'interruptWithWritesPaused'>): Promise<void>;
 }
 
 /**
@@ -39,36 +48,42 @@ interface AtomicJob {
  */
 export async function moveAtomically(
   migration: MigrationContext,
-  moves: readonly CountedMove[],
-): Promise<CountedMove[]> {
-  await assertAcceptWrites(migration.nodes, moves, 'atomic');
-  const remaining: CountedMove[] = [];
+  moves: readonly SlotMoveWithKeyCounts[],
+): Promise<SlotMoveWithKeyCounts[]> {
+  await assertMigrationNodesWritable(migration.nodes, moves, 'atomic');
+  const fallbackMoves: SlotMoveWithKeyCounts[] = [];
   const batches = moves.map((move) => atomicBatchesOf(move.slots).map((slots) => ({ ...move, slots })));
   while (batches.some((pending) => pending.length > 0) && !migration.control.signal.aborted) {
     const round = batches.flatMap((pending) => pending.splice(0, 1));
-    const failed = await moveRound(migration, round);
-    const hasFailed = (move: CountedMove) =>
-      failed.some(({ from, to }) => from === move.from && to === move.to);
-    remaining.push(
-      ...failed,
+    const failedMoves = await moveRound(migration, round);
+    const hasFailed = (move: SlotMoveWithKeyCounts) =>
+      failedMoves.some(({ from, to }) => from === move.from && to === move.to);
+    fallbackMoves.push(
+      ...failedMoves,
       ...batches.flatMap((pending) => (pending.some(hasFailed) ? pending.splice(0) : [])),
     );
   }
-  return groupBy(remaining, ({ from }) => from).flatMap(mergeByTarget);
+  return groupBy(fallbackMoves, ({ from }) => from).flatMap(mergeByTarget);
 }
 
 const serverFactsOf = ({ topology }: MigrationContext, id: string | undefined): ServerFacts | undefined =>
   topology.nodes.flatMap((n) => (n.id === id && n.answer.kind === 'data' ? [n.answer.server] : []))[0];
 
 /** @returns the moves that the servers could not perform */
-async function moveRound(migration: MigrationContext, moves: readonly CountedMove[]): Promise<CountedMove[]> {
+async function moveRound(
+  migration: MigrationContext,
+  moves: readonly SlotMoveWithKeyCounts[],
+): Promise<SlotMoveWithKeyCounts[]> {
   const { nodes } = migration;
   if (serverFactsOf(migration, moves[0]?.from)?.product === 'valkey')
-    return (await settleAll(createValkeyJobs(nodes, moves).map((job) => runJob(job, migration)))).flat();
+    return (
+      await settleAll(createValkeyMigrationJobs(nodes, moves).map((job) => runJob(job, migration)))
+    ).flat();
   // A Redis node takes part in only one migration task at a time.
-  const remaining: CountedMove[] = [];
-  for (const job of createRedisJobs(nodes, moves)) remaining.push(...(await runJob(job, migration)));
-  return remaining;
+  const failedMoves: SlotMoveWithKeyCounts[] = [];
+  for (const job of createRedisMigrationJobs(nodes, moves))
+    failedMoves.push(...(await runJob(job, migration)));
+  return failedMoves;
 }
 
 /**
@@ -79,20 +94,20 @@ export async function isMigratingAtomically(connection: NodeConnection): Promise
   return (await listMigrationJobs(connection, 'EXPORT')).some(({ how }) => how.state === 'running');
 }
 
-async function runJob(job: AtomicJob, migration: MigrationContext): Promise<CountedMove[]> {
+async function runJob(job: AtomicJob, migration: MigrationContext): Promise<SlotMoveWithKeyCounts[]> {
   const { counter, control, nodes } = migration;
   let remaining = [...job.parts];
   while (remaining.length > 0) {
     await control.waitToContinue();
     if (control.signal.aborted) return [];
-    await recopyNonKeyData(migration, remaining, 'atomic');
-    const states = await runChecked(job, remaining, migration);
+    await copyNewlyLoadedLibraries(migration, remaining, 'atomic');
+    const states = await runJobAndVerifyKeys(job, remaining, migration);
     const source = nodes.of(remaining[0]?.from ?? '');
-    const failed = states.find((s) => s.state === 'failed');
+    const failedState = states.find((s) => s.state === 'failed');
     remaining = remaining.filter((_, i) => states[i]?.state !== 'done');
-    if (failed?.state === 'failed') {
-      counter.remark(
-        text('{0} aborted the atomic migration ({1}): continuing key by key', source.name, failed.why),
+    if (failedState?.state === 'failed') {
+      counter.addRemark(
+        text('{0} aborted the atomic migration ({1}): continuing key by key', source.name, failedState.why),
       );
       return remaining;
     }
@@ -102,45 +117,46 @@ async function runJob(job: AtomicJob, migration: MigrationContext): Promise<Coun
 }
 
 /** Runs a job if its targets accept writes, and checks that the keys have arrived. */
-async function runChecked(
+async function runJobAndVerifyKeys(
   job: AtomicJob,
-  parts: readonly CountedMove[],
+  parts: readonly SlotMoveWithKeyCounts[],
   migration: MigrationContext,
-): Promise<readonly SlotJobState[]> {
+): Promise<readonly AtomicMigrationState[]> {
   const { nodes, ledger } = migration;
   const source = nodes.of(parts[0]?.from ?? '');
-  const expected = await settleAll(
+  const expectedTransfers = await settleAll(
     parts.map(async (part) => {
       const target = nodes.of(part.to);
       const slots = slotsOf(part);
-      const since = await ledger.readCounters([source, target], 0);
-      return { target, slots, since, keys: await countKeysInSlots(source, slots) };
+      const countersBeforePart = await ledger.readCounters([source, target], 0);
+      return { target, slots, since: countersBeforePart, keys: await countNodeKeysInSlots(source, slots) };
     }),
   );
-  await assertAcceptWrites(nodes, parts, 'atomic');
+  await assertMigrationNodesWritable(nodes, parts, 'atomic');
   // Our own check counts as a rejected write if it had to wait for a replica.
   const countersBefore = await ledger.readCounters(
-    expected.flatMap(({ target }) => {
+    expectedTransfers.flatMap(({ target }) => {
       const server = serverFactsOf(migration, target.id);
-      return server && dropsRejectedKeys(server) ? [target] : [];
+      return server && losesRejectedMigrationKeys(server) ? [target] : [];
     }),
     0,
   );
   const findRejectingTarget = async (): Promise<MigrationNode | undefined> => {
     for (const [target, { rejectedWrites }] of countersBefore)
-      if ((await readRemovalCounters(target)).rejectedWrites > rejectedWrites) return target;
+      if ((await readKeyRemovalCounters(target)).rejectedWrites > rejectedWrites) return target;
     return undefined;
   };
   const states = await withPauseIfMultiDatabase(source, () =>
     startAndAwaitJob(job, parts, migration, findRejectingTarget),
   );
-  for (const [i, part] of expected.entries()) if (states[i]?.state === 'done') await ledger.confirm(part);
+  for (const [i, part] of expectedTransfers.entries())
+    if (states[i]?.state === 'done') await ledger.confirm(part);
   // Counting keys is not enough: if the target rejected a SET of an existing key, the count is right but the value is old.
   const rejectingTarget = states.some(({ state }) => state === 'done')
     ? await findRejectingTarget()
     : undefined;
   if (!rejectingTarget) return states;
-  throw new KeysMissing(
+  throw new KeysMissingFailure(
     text(
       '{0} rejected writes while it imported slots, so keys or changes to them may be lost',
       rejectingTarget.name,
@@ -155,10 +171,10 @@ async function runChecked(
  * end up in the snapshot's last database (seen on 9.1.2). With numbered databases, clients therefore have to wait.
  */
 async function withPauseIfMultiDatabase<T>(source: MigrationNode, run: () => Promise<T>): Promise<T> {
-  if (!/^db[1-9]\d*:/m.test(String(await source.control.run(['INFO', 'keyspace'])))) return run();
-  return withWritesPaused(source, async (isUnbroken) => {
+  if (!/^db[1-9]\d*:/m.test(String(await source.controlConnection.run(['INFO', 'keyspace'])))) return run();
+  return withWritesPaused(source, async (isPauseUnbroken) => {
     const result = await run();
-    if (isUnbroken()) return result;
+    if (isPauseUnbroken()) return result;
     throw new Failure(
       text(
         'Writes on {0} were not paused throughout the move, so some may be in the wrong database',
@@ -173,7 +189,7 @@ async function withPauseIfMultiDatabase<T>(source: MigrationNode, run: () => Pro
 const GUARD_INTERVAL_MS = 100;
 
 /** Queries servers, without leaving the handover unguarded while one of them is frozen. */
-async function queryWithGuard<T>(guard: HandoverGuard, query: () => Promise<T>): Promise<T> {
+async function queryWithGuard<T>(guard: SlotHandoverGuard, query: () => Promise<T>): Promise<T> {
   for (;;) {
     const { pauseCount } = guard;
     const reply = query();
@@ -191,18 +207,20 @@ async function queryWithGuard<T>(guard: HandoverGuard, query: () => Promise<T>):
  */
 async function startAndAwaitJob(
   job: AtomicJob,
-  parts: readonly CountedMove[],
-  { monitor, counter, control, nodes, holdRecords }: MigrationContext,
+  parts: readonly SlotMoveWithKeyCounts[],
+  { monitor, counter, control, nodes, holdRecorder }: MigrationContext,
   findRejectingTarget: () => Promise<MigrationNode | undefined>,
-): Promise<readonly SlotJobState[]> {
+): Promise<readonly AtomicMigrationState[]> {
   const source = nodes.of(parts[0]?.from ?? '');
-  const guard = new HandoverGuard(monitor, nodes, parts, holdRecords, (remark) => counter.remark(remark));
+  const guard = new SlotHandoverGuard(monitor, nodes, parts, holdRecorder, (remark) =>
+    counter.addRemark(remark),
+  );
   let isCancelSent = false;
-  const countedParts = new Set<CountedMove>();
-  for (const part of parts) counter.begin(part.from, part.to, slotsOf(part));
+  const countedParts = new Set<SlotMoveWithKeyCounts>();
+  for (const part of parts) counter.beginSlots(part.from, part.to, slotsOf(part));
   try {
-    await guard.begin();
-    await control.proveLock();
+    await guard.ignoreExistingJobs();
+    await control.assertLockHeld();
     await job.start(parts);
     for (;;) {
       const states = await queryWithGuard(guard, () => job.readStates());
@@ -231,13 +249,13 @@ async function startAndAwaitJob(
   }
 }
 
-const slotsOf = ({ slots }: CountedMove) => slots.map(({ slot }) => slot);
+const slotsOf = ({ slots }: SlotMoveWithKeyCounts) => slots.map(({ slot }) => slot);
 
-const rangeArgs = (move: CountedMove): string[] => toSlotRanges(slotsOf(move)).flat().map(String);
+const rangeArgs = (move: SlotMoveWithKeyCounts): string[] => toSlotRanges(slotsOf(move)).flat().map(String);
 
 const sourceLostFailure = (source: MigrationNode, cause: unknown) =>
   new Failure(text('{0} stopped responding while its keys were migrated', source.name), {
-    ...causedBy(cause),
+    ...causeOptionsOf(cause),
     next: text('The servers may finish the migration by themselves. If not, the slots stay where they were.'),
     remedies: ['retry', 'showLog'],
   });
@@ -248,17 +266,17 @@ const REPLY_TIMEOUT_MS = 5000;
  * Sends the command that starts a job. If its reply is lost, the server's list of jobs shows whether it has arrived.
  * @returns the reply, or the name of the job that was found
  */
-async function startOnce(
-  { control, proveLock }: MigrationNode,
+async function startJobAtMostOnce(
+  { controlConnection, proveLock }: MigrationNode,
   command: readonly string[],
-  findStarted: () => Promise<SlotJob | undefined>,
+  findStartedJob: () => Promise<AtomicMigrationJob | undefined>,
 ): Promise<string> {
-  for (let repeats = 0; ; repeats++) {
+  for (let resendCount = 0; ; resendCount++) {
     try {
-      return String(await control.run(command));
+      return String(await controlConnection.run(command));
     } catch (error) {
-      if (!(error instanceof ConnectionLost) || repeats === MAX_RESENDS) throw error;
-      const startedJob = await findStarted();
+      if (!(error instanceof ConnectionLost) || resendCount === MAX_RESENDS) throw error;
+      const startedJob = await findStartedJob();
       if (startedJob) return startedJob.name;
       await proveLock();
     }
@@ -277,31 +295,36 @@ const TRIM_DISABLED_GRACE_MS = 15_000;
  * Redis 8.4 and later: the target is told which slots to import, all from one source
  * (redis.io/commands/cluster-migration). One task per move.
  */
-export function createRedisJobs(
-  nodes: Pick<MigrationNodes, 'of'>,
-  moves: readonly CountedMove[],
+export function createRedisMigrationJobs(
+  nodes: Pick<MigrationNodePool, 'of'>,
+  moves: readonly SlotMoveWithKeyCounts[],
 ): AtomicJob[] {
   return moves.map((move) => {
-    const { control } = nodes.of(move.to);
+    const { controlConnection } = nodes.of(move.to);
     let taskId = '';
     let startedAt = 0;
-    const readStatus = async (): Promise<SlotJobState> => {
-      const reply = await control.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ID', taskId]);
-      const unknownTaskState: SlotJobState = { state: 'failed', why: 'the server no longer knows the task' };
+    const readStatus = async (): Promise<AtomicMigrationState> => {
+      const reply = await controlConnection.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ID', taskId]);
+      const unknownTaskState: AtomicMigrationState = {
+        state: 'failed',
+        why: 'the server no longer knows the task',
+      };
       return parseMigrationTasks(reply).find(({ name }) => name === taskId)?.how ?? unknownTaskState;
     };
     const cancelOn = async (nodeId: string): Promise<void> => {
-      await nodes.of(nodeId).control.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', taskId]);
+      await nodes.of(nodeId).controlConnection.run(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', taskId]);
     };
     return {
       parts: [move],
       async start() {
         const ranges = rangeArgs(move);
         const listTasks = async () =>
-          parseMigrationTasks(await control.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ALL']));
+          parseMigrationTasks(await controlConnection.run(['CLUSTER', 'MIGRATION', 'STATUS', 'ALL']));
         const earlierTaskNames = new Set((await listTasks()).map(({ name }) => name));
-        taskId = await startOnce(nodes.of(move.to), ['CLUSTER', 'MIGRATION', 'IMPORT', ...ranges], async () =>
-          (await listTasks()).find(({ name }) => !earlierTaskNames.has(name)),
+        taskId = await startJobAtMostOnce(
+          nodes.of(move.to),
+          ['CLUSTER', 'MIGRATION', 'IMPORT', ...ranges],
+          async () => (await listTasks()).find(({ name }) => !earlierTaskNames.has(name)),
         );
         startedAt = performance.now();
       },
@@ -329,19 +352,22 @@ export function createRedisJobs(
 }
 
 /** After its source gives up a job, a target learns of it immediately or is disconnected. */
-const SETTLE_TIMEOUT_MS = 3000;
+const TARGET_JOB_END_TIMEOUT_MS = 3000;
 
 /**
  * Valkey 9.0 and later: the source is told which slots go to which target, all in one command
  * (valkey.io/commands/cluster-migrateslots). One job per source.
  */
-export function createValkeyJobs(nodes: MigrationNodes, moves: readonly CountedMove[]): AtomicJob[] {
+export function createValkeyMigrationJobs(
+  nodes: MigrationNodePool,
+  moves: readonly SlotMoveWithKeyCounts[],
+): AtomicJob[] {
   return [...new Set(moves.map((m) => m.from))].map((from) => {
     const source = nodes.of(from);
     const listExports = () => readSlotJobs(source, 'EXPORT');
     let earlierJobNames = new Set<string>();
     let targets: { readonly node: MigrationNode; readonly slot: number }[] = [];
-    let settleDeadline: number | undefined;
+    let targetJobEndDeadline: number | undefined;
     return {
       parts: mergeByTarget(moves.filter((m) => m.from === from)),
       async start(parts) {
@@ -354,14 +380,14 @@ export function createValkeyJobs(nodes: MigrationNodes, moves: readonly CountedM
           'NODE',
           nodes.of(part.to).clusterId,
         ]);
-        await startOnce(source, ['CLUSTER', 'MIGRATESLOTS', ...rangeBlocks], async () =>
+        await startJobAtMostOnce(source, ['CLUSTER', 'MIGRATESLOTS', ...rangeBlocks], async () =>
           (await listExports()).find(({ name }) => !earlierJobNames.has(name)),
         );
       },
       async readStates() {
         const allJobs = await listExports().catch((error: unknown) => {
           // The source has forgotten its jobs; see `resolveJobState`.
-          if (isLoading(error)) return [];
+          if (isLoadingError(error)) return [];
           throw error;
         });
         const jobs = allJobs.filter((job) => !earlierJobNames.has(job.name));
@@ -369,35 +395,38 @@ export function createValkeyJobs(nodes: MigrationNodes, moves: readonly CountedM
           target,
           job: jobs.find((job) => job.target === target.node.clusterId),
         }));
-        if (jobsByTarget.some(({ job }) => job?.how.state === 'running')) settleDeadline = undefined;
-        else settleDeadline ??= performance.now() + SETTLE_TIMEOUT_MS;
-        const isOverdue = settleDeadline !== undefined && performance.now() > settleDeadline;
+        if (jobsByTarget.some(({ job }) => job?.how.state === 'running')) targetJobEndDeadline = undefined;
+        else targetJobEndDeadline ??= performance.now() + TARGET_JOB_END_TIMEOUT_MS;
+        const isOverdue = targetJobEndDeadline !== undefined && performance.now() > targetJobEndDeadline;
         return Promise.all(
           jobsByTarget.map(({ target, job }) => resolveJobState(job, target.node, target.slot, isOverdue)),
         );
       },
       async cancel(guard) {
-        const cancel = async (): Promise<SlotJob[]> => {
+        const cancel = async (): Promise<AtomicMigrationJob[]> => {
           // The commands go in one batch, so that no job advances in between. If all jobs have ended, the next poll
           // shows their outcome.
-          const [jobs] = await source.control.batch(
+          const [jobs] = await source.controlConnection.batch(
             [
               ['CLUSTER', 'GETSLOTMIGRATIONS'],
               ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
             ],
             REPLY_TIMEOUT_MS,
           );
-          return parseSlotJobs(jobs, 'EXPORT');
+          return parseAtomicMigrationJobs(jobs, 'EXPORT');
         };
         // Canceling without a pause can lose writes, so the batch is completed instead.
-        await guard.interrupt(cancel).catch(ignoreErrors(isInstanceOf(PauseRefused)));
+        await guard.interruptWithWritesPaused(cancel).catch(ignoreErrors(isInstanceOf(PauseRefusedFailure)));
       },
     };
   });
 }
 
-const readSlotJobs = async ({ control }: MigrationNode, side: 'EXPORT' | 'IMPORT', timeoutMs?: number) =>
-  parseSlotJobs(await control.run(['CLUSTER', 'GETSLOTMIGRATIONS'], timeoutMs), side);
+const readSlotJobs = async (
+  { controlConnection }: MigrationNode,
+  side: 'EXPORT' | 'IMPORT',
+  timeoutMs?: number,
+) => parseAtomicMigrationJobs(await controlConnection.run(['CLUSTER', 'GETSLOTMIGRATIONS'], timeoutMs), side);
 
 /**
  * The state of a job. A source may report a job as failed just after its target took over the slots, so the target's
@@ -406,14 +435,14 @@ const readSlotJobs = async ({ control }: MigrationNode, side: 'EXPORT' | 'IMPORT
  * @param isOverdue whether to stop waiting for the target
  */
 async function resolveJobState(
-  job: SlotJob | undefined,
+  job: AtomicMigrationJob | undefined,
   target: MigrationNode,
   slot: number,
   isOverdue: boolean,
-): Promise<SlotJobState> {
+): Promise<AtomicMigrationState> {
   // A source forgets its jobs when it restarts, but also after success: once it has given away its last slot, it loads
   // the target's data as a replica (cluster_migrateslots.c, clusterCleanSlotImportsBeforeLoad).
-  const sourceState: SlotJobState = job?.how ?? {
+  const sourceState: AtomicMigrationState = job?.how ?? {
     state: 'failed',
     why: 'the server no longer knows the job',
   };
@@ -431,7 +460,7 @@ async function resolveJobState(
 }
 
 /** Combines the moves of a source into one part per target. */
-function mergeByTarget(moves: readonly CountedMove[]): CountedMove[] {
+function mergeByTarget(moves: readonly SlotMoveWithKeyCounts[]): SlotMoveWithKeyCounts[] {
   return groupBy(moves, ({ to }) => to).map((group) => ({
     from: group[0].from,
     to: group[0].to,

@@ -1,28 +1,33 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { toSlotRanges } from '../../core/model/slot-ranges';
 import type { MigrationResult } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess, TopologyReader } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Work } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { assertAcceptWrites } from './accepts-writes';
-import { prepareMoves } from './check-moves';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import { assertMigrationNodesWritable } from './accepts-writes';
+import { prepareSlotMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
-import { planNonKeyDataCopy, recopyNonKeyData } from './copy-non-key-data';
-import { type CountedMove, countKeysInSlots, countKeysOfMoves, totalKeysOf } from './count-keys';
-import { assertOneDatabase, KEYS_PER_LISTING, moveKeyByKey, type TransferKind } from './key-by-key';
-import { KeysMissing } from './key-ledger';
-import { waitForGossip } from './late-gossip';
+import { copyNewlyLoadedLibraries, planNonKeyDataCopy } from './copy-non-key-data';
+import {
+  countKeysOfMoves,
+  countNodeKeysInSlots,
+  type SlotMoveWithKeyCounts,
+  totalKeysOf,
+} from './count-keys';
+import { assertKeysOnlyInDb0, KEYS_PER_LISTING, moveKeyByKey, type SlotTransferKind } from './key-by-key';
+import { KeysMissingFailure } from './key-ledger';
+import { waitForBusMessagesFrom } from './late-gossip';
 import { listSlotKeys } from './list-keys';
 import { ignoreCancelled, type MigrationContext, runMigration } from './migrate';
 import { MigrateConnections } from './migrate-connections';
-import { CircuitBreaker, KeyConflict, migrateKeys } from './migrate-keys';
+import { CircuitBreaker, KeyConflictFailure, migrateKeys } from './migrate-keys';
 import {
   type MigrationNode,
   ownerLookupViaMonitor,
@@ -32,13 +37,13 @@ import {
   setSlotStates,
 } from './migration-node';
 import { DEFAULT_BLOCK_BUDGET_MS } from './move-slots';
-import { type CountedSlot, GENTLE_PACE, MigrateCallSizer } from './plans/migration-method';
+import { GENTLE_MIGRATION_PACE, MigrateCallSizer, type SlotWithKeyCount } from './plans/migration-method';
 import { movesOfSlots } from './plans/moves';
 import {
+  findUnfinishedSlots,
   planSlotClosing,
   replacedImportingMasters,
-  type SlotClosing,
-  unfinishedSlots,
+  type SlotClosingPlan,
 } from './plans/open-migration';
 import { allKeysIn } from './target-limits';
 
@@ -53,7 +58,10 @@ const POLL_INTERVAL_MS = 500;
 const MAX_POLLS = 8;
 
 /** Closes slots that are open on both sides. @returns the longest time that a source was blocked, in ms */
-type CloseMoves = (migration: MigrationContext, moves: readonly CountedMove[]) => Promise<number>;
+type OpenSlotCloser = (
+  migration: MigrationContext,
+  moves: readonly SlotMoveWithKeyCounts[],
+) => Promise<number>;
 
 /**
  * Closes every open slot of a topology, based only on what its nodes report. Slots whose owner is certain come first.
@@ -62,64 +70,78 @@ type CloseMoves = (migration: MigrationContext, moves: readonly CountedMove[]) =
  */
 async function closeOpenSlots(
   what: Text,
-  closeMoves: CloseMoves,
-  monitor: NodeControl,
+  closeMoves: OpenSlotCloser,
+  monitor: ServerAndContainerAccess,
   migrations: MigrationRegistry,
   topologyId: string,
   operation: OperationContext,
   budgetMs = DEFAULT_BLOCK_BUDGET_MS,
 ): Promise<MigrationResult> {
   const topology = await waitForCurrentRoles({ monitor, operation }, topologyId);
-  const closings = closingsOf(topology);
-  const slotCount = closings.length;
+  const closingPlans = planSlotClosings(topology);
+  const slotCount = closingPlans.length;
   operation.step(text('{0}: {1} open slots in {2}', what, slotCount, topology.name));
-  const countForwardMoves = (openClosings: readonly SlotClosing[]) =>
-    countKeysOfMoves(movesOfSlots(ofKind(openClosings, 'forward')), ownerLookupViaMonitor(monitor, topology));
-  const moves = await countForwardMoves(closings);
-  const size = { method: 'keyByKey', slots: slotCount, keys: totalKeysOf(moves) } as const;
-  return runMigration({ monitor, topology, operation }, migrations, size, budgetMs, async (migration) => {
-    let longestMs = 0;
-    const closedSlots = new Set<number>();
-    const close = async (openClosings: readonly SlotClosing[], countedMoves: readonly CountedMove[]) => {
-      await migration.control.proveLock();
-      await clearOpenSlots(ofKind(openClosings, 'settle'), closedSlots, migration);
-      longestMs = Math.max(longestMs, await closeMoves(migration, countedMoves));
-      for (const { slot } of ofKind(openClosings, 'forward')) closedSlots.add(slot);
-      assertNoneStuck(openClosings, topology);
-    };
-    await close(closings, moves);
-    let unresponsiveNames: string[] = [];
-    let isOpen = false;
-    for (
-      let pollCount = 0, cleanPolls = 0;
-      pollCount < MAX_POLLS && !migration.control.signal.aborted;
-      pollCount++
-    ) {
-      const currentTopology = await waitForCurrentRoles(
-        { monitor, operation: migration.operation },
-        topologyId,
-      ).catch(ignoreCancelled);
-      if (!currentTopology) break;
-      migration.nodes.update(currentTopology);
-      const openClosings = closingsOf(currentTopology);
-      unresponsiveNames = unresponsiveNodeNames(currentTopology);
-      isOpen = openClosings.length > 0;
-      if (isOpen) {
-        cleanPolls = 0;
-        await close(openClosings, await countForwardMoves(openClosings));
-      } else if (unresponsiveNames.length === 0 && ++cleanPolls === REQUIRED_CLEAN_POLLS) break;
-      await sleep(POLL_INTERVAL_MS);
-    }
-    // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
-    // (seen on 9.1). Closing the slot again reaches it once it is connected.
-    if (isOpen) {
-      for (const name of namesWithOpenSlots(await monitor.query(topologyId, { retry: true })))
-        migration.counter.remark(text('{0} still reports open slots: try again once it is in sync', name));
-    }
-    for (const name of unresponsiveNames)
-      migration.counter.remark(text('{0} is not responding: it may have open slots', name));
-    return longestMs;
-  });
+  const countForwardMoves = (currentPlans: readonly SlotClosingPlan[]) =>
+    countKeysOfMoves(
+      movesOfSlots(closingsOfKind(currentPlans, 'forward')),
+      ownerLookupViaMonitor(monitor, topology),
+    );
+  const moves = await countForwardMoves(closingPlans);
+  const migrationSize = { method: 'keyByKey', slots: slotCount, keys: totalKeysOf(moves) } as const;
+  return runMigration(
+    { monitor, topology, operation },
+    migrations,
+    migrationSize,
+    budgetMs,
+    async (migration) => {
+      let longestBlockedMs = 0;
+      const closedSlots = new Set<number>();
+      const closeSlots = async (
+        currentPlans: readonly SlotClosingPlan[],
+        countedMoves: readonly SlotMoveWithKeyCounts[],
+      ) => {
+        await migration.control.assertLockHeld();
+        await clearOpenSlots(closingsOfKind(currentPlans, 'settle'), closedSlots, migration);
+        longestBlockedMs = Math.max(longestBlockedMs, await closeMoves(migration, countedMoves));
+        for (const { slot } of closingsOfKind(currentPlans, 'forward')) closedSlots.add(slot);
+        assertNoneStuck(currentPlans, topology);
+      };
+      await closeSlots(closingPlans, moves);
+      let unresponsiveNames: string[] = [];
+      let hasOpenSlots = false;
+      for (
+        let pollCount = 0, cleanPolls = 0;
+        pollCount < MAX_POLLS && !migration.control.signal.aborted;
+        pollCount++
+      ) {
+        const currentTopology = await waitForCurrentRoles(
+          { monitor, operation: migration.operation },
+          topologyId,
+        ).catch(ignoreCancelled);
+        if (!currentTopology) break;
+        migration.nodes.update(currentTopology);
+        const currentPlans = planSlotClosings(currentTopology);
+        unresponsiveNames = unresponsiveNodeNames(currentTopology);
+        hasOpenSlots = currentPlans.length > 0;
+        if (hasOpenSlots) {
+          cleanPolls = 0;
+          await closeSlots(currentPlans, await countForwardMoves(currentPlans));
+        } else if (unresponsiveNames.length === 0 && ++cleanPolls === REQUIRED_CLEAN_POLLS) break;
+        await sleep(POLL_INTERVAL_MS);
+      }
+      // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
+      // (seen on 9.1). Closing the slot again reaches it once it is connected.
+      if (hasOpenSlots) {
+        for (const name of namesWithOpenSlots(await monitor.query(topologyId, { retry: true })))
+          migration.counter.addRemark(
+            text('{0} still reports open slots: try again once it is in sync', name),
+          );
+      }
+      for (const name of unresponsiveNames)
+        migration.counter.addRemark(text('{0} is not responding: it may have open slots', name));
+      return longestBlockedMs;
+    },
+  );
 }
 
 /** A restarted master usually hears of its replacement within a second. */
@@ -133,11 +155,11 @@ function waitForCurrentRoles(
   let isWaiting = false;
   const check = async () => {
     const topology = await monitor.query(topologyId, { retry: true });
-    const [replaced] = replacedImportingMasters(topology);
-    if (!replaced) return topology;
-    if (!isWaiting) step(text('Waiting for {0} to become a replica', replaced.name));
+    const [replacedMaster] = replacedImportingMasters(topology);
+    if (!replacedMaster) return topology;
+    if (!isWaiting) step(text('Waiting for {0} to become a replica', replacedMaster.name));
     isWaiting = true;
-    return new NotYet(`${replaced.name} claims slots that another master has taken over`);
+    return new ConditionNotMet(`${replacedMaster.name} claims slots that another master has taken over`);
   };
   return waitUntil(text('waiting for a replaced master to step down'), check, {
     signal,
@@ -155,23 +177,24 @@ const namesWithOpenSlots = ({ nodes }: TopologySnapshot) =>
   nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
 /** Determines how to close each open slot of a topology. */
-const closingsOf = (topology: TopologySnapshot): SlotClosing[] =>
-  unfinishedSlots(topology).map((slot) => planSlotClosing(topology, slot));
+const planSlotClosings = (topology: TopologySnapshot): SlotClosingPlan[] =>
+  findUnfinishedSlots(topology).map((slot) => planSlotClosing(topology, slot));
 
-type OfKind<Kind> = Extract<SlotClosing, { kind: Kind }>;
+type ClosingOfKind<Kind> = Extract<SlotClosingPlan, { kind: Kind }>;
 
-const ofKind = <Kind extends SlotClosing['kind']>(
-  closings: readonly SlotClosing[],
+const closingsOfKind = <Kind extends SlotClosingPlan['kind']>(
+  closings: readonly SlotClosingPlan[],
   kind: Kind,
-): OfKind<Kind>[] => closings.filter((closing): closing is OfKind<Kind> => closing.kind === kind);
+): ClosingOfKind<Kind>[] =>
+  closings.filter((closing): closing is ClosingOfKind<Kind> => closing.kind === kind);
 
 /** @throws Failure when a slot cannot be closed at the moment */
-function assertNoneStuck(closings: readonly SlotClosing[], topology: TopologySnapshot): void {
-  const stuck = ofKind(closings, 'stuck');
-  const [first] = stuck;
+function assertNoneStuck(closings: readonly SlotClosingPlan[], topology: TopologySnapshot): void {
+  const stuckClosings = closingsOfKind(closings, 'stuck');
+  const [first] = stuckClosings;
   if (!first) return;
   throw new Failure(
-    text('{0} open slots of {1} cannot be closed: {2}', stuck.length, topology.name, first.why),
+    text('{0} open slots of {1} cannot be closed: {2}', stuckClosings.length, topology.name, first.why),
     {
       next: first.next,
       remedies: ['retry', 'openDashboard'],
@@ -183,18 +206,25 @@ function assertNoneStuck(closings: readonly SlotClosing[], topology: TopologySna
  * Finishes an interrupted migration, whoever ran it: open slots continue to their targets. Slots that had not been
  * started stay where they are, because nothing records that they were to be moved.
  */
-export const finishMigration = closeOpenSlots.bind(undefined, text('Finishing the migration'), finishMoves);
+export const finishOpenSlotMoves = closeOpenSlots.bind(
+  undefined,
+  text('Finishing the migration'),
+  finishMoves,
+);
 
-async function finishMoves(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
-  await prepareMoves(migration, moves, await planNonKeyDataCopy(migration.nodes, moves, 'keyByKey'));
-  await assertAcceptWrites(migration.nodes, moves, 'keyByKey');
+async function finishMoves(
+  migration: MigrationContext,
+  moves: readonly SlotMoveWithKeyCounts[],
+): Promise<number> {
+  await prepareSlotMoves(migration, moves, await planNonKeyDataCopy(migration.nodes, moves, 'keyByKey'));
+  await assertMigrationNodesWritable(migration.nodes, moves, 'keyByKey');
   return moveKeyByKey(migration, moves, 'resumed');
 }
 
 /**
  * Returns open slots to their owners, whoever opened them. Slots that have moved completely stay where they are.
  */
-export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the migration'), undoMoves);
+export const undoOpenSlotMoves = closeOpenSlots.bind(undefined, text('Undoing the migration'), undoMoves);
 
 /**
  * A slot that has lost no keys yet is closed where it is. One with keys on both sides is finished and then moved back:
@@ -202,53 +232,60 @@ export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the mi
  * that the keys on the other side do not exist. If the target rejects a key, the slot's direction is reversed instead.
  * A key with different values on both sides leaves the slot open, with its owner.
  */
-async function undoMoves(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
-  const splitMoves: CountedMove[] = [];
+async function undoMoves(
+  migration: MigrationContext,
+  moves: readonly SlotMoveWithKeyCounts[],
+): Promise<number> {
+  const partlyMovedSlots: SlotMoveWithKeyCounts[] = [];
   for (const move of moves) {
-    const slots = await returnSlots(migration, move);
-    if (slots.length > 0) splitMoves.push({ ...move, slots });
+    const slots = await closeUnmovedSlots(migration, move);
+    if (slots.length > 0) partlyMovedSlots.push({ ...move, slots });
   }
-  if (splitMoves.length === 0) return 0;
-  for (const { to } of splitMoves) await assertOneDatabase(migration.nodes.of(to));
-  const returnMoves = splitMoves.map(({ from, to, slots }) => ({
+  if (partlyMovedSlots.length === 0) return 0;
+  for (const { to } of partlyMovedSlots) await assertKeysOnlyInDb0(migration.nodes.of(to));
+  const returnMoves = partlyMovedSlots.map(({ from, to, slots }) => ({
     from: to,
     to: from,
     slots: toSlotRanges(slots.map(({ slot }) => slot)),
   }));
   const countedReturns = await countKeysOfMoves(returnMoves, async (id) => migration.nodes.of(id));
   // The owners still have their own functions and indexes.
-  await prepareMoves(migration, countedReturns, { deliveries: [], losses: [] });
-  await assertAcceptWrites(migration.nodes, countedReturns, 'keyByKey');
+  await prepareSlotMoves(migration, countedReturns, { transfers: [], losses: [] });
+  await assertMigrationNodesWritable(migration.nodes, countedReturns, 'keyByKey');
   // We finish the migration only to move the slots back. That never justifies a loss.
   const losslessMigration = { ...migration, operation: { ...migration.operation, acceptLoss: false } };
   const finish = async (): Promise<number> => {
-    await prepareMoves(
+    await prepareSlotMoves(
       losslessMigration,
-      splitMoves,
-      await planNonKeyDataCopy(migration.nodes, splitMoves, 'keyByKey'),
+      partlyMovedSlots,
+      await planNonKeyDataCopy(migration.nodes, partlyMovedSlots, 'keyByKey'),
     );
-    return moveKeyByKey(losslessMigration, splitMoves, 'resumed');
+    return moveKeyByKey(losslessMigration, partlyMovedSlots, 'resumed');
   };
-  let kind: TransferKind = 'new';
+  let transferKind: SlotTransferKind = 'new';
   const slotsDoneBefore = migration.counter.slotsDone;
   const forwardBlockedMs = await finish().catch(async (error: unknown) => {
     // With the slot reversed, clients would see the target's value of a key that differs.
-    if ([LockLost, KeyConflict, KeysMissing, Cancelled].some((errorClass) => error instanceof errorClass))
+    if (
+      [LockLostFailure, KeyConflictFailure, KeysMissingFailure, Cancelled].some(
+        (errorClass) => error instanceof errorClass,
+      )
+    )
       throw error;
-    migration.counter.remark(
+    migration.counter.addRemark(
       text(
         'Keys that had already moved were moved back directly, because the migration could not be finished first: {0}',
         errorMessage(error),
       ),
     );
-    for (const move of splitMoves) await reverseMigration(migration, move);
-    kind = 'returned';
+    for (const move of partlyMovedSlots) await reverseMigration(migration, move);
+    transferKind = 'returned';
     return 0;
   });
   // Slots only count as done once they are back.
   migration.counter.slotsDone = slotsDoneBefore;
-  const reverseMoves = splitMoves.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
-  return Math.max(forwardBlockedMs, await moveKeyByKey(migration, reverseMoves, kind));
+  const reverseMoves = partlyMovedSlots.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
+  return Math.max(forwardBlockedMs, await moveKeyByKey(migration, reverseMoves, transferKind));
 }
 
 /**
@@ -261,41 +298,44 @@ async function undoMoves(migration: MigrationContext, moves: readonly CountedMov
  * servers that are out of memory reject it. Redis executes each batch without interruption anyway. Valkey waits for its
  * replicas between the commands, so for a moment clients of the old owner may be rejected, and clients of the target
  * may not find a key that the old owner has. On Valkey, the old owner must not import a slot before the target has
- * announced it (see {@link waitForGossip}); until then, clients are redirected in a circle for its keys.
+ * announced it (see {@link waitForBusMessagesFrom}); until then, clients are redirected in a circle for its keys.
  * @throws Failure naming the node that rejects a command or does not respond; slots that were reversed stay open
  */
 async function reverseMigration(
-  { nodes, doubts, control }: MigrationContext,
-  move: CountedMove,
+  { nodes, unconfirmedKeys, control }: MigrationContext,
+  move: SlotMoveWithKeyCounts,
 ): Promise<void> {
   const owner = nodes.of(move.from);
   const target = nodes.of(move.to);
-  await waitForGossip(owner, target, control.signal);
+  await waitForBusMessagesFrom(owner, target, control.signal);
   for (const { slot } of move.slots) {
-    await countKeysInSlots(target, [slot]);
-    await doubts.settle(slot, owner, target);
-    await control.proveLock();
+    await countNodeKeysInSlots(target, [slot]);
+    await unconfirmedKeys.retractFromTarget(slot, owner, target);
+    await control.assertLockHeld();
     const setSlot = (state: Exclude<SlotState['state'], 'stable'>, { clusterId }: MigrationNode): string[] =>
-      setSlotCommand(slot, { state, peer: clusterId });
+      setSlotCommand(slot, { state, peerId: clusterId });
     // A node raises its epoch only for a slot that it imports. With the lower epoch, it could lose the slot and its keys.
     if (!(await ownsAnySlot(target, [slot])))
-      await setSlotStates(target, [slot], { state: 'importing', peer: owner.clusterId });
-    await sendAll(owner, [
+      await setSlotStates(target, [slot], { state: 'importing', peerId: owner.clusterId });
+    await sendSlotCommands(owner, [
       ['CLUSTER', 'DELSLOTS', String(slot)],
       setSlot('node', target),
-      ...(owner.replicatesSlots ? [] : [setSlot('importing', target)]),
+      ...(owner.replicatesSetSlot ? [] : [setSlot('importing', target)]),
     ]);
-    await sendAll(target, [setSlot('node', target), setSlot('migrating', owner)]);
+    await sendSlotCommands(target, [setSlot('node', target), setSlot('migrating', owner)]);
   }
-  if (!owner.replicatesSlots) return;
-  await waitForGossip(target, owner, NEVER_ABORTED);
-  await control.proveLock();
+  if (!owner.replicatesSetSlot) return;
+  await waitForBusMessagesFrom(target, owner, NEVER_ABORTED);
+  await control.assertLockHeld();
   const slots = move.slots.map(({ slot }) => slot);
-  await setSlotStates(owner, slots, { state: 'importing', peer: target.clusterId });
+  await setSlotStates(owner, slots, { state: 'importing', peerId: target.clusterId });
 }
 
-async function sendAll({ name, control }: MigrationNode, commands: readonly string[][]): Promise<void> {
-  const refusal = (await control.batch(commands, timeLimits.slowReply)).find(
+async function sendSlotCommands(
+  { name, controlConnection }: MigrationNode,
+  commands: readonly string[][],
+): Promise<void> {
+  const refusal = (await controlConnection.batch(commands, timeLimits.slowReply)).find(
     (reply) => reply instanceof ServerError,
   );
   if (refusal)
@@ -308,19 +348,22 @@ async function sendAll({ name, control }: MigrationNode, commands: readonly stri
  * @returns the slots in which the target has keys; they stay open
  * @throws Failure
  */
-async function returnSlots(migration: MigrationContext, move: CountedMove): Promise<CountedSlot[]> {
+async function closeUnmovedSlots(
+  migration: MigrationContext,
+  move: SlotMoveWithKeyCounts,
+): Promise<SlotWithKeyCount[]> {
   const { nodes, counter } = migration;
   const owner = nodes.of(move.from);
   const target = nodes.of(move.to);
   const slots = move.slots.map(({ slot }) => slot);
   // A promoted Redis replica does not know that it was importing, and since 8.4 does not count such keys until it does.
-  if (!target.replicatesSlots && !(await ownsAnySlot(target, slots)))
-    await setSlotStates(target, slots, { state: 'importing', peer: owner.clusterId });
-  const counts = await countKeysInSlots(target, slots);
+  if (!target.replicatesSetSlot && !(await ownsAnySlot(target, slots)))
+    await setSlotStates(target, slots, { state: 'importing', peerId: owner.clusterId });
+  const counts = await countNodeKeysInSlots(target, slots);
   const emptySlots = slots.filter((_, i) => counts[i] === 0);
   await setSlotStates(owner, emptySlots, { state: 'stable' });
   // A slot is closed on the target last: if we stop before, it shows that the target may have keys.
-  const laterCounts = await countKeysInSlots(target, emptySlots);
+  const laterCounts = await countNodeKeysInSlots(target, emptySlots);
   let slotsWithKeys = emptySlots.filter((_, i) => laterCounts[i] !== 0);
   for (let stillOpen = emptySlots; stillOpen.length > 0; stillOpen = slotsWithKeys) {
     for (const slot of slotsWithKeys) await returnLateKeys(migration, move, slot);
@@ -335,21 +378,31 @@ async function returnSlots(migration: MigrationContext, move: CountedMove): Prom
  * The target may send keys while it is importing, and the owner accepts them because it serves the slot again.
  */
 async function returnLateKeys(
-  { nodes, login, doubts }: MigrationContext,
-  move: CountedMove,
+  { nodes, login, unconfirmedKeys }: MigrationContext,
+  move: SlotMoveWithKeyCounts,
   slot: number,
 ): Promise<void> {
   const owner = nodes.of(move.from);
   const target = nodes.of(move.to);
-  const size = new MigrateCallSizer(DEFAULT_BLOCK_BUDGET_MS, GENTLE_PACE.budgetShare);
-  const connections = new MigrateConnections(target, size, GENTLE_PACE);
+  const callSizer = new MigrateCallSizer(DEFAULT_BLOCK_BUDGET_MS, GENTLE_MIGRATION_PACE.budgetShare);
+  const connections = new MigrateConnections(target, callSizer, GENTLE_MIGRATION_PACE);
   const breaker = new CircuitBreaker();
-  const reverseTransfer = { source: target, target: owner, slot, connections, breaker, doubts, login };
-  await waitForGossip(owner, target, NEVER_ABORTED);
-  await setSlotStates(target, [slot], { state: 'importing', peer: owner.clusterId });
-  const keys = (await listSlotKeys(target, [slot], KEYS_PER_LISTING, size.bigBytes)).flatMap(allKeysIn);
+  const reverseTransfer = {
+    source: target,
+    target: owner,
+    slot,
+    connections,
+    breaker,
+    unconfirmedKeys,
+    login,
+  };
+  await waitForBusMessagesFrom(owner, target, NEVER_ABORTED);
+  await setSlotStates(target, [slot], { state: 'importing', peerId: owner.clusterId });
+  const keys = (await listSlotKeys(target, [slot], KEYS_PER_LISTING, callSizer.bigKeyBytes)).flatMap(
+    allKeysIn,
+  );
   // Any other keys are in a numbered database.
-  if (keys.length === 0) await assertOneDatabase(target);
+  if (keys.length === 0) await assertKeysOnlyInDb0(target);
   for (const key of keys) await migrateKeys(reverseTransfer, [key]);
 }
 
@@ -359,7 +412,7 @@ async function returnLateKeys(
  * @throws Failure naming the node that refuses
  */
 async function clearOpenSlots(
-  slots: readonly OfKind<'settle'>[],
+  slots: readonly ClosingOfKind<'settle'>[],
   closedSlots: Set<number>,
   migration: MigrationContext,
 ): Promise<void> {
@@ -370,13 +423,13 @@ async function clearOpenSlots(
       kind === 'migrating' && node !== owner ? { from: node, to: owner } : [],
     ),
   );
-  await recopyNonKeyData(migration, moves, 'keyByKey');
+  await copyNewlyLoadedLibraries(migration, moves, 'keyByKey');
   for (const { slot, owner, ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.
       const mayNotKnowOwner = kind === 'migrating' && node !== owner;
       const state: SlotState = mayNotKnowOwner
-        ? { state: 'node', peer: nodes.of(owner).clusterId }
+        ? { state: 'node', peerId: nodes.of(owner).clusterId }
         : { state: 'stable' };
       await setSlotStates(nodes.of(node), [slot], state);
     }

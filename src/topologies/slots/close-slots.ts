@@ -5,8 +5,8 @@ import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { failWith } from '../nodes/server-errors';
-import { countKeysInSlots } from './count-keys';
+import { rethrowAsFailure } from '../nodes/server-errors';
+import { countNodeKeysInSlots } from './count-keys';
 import { type MigrationNode, setSlotStates } from './migration-node';
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. */
@@ -15,7 +15,7 @@ const MAX_CONFIRMATION_AGE_MS = 1000;
 /** The other nodes keep a master marked as failed for twice the node timeout. */
 const RECOVERY_TIMEOUT_MS = 45_000;
 
-const TAKE_OVER_SCRIPT = `local now = redis.call('TIME')
+const TAKE_OVER_SLOTS_SCRIPT = `local now = redis.call('TIME')
 if now[1] * 1000 + now[2] / 1000 > tonumber(ARGV[1]) then return 0 end
 for i = 3, #ARGV do redis.call('CLUSTER', 'SETSLOT', ARGV[i], 'NODE', ARGV[2]) end
 return 1`;
@@ -26,7 +26,7 @@ return 1`;
  */
 export class SlotTakeover {
   /** When the target was last known to be master, in ms by its own clock. */
-  #confirmedAt = 0;
+  #confirmedAsMasterAt = 0;
 
   constructor(
     private readonly source: MigrationNode,
@@ -41,15 +41,19 @@ export class SlotTakeover {
     for (let allowedMs = MAX_CONFIRMATION_AGE_MS; performance.now() < deadline; await sleep(100)) {
       await target.proveLock();
       const targetTime = await readServerTime(target);
-      if (targetTime - this.#confirmedAt > MAX_CONFIRMATION_AGE_MS && !(await this.#isUndisputed())) continue;
-      this.#confirmedAt = Math.max(this.#confirmedAt, targetTime);
-      const isDone = await runScript(target, TAKE_OVER_SCRIPT, [
+      if (
+        targetTime - this.#confirmedAsMasterAt > MAX_CONFIRMATION_AGE_MS &&
+        !(await this.#isTargetUndisputed())
+      )
+        continue;
+      this.#confirmedAsMasterAt = Math.max(this.#confirmedAsMasterAt, targetTime);
+      const isDone = await runSetSlotScript(target, TAKE_OVER_SLOTS_SCRIPT, [
         targetTime + allowedMs,
         target.clusterId,
         ...slots,
       ]);
       if (isDone === undefined)
-        return setSlotStates(target, slots, { state: 'node', peer: target.clusterId }, onWait);
+        return setSlotStates(target, slots, { state: 'node', peerId: target.clusterId }, onWait);
       if (isDone === 1) return;
       allowedMs += MAX_CONFIRMATION_AGE_MS;
     }
@@ -62,7 +66,7 @@ export class SlotTakeover {
    * Whether no replica is about to replace the target. The source is asked, as the target would be the last to know.
    * @throws Failure if a replica has replaced it already
    */
-  async #isUndisputed(): Promise<boolean> {
+  async #isTargetUndisputed(): Promise<boolean> {
     const { source, target } = this;
     const reply = await sendCommand(source, ['CLUSTER', 'NODES']);
     const peer = parseClusterNodes(String(reply)).peers.find(({ id }) => id === target.clusterId);
@@ -87,9 +91,9 @@ return 1`;
  */
 export async function closeEmptySlots(node: MigrationNode, slots: readonly number[]): Promise<number[]> {
   await node.proveLock();
-  if ((await runScript(node, CLOSE_EMPTY_SLOTS_SCRIPT, slots)) === undefined)
+  if ((await runSetSlotScript(node, CLOSE_EMPTY_SLOTS_SCRIPT, slots)) === undefined)
     await setSlotStates(node, slots, { state: 'stable' });
-  const counts = await countKeysInSlots(node, slots);
+  const counts = await countNodeKeysInSlots(node, slots);
   return slots.filter((_, i) => counts[i] !== 0);
 }
 
@@ -98,12 +102,12 @@ export async function closeEmptySlots(node: MigrationNode, slots: readonly numbe
  * @returns undefined if the plain command has to be used, which also reports any refusal. Valkey cannot wait for its
  *   replicas in a script; but for the same reason, it does not execute the command once a replica has replaced it
  */
-async function runScript(
+async function runSetSlotScript(
   node: MigrationNode,
   script: string,
   args: readonly (string | number)[],
 ): Promise<RedisReply | undefined> {
-  if (node.replicatesSlots) return undefined;
+  if (node.replicatesSetSlot) return undefined;
   const reply = await sendCommand(node, ['EVAL', script, '0', ...args.map(String)]);
   return reply instanceof ServerError ? undefined : reply;
 }
@@ -115,11 +119,11 @@ async function readServerTime(node: MigrationNode): Promise<number> {
 }
 
 async function sendCommand(
-  { name, control }: MigrationNode,
+  { name, controlConnection }: MigrationNode,
   command: string[],
 ): Promise<RedisReply | ServerError | undefined> {
-  const [reply] = await control
+  const [reply] = await controlConnection
     .batch([command], timeLimits.stalledReply)
-    .catch(failWith(text('{0} is not responding', name)));
+    .catch(rethrowAsFailure(text('{0} is not responding', name)));
   return reply;
 }

@@ -2,25 +2,25 @@
  * Copies function libraries and search indexes to the masters that take over the slots or the place of another master.
  */
 
-import { ownSlots } from '../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { MigrationMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import type { NonKeyData } from '../compare-data/libraries-and-indexes';
 import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/non-key-data';
 import { tryInDatabase } from '../nodes/keyspace';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
-import { MigrationNodes, toNamedConnection } from './migration-node';
-import type { MoveEnds } from './plans/migration-method';
+import { MigrationNodePool, toConnectedServer } from './migration-node';
+import type { SourceAndTarget } from './plans/migration-method';
 import {
   NON_KEY_DATA_LOSS_ADVICE,
   type NonKeyDataPlan,
@@ -29,15 +29,15 @@ import {
   planNonKeyDataTransfers,
 } from './plans/plan-non-key-data';
 
-type NodeLookup = Pick<MigrationNodes, 'of'>;
+type NodeLookup = Pick<MigrationNodePool, 'of'>;
 
-type CopyOperation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
+type CopyOperation = Pick<OperationContext, 'signal' | 'step' | 'assertLockHeld' | 'acceptLoss'>;
 
 /** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). */
 const INDEX_SPREAD_TIMEOUT_MS = 60_000;
 
-const readNodeData = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
-  readNonKeyData(id, toNamedConnection(nodes.of(id)));
+const readNonKeyDataOfNode = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
+  readNonKeyData(id, toConnectedServer(nodes.of(id)));
 
 /**
  * Changes nothing.
@@ -46,7 +46,7 @@ const readNodeData = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
  */
 export async function planNonKeyDataCopy(
   nodes: NodeLookup,
-  moves: readonly MoveEnds[],
+  moves: readonly SourceAndTarget[],
   method: MigrationMethod,
   futureTargetIds: readonly string[] = [],
 ): Promise<NonKeyDataPlan> {
@@ -54,7 +54,7 @@ export async function planNonKeyDataCopy(
     futureTargetIds.map((id) => [id, Promise.resolve({ id, name: '', libraries: [], indexes: [] })]),
   );
   const readOnce = (id: string): Promise<NonKeyData> =>
-    getOrCreate(dataById, id, () => readNodeData(nodes, id));
+    getOrCreate(dataById, id, () => readNonKeyDataOfNode(nodes, id));
   const pairs = distinctBy(moves, (move) => `${move.from} ${move.to}`).map(async ({ from, to }) => ({
     from: await readOnce(from),
     to: await readOnce(to),
@@ -72,15 +72,16 @@ export async function copyNonKeyData(
   plan: NonKeyDataPlan,
   operation: CopyOperation,
 ): Promise<Text[]> {
-  refuseLoss(operation, plan.losses, NON_KEY_DATA_LOSS_ADVICE);
-  for (const delivery of plan.deliveries)
-    if (delivery.from.indexesSpreadBy === 'coordinator') await waitForIndexes(nodes, delivery, operation);
+  assertLossAccepted(operation, plan.losses, NON_KEY_DATA_LOSS_ADVICE);
+  for (const delivery of plan.transfers)
+    if (delivery.from.indexPropagation === 'coordinator')
+      await waitForSearchIndexes(nodes, delivery, operation);
   const remarks = [...plan.losses];
-  for (const { from, to, libraries } of plan.deliveries) {
+  for (const { from, to, libraries } of plan.transfers) {
     if (libraries.length === 0) continue;
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     const replies = await tryInDatabase(
-      toNamedConnection(nodes.of(to.id)),
+      toConnectedServer(nodes.of(to.id)),
       0,
       functionLoadCommands(libraries),
     );
@@ -97,13 +98,13 @@ export async function copyNonKeyData(
  * replica, and then drops its own libraries.
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
-export async function recopyNonKeyData(
+export async function copyNewlyLoadedLibraries(
   { nodes, counter, operation }: MigrationContext,
-  moves: readonly MoveEnds[],
+  moves: readonly SourceAndTarget[],
   method: MigrationMethod,
 ): Promise<void> {
   for (const remark of await copyNonKeyData(nodes, await planNonKeyDataCopy(nodes, moves, method), operation))
-    counter.remark(remark);
+    counter.addRemark(remark);
 }
 
 export const functionsNotCopiedFailure = (to: string, from: string, { message }: ServerError): Failure =>
@@ -113,16 +114,16 @@ export const functionsNotCopiedFailure = (to: string, from: string, { message }:
   });
 
 /** @throws Failure if the servers do not send the indexes; Cancelled, and connection errors */
-export async function waitForIndexes(
+export async function waitForSearchIndexes(
   nodes: NodeLookup,
   { from, to, indexes }: NonKeyDataTransfer,
   { signal, step }: Pick<CopyOperation, 'signal' | 'step'>,
 ): Promise<void> {
   if (indexes.length === 0) return;
-  const check = async (): Promise<true | NotYet> => {
-    const existingIndexes = await listSearchIndexes(toNamedConnection(nodes.of(to.id)));
-    const missing = indexes.filter((index) => !existingIndexes.includes(index));
-    return missing.length === 0 || new NotYet(`it lacks ${missing.join(', ')}`);
+  const check = async (): Promise<true | ConditionNotMet> => {
+    const existingIndexes = await listSearchIndexes(toConnectedServer(nodes.of(to.id)));
+    const missingIndexes = indexes.filter((index) => !existingIndexes.includes(index));
+    return missingIndexes.length === 0 || new ConditionNotMet(`it lacks ${missingIndexes.join(', ')}`);
   };
   const options = {
     signal,
@@ -146,20 +147,21 @@ export async function waitForIndexes(
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
 export async function preserveNonKeyData(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   removedNodes: readonly { readonly id: string }[],
   operation: CopyOperation,
   mode: 'check' | 'copy',
 ): Promise<Text[]> {
   const masters = mastersOf(topology);
-  const mastersWithSlots = masters.filter((node) => ownSlots(node).length > 0);
+  const mastersWithSlots = masters.filter((node) => claimedSlotsOf(node).length > 0);
   const removedMasters = masters.filter(
     (node) => !mastersWithSlots.includes(node) && removedNodes.some(({ id }) => id === node.id),
   );
   if (topology.shape !== 'cluster' || removedMasters.length === 0) return [];
-  using nodes = new MigrationNodes(monitor, topology);
-  const readAll = (subset: typeof masters) => settleAll(subset.map(({ id }) => readNodeData(nodes, id)));
+  using nodes = new MigrationNodePool(monitor, topology);
+  const readAll = (subset: typeof masters) =>
+    settleAll(subset.map(({ id }) => readNonKeyDataOfNode(nodes, id)));
   const plan = planNonKeyDataPreservation(await readAll(removedMasters), await readAll(mastersWithSlots));
-  return await copyNonKeyData(nodes, mode === 'copy' ? plan : { ...plan, deliveries: [] }, operation);
+  return await copyNonKeyData(nodes, mode === 'copy' ? plan : { ...plan, transfers: [] }, operation);
 }

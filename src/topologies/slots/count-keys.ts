@@ -4,50 +4,54 @@ import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import {
   countSlotKeysByDatabase,
-  type DatabaseCounts,
-  sumOverDatabases,
+  type SlotKeyCountsByDatabase,
+  sumSlotKeysOverDatabases,
 } from '../../core/redis/queries/query-evidence';
 import { timeLimits } from '../../core/time-limits';
 import { retryableFailure } from '../nodes/server-errors';
 import type { MigrationNode } from './migration-node';
-import type { CountedSlot } from './plans/migration-method';
+import type { SlotWithKeyCount } from './plans/migration-method';
 
 /** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */
-export const countKeysInSlots = async (
-  node: Pick<MigrationNode, 'name' | 'control'>,
+export const countNodeKeysInSlots = async (
+  node: Pick<MigrationNode, 'name' | 'controlConnection'>,
   slots: readonly number[],
-): Promise<number[]> => sumOverDatabases(await countByDatabase(node, slots));
+): Promise<number[]> => sumSlotKeysOverDatabases(await countNodeSlotKeysByDatabase(node, slots));
 
-/** Like {@link countKeysInSlots}, for each database that has keys. @throws Failure naming the node */
-export async function countByDatabase(
-  node: Pick<MigrationNode, 'name' | 'control'>,
+/** Like {@link countNodeKeysInSlots}, for each database that has keys. @throws Failure naming the node */
+export async function countNodeSlotKeysByDatabase(
+  node: Pick<MigrationNode, 'name' | 'controlConnection'>,
   slots: readonly number[],
-): Promise<DatabaseCounts> {
-  return countSlotKeysByDatabase(node.control, slots, timeLimits.slowReply).catch((error: unknown) => {
-    throw retryableFailure(text('{0} did not return key counts', node.name), error);
-  });
+): Promise<SlotKeyCountsByDatabase> {
+  return countSlotKeysByDatabase(node.controlConnection, slots, timeLimits.slowReply).catch(
+    (error: unknown) => {
+      throw retryableFailure(text('{0} did not return key counts', node.name), error);
+    },
+  );
 }
 
 /** A move with the number of keys its owner counts in each slot. */
-export interface CountedMove {
+export interface SlotMoveWithKeyCounts {
   readonly from: string;
   readonly to: string;
-  readonly slots: readonly CountedSlot[];
+  readonly slots: readonly SlotWithKeyCount[];
 }
 
 /** Asks the owners for their key counts. @throws Failure naming the node that did not respond */
 export function countKeysOfMoves(
   moves: readonly SlotMove[],
-  getOwner: (nodeId: string) => Promise<{ readonly name: string; readonly control: NodeConnection }>,
-): Promise<CountedMove[]> {
+  getOwner: (
+    nodeId: string,
+  ) => Promise<{ readonly name: string; readonly controlConnection: NodeConnection }>,
+): Promise<SlotMoveWithKeyCounts[]> {
   return Promise.all(
     moves.map(async ({ from, to, slots }) => {
       const slotNumbers = [...eachSlot(slots)];
-      const counts = await countKeysInSlots(await getOwner(from), slotNumbers);
+      const counts = await countNodeKeysInSlots(await getOwner(from), slotNumbers);
       return { from, to, slots: slotNumbers.map((slot, i) => ({ slot, keys: counts[i] ?? 0 })) };
     }),
   );
 }
 
-export const totalKeysOf = (moves: readonly CountedMove[]): number =>
+export const totalKeysOf = (moves: readonly SlotMoveWithKeyCounts[]): number =>
   moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keys }) => n + keys, 0), 0);

@@ -1,4 +1,4 @@
-import { causedBy, errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import { causeOptionsOf, errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { MigrationEstimate, SlotMove } from '../../core/model/slots/migration-progress';
 import {
@@ -10,13 +10,13 @@ import {
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { chooseSafeMethod } from './check-moves';
+import { chooseSafeMigrationMethod } from './check-moves';
 import { countKeysOfMoves, totalKeysOf } from './count-keys';
 import { estimateMoveBytes } from './measure-slots';
 import { ownerLookupViaMonitor } from './migration-node';
-import { movesProblem } from './plans/moves';
+import { describeSlotMovesProblem } from './plans/moves';
 
 /**
  * Estimates a migration: the keys as counted by their owners, their size, and the method that would be used.
@@ -24,13 +24,13 @@ import { movesProblem } from './plans/moves';
  * @throws Failure if the moves are not possible, or an owner does not respond
  */
 export async function estimateMigration(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   moves: readonly SlotMove[],
 ): Promise<MigrationEstimate> {
   await monitor.connect();
-  const topology = requireExisting(monitor.store.get(topologyId));
-  const problem = movesProblem(topology, moves);
+  const topology = requireTopologyExists(monitor.store.get(topologyId));
+  const problem = describeSlotMovesProblem(topology, moves);
   if (problem) throw new Failure(problem);
   const nodeOf = (id: string) => topology.nodes.find((n) => n.id === id);
   const countedMoves = await countKeysOfMoves(moves, ownerLookupViaMonitor(monitor, topology));
@@ -40,14 +40,14 @@ export async function estimateMigration(
       const totalKeys = answer?.kind === 'data' ? answer.server.keys : 0;
       return estimateMoveBytes(await monitor.connectionTo(move.from), move, totalKeys).catch(
         (error: unknown) => {
-          throw new Failure(text('{0} is not responding', name), causedBy(error));
+          throw new Failure(text('{0} is not responding', name), causeOptionsOf(error));
         },
       );
     }),
   );
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   const keys = totalKeysOf(countedMoves);
-  const { method, why } = await chooseSafeMethod(monitor, topology, countedMoves);
+  const { method, why } = await chooseSafeMigrationMethod(monitor, topology, countedMoves);
   return { keys, bytes: Math.round(bytes), method, why };
 }
 
@@ -58,8 +58,8 @@ const SLOT_STATS_COMMAND = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_
  * with the reason; the others' numbers remain valid.
  * @throws Failure when the topology is gone or has no responding master
  */
-export async function querySlotStats(monitor: ServerAccess, topologyId: string): Promise<SlotStats> {
-  const topology = requireExisting(monitor.store.get(topologyId));
+export async function querySlotStats(monitor: RedisServerAccess, topologyId: string): Promise<SlotStats> {
+  const topology = requireTopologyExists(monitor.store.get(topologyId));
   const masters = mastersOf(topology);
   if (masters.length === 0) throw new Failure(text('No master of {0} is responding.', topology.name));
   const at = monitor.now();

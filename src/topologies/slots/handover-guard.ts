@@ -3,17 +3,17 @@ import { errorMessage, Failure, ignoreErrors, isInstanceOf, warnOnError } from '
 import type { TemporarySettingChange } from '../../core/model/observed/change-note';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
-import { parseSlotJobs, type SlotJob } from '../../core/model/parse/slot-jobs';
+import { type AtomicMigrationJob, parseAtomicMigrationJobs } from '../../core/model/parse/slot-jobs';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import type { HoldRecords } from '../holds/holds';
-import { failWith, wrapServerError } from '../nodes/server-errors';
-import { NO_CHANGES, noteChanges } from '../temporary-changes/note-changes';
-import type { CountedMove } from './count-keys';
-import { type MigrationNode, type MigrationNodes, ownsAnySlot } from './migration-node';
+import type { HoldRecorder } from '../holds/holds';
+import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
+import { NO_TEMPORARY_CHANGES, recordTemporaryChanges } from '../temporary-changes/note-changes';
+import type { SlotMoveWithKeyCounts } from './count-keys';
+import { type MigrationNode, type MigrationNodePool, ownsAnySlot } from './migration-node';
 import { parseMigrationTasks } from './plans/migration-method';
 
 const REPLY_TIMEOUT_MS = 5000;
@@ -31,7 +31,7 @@ const UNPAUSED_TOO_SOON_PATTERN =
   /may have succeeded with lost writes|Write pause timeout during slot handoff/;
 
 /** A migration may have lost acknowledged writes. */
-export class WritesAtRisk extends Failure {
+export class WritesAtRiskFailure extends Failure {
   constructor(source: string, why: string) {
     super(
       text(
@@ -53,7 +53,7 @@ export class WritesAtRisk extends Failure {
 export async function listMigrationJobs(
   connection: NodeConnection,
   side: 'EXPORT' | 'IMPORT',
-): Promise<SlotJob[]> {
+): Promise<AtomicMigrationJob[]> {
   // A server knows one of these at most, and its error counts as an empty list.
   const [tasks, jobs] = await connection.batch(
     [
@@ -62,7 +62,7 @@ export async function listMigrationJobs(
     ],
     REPLY_TIMEOUT_MS,
   );
-  return [...parseMigrationTasks(tasks), ...parseSlotJobs(jobs, side)];
+  return [...parseMigrationTasks(tasks), ...parseAtomicMigrationJobs(jobs, side)];
 }
 
 /**
@@ -70,39 +70,39 @@ export async function listMigrationJobs(
  * hear of that in time, or is told to cancel, it accepts writes again, and drops them when the target continues
  * (cluster_migrateslots.c, cluster_asm.c). So writes stay paused until it is certain who owns the slots.
  */
-export class HandoverGuard {
+export class SlotHandoverGuard {
   readonly #source: MigrationNode;
   /** Names of jobs that are not ours, or that ended while writes were paused. */
   readonly #ignoredJobNames = new Set<string>();
-  readonly #handoverSeenAt = new Map<string, number>();
+  readonly #handoverDetectedAt = new Map<string, number>();
   /** How often writes were held back for a handover. Replies from before that are out of date. */
   pauseCount = 0;
 
-  /** @param parts all from one source */
+  /** @param moves all from one source */
   constructor(
-    private readonly monitor: NodeControl,
-    private readonly nodes: MigrationNodes,
-    private readonly parts: readonly CountedMove[],
-    private readonly records: HoldRecords,
-    private readonly remark: (onRemark: Text) => void,
+    private readonly monitor: ServerAndContainerAccess,
+    private readonly nodes: MigrationNodePool,
+    private readonly moves: readonly SlotMoveWithKeyCounts[],
+    private readonly holdRecorder: HoldRecorder,
+    private readonly onRemark: (remark: Text) => void,
   ) {
-    this.#source = nodes.of(parts[0]?.from ?? '');
+    this.#source = nodes.of(moves[0]?.from ?? '');
   }
 
   /** Call it before the migration starts. @throws NoRoute, NoReply */
-  async begin(): Promise<void> {
-    for (const { name } of await listMigrationJobs(this.#source.control, 'EXPORT'))
+  async ignoreExistingJobs(): Promise<void> {
+    for (const { name } of await listMigrationJobs(this.#source.controlConnection, 'EXPORT'))
       this.#ignoredJobNames.add(name);
   }
 
   /** Call it often. It returns once no handover is stalled. @throws WritesAtRisk, Failure */
   async check(): Promise<void> {
     const now = performance.now();
-    const stalled = (await this.#readOwnJobs()).filter(({ name, isHandingOver }) => {
-      if (isHandingOver && !this.#handoverSeenAt.has(name)) this.#handoverSeenAt.set(name, now);
-      return isHandingOver && now - (this.#handoverSeenAt.get(name) ?? now) >= STALL_TIMEOUT_MS;
+    const stalledJobs = (await this.#readWatchedJobs()).filter(({ name, isHandingOver }) => {
+      if (isHandingOver && !this.#handoverDetectedAt.has(name)) this.#handoverDetectedAt.set(name, now);
+      return isHandingOver && now - (this.#handoverDetectedAt.get(name) ?? now) >= STALL_TIMEOUT_MS;
     });
-    if (stalled.length > 0) await this.interrupt(() => this.#readOwnJobs());
+    if (stalledJobs.length > 0) await this.interruptWithWritesPaused(() => this.#readWatchedJobs());
   }
 
   /**
@@ -110,47 +110,49 @@ export class HandoverGuard {
    * @param interruptJobs may cancel jobs; returns the source's jobs from just before that
    * @throws WritesAtRisk, Failure
    */
-  async interrupt(interruptJobs: () => Promise<readonly SlotJob[]>): Promise<void> {
+  async interruptWithWritesPaused(
+    interruptJobs: () => Promise<readonly AtomicMigrationJob[]>,
+  ): Promise<void> {
     const heldReplicas: HeldReplica[] = [];
     try {
-      await withHandoverPaused(this.monitor, this.#source, async (isUnbroken) => {
+      await withHandoverPaused(this.monitor, this.#source, async (isPauseUnbroken) => {
         const handingOverJobs = (await interruptJobs()).filter(({ isHandingOver }) => isHandingOver);
         if (handingOverJobs.length === 0) return;
         this.pauseCount++;
         await this.#awaitOutcome(handingOverJobs, heldReplicas);
-        if (!isUnbroken())
-          throw new WritesAtRisk(this.#source.name, 'the pause could not be renewed in time');
+        if (!isPauseUnbroken())
+          throw new WritesAtRiskFailure(this.#source.name, 'the pause could not be renewed in time');
         // Redis itself reports if its pause has ended.
-        if (!this.#source.replicatesSlots) await this.#readOwnJobs();
+        if (!this.#source.replicatesSetSlot) await this.#readWatchedJobs();
         for (const { name } of handingOverJobs) this.#ignoredJobNames.add(name);
       });
     } finally {
-      for (const replica of heldReplicas) await this.#release(replica);
+      for (const replica of heldReplicas) await this.#releaseReplica(replica);
     }
   }
 
   /** @throws WritesAtRisk if the source has resumed writes too soon */
-  async #readOwnJobs(): Promise<SlotJob[]> {
+  async #readWatchedJobs(): Promise<AtomicMigrationJob[]> {
     // A source that does not respond accepts no writes either.
-    const allJobs = (await ignoreNoReply(listMigrationJobs(this.#source.control, 'EXPORT'))) ?? [];
+    const allJobs = (await ignoreNoReply(listMigrationJobs(this.#source.controlConnection, 'EXPORT'))) ?? [];
     const jobs = allJobs.filter(({ name }) => !this.#ignoredJobNames.has(name));
     for (const { how } of jobs)
       if (how.state === 'failed' && UNPAUSED_TOO_SOON_PATTERN.test(how.why))
-        throw new WritesAtRisk(this.#source.name, how.why);
+        throw new WritesAtRiskFailure(this.#source.name, how.why);
     return jobs;
   }
 
-  async #awaitOutcome(jobs: readonly SlotJob[], heldReplicas: HeldReplica[]): Promise<void> {
+  async #awaitOutcome(jobs: readonly AtomicMigrationJob[], heldReplicas: HeldReplica[]): Promise<void> {
     const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
-    const parts = this.parts.flatMap((part) => {
+    const handovers = this.moves.flatMap((part) => {
       const target = this.nodes.of(part.to);
       const job = jobs.find((one) => one.target === target.clusterId);
       return job ? [{ target, job, slot: part.slots[0]?.slot ?? 0 }] : [];
     });
-    for (const { target } of parts) await this.#holdBackReplicas(target, heldReplicas);
-    for (const { target, job, slot } of parts) {
-      while (!(await ignoreNoReply(this.#isDecided(target, job, slot)))) {
-        this.remark(
+    for (const { target } of handovers) await this.#holdBackReplicas(target, heldReplicas);
+    for (const { target, job, slot } of handovers) {
+      while (!(await ignoreNoReply(this.#isOwnerDecided(target, job, slot)))) {
+        this.onRemark(
           text(
             'Writes on {0} were paused while it waited for {1} to take over',
             this.#source.name,
@@ -158,7 +160,7 @@ export class HandoverGuard {
           ),
         );
         if (performance.now() > deadline)
-          throw new WritesAtRisk(
+          throw new WritesAtRiskFailure(
             this.#source.name,
             `${target.name} did not take over within ${TAKEOVER_TIMEOUT_MS} ms`,
           );
@@ -167,9 +169,9 @@ export class HandoverGuard {
     }
   }
 
-  async #isDecided(target: MigrationNode, job: SlotJob, slot: number): Promise<boolean> {
+  async #isOwnerDecided(target: MigrationNode, job: AtomicMigrationJob, slot: number): Promise<boolean> {
     if (this.nodes.isStopped(target.id)) return true;
-    const targetJob = (await listMigrationJobs(target.control, 'IMPORT')).find(
+    const targetJob = (await listMigrationJobs(target.controlConnection, 'IMPORT')).find(
       ({ name }) => name === job.name,
     );
     if (await ownsAnySlot(target, [slot], REPLY_TIMEOUT_MS))
@@ -185,15 +187,15 @@ export class HandoverGuard {
     for (const node of this.nodes.replicasOf(target.id)) {
       try {
         const setting = flatReplyToMap(
-          await node.control.run(['CONFIG', 'GET', NO_FAILOVER_SETTING], STALL_TIMEOUT_MS * 2),
+          await node.controlConnection.run(['CONFIG', 'GET', NO_FAILOVER_SETTING], STALL_TIMEOUT_MS * 2),
         );
         const previousValue = setting?.get(NO_FAILOVER_SETTING);
         if (previousValue === undefined || previousValue === 'yes') continue;
         heldReplicas.push({ node, target, previousValue });
-        await node.control.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, 'yes'], STALL_TIMEOUT_MS * 2);
-        await this.records.add(node.id, previousValue);
+        await node.controlConnection.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, 'yes'], STALL_TIMEOUT_MS * 2);
+        await this.holdRecorder.add(node.id, previousValue);
       } catch (error) {
-        this.remark(
+        this.onRemark(
           text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
         );
       }
@@ -201,24 +203,29 @@ export class HandoverGuard {
   }
 
   /** A master that responds again stays marked as failed for a while, and its replica would still replace it. */
-  async #release({ node, target, previousValue }: HeldReplica): Promise<void> {
+  async #releaseReplica({ node, target, previousValue }: HeldReplica): Promise<void> {
     const isMarkedFailed = async (): Promise<boolean> =>
-      parseClusterNodes(String(await node.control.run(['CLUSTER', 'NODES'], REPLY_TIMEOUT_MS))).peers.some(
+      parseClusterNodes(
+        String(await node.controlConnection.run(['CLUSTER', 'NODES'], REPLY_TIMEOUT_MS)),
+      ).peers.some(
         ({ id, flags, linkConnected }) => id === target.clusterId && flags.includes('fail') && linkConnected,
       );
-    const responds = () => ignoreNoReply(target.control.batch([['PING']], STALL_TIMEOUT_MS));
+    const responds = () => ignoreNoReply(target.controlConnection.batch([['PING']], STALL_TIMEOUT_MS));
     const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
     try {
       try {
         while (performance.now() < deadline && (await isMarkedFailed()) && (await responds()))
           await sleep(100);
       } finally {
-        await node.control.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, previousValue], REPLY_TIMEOUT_MS);
-        await this.records.remove(node.id);
+        await node.controlConnection.run(
+          ['CONFIG', 'SET', NO_FAILOVER_SETTING, previousValue],
+          REPLY_TIMEOUT_MS,
+        );
+        await this.holdRecorder.remove(node.id);
       }
     } catch (error) {
       const command = `CONFIG SET ${NO_FAILOVER_SETTING} ${previousValue}`;
-      this.remark(
+      this.onRemark(
         text('{0} cannot be promoted until you send it {1}: {2}', node.name, command, errorMessage(error)),
       );
     }
@@ -231,7 +238,7 @@ const PAUSE_TIMEOUT_SETTING = 'cluster-slot-migration-write-pause-timeout';
  * Raising the server's pause timeout protects writes, so it waits at most this long for a slow engine to store the
  * note.
  */
-const NOTE_TIMEOUT_MS = 400;
+const CHANGE_RECORD_TIMEOUT_MS = 400;
 
 /**
  * Keeps writes paused on a source that is handing slots over. Redis gets a longer timeout for its own pause: CLIENT PAUSE
@@ -239,15 +246,15 @@ const NOTE_TIMEOUT_MS = 400;
  * @throws Failure
  */
 async function withHandoverPaused(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   source: MigrationNode,
-  run: (isUnbroken: () => boolean) => Promise<void>,
+  run: (isPauseUnbroken: () => boolean) => Promise<void>,
 ): Promise<void> {
-  if (source.replicatesSlots) return withWritesPaused(source, run);
+  if (source.replicatesSetSlot) return withWritesPaused(source, run);
   const runConfig = (...args: string[]) =>
-    source.control
+    source.controlConnection
       .run(['CONFIG', ...args], REPLY_TIMEOUT_MS)
-      .catch(failWith(text('Writes could not be paused on {0}', source.name)));
+      .catch(rethrowAsFailure(text('Writes could not be paused on {0}', source.name)));
   const previousValue =
     flatReplyToMap(await runConfig('GET', PAUSE_TIMEOUT_SETTING))?.get(PAUSE_TIMEOUT_SETTING) ?? '';
   const temporaryValue = String(Number(previousValue) + 2 * TAKEOVER_TIMEOUT_MS);
@@ -260,16 +267,16 @@ async function withHandoverPaused(
     before: previousValue,
     during: temporaryValue,
   };
-  const pendingNote = noteChanges(monitor, [change]).catch(
+  const pendingNote = recordTemporaryChanges(monitor, [change]).catch(
     warnOnError(monitor.log, `${PAUSE_TIMEOUT_SETTING} was not noted`),
   );
-  await Promise.race([pendingNote, sleep(NOTE_TIMEOUT_MS, undefined, { ref: false })]);
+  await Promise.race([pendingNote, sleep(CHANGE_RECORD_TIMEOUT_MS, undefined, { ref: false })]);
   try {
     await runConfig('SET', PAUSE_TIMEOUT_SETTING, temporaryValue);
     await run(() => true);
   } finally {
     // The setting is restored here, because there may be no note.
-    await using _ = (await pendingNote) ?? NO_CHANGES;
+    await using _ = (await pendingNote) ?? NO_TEMPORARY_CHANGES;
     await runConfig('SET', PAUSE_TIMEOUT_SETTING, previousValue);
   }
 }
@@ -289,13 +296,13 @@ const PAUSE_DURATION_MS = 8000;
 
 const RENEW_INTERVAL_MS = 1000;
 
-type PausedNode = Pick<MigrationNode, 'name' | 'control'>;
+type PausedNode = Pick<MigrationNode, 'name' | 'controlConnection'>;
 
 /** How many callers need the pause of each node, which has only one. */
 const pauseRefCounts = new WeakMap<PausedNode, number>();
 
 /** A server does not let us pause its clients. */
-export class PauseRefused extends Failure {}
+export class PauseRefusedFailure extends Failure {}
 
 /**
  * Calls `run` while a master holds back the writes of its clients.
@@ -304,34 +311,34 @@ export class PauseRefused extends Failure {}
  */
 export async function withWritesPaused<T>(
   node: PausedNode,
-  run: (isUnbroken: () => boolean) => Promise<T>,
+  run: (isPauseUnbroken: () => boolean) => Promise<T>,
 ): Promise<T> {
-  const { name, control } = node;
+  const { name, controlConnection } = node;
   let endsAt = Number.POSITIVE_INFINITY;
   let hasLapsed = false;
-  const isUnbroken = (): boolean => !hasLapsed && performance.now() < endsAt;
+  const isPauseUnbroken = (): boolean => !hasLapsed && performance.now() < endsAt;
   const pause = async (): Promise<void> => {
     const sentAt = performance.now();
-    await control.run(['CLIENT', 'PAUSE', String(PAUSE_DURATION_MS), 'WRITE'], REPLY_TIMEOUT_MS);
-    hasLapsed = !isUnbroken();
+    await controlConnection.run(['CLIENT', 'PAUSE', String(PAUSE_DURATION_MS), 'WRITE'], REPLY_TIMEOUT_MS);
+    hasLapsed = !isPauseUnbroken();
     endsAt = sentAt + PAUSE_DURATION_MS;
   };
   await pause().catch((error: unknown) => {
     const what = text('Writes could not be paused on {0}', name);
     throw error instanceof ServerError
-      ? new PauseRefused(what, { why: error.message })
+      ? new PauseRefusedFailure(what, { why: error.message })
       : wrapServerError(what, error);
   });
   pauseRefCounts.set(node, (pauseRefCounts.get(node) ?? 0) + 1);
   // A renewal that fails shows in `isUnbroken`.
   const renewalTimer = setInterval(() => void Promise.allSettled([pause()]), RENEW_INTERVAL_MS);
   try {
-    return await run(isUnbroken);
+    return await run(isPauseUnbroken);
   } finally {
     clearInterval(renewalTimer);
     pauseRefCounts.set(node, (pauseRefCounts.get(node) ?? 1) - 1);
     // If this fails, the pause ends by itself.
     if (pauseRefCounts.get(node) === 0)
-      await Promise.allSettled([control.run(['CLIENT', 'UNPAUSE'], REPLY_TIMEOUT_MS)]);
+      await Promise.allSettled([controlConnection.run(['CLIENT', 'UNPAUSE'], REPLY_TIMEOUT_MS)]);
   }
 }

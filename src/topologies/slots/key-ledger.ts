@@ -6,21 +6,21 @@ import { type Text, text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 import { wrapServerError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
-import { countKeysInSlots } from './count-keys';
+import { countNodeKeysInSlots } from './count-keys';
 import {
   type CounterInterval,
+  type KeyRemovalCounters,
   maxExplainedRemovals,
   missingKeysBySlot,
-  parseRemovalCounters,
-  type RemovalCounters,
+  parseKeyRemovalCounters,
 } from './key-removals';
 import type { MigrationNode } from './migration-node';
 
 /** Batches share a reading up to this age. An older one would explain more missing keys than it should. */
-const MAX_READING_AGE_MS = 200;
+const MAX_COUNTERS_AGE_MS = 200;
 
 /** Keys are gone, and neither clients nor expiry nor eviction account for them. */
-export class KeysMissing extends Failure {
+export class KeysMissingFailure extends Failure {
   constructor(what: Text, node: string, why?: string) {
     const next = text(
       'No further slots were moved. Look for the cause in the log of {0}, and restore the keys from a backup.',
@@ -31,7 +31,7 @@ export class KeysMissing extends Failure {
 }
 
 /** The removal counters of each node from before its keys were counted. */
-export type CountersByNode = ReadonlyMap<MigrationNode, RemovalCounters>;
+export type CountersByNode = ReadonlyMap<MigrationNode, KeyRemovalCounters>;
 
 /** The keys that slots should have on a node. */
 export interface ExpectedKeyCounts {
@@ -40,27 +40,27 @@ export interface ExpectedKeyCounts {
   readonly keys: readonly number[];
   readonly since: CountersByNode;
   /** The keys that the target had before it took the slots over. Nothing that clients do on the source explains their loss. */
-  readonly received?: readonly number[] | undefined;
+  readonly countsBeforeTakeover?: readonly number[] | undefined;
 }
 
 /** Checks that the keys of each batch have arrived, and at the end that they are still there. */
-export class KeyLedger {
-  readonly #firstCounters = new Map<MigrationNode, RemovalCounters>();
+export class MovedKeyVerifier {
+  readonly #firstCounters = new Map<MigrationNode, KeyRemovalCounters>();
   readonly #latestCounters = new Map<
     MigrationNode,
-    { readonly at: number; readonly reading: Promise<RemovalCounters> }
+    { readonly at: number; readonly reading: Promise<KeyRemovalCounters> }
   >();
   readonly #arrivedBySlot = new Map<number, { readonly target: MigrationNode; readonly keys: number }>();
 
   /** Call it before counting the keys of a batch. @throws Failure naming a node that does not respond */
   async readCounters(
     nodes: readonly MigrationNode[],
-    maxAgeMs = MAX_READING_AGE_MS,
+    maxAgeMs = MAX_COUNTERS_AGE_MS,
   ): Promise<CountersByNode> {
     const readNode = async (node: MigrationNode) => {
       let latest = this.#latestCounters.get(node);
       if (!latest || performance.now() - latest.at >= maxAgeMs) {
-        latest = { at: performance.now(), reading: readRemovalCounters(node) };
+        latest = { at: performance.now(), reading: readKeyRemovalCounters(node) };
         this.#latestCounters.set(node, latest);
       }
       const reading = await latest.reading;
@@ -72,16 +72,20 @@ export class KeyLedger {
 
   /** Counts the keys of slots that have just changed their owner. @throws KeysMissing, Failure */
   async confirm(expected: ExpectedKeyCounts): Promise<void> {
-    const { target, slots, since, received } = expected;
-    const actualCounts = await countKeysInSlots(target, slots);
+    const { target, slots, since, countsBeforeTakeover } = expected;
+    const actualCounts = await countNodeKeysInSlots(target, slots);
     for (const [i, slot] of slots.entries())
       this.#arrivedBySlot.set(slot, { target, keys: actualCounts[i] ?? 0 });
-    await this.#compare(expected, actualCounts);
+    await this.#assertNoUnexplainedLoss(expected, actualCounts);
     const targetCounters = new Map([...since].filter(([node]) => node === target));
-    if (received) await this.#compare({ target, slots, keys: received, since: targetCounters }, actualCounts);
+    if (countsBeforeTakeover)
+      await this.#assertNoUnexplainedLoss(
+        { target, slots, keys: countsBeforeTakeover, since: targetCounters },
+        actualCounts,
+      );
   }
 
-  async #compare(
+  async #assertNoUnexplainedLoss(
     { target, slots, keys, since }: ExpectedKeyCounts,
     actualCounts: readonly number[],
   ): Promise<void> {
@@ -95,7 +99,7 @@ export class KeyLedger {
     const explainedCount = maxExplainedRemovals(intervals, missingBySlot);
     if (missingCount <= explainedCount) return;
     const slotsMissingKeys = slots.filter((_, i) => missingBySlot[i]);
-    throw new KeysMissing(
+    throw new KeysMissingFailure(
       text(
         '{0} keys are missing on {1} after the move, in slots {2}. Clients, expiry and eviction explain at most {3} of them',
         formatCount(missingCount),
@@ -109,7 +113,7 @@ export class KeyLedger {
   }
 
   /** Counts all keys that have arrived once more. @throws KeysMissing, Failure */
-  async confirmAll(): Promise<void> {
+  async verifyAll(): Promise<void> {
     for (const [target, firstCounters] of this.#firstCounters) {
       const arrivals = [...this.#arrivedBySlot].filter(([, one]) => one.target === target && one.keys > 0);
       if (arrivals.length === 0) continue;
@@ -123,10 +127,15 @@ export class KeyLedger {
 const MAX_SLOTS_IN_MESSAGE = 20;
 
 /** @throws Failure naming the node */
-export async function readRemovalCounters({ name, control }: MigrationNode): Promise<RemovalCounters> {
+export async function readKeyRemovalCounters({
+  name,
+  controlConnection,
+}: MigrationNode): Promise<KeyRemovalCounters> {
   try {
     // In one reply, the counters of changes and of commands are from the same moment.
-    return parseRemovalCounters(parseInfo(String(await control.run(['INFO', 'all'], timeLimits.slowReply))));
+    return parseKeyRemovalCounters(
+      parseInfo(String(await controlConnection.run(['INFO', 'all'], timeLimits.slowReply))),
+    );
   } catch (error) {
     throw wrapServerError(text('{0} did not return key counts', name), error);
   }

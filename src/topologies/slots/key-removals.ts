@@ -1,18 +1,18 @@
 /** How many keys clients, expiry and eviction can have removed from a server, from the counters in INFO. */
 
 /** A server's counters, since its start, that can account for keys that are gone. */
-export interface RemovalCounters {
+export interface KeyRemovalCounters {
   readonly runId: string;
   /** Expired and evicted keys, and calls of commands that can remove one key. */
   readonly keys: number;
   /** Calls of DEL and UNLINK. Each removes any number of keys, but in a cluster, all are in one slot. */
-  readonly deletions: number;
+  readonly deleteCalls: number;
   /** Calls of commands that can remove any number of keys from any slot. */
   readonly flushes: number;
   /** Changes to keys since the last save, except for keys that MIGRATE has brought. Each key that DEL removes is one. */
   readonly changes: number;
   /** Differs between two readings if a save may have reset `changes`. */
-  readonly lastSave: string;
+  readonly saveFingerprint: string;
   /** Writes that the server rejected because of min-replicas-to-write. */
   readonly rejectedWrites: number;
 }
@@ -29,49 +29,51 @@ const REMOVES_ONE_PATTERN =
   /del|forget|expire|etex|pop|rem|trim|move|rename|(?<!^re)store|sort|bitop|georadius/;
 
 /** @param info the parsed reply to INFO all */
-export function parseRemovalCounters(info: ReadonlyMap<string, string>): RemovalCounters {
-  let keys = SERVER_REMOVAL_FIELDS.reduce((sum, field) => sum + Number(info.get(field) ?? 0), 0);
+export function parseKeyRemovalCounters(info: ReadonlyMap<string, string>): KeyRemovalCounters {
+  let singleKeyRemovals = SERVER_REMOVAL_FIELDS.reduce((sum, field) => sum + Number(info.get(field) ?? 0), 0);
   let changes = Number(info.get('rdb_changes_since_last_save') ?? Number.NaN);
-  let deletions = 0;
-  let flushes = 0;
+  let deleteCalls = 0;
+  let flushCalls = 0;
   for (const [field, value] of info) {
     // Subcommands, such as cluster|delslots, remove no keys.
     const command = /^cmdstat_([^|]+)$/.exec(field)?.[1]?.toLowerCase();
     if (command === undefined) continue;
     const calls = Number(/^calls=(\d+)/.exec(value)?.[1] ?? 0);
-    if (command === 'del' || command === 'unlink') deletions += calls;
+    if (command === 'del' || command === 'unlink') deleteCalls += calls;
     else if (command === 'restore-asking')
       changes -= calls - Number(/failed_calls=(\d+)/.exec(value)?.[1] ?? calls);
-    else if (REMOVES_ALL_PATTERN.test(command)) flushes += calls;
-    else if (REMOVES_ONE_PATTERN.test(command)) keys += calls;
+    else if (REMOVES_ALL_PATTERN.test(command)) flushCalls += calls;
+    else if (REMOVES_ONE_PATTERN.test(command)) singleKeyRemovals += calls;
   }
-  const rejected = Number(/\d+/.exec(info.get('errorstat_NOREPLICAS') ?? '')?.[0] ?? 0);
-  const lastSave = SAVE_FIELDS.map((field) => info.get(field)).join(' ');
+  const rejectedWriteCount = Number(/\d+/.exec(info.get('errorstat_NOREPLICAS') ?? '')?.[0] ?? 0);
+  const saveFingerprint = SAVE_FIELDS.map((field) => info.get(field)).join(' ');
   return {
     runId: info.get('run_id') ?? '',
-    keys,
-    deletions,
-    flushes,
+    keys: singleKeyRemovals,
+    deleteCalls,
+    flushes: flushCalls,
     changes,
-    lastSave,
-    rejectedWrites: rejected,
+    saveFingerprint,
+    rejectedWrites: rejectedWriteCount,
   };
 }
 
 /** Two readings of one server. */
-export type CounterInterval = readonly [before: RemovalCounters, after: RemovalCounters];
+export type CounterInterval = readonly [before: KeyRemovalCounters, after: KeyRemovalCounters];
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 
 /** The most keys that DEL and UNLINK can have removed. */
 function maxDeletedKeys([before, after]: CounterInterval): number {
-  if (after.deletions === before.deletions) return 0;
+  if (after.deleteCalls === before.deleteCalls) return 0;
   const changes = after.changes - before.changes;
-  return after.lastSave === before.lastSave && changes >= 0 ? changes : Number.POSITIVE_INFINITY;
+  return after.saveFingerprint === before.saveFingerprint && changes >= 0
+    ? changes
+    : Number.POSITIVE_INFINITY;
 }
 
 const hadFlushOrReset = ([before, after]: CounterInterval): boolean =>
-  after.keys < before.keys || after.deletions < before.deletions || after.flushes !== before.flushes;
+  after.keys < before.keys || after.deleteCalls < before.deleteCalls || after.flushes !== before.flushes;
 
 /**
  * How many of the missing keys clients, expiry and eviction can have removed at most. A flush explains any number, as
@@ -84,9 +86,9 @@ export function maxExplainedRemovals(
 ): number {
   const sameRunIntervals = intervals.filter(([before, after]) => before.runId === after.runId);
   if (sameRunIntervals.some(hadFlushOrReset)) return Number.POSITIVE_INFINITY;
-  const deletions = sum(sameRunIntervals.map(([before, after]) => after.deletions - before.deletions));
-  const inWorstSlots = sum(missing.toSorted((a, b) => b - a).slice(0, deletions));
-  const deleted = Math.min(inWorstSlots, sum(sameRunIntervals.map(maxDeletedKeys)));
+  const deleteCalls = sum(sameRunIntervals.map(([before, after]) => after.deleteCalls - before.deleteCalls));
+  const missingInWorstSlots = sum(missing.toSorted((a, b) => b - a).slice(0, deleteCalls));
+  const deleted = Math.min(missingInWorstSlots, sum(sameRunIntervals.map(maxDeletedKeys)));
   return deleted + sum(sameRunIntervals.map(([before, after]) => after.keys - before.keys));
 }
 

@@ -19,9 +19,9 @@ interface SentKey {
  * Only valid during one migration, while it holds the lock. Afterwards another window may move the same keys, and the
  * copy on the target is then the only one.
  */
-export class KeysInDoubt {
+export class UnconfirmedKeys {
   readonly #keys = new Map<string, readonly SentKey[]>();
-  readonly #settling = new Map<string, Promise<void>>();
+  readonly #runningRetractions = new Map<string, Promise<void>>();
 
   constructor(private readonly proveLock: () => Promise<void>) {}
 
@@ -48,11 +48,13 @@ export class KeysInDoubt {
    * when the target has the only copy.
    * @throws NoRoute, NoReply while the target does not respond: the keys stay in doubt; ServerError, LockLost, Failure
    */
-  async settle(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
+  async retractFromTarget(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
     const entryKey = entryKeyOf(slot, target);
     for (let keys = this.#keys.get(entryKey); keys; keys = this.#keys.get(entryKey)) {
-      await getOrCreate(this.#settling, entryKey, () =>
-        this.#retract(entryKey, keys, source, target).finally(() => this.#settling.delete(entryKey)),
+      await getOrCreate(this.#runningRetractions, entryKey, () =>
+        this.#retract(entryKey, keys, source, target).finally(() =>
+          this.#runningRetractions.delete(entryKey),
+        ),
       );
     }
   }
@@ -61,14 +63,14 @@ export class KeysInDoubt {
     entryKey: string,
     keys: readonly SentKey[],
     source: MigrationNode,
-    { control }: MigrationNode,
+    { controlConnection }: MigrationNode,
   ): Promise<void> {
     // Once the target has replied to this, connections that were waiting to be accepted are in its client list.
-    await control.run(['PING']);
-    for (const id of findSenderClientIds(String(await control.run(['CLIENT', 'LIST'])), source))
-      await control.run(['CLIENT', 'KILL', 'ID', id]);
+    await controlConnection.run(['PING']);
+    for (const id of findSenderClientIds(String(await controlConnection.run(['CLIENT', 'LIST'])), source))
+      await controlConnection.run(['CLIENT', 'KILL', 'ID', id]);
     await this.proveLock();
-    const replies = await control.batchBytes(
+    const replies = await controlConnection.batchBytes(
       [['ASKING'], ['EVAL', RETRACT_SCRIPT, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
       RETRACT_TIMEOUT_MS,
     );

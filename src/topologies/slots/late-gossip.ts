@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
-import { openClient } from '../../core/redis/open-client';
-import { isReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
+import { openRedisClient } from '../../core/redis/open-client';
+import { isIoredisReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { wrapServerError } from '../nodes/server-errors';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import type { MigrationNode } from './migration-node';
 
 /** How late a message on the cluster bus may be before the operation gives up. */
@@ -23,15 +23,15 @@ const PUBLISH_INTERVAL_MS = 250;
  * - Since Valkey 8, a node takes over a slot that it imports as soon as a message from the owner does not claim it.
  * @throws Failure, Cancelled
  */
-export async function waitForGossip(
+export async function waitForBusMessagesFrom(
   owner: MigrationNode,
   importer: MigrationNode,
   signal: AbortSignal,
 ): Promise<void> {
-  const waitFor: WaitFor = (isDone) =>
+  const waitFor: ConditionWaiter = (isDone) =>
     waitUntil(
       text('waiting for {0} to hear from {1} over the cluster bus', importer.name, owner.name),
-      async () => (await isDone()) || new NotYet('messages between them are late or lost'),
+      async () => (await isDone()) || new ConditionNotMet('messages between them are late or lost'),
       {
         signal,
         timeoutMs: GOSSIP_TIMEOUT_MS,
@@ -42,7 +42,7 @@ export async function waitForGossip(
   try {
     const { epoch } = await readBusLink(owner, owner);
     await waitFor(async () => (await readBusLink(importer, owner)).epoch >= epoch);
-    if (!importer.replicatesSlots) return;
+    if (!importer.replicatesSetSlot) return;
     // Each node has a link to the other. Over that of the importer, the owner only answers its pings.
     await waitForPendingPong(importer, owner, waitFor);
     if (!(await waitForPubSubMessage(owner, importer, waitFor)))
@@ -55,27 +55,35 @@ export async function waitForGossip(
   }
 }
 
-type WaitFor = (isDone: () => Promise<boolean>) => Promise<unknown>;
+type ConditionWaiter = (isDone: () => Promise<boolean>) => Promise<unknown>;
 
 /** One node's view of its link to another. `pingAt` is 0 unless a ping awaits its answer; times are in ms. */
 async function readBusLink(
-  { control }: MigrationNode,
+  { controlConnection }: MigrationNode,
   { clusterId }: MigrationNode,
 ): Promise<{ epoch: number; pingAt: number; pongAt: number }> {
-  const reply = String(await control.run(['CLUSTER', 'NODES'], timeLimits.stalledReply));
+  const reply = String(await controlConnection.run(['CLUSTER', 'NODES'], timeLimits.stalledReply));
   const line = reply.split('\n').find((one) => one.startsWith(clusterId)) ?? '';
   const [pingAt = 0, pongAt = 0] = line.split(' ').slice(4, 6).map(Number);
   return { epoch: parseClusterNodes(line).peers[0]?.configEpoch ?? -1, pingAt, pongAt };
 }
 
 /** Waits for the answer to a ping that is under way, if there is one. */
-async function waitForPendingPong(from: MigrationNode, to: MigrationNode, waitFor: WaitFor): Promise<void> {
+async function waitForPendingPong(
+  from: MigrationNode,
+  to: MigrationNode,
+  waitFor: ConditionWaiter,
+): Promise<void> {
   const { pingAt } = await readBusLink(from, to);
   if (pingAt !== 0) await waitFor(async () => (await readBusLink(from, to)).pingAt !== pingAt);
 }
 
 /** A link keeps the order of its messages, so the answer to a new ping shows that all earlier ones have arrived. */
-async function waitForNextPong(from: MigrationNode, to: MigrationNode, waitFor: WaitFor): Promise<void> {
+async function waitForNextPong(
+  from: MigrationNode,
+  to: MigrationNode,
+  waitFor: ConditionWaiter,
+): Promise<void> {
   await waitForPendingPong(from, to, waitFor);
   const linkBefore = await readBusLink(from, to);
   await waitFor(async () => {
@@ -92,10 +100,10 @@ async function waitForNextPong(from: MigrationNode, to: MigrationNode, waitFor: 
 async function waitForPubSubMessage(
   from: MigrationNode,
   to: MigrationNode,
-  waitFor: WaitFor,
+  waitFor: ConditionWaiter,
 ): Promise<boolean> {
   const channel = `__topology-lab__:${randomUUID()}`;
-  const { redis } = await openClient(to.connectionTarget, timeLimits.stalledReply);
+  const { redis } = await openRedisClient(to.connectionTarget, timeLimits.stalledReply);
   try {
     let isReceived = false;
     let nextPublishAt = 0;
@@ -106,12 +114,12 @@ async function waitForPubSubMessage(
     await waitFor(async () => {
       if (isReceived || performance.now() < nextPublishAt) return isReceived;
       nextPublishAt = performance.now() + PUBLISH_INTERVAL_MS;
-      await from.control.run(['PUBLISH', channel, ''], timeLimits.stalledReply);
+      await from.controlConnection.run(['PUBLISH', channel, ''], timeLimits.stalledReply);
       return isReceived;
     });
     return true;
   } catch (error) {
-    if (isReplyError(error) || error instanceof ServerError) return false;
+    if (isIoredisReplyError(error) || error instanceof ServerError) return false;
     throw error;
   } finally {
     redis.disconnect();

@@ -4,7 +4,7 @@ import { timeLimits } from '../../core/time-limits';
 import { replyItems } from '../nodes/keyspace';
 import { retryableFailure } from '../nodes/server-errors';
 import type { MigrationNode } from './migration-node';
-import type { SlotListing } from './target-limits';
+import type { SlotKeyListing } from './target-limits';
 
 /**
  * Lists keys of a slot with their sizes in one command: asking for each size separately would cost more than moving the
@@ -27,7 +27,7 @@ return {keys, big, rest}`;
 
 /**
  * Lists up to `maxKeys` keys of each slot.
- * @param bigBytes keys that take more memory than this count as big
+ * @param bigKeyBytes keys that take more memory than this count as big
  * @param mayExpire false saves time if the node has no keys with an expiry
  * @throws Failure naming the node
  */
@@ -35,18 +35,18 @@ export async function listSlotKeys(
   source: MigrationNode,
   slots: readonly number[],
   maxKeys: number,
-  bigBytes: number,
+  bigKeyBytes: number,
   mayExpire = true,
-): Promise<SlotListing[]> {
+): Promise<SlotKeyListing[]> {
   try {
-    const replies = await source.control.batchBytes(
+    const replies = await source.controlConnection.batchBytes(
       slots.map((slot) => [
         'EVAL',
         LIST_KEYS_SCRIPT,
         '0',
         String(slot),
         String(maxKeys),
-        String(bigBytes),
+        String(bigKeyBytes),
         mayExpire ? '1' : '0',
       ]),
       timeLimits.slowReply,
@@ -62,16 +62,20 @@ export async function listSlotKeys(
   }
 }
 
-async function listWithoutSizes(source: MigrationNode, slot: number, maxKeys: number): Promise<SlotListing> {
-  const [keys] = await source.control.batchBytes(
+async function listWithoutSizes(
+  source: MigrationNode,
+  slot: number,
+  maxKeys: number,
+): Promise<SlotKeyListing> {
+  const [keys] = await source.controlConnection.batchBytes(
     [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(maxKeys)]],
     timeLimits.slowReply,
   );
   if (keys instanceof ServerError) throw keys;
-  return { keys: replyItems(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };
+  return { keys: replyItems(keys).filter(Buffer.isBuffer), bigKeys: [], averageBytes: 0 };
 }
 
-function parseListing(reply: BytesReply): SlotListing {
+function parseListing(reply: BytesReply): SlotKeyListing {
   const [keysReply, bigReply, smallKeyBytes] = replyItems(reply);
   const allKeys = replyItems(keysReply).filter(Buffer.isBuffer);
   const pairs = replyItems(bigReply).map(Number);
@@ -80,7 +84,9 @@ function parseListing(reply: BytesReply): SlotListing {
   const keys = allKeys.filter((_, i) => !bigSizeByIndex.has(i));
   return {
     keys,
-    big: [...bigSizeByIndex].flatMap(([i, size]) => (allKeys[i] ? [{ key: allKeys[i], bytes: size }] : [])),
+    bigKeys: [...bigSizeByIndex].flatMap(([i, size]) =>
+      allKeys[i] ? [{ key: allKeys[i], bytes: size }] : [],
+    ),
     averageBytes: keys.length > 0 ? Number(smallKeyBytes ?? 0) / keys.length : 0,
   };
 }

@@ -4,15 +4,15 @@ import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { readMemory } from '../nodes/read-memory';
-import { type CountedMove, totalKeysOf } from './count-keys';
+import { readServerMemory } from '../nodes/read-memory';
+import { type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
 import type { MigrationNode } from './migration-node';
 
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */
 const MEMORY_USAGE_SAMPLES = '100';
 
 /** The memory that a server allocates after its start even without keys, mostly for latency histograms. */
-const IDLE_BYTES = 2 ** 20;
+const EMPTY_SERVER_OVERHEAD_BYTES = 2 ** 20;
 
 /** The allocator rounds sizes up by at most this factor. Overhead beyond it is taken to be the same for each key. */
 const MAX_ROUNDING_FACTOR = 1.25;
@@ -24,19 +24,22 @@ const MAX_ROUNDING_FACTOR = 1.25;
  * @param onProgress gets the number of keys measured so far
  * @throws NoRoute, NoReply, ServerError, Cancelled
  */
-export async function measureSlots(
-  { control }: MigrationNode,
+export async function measureSlotBytes(
+  { controlConnection }: MigrationNode,
   signal: AbortSignal,
   onProgress: (keys: number) => void,
 ): Promise<number[]> {
   const bytes = new Array<number>(SLOT_COUNT).fill(0);
   const counts = new Array<number>(SLOT_COUNT).fill(0);
-  const keyspace = String(await control.run(['INFO', 'keyspace'], timeLimits.slowReply));
+  const keyspace = String(await controlConnection.run(['INFO', 'keyspace'], timeLimits.slowReply));
   let measuredKeyCount = 0;
   for (const [, database = '0'] of keyspace.matchAll(/^db(\d+):/gm)) {
     const send = async (commands: (string | Buffer)[][]): Promise<(BytesReply | ServerError)[]> =>
       (
-        await control.batchBytes([['SELECT', database], ...commands, ['SELECT', '0']], timeLimits.slowReply)
+        await controlConnection.batchBytes(
+          [['SELECT', database], ...commands, ['SELECT', '0']],
+          timeLimits.slowReply,
+        )
       ).slice(1);
     let cursor = '0';
     do {
@@ -60,8 +63,8 @@ export async function measureSlots(
     } while (cursor !== '0');
   }
   const total = bytes.reduce((sum, size) => sum + size, 0);
-  const { data: dataBytes } = await readMemory(control);
-  const actualBytes = Math.max(total, dataBytes - IDLE_BYTES);
+  const { data: dataBytes } = await readServerMemory(controlConnection);
+  const actualBytes = Math.max(total, dataBytes - EMPTY_SERVER_OVERHEAD_BYTES);
   const factor = Math.min(MAX_ROUNDING_FACTOR, actualBytes / Math.max(1, total));
   const overheadPerKey = (actualBytes - total * factor) / Math.max(1, measuredKeyCount);
   return bytes.map((size, slot) => size * factor + overheadPerKey * (counts[slot] ?? 0));
@@ -77,7 +80,7 @@ const MAX_SAMPLED_KEYS = 1000;
  */
 export async function estimateMoveBytes(
   control: NodeConnection,
-  move: CountedMove,
+  move: SlotMoveWithKeyCounts,
   totalKeys: number,
 ): Promise<number> {
   const keyCount = totalKeysOf([move]);
@@ -104,9 +107,9 @@ export async function estimateMoveBytes(
   const measuredBytes = sizes.reduce((sum, size) => sum + size, 0);
   if (sizes.length >= keyCount) return measuredBytes;
   // A sample misses single large keys, and is empty if the command is forbidden.
-  const { data: dataBytes } = await readMemory(control);
+  const { data: dataBytes } = await readServerMemory(control);
   const share = keyCount / Math.max(keyCount, totalKeys);
   return sizes.length === 0
     ? dataBytes * share
-    : Math.max((measuredBytes / sizes.length) * keyCount, (dataBytes - IDLE_BYTES) * share);
+    : Math.max((measuredBytes / sizes.length) * keyCount, (dataBytes - EMPTY_SERVER_OVERHEAD_BYTES) * share);
 }

@@ -31,20 +31,20 @@ interface WaitingCall extends MigrateCall {
 export class MigrateConnections {
   readonly #idleConnections: NodeConnection[];
   readonly #queue: WaitingCall[] = [];
-  #answeredAt = 0;
-  #longestMs = 0;
+  #lastReplyAt = 0;
+  #longestBlockedMs = 0;
 
   constructor(
     private readonly source: MigrationNode,
-    private readonly size: MigrateCallSizer,
+    private readonly callSizer: MigrateCallSizer,
     private readonly pace: MigrationPace,
   ) {
     this.#idleConnections = source.migrateConnections.slice(0, pace.connectionCount);
   }
 
   /** The longest time that a call blocked the source, in ms by its own clock: our delays are not its fault. */
-  get longestMs(): number {
-    return this.#longestMs;
+  get longestBlockedMs(): number {
+    return this.#longestBlockedMs;
   }
 
   /**
@@ -68,7 +68,7 @@ export class MigrateConnections {
         continue;
       }
       const busyMs = await this.#execute(connection, call);
-      if (this.pace.restFactor > 0) await sleep(busyMs * this.pace.restFactor);
+      if (this.pace.pauseFactor > 0) await sleep(busyMs * this.pace.pauseFactor);
     }
     this.#idleConnections.push(connection);
   }
@@ -82,7 +82,7 @@ export class MigrateConnections {
       const serverMs = parseTimeMs(replies.pop()) - parseTimeMs(startTime);
       // If the ACL forbids TIME, all we know is that it took no longer than we waited.
       const busyMs = Number.isNaN(serverMs) ? waitedMs : Math.max(0, serverMs);
-      this.#longestMs = Math.max(this.#longestMs, busyMs);
+      this.#longestBlockedMs = Math.max(this.#longestBlockedMs, busyMs);
       call.resolve(replies);
       return busyMs;
     } catch (error) {
@@ -101,12 +101,13 @@ export class MigrateConnections {
     connection: NodeConnection,
     { commands, timeoutMs }: MigrateCall,
   ): Promise<(BytesReply | ServerError)[]> {
-    for (let repeats = 0; ; repeats++) {
+    for (let resendCount = 0; ; resendCount++) {
       try {
         return await connection.batchBytes([['TIME'], ...commands, ['TIME']], timeoutMs);
       } catch (error) {
-        const replaces = commands.some((command) => command.includes('REPLACE'));
-        if (!(error instanceof ConnectionLost) || replaces || repeats === MAX_RESENDS) throw error;
+        const hasReplaceOption = commands.some((command) => command.includes('REPLACE'));
+        if (!(error instanceof ConnectionLost) || hasReplaceOption || resendCount === MAX_RESENDS)
+          throw error;
         await connection.connect(timeoutMs);
         await this.source.proveLock();
       }
@@ -119,9 +120,9 @@ export class MigrateConnections {
    */
   #recordWait(keyCount: number, sentAt: number): number {
     const now = performance.now();
-    const busyMs = now - Math.max(sentAt, this.#answeredAt);
-    this.#answeredAt = now;
-    this.size.recordCall(keyCount, busyMs);
+    const busyMs = now - Math.max(sentAt, this.#lastReplyAt);
+    this.#lastReplyAt = now;
+    this.callSizer.recordCall(keyCount, busyMs);
     return busyMs;
   }
 }

@@ -5,7 +5,7 @@ import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
 import { retryableFailure } from '../nodes/server-errors';
-import { type KeysInDoubt, remainingKeysCommand } from './keys-in-doubt';
+import { remainingKeysCommand, type UnconfirmedKeys } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
 import { classifyMigrateError } from './plans/migration-method';
@@ -26,11 +26,11 @@ export interface KeyTransfer {
   readonly slot: number;
   readonly connections: MigrateConnections;
   readonly breaker: CircuitBreaker;
-  readonly doubts: KeysInDoubt;
+  readonly unconfirmedKeys: UnconfirmedKeys;
   /** How the source logs in to the target; the same for all nodes. */
   readonly login: Login | undefined;
   /** Called for each key that the target had already. */
-  readonly onReplaced?: (slot: number) => void;
+  readonly onKeyReplaced?: (slot: number) => void;
 }
 
 /**
@@ -44,14 +44,14 @@ export async function migrateKeys(
   keys: readonly Buffer[],
   isBig = false,
 ): Promise<void> {
-  const { breaker, doubts, slot, source, target } = transfer;
+  const { breaker, unconfirmedKeys, slot, source, target } = transfer;
   for (;;) {
     const isTrial = await breaker.waitForTurn(target).catch((error: unknown) => {
       throw sendFailure(transfer, keys, error);
     });
     let error: ServerError | undefined;
     try {
-      await doubts.settle(slot, source, target);
+      await unconfirmedKeys.retractFromTarget(slot, source, target);
       const reply = await sendMigrate(transfer, keys, { isBig, isTrial });
       if (reply === 'held') continue;
       error = reply;
@@ -80,10 +80,10 @@ export async function migrateKeys(
 async function replaceIfEqual(transfer: KeyTransfer, keys: readonly Buffer[], isBig: boolean): Promise<void> {
   const { source, target } = transfer;
   for (const key of keys)
-    if (!(await haveSameValue(source, target, key))) throw keyConflictFailure(transfer, key);
+    if (!(await haveSameKeyValue(source, target, key))) throw keyConflictFailure(transfer, key);
   const error = await sendMigrate(transfer, keys, { isBig, isTrial: true, replace: true });
   if (error instanceof ServerError) throw sendFailure(transfer, keys, error);
-  transfer.onReplaced?.(transfer.slot);
+  transfer.onKeyReplaced?.(transfer.slot);
 }
 
 interface MigrateOptions {
@@ -98,7 +98,7 @@ interface MigrateOptions {
  *   responding
  */
 async function sendMigrate(
-  { target, connections, breaker, login, slot, doubts }: KeyTransfer,
+  { target, connections, breaker, login, slot, unconfirmedKeys }: KeyTransfer,
   keys: readonly Buffer[],
   { isBig, isTrial, replace = false }: MigrateOptions,
 ): Promise<ServerError | 'held' | undefined> {
@@ -114,19 +114,19 @@ async function sendMigrate(
   if (!replies) return 'held';
   const [reply, remainingKeysReply] = replies;
   if (!(reply instanceof ServerError)) return undefined;
-  if (reply.code === 'IOERR') doubts.record(slot, target, remainingKeysReply);
+  if (reply.code === 'IOERR') unconfirmedKeys.record(slot, target, remainingKeysReply);
   return reply;
 }
 
 /** A key has different values on two nodes. Only the user knows which one is right. */
-export class KeyConflict extends Failure {}
+export class KeyConflictFailure extends Failure {}
 
 export function keyConflictFailure(
   { source, target }: Pick<KeyTransfer, 'source' | 'target'>,
   key: Buffer,
-): KeyConflict {
-  return new KeyConflict(
-    text('Key {0} has different values on {1} and {2}', printableKey(key), source.name, target.name),
+): KeyConflictFailure {
+  return new KeyConflictFailure(
+    text('Key {0} has different values on {1} and {2}', formatKeyForMessage(key), source.name, target.name),
     {
       next: text(
         'Clients see the value that is on {0}. To keep it, send ASKING and then DEL for the key to {1}, over one connection. Without ASKING, the DEL is redirected and deletes the value on {0}. To keep the value on {1} instead, send DEL to {0}. Then continue.',
@@ -149,7 +149,7 @@ function sendFailure(
       ? text(
           '{0} could not send key {1} of slot {2} to {3}',
           source.name,
-          printableKey(key),
+          formatKeyForMessage(key),
           slot,
           target.name,
         )
@@ -183,8 +183,8 @@ const POLL_INTERVAL_MS = 20;
  */
 export class CircuitBreaker {
   #openSince: number | undefined;
-  #isTrying = false;
-  #trials = 0;
+  #isTrialRunning = false;
+  #failedTrialCount = 0;
   #finalFailure: { readonly why: unknown } | undefined;
 
   /** Whether the last call failed, so that others have to wait. */
@@ -197,23 +197,23 @@ export class CircuitBreaker {
    * @returns whether it is a trial
    * @throws the cause when the target has failed for too long
    */
-  async waitForTurn({ control }: MigrationNode): Promise<boolean> {
+  async waitForTurn({ controlConnection }: MigrationNode): Promise<boolean> {
     while (this.#openSince !== undefined) {
       if (this.#finalFailure) throw this.#finalFailure.why;
-      if (this.#isTrying) {
+      if (this.#isTrialRunning) {
         await sleep(POLL_INTERVAL_MS);
         continue;
       }
-      this.#isTrying = true;
+      this.#isTrialRunning = true;
       await sleep(RETRY_DELAY_MS);
       try {
         const sentAt = performance.now();
-        await control.run(['PING'], PING_TIMEOUT_MS);
+        await controlConnection.run(['PING'], PING_TIMEOUT_MS);
         // The target kept us waiting too, so the trials so far say nothing about the network path from the source.
-        if (performance.now() - sentAt > PING_TOLERANCE_MS) this.#trials = 0;
+        if (performance.now() - sentAt > PING_TOLERANCE_MS) this.#failedTrialCount = 0;
         return true;
       } catch (error) {
-        this.#isTrying = false;
+        this.#isTrialRunning = false;
         const isGone = error instanceof NoRoute || error instanceof ConnectionLost;
         this.#giveUpAfter(isGone ? UNREACHABLE_TIMEOUT_MS : RECOVERY_TIMEOUT_MS, error);
       }
@@ -224,17 +224,17 @@ export class CircuitBreaker {
   /** A call reached the target, even if it failed for another reason. */
   onSuccess(): void {
     this.#openSince = undefined;
-    this.#isTrying = false;
-    this.#trials = 0;
+    this.#isTrialRunning = false;
+    this.#failedTrialCount = 0;
   }
 
   onFailure(why: unknown, wasTrial: boolean): void {
     this.#openSince ??= performance.now();
     if (!wasTrial) return;
-    this.#isTrying = false;
+    this.#isTrialRunning = false;
     // A rejection by the target does not block the source.
-    if (!(why instanceof ServerError) || why.code === 'IOERR') this.#trials++;
-    this.#giveUpAfter(this.#trials < MAX_TRIALS ? RECOVERY_TIMEOUT_MS : 0, why);
+    if (!(why instanceof ServerError) || why.code === 'IOERR') this.#failedTrialCount++;
+    this.#giveUpAfter(this.#failedTrialCount < MAX_TRIALS ? RECOVERY_TIMEOUT_MS : 0, why);
   }
 
   #giveUpAfter(timeoutMs: number, why: unknown): void {
@@ -251,7 +251,7 @@ const DIGEST_TIMEOUT_MS = 20_000;
  * different. The target must be importing the slot.
  * @throws Failure when a node does not respond
  */
-export async function haveSameValue(
+export async function haveSameKeyValue(
   source: MigrationNode,
   target: MigrationNode,
   key: Buffer,
@@ -263,8 +263,8 @@ export async function haveSameValue(
     ]);
     if (sourceDigest && targetDigest) return sourceDigest.equals(targetDigest);
     const [[sourceDump], [, targetDump]] = await Promise.all([
-      source.control.batchBytes([['DUMP', key]], DIGEST_TIMEOUT_MS),
-      target.control.batchBytes([['ASKING'], ['DUMP', key]], DIGEST_TIMEOUT_MS),
+      source.controlConnection.batchBytes([['DUMP', key]], DIGEST_TIMEOUT_MS),
+      target.controlConnection.batchBytes([['ASKING'], ['DUMP', key]], DIGEST_TIMEOUT_MS),
     ]);
     return Buffer.isBuffer(sourceDump) && Buffer.isBuffer(targetDump) && sourceDump.equals(targetDump);
   } catch (error) {
@@ -273,7 +273,7 @@ export async function haveSameValue(
         'The values of key {2} on {0} and {1} could not be compared',
         source.name,
         target.name,
-        printableKey(key),
+        formatKeyForMessage(key),
       ),
       error,
     );
@@ -300,7 +300,7 @@ export function migrateAuthArgs(login: Login | undefined): string[] {
 const MAX_PRINTED_KEY_LENGTH = 80;
 
 /** A key as readable text: special characters are escaped, and long keys are shortened. */
-export function printableKey(key: Buffer): string {
+export function formatKeyForMessage(key: Buffer): string {
   const escaped = JSON.stringify(key.toString('utf8')).slice(1, -1);
   return escaped.length > MAX_PRINTED_KEY_LENGTH ? `${escaped.slice(0, MAX_PRINTED_KEY_LENGTH)}…` : escaped;
 }

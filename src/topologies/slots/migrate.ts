@@ -3,15 +3,15 @@ import type { MigrationControl, MigrationRegistry } from '../../core/activity/ru
 import { clusterViewOf } from '../../core/model/cluster-facts';
 import {
   Cancelled,
+  catchFailure,
   errorMessage,
   Failure,
   ignoreErrors,
   isInstanceOf,
-  onFailure,
 } from '../../core/model/failure';
-import { hasProcess } from '../../core/model/node-presence';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { configSignature } from '../../core/model/parse/cluster-nodes';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
 import { toSlotRanges } from '../../core/model/slot-ranges';
 import type {
@@ -25,17 +25,17 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
-import { clusterHoldRecords, type HoldRecords } from '../holds/holds';
-import { failWith, wrapServerError } from '../nodes/server-errors';
+import { createClusterHoldRecorder, type HoldRecorder } from '../holds/holds';
+import { rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
-import { WritesAtRisk } from './handover-guard';
-import { KeyLedger, KeysMissing } from './key-ledger';
-import { KeysInDoubt } from './keys-in-doubt';
-import { printableKey } from './migrate-keys';
-import { MigrationNodes } from './migration-node';
+import { WritesAtRiskFailure } from './handover-guard';
+import { KeysMissingFailure, MovedKeyVerifier } from './key-ledger';
+import { UnconfirmedKeys } from './keys-in-doubt';
+import { formatKeyForMessage } from './migrate-keys';
+import { MigrationNodePool } from './migration-node';
 import { MigrationMemoryGuard } from './migration-room';
-import type { MoveEnds } from './plans/migration-method';
+import type { SourceAndTarget } from './plans/migration-method';
 import { describeUnconfirmedMove, movesOfSlots } from './plans/moves';
 
 const PROGRESS_INTERVAL_MS = 250;
@@ -44,18 +44,18 @@ const PROGRESS_INTERVAL_MS = 250;
 const AGREEMENT_TIMEOUT_MS = 10_000;
 
 export interface MigrationContext extends Task {
-  readonly nodes: MigrationNodes;
-  readonly counter: MigrationCounter;
+  readonly nodes: MigrationNodePool;
+  readonly counter: MigrationProgressTracker;
   readonly control: MigrationControl;
-  readonly doubts: KeysInDoubt;
-  readonly ledger: KeyLedger;
-  readonly holdRecords: HoldRecords;
+  readonly unconfirmedKeys: UnconfirmedKeys;
+  readonly ledger: MovedKeyVerifier;
+  readonly holdRecorder: HoldRecorder;
   readonly login: Login | undefined;
-  readonly room: MigrationMemoryGuard;
+  readonly memoryGuard: MigrationMemoryGuard;
   /** Has the signal and the lock of `control`. */
   readonly operation: OperationContext;
   /** The longest that one call may block a source, in ms. */
-  readonly budgetMs: number;
+  readonly blockBudgetMs: number;
 }
 
 type MigrationState = Omit<MigrationContext, 'login'>;
@@ -77,42 +77,42 @@ export function runMigration(
   { monitor, topology, operation: outerOperation }: Task,
   migrations: MigrationRegistry,
   size: MigrationSize,
-  budgetMs: number,
+  blockBudgetMs: number,
   moveSlots: (migration: MigrationContext) => Promise<number | undefined>,
 ): Promise<MigrationResult> {
   return migrations.run(topology.id, outerOperation, async (control, reportProgress) => {
-    const operation = { ...outerOperation, signal: control.signal, proveLock: control.proveLock };
-    const nodes = new MigrationNodes(monitor, topology, control.proveLock);
+    const operation = { ...outerOperation, signal: control.signal, assertLockHeld: control.assertLockHeld };
+    const nodes = new MigrationNodePool(monitor, topology, control.assertLockHeld);
     const migration: MigrationState = {
       monitor,
       topology,
       nodes,
-      counter: new MigrationCounter(size.method, size.slots, size.keys, monitor.now),
+      counter: new MigrationProgressTracker(size.method, size.slots, size.keys, monitor.now),
       control,
-      doubts: new KeysInDoubt(control.proveLock),
-      ledger: new KeyLedger(),
-      holdRecords: clusterHoldRecords(monitor, topology),
-      room: new MigrationMemoryGuard(monitor, topology, nodes, operation),
+      unconfirmedKeys: new UnconfirmedKeys(control.assertLockHeld),
+      ledger: new MovedKeyVerifier(),
+      holdRecorder: createClusterHoldRecorder(monitor, topology),
+      memoryGuard: new MigrationMemoryGuard(monitor, topology, nodes, operation),
       operation,
-      budgetMs,
+      blockBudgetMs,
     };
-    const { counter, doubts, ledger, room } = migration;
-    let isConfirmed = false;
+    const { counter, unconfirmedKeys, ledger, memoryGuard } = migration;
+    let areKeysVerified = false;
     const progressTimer = setInterval(() => reportProgress(counter.progress(control)), PROGRESS_INTERVAL_MS);
     reportProgress(counter.progress(control));
     try {
       const login = await monitor.credentials.loginOf(topology.id, 'admin');
-      const longestMs = await moveSlots({ ...migration, login }).catch(ignoreCancelled);
+      const longestBlockedMs = await moveSlots({ ...migration, login }).catch(ignoreCancelled);
       const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
       const slotsOpen = await confirmOwners(migration, outcome);
-      await ledger.confirmAll();
-      isConfirmed = true;
+      await ledger.verifyAll();
+      areKeysVerified = true;
       const losses = await checkEvictions(migration);
-      const result = counter.result(outcome, longestMs);
+      const result = counter.result(outcome, longestBlockedMs);
       return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
     } catch (error) {
-      const evictions = isConfirmed ? [] : await room.evictionsSoFar();
-      const warnings = [...evictions, ...lateKeyWarnings(doubts)];
+      const evictions = areKeysVerified ? [] : await memoryGuard.evictionsSoFar();
+      const warnings = [...evictions, ...lateKeyWarnings(unconfirmedKeys)];
       const lockLoss = await detectLockLoss(migration, error);
       throw lockLoss
         ? await withOpenSlotsAdvice(migration, lockLoss, warnings)
@@ -130,14 +130,14 @@ export function runMigration(
 export const ignoreCancelled = ignoreErrors(isInstanceOf(Cancelled));
 
 /** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
-function lateKeyWarnings({ keys }: KeysInDoubt): Text[] {
+function lateKeyWarnings({ keys }: UnconfirmedKeys): Text[] {
   const [firstKey] = keys;
   if (!firstKey) return [];
   return [
     text(
       'The target may still receive {0} keys, such as {1}. If a client deletes one of them before the migration is finished or undone, it reappears.',
       keys.length,
-      printableKey(firstKey),
+      formatKeyForMessage(firstKey),
     ),
   ];
 }
@@ -155,7 +155,7 @@ function unfinishedMigrationFailure(
     openSlotCount > 0 ? [text('{0} slots are still open: finish or undo the migration.', openSlotCount)] : [];
   const remedies = failure?.remedies ?? ['showLog'];
   // After a loss, somebody has to look before more slots move.
-  const isLoss = error instanceof KeysMissing || error instanceof WritesAtRisk;
+  const isLoss = error instanceof KeysMissingFailure || error instanceof WritesAtRiskFailure;
   return new Failure(failure?.what ?? text('The slots could not be moved'), {
     why: failure ? failure.why : errorMessage(error),
     next: joinTexts([...warnings, ...(failure?.next ? [failure.next] : []), ...openSlotsAdvice], ' '),
@@ -183,7 +183,7 @@ async function confirmOwners(
         ? text('{0} slots are still open: finish or undo the migration.', openSlotCount)
         : describeUnconfirmedMove(topology, counter.completedMoves);
     const signatures = new Set(
-      topology.nodes.flatMap((node) => clusterViewOf(node) ?? []).map(configSignature),
+      topology.nodes.flatMap((node) => clusterViewOf(node) ?? []).map(slotOwnershipSignature),
     );
     if (!problem && signatures.size <= 1) return openSlotCount;
     if (performance.now() < deadline) continue;
@@ -191,7 +191,7 @@ async function confirmOwners(
       throw new Failure(text('The nodes do not confirm the migration: {0}', problem), {
         remedies: ['retry', 'openDashboard', 'showLog'],
       });
-    counter.remark(text('Not all nodes agree about slot ownership yet'));
+    counter.addRemark(text('Not all nodes agree about slot ownership yet'));
     return openSlotCount;
   }
 }
@@ -200,11 +200,13 @@ const countOpenSlotsOnMasters = (topology: TopologySnapshot): number =>
   openSlots({ ...topology, nodes: mastersOf(topology) }).length;
 
 /** @returns the losses to report. @throws Failure for those that the user has not accepted */
-async function checkEvictions({ room, counter }: MigrationState): Promise<Text[]> {
-  const { reports, unexpected } = await room
-    .readLosses()
-    .catch(failWith(text('The slots were moved, but it could not be checked whether keys were evicted')));
-  if (!unexpected) return reports;
+async function checkEvictions({ memoryGuard, counter }: MigrationState): Promise<Text[]> {
+  const { reports, hasUnacceptedLoss } = await memoryGuard
+    .readMemoryLosses()
+    .catch(
+      rethrowAsFailure(text('The slots were moved, but it could not be checked whether keys were evicted')),
+    );
+  if (!hasUnacceptedLoss) return reports;
   throw new Failure(
     text(
       '{0} slots were moved, but memory ran out meanwhile. {1}',
@@ -225,14 +227,14 @@ const RATE_WINDOW_DURATION_MS = 3000;
 const MAX_REMARKS = 20;
 
 /** Progress of a migration: what is done, which slots are in progress, and remarks for the user. */
-class MigrationCounter {
+class MigrationProgressTracker {
   slotsDone = 0;
   keysDone = 0;
   readonly #startedAt: number;
   readonly #remarks: Text[] = [];
   readonly #openMoves = new Map<string, { from: string; to: string; slots: Set<number> }>();
   /** The last move of each slot that has changed its owner. */
-  readonly #moved = new Map<number, MoveEnds>();
+  readonly #completedMovesBySlot = new Map<number, SourceAndTarget>();
   readonly #samples: { at: number; keys: number }[] = [];
 
   constructor(
@@ -245,14 +247,14 @@ class MigrationCounter {
   }
 
   /** Adds a remark for the user, unless it was made before. */
-  remark(addRemark: Text): void {
-    const isKnown = this.#remarks.some(
-      (r) => r.key === addRemark.key && String(r.args) === String(addRemark.args),
+  addRemark(remark: Text): void {
+    const isDuplicate = this.#remarks.some(
+      (r) => r.key === remark.key && String(r.args) === String(remark.args),
     );
-    if (!isKnown && this.#remarks.length < MAX_REMARKS) this.#remarks.push(addRemark);
+    if (!isDuplicate && this.#remarks.length < MAX_REMARKS) this.#remarks.push(remark);
   }
 
-  begin(from: string, to: string, slots: readonly number[]): void {
+  beginSlots(from: string, to: string, slots: readonly number[]): void {
     const key = `${from} ${to}`;
     const move = this.#openMoves.get(key) ?? { from, to, slots: new Set() };
     for (const slot of slots) move.slots.add(slot);
@@ -265,11 +267,11 @@ class MigrationCounter {
     for (const slot of slots) move?.slots.delete(slot);
     if (!hasMoved) return;
     this.slotsDone += slots.length;
-    for (const slot of slots) this.#moved.set(slot, { from, to });
+    for (const slot of slots) this.#completedMovesBySlot.set(slot, { from, to });
   }
 
   get completedMoves(): SlotMove[] {
-    return movesOfSlots([...this.#moved].map(([slot, ends]) => ({ ...ends, slot })));
+    return movesOfSlots([...this.#completedMovesBySlot].map(([slot, ends]) => ({ ...ends, slot })));
   }
 
   get openSlotCount(): number {
@@ -278,7 +280,7 @@ class MigrationCounter {
 
   progress(control: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
     const state = control.signal.aborted ? 'cancelling' : control.paused ? 'paused' : 'running';
-    const { keys, ms } = this.#sample();
+    const { keys, ms } = this.#sampleKeyRate();
     this.keysTotal = Math.max(this.keysTotal, this.keysDone);
     const keysLeft = this.keysTotal - this.keysDone;
     return {
@@ -318,7 +320,7 @@ class MigrationCounter {
    * Adds a sample of the keys done by now.
    * @returns how many have moved since the oldest sample in the window, and in what time
    */
-  #sample(): { keys: number; ms: number } {
+  #sampleKeyRate(): { keys: number; ms: number } {
     const last = { at: this.now(), keys: this.keysDone };
     this.#samples.push(last);
     while ((this.#samples[0] ?? last).at < last.at - RATE_WINDOW_DURATION_MS) this.#samples.shift();
@@ -331,28 +333,28 @@ class MigrationCounter {
 async function detectLockLoss(
   { monitor, control }: MigrationState,
   error: unknown,
-): Promise<LockLost | undefined> {
-  if (error instanceof LockLost) return error;
+): Promise<LockLostFailure | undefined> {
+  if (error instanceof LockLostFailure) return error;
   try {
-    await control.proveLock();
+    await control.assertLockHeld();
     return undefined;
   } catch (lockError) {
     if (!(lockError instanceof Failure)) throw lockError;
     monitor.log.warn(`${errorMessage(error)}; after that: ${errorMessage(lockError)}`);
-    return lockError instanceof LockLost ? lockError : undefined;
+    return lockError instanceof LockLostFailure ? lockError : undefined;
   }
 }
 
 /** Adds warnings, and how many slots the servers now report as open: the operation that took over may have closed or opened any. */
 async function withOpenSlotsAdvice(
   migration: MigrationState,
-  lockLoss: LockLost,
+  lockLoss: LockLostFailure,
   warnings: readonly Text[],
-): Promise<LockLost> {
+): Promise<LockLostFailure> {
   const openSlotsMessage = await describeOpenSlots(migration.monitor, migration.topology.id).catch(
-    onFailure((error) => text('Whether slots are open could not be checked ({0}).', errorMessage(error))),
+    catchFailure((error) => text('Whether slots are open could not be checked ({0}).', errorMessage(error))),
   );
-  return new LockLost(lockLoss.what, {
+  return new LockLostFailure(lockLoss.what, {
     next: joinTexts([...warnings, openSlotsMessage, ...(lockLoss.next ? [lockLoss.next] : [])], ' '),
     remedies: lockLoss.remedies,
     about: lockLoss.about,
@@ -365,7 +367,7 @@ async function describeOpenSlots(monitor: TopologyReader, topologyId: string): P
   const openSlotCount = countOpenSlotsOnMasters(topology);
   if (openSlotCount > 0)
     return text('{0} slots are still open: finish or undo the migration.', openSlotCount);
-  const unresponsiveNode = topology.nodes.find((node) => hasProcess(node) && !observedRole(node));
+  const unresponsiveNode = topology.nodes.find((node) => isRunningOrPaused(node) && !observedRole(node));
   return unresponsiveNode
     ? text('{0} is not responding, so it may have open slots.', unresponsiveNode.name)
     : text('No slots are open now.');

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
-import { causedBy, Failure } from '../../core/model/failure';
-import { supports } from '../../core/model/images/server-capabilities';
+import { claimedSlotsOf, myselfEntryOf } from '../../core/model/cluster-facts';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
+import { serverSupports } from '../../core/model/images/server-capabilities';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { ServerTarget } from '../../core/redis/dial';
 import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/read-only-commands';
@@ -20,15 +20,15 @@ import {
 } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { ConnectedServer } from '../nodes/keyspace';
-import { failWith } from '../nodes/server-errors';
+import { rethrowAsFailure } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
-import { FAST_PACE } from './plans/migration-method';
+import { FAST_MIGRATION_PACE } from './plans/migration-method';
 
 /**
  * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time
  * anyway.
  */
-const MIGRATE_CONNECTION_COUNT = FAST_PACE.connectionCount;
+const MIGRATE_CONNECTION_COUNT = FAST_MIGRATION_PACE.connectionCount;
 
 /**
  * Valkey only answers SETSLOT once its replicas have it (measured: 2 ms each), but many connections can wait at once.
@@ -44,8 +44,8 @@ export interface MigrationNode {
   /** Where other cluster nodes reach it. */
   readonly address: string;
   readonly port: number;
-  /** Whether it runs Valkey 8 or later; see {@link replicatesSlots}. */
-  readonly replicatesSlots: boolean;
+  /** Whether it runs Valkey 8 or later; see {@link replicatesSetSlot}. */
+  readonly replicatesSetSlot: boolean;
   /** Whether it owned slots when the migration began. */
   readonly hadSlots: boolean;
   /** The target for opening a further connection. */
@@ -54,34 +54,34 @@ export interface MigrationNode {
   readonly migrateConnections: readonly NodeConnection[];
   /** The connections for all other commands. */
   readonly controlConnections: readonly NodeConnection[];
-  readonly control: NodeConnection;
+  readonly controlConnection: NodeConnection;
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
   readonly localConnection: NodeConnection | undefined;
   /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
   readonly proveLock: () => Promise<void>;
 }
 
-export const toNamedConnection = ({ name, control }: MigrationNode): ConnectedServer => ({
+export const toConnectedServer = ({ name, controlConnection }: MigrationNode): ConnectedServer => ({
   name,
-  connection: control,
+  connection: controlConnection,
 });
 
 /** Runs a check that changes nothing, on connections of its own. @throws Failure, Cancelled */
 export async function checkWithMigrationNodes<T>(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
-  check: (nodes: MigrationNodes) => Promise<T>,
+  check: (nodes: MigrationNodePool) => Promise<T>,
 ): Promise<T> {
-  using nodes = new MigrationNodes(monitor, topology);
-  return await check(nodes).catch(failWith(text('{0} could not be checked', topology.name)));
+  using nodes = new MigrationNodePool(monitor, topology);
+  return await check(nodes).catch(rethrowAsFailure(text('{0} could not be checked', topology.name)));
 }
 
 /** The masters taking part in a migration. Each is set up once, connects on first use, and all are closed at the end. */
-export class MigrationNodes {
+export class MigrationNodePool {
   readonly #byId = new Map<string, MigrationNode>();
 
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     private topology: TopologySnapshot,
     private readonly proveLock: () => Promise<void> = async () => {},
   ) {}
@@ -97,28 +97,28 @@ export class MigrationNodes {
     if (cachedNode) return cachedNode;
     const node = this.topology.nodes.find((n) => n.id === nodeId);
     const target = this.monitor.targetTo(nodeId);
-    const self = node && selfPeer(node);
+    const myselfEntry = node && myselfEntryOf(node);
     if (!node || !target) throw new Failure(text('Node {0} no longer exists.', node?.name ?? nodeId));
-    if (!self) throw new Failure(text('{0} is not responding', node.name));
-    const newControl = () => new ControlConnection(target, this.proveLock);
-    const control = newControl();
+    if (!myselfEntry) throw new Failure(text('{0} is not responding', node.name));
+    const createControlConnection = () => new ControlConnection(target, this.proveLock);
+    const controlConnection = createControlConnection();
     const migrationNode: MigrationNode = {
       id: nodeId,
       name: node.name,
-      clusterId: self.id,
-      address: hostOf(node) ?? self.ip,
+      clusterId: myselfEntry.id,
+      address: hostOf(node) ?? myselfEntry.ip,
       port: node.port,
-      hadSlots: ownSlots(node).length > 0,
+      hadSlots: claimedSlotsOf(node).length > 0,
       proveLock: this.proveLock,
-      replicatesSlots: replicatesSlots(node),
+      replicatesSetSlot: replicatesSetSlot(node),
       connectionTarget: target,
       migrateConnections: Array.from({ length: MIGRATE_CONNECTION_COUNT }, () => new NodeConnection(target)),
-      control,
-      controlConnections: replicatesSlots(node)
-        ? Array.from({ length: VALKEY_CONTROL_CONNECTION_COUNT }, newControl)
-        : [control],
+      controlConnection,
+      controlConnections: replicatesSetSlot(node)
+        ? Array.from({ length: VALKEY_CONTROL_CONNECTION_COUNT }, createControlConnection)
+        : [controlConnection],
       localConnection:
-        target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
+        target.openTunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
     };
     this.#byId.set(nodeId, migrationNode);
     return migrationNode;
@@ -143,15 +143,25 @@ export class MigrationNodes {
   }
 
   close(): void {
-    for (const { migrateConnections, controlConnections, control, localConnection } of this.#byId.values())
-      for (const connection of [...migrateConnections, ...controlConnections, control, localConnection])
+    for (const {
+      migrateConnections,
+      controlConnections,
+      controlConnection,
+      localConnection,
+    } of this.#byId.values())
+      for (const connection of [
+        ...migrateConnections,
+        ...controlConnections,
+        controlConnection,
+        localConnection,
+      ])
         connection?.close();
   }
 }
 
 /** Since Valkey 8, SETSLOT is replicated before it is executed (valkey#445). */
-export function replicatesSlots({ answer }: NodeSnapshot): boolean {
-  return answer.kind === 'data' && supports(answer.server, 'replicatedSetSlot');
+export function replicatesSetSlot({ answer }: NodeSnapshot): boolean {
+  return answer.kind === 'data' && serverSupports(answer.server, 'replicatedSetSlot');
 }
 
 /** How often to retry when a replica is slow or restarting. */
@@ -161,7 +171,7 @@ const SETSLOT_RETRY_DELAY_MS = 300;
 
 /** The state to set for a slot; `peer` is a cluster node id. */
 export type SlotState =
-  | { readonly state: 'importing' | 'migrating' | 'node'; readonly peer: string }
+  | { readonly state: 'importing' | 'migrating' | 'node'; readonly peerId: string }
   | { readonly state: 'stable' };
 
 /**
@@ -178,22 +188,22 @@ export async function setSlotStates(
   const { controlConnections } = node;
   await settleAll(
     controlConnections.map(async (connection, i) => {
-      const share = slots.filter((_, n) => n % controlConnections.length === i);
-      if (share.length > 0) await sendSetSlots(node, connection, share, state, onWait);
+      const connectionSlots = slots.filter((_, n) => n % controlConnections.length === i);
+      if (connectionSlots.length > 0) await sendSetSlots(node, connection, connectionSlots, state, onWait);
     }),
   );
 }
 
 async function sendSetSlots(
   node: MigrationNode,
-  connection: MigrationNode['control'],
+  connection: MigrationNode['controlConnection'],
   slots: readonly number[],
   state: SlotState,
   onWait: (node: MigrationNode) => void,
 ): Promise<void> {
   const throwNoReply = (error: unknown): never => {
     throw new Failure(text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       remedies: ['showLog'],
     });
   };
@@ -237,33 +247,33 @@ async function sendSetSlots(
 function hasBecomeReplica(node: MigrationNode, state: SlotState, refusal: ServerError): boolean {
   return (
     state.state === 'node' &&
-    state.peer !== node.clusterId &&
+    state.peerId !== node.clusterId &&
     /SETSLOT only with masters|^(UNBLOCKED|LOADING) /.test(refusal.message)
   );
 }
 
 export function setSlotCommand(slot: number, state: SlotState): string[] {
-  const peer = state.state === 'stable' ? [] : [state.peer];
+  const peer = state.state === 'stable' ? [] : [state.peerId];
   return ['CLUSTER', 'SETSLOT', String(slot), state.state.toUpperCase(), ...peer];
 }
 
 /** Whether a node believes that it owns one of the slots. @throws NoRoute, NoReply, ServerError */
 export async function ownsAnySlot(
-  { control, clusterId }: MigrationNode,
+  { controlConnection, clusterId }: MigrationNode,
   slots: readonly number[],
   timeoutMs = timeLimits.stalledReply,
 ): Promise<boolean> {
-  const { peers } = parseClusterNodes(String(await control.run(['CLUSTER', 'NODES'], timeoutMs)));
+  const { peers } = parseClusterNodes(String(await controlConnection.run(['CLUSTER', 'NODES'], timeoutMs)));
   const ownedSlots = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
   return slots.some((slot) => includesSlot(ownedSlots, slot));
 }
 
 /** For {@link countKeysOfMoves}, before a migration has connections of its own. */
 export const ownerLookupViaMonitor =
-  (monitor: ServerAccess, { nodes }: TopologySnapshot) =>
+  (monitor: RedisServerAccess, { nodes }: TopologySnapshot) =>
   async (id: string) => ({
     name: nodes.find((node) => node.id === id)?.name ?? id,
-    control: await monitor.connectionTo(id),
+    controlConnection: await monitor.connectionTo(id),
   });
 
 /** Commands that leave the same state if they are executed twice in a row. So does every script of a migration. */
@@ -308,17 +318,17 @@ class ControlConnection extends NodeConnection {
     timeoutMs: number,
     send: () => Promise<T>,
   ): Promise<T> {
-    for (let repeats = 0; ; repeats++) {
+    for (let resendCount = 0; ; resendCount++) {
       try {
         return await send();
       } catch (error) {
-        if (!(error instanceof ConnectionLost) || repeats === MAX_RESENDS) throw error;
-        const changes = commands.filter((command) => !isReadOnlyCommand(command));
-        if (!changes.every((command) => IDEMPOTENT_COMMAND_PATTERN.test(commandPrefixOf(command))))
+        if (!(error instanceof ConnectionLost) || resendCount === MAX_RESENDS) throw error;
+        const writeCommands = commands.filter((command) => !isReadOnlyCommand(command));
+        if (!writeCommands.every((command) => IDEMPOTENT_COMMAND_PATTERN.test(commandPrefixOf(command))))
           throw error;
         // Connect first, so that nothing is waited for between the proof and the commands.
         await this.connect(timeoutMs);
-        if (changes.length > 0) await this.proveLock();
+        if (writeCommands.length > 0) await this.proveLock();
       }
     }
   }

@@ -2,25 +2,25 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, masterOf } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import {
   describeContainerMemoryShortage,
   describeEvictions,
   describeMemoryShortage,
   describeOutOfMemory,
-  importOverhead,
   isFullCache,
   type ServerMemory,
+  slotImportOverheadBytes,
 } from '../nodes/memory-limits';
-import { readMemory, readMemoryAfterEviction } from '../nodes/read-memory';
+import { readMemoryAfterEviction, readServerMemory } from '../nodes/read-memory';
 import { settleAll } from '../nodes/wait';
-import { type CountedMove, totalKeysOf } from './count-keys';
-import { measureSlots } from './measure-slots';
-import type { MigrationNodes } from './migration-node';
+import { type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
+import { measureSlotBytes } from './measure-slots';
+import type { MigrationNodePool } from './migration-node';
 
 /** How often the progress of measuring is reported. */
 const PROGRESS_INTERVAL_MS = 1000;
@@ -29,14 +29,14 @@ const PROGRESS_INTERVAL_MS = 1000;
 export class MigrationMemoryGuard {
   /** The first reading of each node, by id. */
   readonly #initialMemory = new Map<string, ServerMemory>();
-  readonly #targets = new Set<string>();
+  readonly #targetIds = new Set<string>();
   /** The targets on which evictions are expected. */
-  readonly #caches = new Set<string>();
+  readonly #fullCacheIds = new Set<string>();
 
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly topology: TopologySnapshot,
-    private readonly nodes: MigrationNodes,
+    private readonly nodes: MigrationNodePool,
     private readonly operation: OperationContext,
   ) {}
 
@@ -44,8 +44,8 @@ export class MigrationMemoryGuard {
    * @param otherLosses named in a refusal too, because accepting it would cover them
    * @throws LossRefused with the numbers; Failure, Cancelled, and connection errors
    */
-  async assertRoomFor(
-    moves: readonly CountedMove[],
+  async assertEnoughMemoryFor(
+    moves: readonly SlotMoveWithKeyCounts[],
     acceptLoss = this.operation.acceptLoss,
     otherLosses: readonly Text[] = [],
   ): Promise<void> {
@@ -60,56 +60,62 @@ export class MigrationMemoryGuard {
       const incoming = movesWithKeys.filter(({ to }) => to === id);
       if (incoming.length === 0 || acceptLoss) continue;
       const sources = incoming.flatMap(({ from }) => memories.get(from) ?? []);
-      if (isFullCache(memory, sources)) this.#caches.add(id);
-      const problemWith = await this.#createLimitCheck(id, memory);
-      const overhead = importOverhead(memory, sources);
+      if (isFullCache(memory, sources)) this.#fullCacheIds.add(id);
+      const describeShortageFor = await this.#createLimitCheck(id, memory);
+      const overhead = slotImportOverheadBytes(memory, sources);
       // Measuring takes time, and is needless if all that the sources hold would fit.
       const maxBytes = sources.reduce((sum, { used }) => sum + used, overhead);
-      const problem = problemWith(maxBytes) && problemWith(overhead + (await this.#measure(incoming, sizes)));
+      const problem =
+        describeShortageFor(maxBytes) &&
+        describeShortageFor(overhead + (await this.#measureMoveBytes(incoming, sizes)));
       if (problem) losses.push(problem);
     }
     if (losses.length > 0) losses.push(...otherLosses);
-    refuseLoss({ acceptLoss }, losses, text('Raise the memory limit, delete keys, or move fewer slots.'));
-    for (const { to } of movesWithKeys) this.#targets.add(to);
+    assertLossAccepted(
+      { acceptLoss },
+      losses,
+      text('Raise the memory limit, delete keys, or move fewer slots.'),
+    );
+    for (const { to } of movesWithKeys) this.#targetIds.add(to);
   }
 
-  /** Whether {@link assertRoomFor} found a target to be part of a full cache, which makes room by itself. */
-  isCache(id: string): boolean {
-    return this.#caches.has(id);
+  /** Whether {@link assertEnoughMemoryFor} found a target to be part of a full cache, which makes room by itself. */
+  isFullCacheTarget(id: string): boolean {
+    return this.#fullCacheIds.has(id);
   }
 
   /**
-   * The losses that memory limits have caused since {@link assertRoomFor}.
+   * The losses that memory limits have caused since {@link assertEnoughMemoryFor}.
    * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
    * @throws NoRoute, NoReply, ServerError
    */
-  async readLosses(): Promise<{ reports: Text[]; unexpected: boolean }> {
+  async readMemoryLosses(): Promise<{ reports: Text[]; hasUnacceptedLoss: boolean }> {
     const reports: Text[] = [];
-    let unexpected = false;
+    let hasUnacceptedLoss = false;
     for (const [id, before] of this.#initialMemory) {
-      const isTarget = this.#targets.has(id);
+      const isTarget = this.#targetIds.has(id);
       if (!isTarget && before.limit === 0) continue;
-      const { name, control } = this.nodes.of(id);
-      const after = await readMemoryAfterEviction(control);
+      const { name, controlConnection } = this.nodes.of(id);
+      const after = await readMemoryAfterEviction(controlConnection);
       const evictionMessage = describeEvictions(name, before, after);
       if (evictionMessage) reports.push(evictionMessage);
       const fullMessage = isTarget ? describeOutOfMemory(name, after) : undefined;
       if (fullMessage) reports.push(fullMessage);
-      const isLoss = fullMessage ?? (isTarget && !this.#caches.has(id) && evictionMessage);
-      if (isLoss && !this.operation.acceptLoss) unexpected = true;
+      const isLoss = fullMessage ?? (isTarget && !this.#fullCacheIds.has(id) && evictionMessage);
+      if (isLoss && !this.operation.acceptLoss) hasUnacceptedLoss = true;
     }
-    return { reports, unexpected };
+    return { reports, hasUnacceptedLoss };
   }
 
   /** The evictions on targets of a migration that has failed, as far as they still respond. */
   async evictionsSoFar(): Promise<Text[]> {
     const limitedTargets = [...this.#initialMemory].filter(
-      ([id, { limit }]) => this.#targets.has(id) && limit > 0,
+      ([id, { limit }]) => this.#targetIds.has(id) && limit > 0,
     );
     const reports = await settleAll(
       limitedTargets.map(([id, before]) => {
-        const { name, control } = this.nodes.of(id);
-        return readMemoryAfterEviction(control).then(
+        const { name, controlConnection } = this.nodes.of(id);
+        return readMemoryAfterEviction(controlConnection).then(
           (after) => describeEvictions(name, before, after),
           (error: unknown) => text('Evictions on {0} could not be checked ({1}).', name, errorMessage(error)),
         );
@@ -119,7 +125,7 @@ export class MigrationMemoryGuard {
   }
 
   async #readMemory(id: string): Promise<ServerMemory> {
-    const memory = await readMemory(this.nodes.of(id).control);
+    const memory = await readServerMemory(this.nodes.of(id).controlConnection);
     if (!this.#initialMemory.has(id)) this.#initialMemory.set(id, memory);
     return memory;
   }
@@ -139,26 +145,29 @@ export class MigrationMemoryGuard {
         .map(({ name, limit }) => describeContainerMemoryShortage(name, memory, bytes, limit))
         .find(Boolean);
     // A cache grows no further than its maxmemory.
-    if (this.#caches.has(id))
+    if (this.#fullCacheIds.has(id))
       return (bytes) => containerProblem(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
     return (bytes) =>
       containerProblem(bytes) ?? describeMemoryShortage(this.nodes.of(id).name, memory, bytes);
   }
 
   /** @param sizes the slots of the sources that have been measured, which this adds to */
-  async #measure(moves: readonly CountedMove[], sizes: Map<string, readonly number[]>): Promise<number> {
+  async #measureMoveBytes(
+    moves: readonly SlotMoveWithKeyCounts[],
+    sizes: Map<string, readonly number[]>,
+  ): Promise<number> {
     let bytes = 0;
-    let reportAt = performance.now() + PROGRESS_INTERVAL_MS;
+    let nextReportAt = performance.now() + PROGRESS_INTERVAL_MS;
     for (const { from, slots } of moves) {
       const source = this.nodes.of(from);
       const report = (keys: number): void => {
-        if (performance.now() < reportAt) return;
-        reportAt = performance.now() + PROGRESS_INTERVAL_MS;
+        if (performance.now() < nextReportAt) return;
+        nextReportAt = performance.now() + PROGRESS_INTERVAL_MS;
         this.operation.step(
           text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
         );
       };
-      const slotSizes = sizes.get(from) ?? (await measureSlots(source, this.operation.signal, report));
+      const slotSizes = sizes.get(from) ?? (await measureSlotBytes(source, this.operation.signal, report));
       sizes.set(from, slotSizes);
       for (const { slot } of slots) bytes += slotSizes[slot] ?? 0;
     }

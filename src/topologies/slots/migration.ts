@@ -4,11 +4,11 @@ import { Cancelled, describeWithCause, errorMessage, Failure } from '../../core/
 import { formatBytes, formatCount } from '../../core/model/format';
 import { closeSlotsEffects, slotMoveEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
-import { LossRefused } from '../../core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import { countSlots, formatSlots } from '../../core/model/slot-ranges';
 import {
   describeMigrationResult,
-  type MigrationEnd,
+  type LastMigrationOutcome,
   type MigrationMethod,
   type MigrationResult,
   type SlotMove,
@@ -18,12 +18,12 @@ import { type Text, text } from '../../core/model/text';
 import { findNodeByName } from '../../core/model/topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { checkMoves } from './check-moves';
-import { finishMigration, undoMigration } from './close-migration';
+import { checkSlotMoves } from './check-moves';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from './close-migration';
 import { estimateMigration } from './estimate';
 import { moveSlots } from './move-slots';
-import { areWorthKeeping } from './plans/move-back';
-import { type NamedMigrationRequest, planMoves, resolveMigrationRequest } from './plans/plan-migration';
+import { fitInActivityEntry } from './plans/move-back';
+import { type MigrationRequestByName, planSlotMoves, resolveMigrationRequest } from './plans/plan-migration';
 
 /** Moves slots of a cluster while clients keep working. @throws Failure, Cancelled */
 export const migrateSlots = (
@@ -41,13 +41,13 @@ export const migrateSlots = (
     operation,
     (innerOperation) =>
       moveSlots({ monitor: app.monitor, operation: innerOperation }, app.migrations, topology.id, moves, {
-        budgetMs: app.blockBudgetMs(),
+        blockBudgetMs: app.maxBlockingCallMs(),
         ...(method && { method }),
       }),
   );
 
-const createCloseUseCase =
-  (close: typeof finishMigration, describe: (topology: string) => Text) =>
+const createCloseSlotsUseCase =
+  (close: typeof finishOpenSlotMoves, describe: (topology: string) => Text) =>
   (app: Application, topology: TopologySnapshot, operation: OperationContext): Promise<MigrationResult> =>
     runWithReporting(
       app,
@@ -56,16 +56,16 @@ const createCloseUseCase =
       closeSlotsEffects(topology),
       operation,
       (innerOperation) =>
-        close(app.monitor, app.migrations, topology.id, innerOperation, app.blockBudgetMs()),
+        close(app.monitor, app.migrations, topology.id, innerOperation, app.maxBlockingCallMs()),
     );
 
 /** Moves every open slot on to its target. @throws Failure, Cancelled */
-export const finishOpenMigration = createCloseUseCase(finishMigration, (name) =>
+export const finishOpenMigration = createCloseSlotsUseCase(finishOpenSlotMoves, (name) =>
   text('Finishing the migration in {0}', name),
 );
 
 /** Moves every open slot back to its source. @throws Failure, Cancelled */
-export const undoOpenMigration = createCloseUseCase(undoMigration, (name) =>
+export const undoOpenMigration = createCloseSlotsUseCase(undoOpenSlotMoves, (name) =>
   text('Undoing the migration in {0}', name),
 );
 
@@ -73,58 +73,67 @@ export const undoOpenMigration = createCloseUseCase(undoMigration, (name) =>
 function runWithReporting(
   app: Application,
   topology: TopologySnapshot,
-  doing: Text,
+  progressTitle: Text,
   effects: OperationEffects,
   operation: OperationContext,
   action: (operation: OperationContext) => Promise<MigrationResult>,
 ): Promise<MigrationResult> {
   const { monitor, migrations, activity } = app;
   const hasSucceeded = ({ outcome }: MigrationResult): boolean => outcome === 'done';
-  return runOperation(app, topology, { doing, effects, hasSucceeded }, operation, async (innerOperation) => {
-    const endEntry = activity.beginOperation(topology.id, {
-      what: doing,
-      nodes: [],
-      stepActions: [],
-      topic: 'slots',
-    });
-    const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly SlotMove[] = []) => {
-      const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
-      migrations.recordResult(topology.id, { at: monitor.now(), ...end });
-      endEntry({ severity, what: end.what, ...(areWorthKeeping(moves) && { moves }) });
-    };
-    try {
-      const result = await app.features.observePrograms(
-        app,
-        topology,
-        doing,
-        innerOperation,
-        () => action(innerOperation),
-        {
-          slotsMove: true,
-        },
-      );
-      const { outcome, remarks } = result;
-      conclude({ outcome, what: describeMigrationResult(result, topology.nodes), remarks }, result.moves);
-      for (const what of result.losses ?? [])
-        activity.addEvent(topology.id, { severity: 'warning', what, nodes: [] });
-      return result;
-    } catch (error) {
-      conclude({ ...describeAbort(error), remarks: [] });
-      throw error;
-    }
-  });
+  return runOperation(
+    app,
+    topology,
+    { progressTitle, effects, hasSucceeded },
+    operation,
+    async (innerOperation) => {
+      const endEntry = activity.beginOperation(topology.id, {
+        what: progressTitle,
+        nodes: [],
+        stepActions: [],
+        topic: 'slots',
+      });
+      const recordOutcome = (end: Omit<LastMigrationOutcome, 'at'>, moves: readonly SlotMove[] = []) => {
+        const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
+        migrations.recordResult(topology.id, { at: monitor.now(), ...end });
+        endEntry({ severity, what: end.what, ...(fitInActivityEntry(moves) && { moves }) });
+      };
+      try {
+        const result = await app.features.observePrograms(
+          app,
+          topology,
+          progressTitle,
+          innerOperation,
+          () => action(innerOperation),
+          {
+            slotsMove: true,
+          },
+        );
+        const { outcome, remarks } = result;
+        recordOutcome(
+          { outcome, what: describeMigrationResult(result, topology.nodes), remarks },
+          result.moves,
+        );
+        for (const what of result.losses ?? [])
+          activity.addEvent(topology.id, { severity: 'warning', what, nodes: [] });
+        return result;
+      } catch (error) {
+        recordOutcome({ ...describeAbort(error), remarks: [] });
+        throw error;
+      }
+    },
+  );
 }
 
-function describeAbort(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
+function describeAbort(error: unknown): Pick<LastMigrationOutcome, 'outcome' | 'what'> {
   if (error instanceof Cancelled)
     return { outcome: 'cancelled', what: text('The slot migration was canceled.') };
-  if (error instanceof LossRefused)
+  if (error instanceof LossNotAcceptedFailure)
     return { outcome: 'cancelled', what: text('The slot migration was refused: {0}', error.what) };
-  const why = error instanceof Failure ? inOneLine(error) : errorMessage(error);
+  const why = error instanceof Failure ? describeWithAdvice(error) : errorMessage(error);
   return { outcome: 'failed', what: text('The slot migration failed: {0}', why) };
 }
 
-const inOneLine = (failure: Failure): Text =>
+const describeWithAdvice = (failure: Failure): Text =>
   failure.next ? text('{0}. {1}', describeWithCause(failure), failure.next) : describeWithCause(failure);
 
 export interface ReshardOutcome extends Omit<MigrationResult, 'method'> {
@@ -142,10 +151,10 @@ export interface ReshardProposal extends Proposal<ReshardOutcome> {
 export function proposeReshard(
   app: Application,
   topology: TopologySnapshot,
-  request: NamedMigrationRequest,
+  request: MigrationRequestByName,
 ): ReshardProposal {
   assertActionPossible(topology, 'moveSlots');
-  const plan = planMoves(topology, resolveMigrationRequest(topology, request));
+  const plan = planSlotMoves(topology, resolveMigrationRequest(topology, request));
   if (plan.kind === 'cannot')
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
   if (plan.kind === 'nothing') {
@@ -162,18 +171,21 @@ export function proposeReshard(
       }),
     };
   }
-  return proposeMoves(app, topology, plan.moves);
+  return proposeSlotMoves(app, topology, plan.moves);
 }
 
 /**
  * Like {@link proposeReshard}, for moves that the user has chosen.
  * @param options `shownRanges`: how many ranges of slots a line names
  */
-export function proposeMoves(
+export function proposeSlotMoves(
   app: Application,
   topology: TopologySnapshot,
   moves: readonly SlotMove[],
-  { method, shownRanges }: { readonly method?: MigrationMethod; readonly shownRanges?: number } = {},
+  {
+    method,
+    shownRanges: maxRangesPerLine,
+  }: { readonly method?: MigrationMethod; readonly shownRanges?: number } = {},
 ): ReshardProposal {
   const nameOf = (id: string): string => findNodeByName(topology, id).name;
   return {
@@ -185,14 +197,14 @@ export function proposeMoves(
         countSlots(slots),
         nameOf(from),
         nameOf(to),
-        formatSlots(slots, shownRanges),
+        formatSlots(slots, maxRangesPerLine),
       ),
     ),
     async estimate() {
       const { keys, bytes } = await estimateMigration(app.monitor, topology.id, moves);
       return [text('{0} keys ({1})', formatCount(keys), formatBytes(bytes))];
     },
-    check: (operation) => checkMoves({ monitor: app.monitor, topology, operation }, moves),
+    check: (operation) => checkSlotMoves({ monitor: app.monitor, topology, operation }, moves),
     async run(operation) {
       const result = await migrateSlots(app, topology, moves, method, operation);
       return { ...result, summary: describeMigrationResult(result) };

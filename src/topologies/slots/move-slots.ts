@@ -3,28 +3,28 @@ import { nothingChangedFailure } from '../../core/model/failure';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
-import { findSearchProblems } from '../nodes/modules';
+import { findClusterSearchProblems } from '../nodes/modules';
 import type { Work } from '../nodes/task';
 import { waitForSlowNodes } from '../nodes/wait-for-slow-nodes';
-import { assertAcceptWrites } from './accepts-writes';
+import { assertMigrationNodesWritable } from './accepts-writes';
 import { moveAtomically } from './atomic';
-import { chooseSafeMethod, prepareMoves } from './check-moves';
-import { planNonKeyDataCopy, recopyNonKeyData, waitForIndexes } from './copy-non-key-data';
-import { type CountedMove, countKeysOfMoves, totalKeysOf } from './count-keys';
+import { chooseSafeMigrationMethod, prepareSlotMoves } from './check-moves';
+import { copyNewlyLoadedLibraries, planNonKeyDataCopy, waitForSearchIndexes } from './copy-non-key-data';
+import { countKeysOfMoves, type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
 import { moveKeyByKey } from './key-by-key';
 import { type MigrationContext, runMigration } from './migrate';
 import { ownerLookupViaMonitor } from './migration-node';
-import { movesProblem } from './plans/moves';
+import { describeSlotMovesProblem } from './plans/moves';
 import type { NonKeyDataPlan } from './plans/plan-non-key-data';
 
 /** The default limit for how long one call may block a source. */
 export const DEFAULT_BLOCK_BUDGET_MS = 20;
 
-export interface MoveOptions {
+export interface SlotMoveOptions {
   /** Default: atomic if all nodes involved support it. Atomic migration is avoided where it can drop keys. */
   readonly method?: MigrationMethod;
   /** The longest that a call that moves keys may block a source, in ms. */
-  readonly budgetMs?: number;
+  readonly blockBudgetMs?: number;
 }
 
 /**
@@ -38,49 +38,54 @@ export async function moveSlots(
   migrations: MigrationRegistry,
   topologyId: string,
   moves: readonly SlotMove[],
-  options: MoveOptions,
+  options: SlotMoveOptions,
 ): Promise<MigrationResult> {
   const { monitor, operation } = work;
   const topology = await waitForSlowNodes(monitor, topologyId, operation.signal);
-  const problem = movesProblem(topology, moves);
+  const problem = describeSlotMovesProblem(topology, moves);
   if (problem) throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
   const countedMoves = await countKeysOfMoves(moves, ownerLookupViaMonitor(monitor, topology));
-  const { method, why, isForced } = await chooseSafeMethod(monitor, topology, countedMoves, options.method);
+  const { method, why, isSafetyFallback } = await chooseSafeMigrationMethod(
+    monitor,
+    topology,
+    countedMoves,
+    options.method,
+  );
   const slotCount = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
-  const budgetMs = options.budgetMs ?? DEFAULT_BLOCK_BUDGET_MS;
+  const blockBudgetMs = options.blockBudgetMs ?? DEFAULT_BLOCK_BUDGET_MS;
   operation.step(text('Moving {0} slots of {1}', slotCount, topology.name));
-  const size = { method, slots: slotCount, keys: totalKeysOf(countedMoves) };
+  const migrationSize = { method, slots: slotCount, keys: totalKeysOf(countedMoves) };
   let getCompletedMoves = (): readonly SlotMove[] => [];
   const move = async (migration: MigrationContext): Promise<number | undefined> => {
     // A cancellation can end this function after some slots have moved.
     getCompletedMoves = () => migration.counter.completedMoves;
-    if (isForced) migration.counter.remark(why);
+    if (isSafetyFallback) migration.counter.addRemark(why);
     const copyPlan = await planNonKeyDataCopy(migration.nodes, moves, method);
-    await prepareMoves(migration, countedMoves, copyPlan);
+    await prepareSlotMoves(migration, countedMoves, copyPlan);
     const remainingMoves =
-      method === 'atomic' ? await moveWithIndexes(migration, countedMoves, copyPlan) : countedMoves;
+      method === 'atomic' ? await moveAtomicallyWithIndexes(migration, countedMoves, copyPlan) : countedMoves;
     if (remainingMoves.length === 0) return undefined;
-    await assertAcceptWrites(migration.nodes, remainingMoves, 'keyByKey');
+    await assertMigrationNodesWritable(migration.nodes, remainingMoves, 'keyByKey');
     migration.counter.method = 'keyByKey';
     return moveKeyByKey(migration, remainingMoves, 'new');
   };
-  const result = await runMigration({ ...work, topology }, migrations, size, budgetMs, move);
-  const searchProblems = await findSearchProblems(monitor, monitor.store.get(topologyId) ?? topology);
+  const result = await runMigration({ ...work, topology }, migrations, migrationSize, blockBudgetMs, move);
+  const searchProblems = await findClusterSearchProblems(monitor, monitor.store.get(topologyId) ?? topology);
   return { ...result, moves: getCompletedMoves(), remarks: [...result.remarks, ...searchProblems] };
 }
 
 /** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */
-async function moveWithIndexes(
+async function moveAtomicallyWithIndexes(
   migration: MigrationContext,
-  moves: readonly CountedMove[],
-  { deliveries }: NonKeyDataPlan,
-): Promise<CountedMove[]> {
+  moves: readonly SlotMoveWithKeyCounts[],
+  { transfers }: NonKeyDataPlan,
+): Promise<SlotMoveWithKeyCounts[]> {
   const { nodes, counter, operation } = migration;
   const remainingMoves = await moveAtomically(migration, moves);
-  for (const delivery of deliveries)
+  for (const delivery of transfers)
     if (counter.completedMoves.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
-      await waitForIndexes(nodes, delivery, operation);
+      await waitForSearchIndexes(nodes, delivery, operation);
   // A migration that the servers have aborted may not have brought the indexes.
-  await recopyNonKeyData(migration, remainingMoves, 'keyByKey');
+  await copyNewlyLoadedLibraries(migration, remainingMoves, 'keyByKey');
   return remainingMoves;
 }

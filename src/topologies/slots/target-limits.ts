@@ -1,35 +1,38 @@
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { flatReplyToMap, moduleNames } from '../../core/model/parse/sentinel';
+import { flatReplyToMap, parseModuleNames } from '../../core/model/parse/sentinel';
 import { formatSlots, toSlotRanges } from '../../core/model/slot-ranges';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { readMemory } from '../nodes/read-memory';
-import { printableKey } from './migrate-keys';
+import { readServerMemory } from '../nodes/read-memory';
+import { formatKeyForMessage } from './migrate-keys';
 import type { MigrationNode } from './migration-node';
-import type { CountedSlot } from './plans/migration-method';
+import type { SlotWithKeyCount } from './plans/migration-method';
 
 /** Limits that a target reports, beyond which it rejects keys. */
-export interface TargetLimits {
+export interface MigrationTargetLimits {
   /** Largest serialized value in bytes (proto-max-bulk-len). */
   readonly valueBytes: number;
   /** Memory limit in bytes; infinite if there is none, or if the user has accepted that keys are evicted. */
-  readonly memoryBytes: number;
+  readonly maxMemoryBytes: number;
   /** Modules that are loaded on the source but not on the target. */
   readonly missingModules: readonly string[];
 }
 
 /** Keys of a slot, as listed for a move. */
-export interface SlotListing {
+export interface SlotKeyListing {
   readonly keys: readonly Buffer[];
   /** Keys that take more memory than the given limit, with their size; not included in `keys`. */
-  readonly big: readonly { readonly key: Buffer; readonly bytes: number }[];
+  readonly bigKeys: readonly { readonly key: Buffer; readonly bytes: number }[];
   /** Average memory of `keys` in bytes; 0: unknown. */
   readonly averageBytes: number;
 }
 
-export const allKeysIn = ({ keys, big }: SlotListing): Buffer[] => [...keys, ...big.map(({ key }) => key)];
+export const allKeysIn = ({ keys, bigKeys }: SlotKeyListing): Buffer[] => [
+  ...keys,
+  ...bigKeys.map(({ key }) => key),
+];
 
 /**
  * Reads the limits of a target. A setting it does not report counts as no limit; the target will then reject the key
@@ -39,24 +42,24 @@ export async function readTargetLimits(
   source: MigrationNode,
   target: MigrationNode,
   mayEvict: boolean,
-): Promise<TargetLimits> {
+): Promise<MigrationTargetLimits> {
   const [[sourceModulesReply], [bulkLimitReply, targetModulesReply], memory] = await Promise.all([
-    source.control.batch([['MODULE', 'LIST']], timeLimits.slowReply),
-    target.control.batch(
+    source.controlConnection.batch([['MODULE', 'LIST']], timeLimits.slowReply),
+    target.controlConnection.batch(
       [
         ['CONFIG', 'GET', 'proto-max-bulk-len'],
         ['MODULE', 'LIST'],
       ],
       timeLimits.slowReply,
     ),
-    readMemory(target.control),
+    readServerMemory(target.controlConnection),
   ]);
   const toLimit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
-  const targetModules = moduleNames(targetModulesReply);
+  const targetModules = parseModuleNames(targetModulesReply);
   return {
     valueBytes: toLimit(flatReplyToMap(bulkLimitReply)?.get('proto-max-bulk-len')),
-    memoryBytes: toLimit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
-    missingModules: moduleNames(sourceModulesReply).filter((name) => !targetModules.includes(name)),
+    maxMemoryBytes: toLimit(mayEvict && memory.evictionPolicy !== 'noeviction' ? undefined : memory.limit),
+    missingModules: parseModuleNames(sourceModulesReply).filter((name) => !targetModules.includes(name)),
   };
 }
 
@@ -64,7 +67,7 @@ export async function readTargetLimits(
  * The name of a module's type has exactly this many characters (RedisModule_CreateDataType). No built-in type has, and
  * servers keep getting new ones, such as `array` and `bitmap`.
  */
-const MODULE_TYPE_LENGTH = 9;
+const MODULE_TYPE_NAME_LENGTH = 9;
 
 /**
  * Checks whether the target would reject any of the keys that are about to move.
@@ -73,29 +76,32 @@ const MODULE_TYPE_LENGTH = 9;
  */
 export async function assertKeysMovable(
   { source, target }: { readonly source: MigrationNode; readonly target: MigrationNode },
-  { valueBytes, memoryBytes, missingModules }: TargetLimits,
-  slots: readonly CountedSlot[],
-  lists: readonly SlotListing[],
+  { valueBytes, maxMemoryBytes, missingModules }: MigrationTargetLimits,
+  slots: readonly SlotWithKeyCount[],
+  lists: readonly SlotKeyListing[],
 ): Promise<void> {
-  const refusal = (key: Buffer, why: string) =>
-    new Failure(text('Key {0} of {1} cannot be moved to {2}', printableKey(key), source.name, target.name), {
-      why,
-      remedies: ['showLog'],
-    });
-  for (const { key, bytes } of lists.flatMap((list) => list.big)) {
+  const keyRefusedFailure = (key: Buffer, why: string) =>
+    new Failure(
+      text('Key {0} of {1} cannot be moved to {2}', formatKeyForMessage(key), source.name, target.name),
+      {
+        why,
+        remedies: ['showLog'],
+      },
+    );
+  for (const { key, bytes } of lists.flatMap((list) => list.bigKeys)) {
     // The serialized value may be smaller, because it is compressed.
     const dumpSize = bytes > valueBytes ? await readDumpSize(source, key) : 0;
     if (dumpSize > valueBytes)
-      throw refusal(
+      throw keyRefusedFailure(
         key,
         `it takes ${dumpSize} bytes, and proto-max-bulk-len of ${target.name} is ${valueBytes}`,
       );
   }
-  if (Number.isFinite(memoryBytes)) {
+  if (Number.isFinite(maxMemoryBytes)) {
     const neededBytes = slots.reduce((sum, { keys }, i) => sum + estimateSlotBytes(lists[i], keys), 0);
     // Clients may have filled the target since the migration began.
-    const { used } = await readMemory(target.control);
-    if (neededBytes > 0 && used + neededBytes > memoryBytes)
+    const { used } = await readServerMemory(target.controlConnection);
+    if (neededBytes > 0 && used + neededBytes > maxMemoryBytes)
       throw new Failure(
         text(
           '{0} does not have enough memory for slots {1}',
@@ -103,7 +109,7 @@ export async function assertKeysMovable(
           formatSlots(toSlotRanges(slots.map((s) => s.slot))),
         ),
         {
-          why: `their keys take ${formatBytes(Math.ceil(neededBytes))}, ${formatBytes(used)} are used, and maxmemory is ${formatBytes(memoryBytes)}`,
+          why: `their keys take ${formatBytes(Math.ceil(neededBytes))}, ${formatBytes(used)} are used, and maxmemory is ${formatBytes(maxMemoryBytes)}`,
           next: text('Raise the memory limit, delete keys, or move fewer slots.'),
           remedies: ['showLog'],
         },
@@ -111,14 +117,14 @@ export async function assertKeysMovable(
   }
   if (missingModules.length === 0) return;
   const keys = lists.flatMap(allKeysIn);
-  const types = await source.control.batchBytes(
+  const types = await source.controlConnection.batchBytes(
     keys.map((key) => ['TYPE', key]),
     timeLimits.slowReply,
   );
   for (const [i, key] of keys.entries()) {
     const type = String(types[i]);
-    if (types[i] instanceof ServerError || type.length === MODULE_TYPE_LENGTH)
-      throw refusal(
+    if (types[i] instanceof ServerError || type.length === MODULE_TYPE_NAME_LENGTH)
+      throw keyRefusedFailure(
         key,
         `its type is ${type}, and ${target.name} lacks modules: ${missingModules.join(', ')}`,
       );
@@ -126,14 +132,14 @@ export async function assertKeysMovable(
 }
 
 /** Estimates the memory of all keys of a slot from those listed, in bytes. */
-function estimateSlotBytes(list: SlotListing | undefined, keyCount: number): number {
+function estimateSlotBytes(list: SlotKeyListing | undefined, keyCount: number): number {
   if (!list) return 0;
-  const bigBytes = list.big.reduce((sum, { bytes }) => sum + bytes, 0);
-  return bigBytes + list.averageBytes * Math.max(0, keyCount - list.big.length);
+  const bigBytes = list.bigKeys.reduce((sum, { bytes }) => sum + bytes, 0);
+  return bigBytes + list.averageBytes * Math.max(0, keyCount - list.bigKeys.length);
 }
 
 async function readDumpSize(source: MigrationNode, key: Buffer): Promise<number> {
-  const [length]: (BytesReply | ServerError | undefined)[] = await source.control.batchBytes(
+  const [length]: (BytesReply | ServerError | undefined)[] = await source.controlConnection.batchBytes(
     [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
     timeLimits.slowReply,
   );

@@ -3,7 +3,7 @@ import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import { readLoadedModules } from '../backup/restore/modules';
-import { SERIES_TYPE } from '../backup/restore/time-series';
+import { TIME_SERIES_TYPE } from '../backup/restore/time-series';
 import {
   type ConnectedServer,
   replyField,
@@ -12,9 +12,9 @@ import {
   scanKeys,
   tryInDatabase,
 } from '../nodes/keyspace';
-import { type CountedMove, totalKeysOf } from './count-keys';
-import { printableKey } from './migrate-keys';
-import { type MigrationNode, type MigrationNodes, toNamedConnection } from './migration-node';
+import { type SlotMoveWithKeyCounts, totalKeysOf } from './count-keys';
+import { formatKeyForMessage } from './migrate-keys';
+import { type MigrationNode, type MigrationNodePool, toConnectedServer } from './migration-node';
 
 const KEYS_PER_BATCH = 1000;
 
@@ -30,17 +30,17 @@ const hasTimeSeriesModule = async (server: ConnectedServer): Promise<boolean> =>
  * @throws Failure, Cancelled, and connection errors
  */
 export async function describeCompactionRuleLoss(
-  nodes: MigrationNodes,
-  moves: readonly CountedMove[],
+  nodes: MigrationNodePool,
+  moves: readonly SlotMoveWithKeyCounts[],
   signal: AbortSignal,
 ): Promise<Text[]> {
   for (const id of new Set(moves.map(({ from }) => from))) {
     const sourceMoves = moves.filter(({ from }) => from === id);
-    const server = toNamedConnection(nodes.of(id));
+    const server = toConnectedServer(nodes.of(id));
     if (totalKeysOf(sourceMoves) === 0 || !(await hasTimeSeriesModule(server))) continue;
     const movingSlots = new Set(sourceMoves.flatMap(({ slots }) => slots.map(({ slot }) => slot)));
     try {
-      for await (const { db, keys } of scanKeys(server, signal, ['TYPE', SERIES_TYPE])) {
+      for await (const { db, keys } of scanKeys(server, signal, ['TYPE', TIME_SERIES_TYPE])) {
         const movingKeys = keys.filter((key) => movingSlots.has(keySlotOfBytes(key)));
         const losses = await describeRuleLossOfKeys(server, db, movingKeys);
         if (losses.length > 0) return losses;
@@ -53,8 +53,8 @@ export async function describeCompactionRuleLoss(
 }
 
 /** Like {@link describeCompactionRuleLoss}, for one slot that a node imports, without a scan of all its keys. */
-export async function describeRuleLossOfSlot(node: MigrationNode, slot: number): Promise<Text[]> {
-  const server = toNamedConnection(node);
+export async function describeCompactionRuleLossOfSlot(node: MigrationNode, slot: number): Promise<Text[]> {
+  const server = toConnectedServer(node);
   if (!(await hasTimeSeriesModule(server))) return [];
   const [count] = await runInDatabase(server, 0, [['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]]);
   const [keys] = await runInDatabase(server, 0, [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(count)]]);
@@ -83,7 +83,7 @@ async function describeRuleLossOfKeys(
         return [
           text(
             'Time series such as {0} lose their compaction rules when they move to another master.',
-            printableKey(key),
+            formatKeyForMessage(key),
           ),
         ];
     }
@@ -91,6 +91,6 @@ async function describeRuleLossOfKeys(
   return [];
 }
 
-export const RULE_LOSS_ADVICE: Text = text(
+export const COMPACTION_RULE_LOSS_ADVICE: Text = text(
   'Leave these slots where they are, or create the rules again afterwards (TS.CREATERULE).',
 );

@@ -1,17 +1,17 @@
 import { Failure, warnOnError } from '../../core/model/failure';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import type { NodeInTopology } from '../nodes/node-handle';
 import { readPersistence } from '../nodes/persistence';
 import { isServerRequestError } from '../nodes/server-errors';
-import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
+import { describeUnownedSlotKeyLoss } from '../nodes/stranded-keys';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { saveUnpaused } from './stopping-server';
+import { saveRdbWithoutWritePause } from './stopping-server';
 
 /**
  * Refuses what no precaution can make safe, before the first of several servers is stopped.
@@ -21,7 +21,7 @@ export async function assertStoppable(work: Work, servers: readonly NodeInTopolo
   const { monitor, operation } = work;
   const check = async (server: NodeInTopology): Promise<Text[]> => {
     await assertCanExit(monitor, server);
-    return describeStrandedKeyLoss(monitor, server.node, 'start');
+    return describeUnownedSlotKeyLoss(monitor, server.node, 'start');
   };
   // A server that does not respond must still be stoppable.
   const warnUnchecked = ({ node }: NodeInTopology) =>
@@ -29,16 +29,19 @@ export async function assertStoppable(work: Work, servers: readonly NodeInTopolo
   const losses = await settleAll(
     servers.map(async (one) => (await check(one).catch(warnUnchecked(one))) ?? []),
   );
-  const next = text('Use {0} first, which moves them to their owners.', userAction('repair'));
-  refuseLoss(operation, losses.flat(), next);
+  const next = text('Use {0} first, which moves them to their owners.', userActionTitle('repair'));
+  assertLossAccepted(operation, losses.flat(), next);
 }
 
 /** A server that is configured to save does not exit until it has. */
-async function assertCanExit(monitor: NodeControl, { node, topology }: NodeInTopology): Promise<void> {
+async function assertCanExit(
+  monitor: ServerAndContainerAccess,
+  { node, topology }: NodeInTopology,
+): Promise<void> {
   if (node.answer.kind !== 'data' || node.answer.server.failedSave !== 'rdb_last_bgsave_status') return;
   if ((await readPersistence(monitor, { node, topology })) !== 'rdb') return;
   try {
-    await saveUnpaused(monitor, node);
+    await saveRdbWithoutWritePause(monitor, node);
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     throw new Failure(text('{0} was not stopped, because it cannot save its data', node.name), {
@@ -47,7 +50,7 @@ async function assertCanExit(monitor: NodeControl, { node, topology }: NodeInTop
         observedRole(node) === 'master'
           ? text(
               'Fix the cause, which its log shows. Or use {0} to make a replica master, and then kill the node.',
-              userAction('failover'),
+              userActionTitle('failover'),
             )
           : text('Fix the cause, which its log shows. Or kill the node, if its master has all the data.'),
       remedies: ['showLog'],

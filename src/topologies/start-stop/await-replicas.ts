@@ -1,13 +1,13 @@
 import { errorMessage } from '../../core/model/failure';
-import { hasProcess } from '../../core/model/node-presence';
-import type { Info } from '../../core/model/parse/info';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import type { InfoFields } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
-import { nodeIdsInSameContainers, shardsOf } from '../newest-copy/find-shards';
-import { readInfo } from '../nodes/node-state';
+import { nodeIdsInSameContainers, shardsContainingNodes } from '../newest-copy/find-shards';
+import { readNodeInfo } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const NO_REPLY_TIMEOUT_MS = 60_000;
 
 /** The waits of a restart for the replicas that it has cut off from their masters. */
-export interface ReplicaWaits {
+export interface ReplicaRejoinWaiter {
   /**
    * A replica that is stopped in the middle of a synchronization leaves files that nothing vouches for, so they would have
    * to be loaded and compared. And it cannot stand in for a master that restarts next.
@@ -31,39 +31,44 @@ export interface ReplicaWaits {
 }
 
 /** A replica that has no link already is not waited for: a restart may be meant to cure that. @throws Failure */
-export async function createReplicaWaits(work: Work, nodeIds: readonly string[]): Promise<ReplicaWaits> {
+export async function createReplicaRejoinWaiter(
+  work: Work,
+  nodeIds: readonly string[],
+): Promise<ReplicaRejoinWaiter> {
   const { monitor } = work;
   const isChosen = ({ id }: NodeSnapshot): boolean => nodeIds.includes(id);
-  const shards: { readonly ids: string[]; readonly working: NodeSnapshot[] }[] = [];
+  const shards: { readonly ids: string[]; readonly healthyNodes: NodeSnapshot[] }[] = [];
   for (const { id, nodes, manual } of monitor.store.topologies) {
     // In manual mode, the user wants to see what the servers do by themselves.
     if (manual || !nodes.some(isChosen)) continue;
-    const affected = nodeIdsInSameContainers(monitor, nodes.filter(isChosen));
-    for (const { nodes: shardNodes } of shardsOf(await monitor.query(id), affected)) {
+    const affectedIds = nodeIdsInSameContainers(monitor, nodes.filter(isChosen));
+    for (const { nodes: shardNodes } of shardsContainingNodes(await monitor.query(id), affectedIds)) {
       const hasMaster = shardNodes.some((node) => observedRole(node) === 'master');
-      const working = shardNodes.filter(
-        (node) => isWorking(node) || (hasMaster && isChosen(node) && !hasProcess(node)),
+      const healthyNodes = shardNodes.filter(
+        (node) => isMasterOrLinkedReplica(node) || (hasMaster && isChosen(node) && !isRunningOrPaused(node)),
       );
-      shards.push({ ids: shardNodes.map((node) => node.id), working });
+      shards.push({ ids: shardNodes.map((node) => node.id), healthyNodes });
     }
   }
-  const disturbedNodes = new Set<NodeSnapshot>();
+  const interruptedNodes = new Set<NodeSnapshot>();
   const wait = async (nodes: readonly NodeSnapshot[], nextToStopId?: string): Promise<void> => {
     await settleAll(nodes.map((node) => waitForRejoin(work, node, node.id === nextToStopId)));
   };
   return {
     async beforeRestart(nodeId) {
-      const working = shards.find(({ ids }) => ids.includes(nodeId))?.working ?? [];
+      const healthyNodes = shards.find(({ ids }) => ids.includes(nodeId))?.healthyNodes ?? [];
       const currentNode = monitor.store.findNode(nodeId)?.node;
       const isReplica = currentNode !== undefined && observedRole(currentNode) === 'replica';
-      const affected = working.filter(({ id }) => !isReplica || id === nodeId);
+      const affectedNodes = healthyNodes.filter(({ id }) => !isReplica || id === nodeId);
       await wait(
-        affected.filter((node) => disturbedNodes.has(node) && (node.id !== nodeId || hasProcess(node))),
+        affectedNodes.filter(
+          (node) => interruptedNodes.has(node) && (node.id !== nodeId || isRunningOrPaused(node)),
+        ),
         nodeId,
       );
-      for (const node of affected) disturbedNodes.add(node);
+      for (const node of affectedNodes) interruptedNodes.add(node);
     },
-    afterRestarts: () => wait([...disturbedNodes]),
+    afterRestarts: () => wait([...interruptedNodes]),
   };
 }
 
@@ -71,18 +76,18 @@ export async function createReplicaWaits(work: Work, nodeIds: readonly string[])
  * A master that restarts makes its replicas synchronize. If a whole topology restarts, its masters come first, so that this
  * happens while the next ones restart. Any other order than the topology's own is the user's choice.
  */
-export function restartOrder({ store }: TopologyReader, nodeIds: readonly string[]): string[] {
+export function sortForRestart({ store }: TopologyReader, nodeIds: readonly string[]): string[] {
   const masters = store.topologies
     .filter(({ nodes }) => nodes.every(({ id }, i) => nodeIds[i] === id))
     .flatMap(({ nodes }) => nodes.flatMap((node) => (observedRole(node) === 'master' ? node.id : [])));
   return nodeIds.toSorted((a, b) => Number(masters.includes(b)) - Number(masters.includes(a)));
 }
 
-const isWorking = ({ answer }: NodeSnapshot): boolean =>
+const isMasterOrLinkedReplica = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.link === 'up');
 
 /** Gives up on a replica that makes no progress. The checks that follow, and `status`, deal with that. */
-function waitForRejoin(work: Work, node: NodeSnapshot, stopsNext: boolean): Promise<void> {
+function waitForRejoin(work: Work, node: NodeSnapshot, isNextToStop: boolean): Promise<void> {
   const { monitor } = work;
   const { step, signal } = work.operation;
   return waitWithProgress(step, text('Waiting for {0} to rejoin', node.name), async (reportCause) => {
@@ -91,8 +96,8 @@ function waitForRejoin(work: Work, node: NodeSnapshot, stopsNext: boolean): Prom
       let why: string | undefined;
       let timeoutMs = CONNECT_TIMEOUT_MS;
       try {
-        const info = await readInfo(monitor, node);
-        why = describeOngoingWork(info, stopsNext);
+        const info = await readNodeInfo(monitor, node);
+        why = describeOngoingWork(info, isNextToStop);
         if (why !== undefined) lastBusyAt = performance.now();
         else if (info.get('master_link_status') === 'down') why = 'master_link_status:down';
         else return;
@@ -110,8 +115,8 @@ function waitForRejoin(work: Work, node: NodeSnapshot, stopsNext: boolean): Prom
 }
 
 /** After a synchronization, a server refuses to exit until it has written its append-only file. */
-function describeOngoingWork(info: Info, stopsNext: boolean): string | undefined {
-  const rewriteFields = stopsNext && info.get('role') === 'slave' ? ['aof_rewrite_in_progress'] : [];
+function describeOngoingWork(info: InfoFields, isNextToStop: boolean): string | undefined {
+  const rewriteFields = isNextToStop && info.get('role') === 'slave' ? ['aof_rewrite_in_progress'] : [];
   const field = ['loading', 'master_sync_in_progress', ...rewriteFields].find(
     (name) => info.get(name) === '1',
   );

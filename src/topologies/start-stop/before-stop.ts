@@ -7,49 +7,49 @@ import { MigrationRegistry } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { joinNames } from '../../core/model/node-names';
-import { hasProcess } from '../../core/model/node-presence';
-import { LockLost, NEVER_ABORTED } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure, NEVER_ABORTED } from '../../core/model/operation-context';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { keyCountOf, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { cancelableDelay } from '../../core/wait';
 import { assertNoOpenSlots } from '../failover/plan-failover';
 import { runFailover } from '../failover/run-failover';
-import { holdReplica, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
-import { type ShardActionPlan, stepsOfKind } from '../newest-copy/decision';
+import { holdReplicaFromPromotion, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
+import { type ShardActionPlan, shardStepsOfKind } from '../newest-copy/decision';
 import { describeShardLoss } from '../newest-copy/describe-loss';
 import {
   nodeIdsInSameContainers,
   type ShardNodes,
-  shardsOf,
-  topologiesWithNodes,
+  shardsContainingNodes,
+  topologiesContainingNodes,
 } from '../newest-copy/find-shards';
-import { recordConsent } from '../newest-copy/record-stop';
-import { ShardReader } from '../newest-copy/shard-reader';
+import { recordDataLossConsent } from '../newest-copy/record-stop';
+import { ShardAnalyzer } from '../newest-copy/shard-reader';
 import type { Remark } from '../nodes/remark';
-import { shardFor } from '../nodes/shard-roles';
-import { knowsOpenSlots } from '../nodes/succession';
+import { shardOfNode } from '../nodes/shard-roles';
+import { replicaKnowsOpenSlots } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { finishMigration } from '../slots/close-migration';
+import { finishOpenSlotMoves } from '../slots/close-migration';
 import type { WriteBlocks } from '../write-pause/write-blocks';
 import { runBackupSteps } from './safeguards';
 
 /** How long a replica that has just started may take to copy the data. */
 const COPY_TIMEOUT_MS = 20_000;
 
-async function previewStop(reader: ShardReader, nodes: readonly string[]): Promise<ShardActionPlan> {
-  const acceptsLoss = reader.operation.acceptLoss === true;
+async function previewStop(analyzer: ShardAnalyzer, nodes: readonly string[]): Promise<ShardActionPlan> {
+  const acceptsLoss = analyzer.operation.acceptLoss === true;
   const action = { kind: 'stop', nodes, acceptsLoss, isPreview: true } as const;
-  const masters = reader.shard.nodes.filter(
+  const masters = analyzer.shard.nodes.filter(
     (node) => nodes.includes(node.id) && observedRole(node) === 'master',
   );
-  const areSaved =
-    acceptsLoss || (await settleAll(masters.map((node) => reader.keepsData(node)))).every(Boolean);
-  return reader.plan(action, { catchUpMs: areSaved ? 0 : COPY_TIMEOUT_MS });
+  const isDataKeptOrLossAccepted =
+    acceptsLoss || (await settleAll(masters.map((node) => analyzer.keepsDataAfterStop(node)))).every(Boolean);
+  return analyzer.plan(action, { catchUpTimeoutMs: isDataKeptOrLossAccepted ? 0 : COPY_TIMEOUT_MS });
 }
 
 interface ExpectedLosses {
@@ -61,58 +61,59 @@ interface ExpectedLosses {
 
 /** Finds what would be lost if the containers of these nodes stopped. @throws Failure, Cancelled */
 export const findLossesOfStop = (
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodes: readonly NodeSnapshot[],
 ): Promise<ExpectedLosses> => findLossesInShards(monitor, nodes, () => true);
 
 /**
  * Finds what would be lost if these nodes were restarted: the memory of servers that have neither persistence nor
- * replicas. Whether another node is at risk shows only when it is its turn ({@link prepareRestart}).
+ * replicas. Whether another node is at risk shows only when it is its turn ({@link prepareNodeForRestart}).
  * @throws Failure, Cancelled
  */
 export const findLossesOfRestart = (
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodes: readonly NodeSnapshot[],
 ): Promise<ExpectedLosses> => findLossesInShards(monitor, nodes, (shard) => shard.nodes.length === 1);
 
 async function findLossesInShards(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodes: readonly NodeSnapshot[],
   includesShard: (shard: ShardNodes) => boolean,
 ): Promise<ExpectedLosses> {
   const ids = nodeIdsInSameContainers(monitor, nodes);
-  const droppedByShard: NodeSnapshot[][] = [];
-  const affected: NodeSnapshot[] = [];
-  for (const { id } of topologiesWithNodes(monitor, ids)) {
+  const nodesLosingDataByShard: NodeSnapshot[][] = [];
+  const affectedNodes: NodeSnapshot[] = [];
+  for (const { id } of topologiesContainingNodes(monitor, ids)) {
     const topology = await monitor.queryNodes(id);
     if (!topology) continue;
     const preview = async (shard: ShardNodes) => {
-      const reader = new ShardReader(monitor, topology, shard, { signal: NEVER_ABORTED, step() {} });
-      return { reader, ...(await previewStop(reader, ids).finally(() => reader.close())) };
+      const analyzer = new ShardAnalyzer(monitor, topology, shard, { signal: NEVER_ABORTED, step() {} });
+      return { reader: analyzer, ...(await previewStop(analyzer, ids).finally(() => analyzer.close())) };
     };
-    for (const { reader, losses } of await settleAll(
-      shardsOf(topology, ids).filter(includesShard).map(preview),
+    for (const { reader: analyzer, losses } of await settleAll(
+      shardsContainingNodes(topology, ids).filter(includesShard).map(preview),
     )) {
-      droppedByShard.push(losses.map(({ node }) => reader.node(node)));
-      if (losses.length > 0) affected.push(...reader.shard.nodes.filter((node) => ids.includes(node.id)));
+      nodesLosingDataByShard.push(losses.map(({ node }) => analyzer.node(node)));
+      if (losses.length > 0)
+        affectedNodes.push(...analyzer.shard.nodes.filter((node) => ids.includes(node.id)));
     }
   }
   const chosenNodes = nodes.filter(({ container }) =>
-    affected.some((node) => node.container?.id === container?.id),
+    affectedNodes.some((node) => node.container?.id === container?.id),
   );
   return {
-    warnings: memoryLossWarnings(droppedByShard),
-    nodeIds: [...new Set([...chosenNodes, ...affected].map(({ id }) => id))],
+    warnings: memoryLossWarnings(nodesLosingDataByShard),
+    nodeIds: [...new Set([...chosenNodes, ...affectedNodes].map(({ id }) => id))],
   };
 }
 
 /** @param byShard the nodes whose memory would be dropped */
 function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
-  const fullest = byShard.flatMap((nodes) =>
+  const nodesWithMostKeys = byShard.flatMap((nodes) =>
     nodes.toSorted((a, b) => keyCountOf(b) - keyCountOf(a)).slice(0, 1),
   );
-  const respondingNodes = fullest.filter(observedRole);
-  const silentNodes = fullest.filter((node) => !observedRole(node));
+  const respondingNodes = nodesWithMostKeys.filter(observedRole);
+  const silentNodes = nodesWithMostKeys.filter((node) => !observedRole(node));
   const keyCount = formatCount(respondingNodes.reduce((sum, node) => sum + keyCountOf(node), 0));
   const certainLoss = respondingNodes.some((node) => keyCountOf(node) > 0)
     ? text('Data that is only in memory will be lost: {0} (keys: {1})', joinNames(respondingNodes), keyCount)
@@ -131,47 +132,51 @@ function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text
 }
 
 /**
- * @param mayLoseData ids of the nodes whose keys the user has agreed to lose
+ * @param lossAcceptedNodeIds ids of the nodes whose keys the user has agreed to lose
  * @throws LossRefused, Failure, Cancelled
  */
-export async function prepareStop(
+export async function prepareNodesForStop(
   { monitor, topology, operation }: Task,
   nodeIds: readonly string[],
-  mayLoseData: readonly string[],
-  blocks: WriteBlocks,
+  lossAcceptedNodeIds: readonly string[],
+  writeBlocks: WriteBlocks,
 ): Promise<Remark[]> {
-  const readers = shardsOf(topology, nodeIds).map(
-    (shard) => new ShardReader(monitor, topology, shard, operation),
+  const analyzers = shardsContainingNodes(topology, nodeIds).map(
+    (shard) => new ShardAnalyzer(monitor, topology, shard, operation),
   );
   try {
     const plans = await settleAll(
-      readers.map(async (reader) => ({ reader, ...(await previewStop(reader, nodeIds)) })),
+      analyzers.map(async (analyzer) => ({ reader: analyzer, ...(await previewStop(analyzer, nodeIds)) })),
     );
-    const dropped = plans.map(({ reader, losses }) =>
-      losses.flatMap(({ node }) => (mayLoseData.includes(node) ? [] : reader.node(node))),
+    const nodesLosingData = plans.map(({ reader: analyzer, losses }) =>
+      losses.flatMap(({ node }) => (lossAcceptedNodeIds.includes(node) ? [] : analyzer.node(node))),
     );
-    refuseLoss(operation, memoryLossWarnings(dropped), text('Nothing was changed.'));
+    assertLossAccepted(operation, memoryLossWarnings(nodesLosingData), text('Nothing was changed.'));
     const remarks: Remark[] = [];
-    for (const { reader, steps } of plans) {
-      remarks.push(...(await runBackupSteps(reader, steps, blocks)));
-      if (!hasMaster(reader.shard)) await guardElection(reader, steps);
+    for (const { reader: analyzer, steps } of plans) {
+      remarks.push(...(await runBackupSteps(analyzer, steps, writeBlocks)));
+      if (!hasMaster(analyzer.shard)) await holdReplicasFromElection(analyzer, steps);
     }
     return remarks;
   } finally {
-    await settleAll(readers.map((reader) => reader.close()));
+    await settleAll(analyzers.map((analyzer) => analyzer.close()));
   }
 }
 
 const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => observedRole(node) === 'master');
 
 /** For a shard whose master is down already. */
-async function guardElection(reader: ShardReader, steps: ShardActionPlan['steps']): Promise<void> {
-  const { monitor, topology, operation } = reader;
-  const holds = stepsOfKind(steps, 'hold');
-  for (const { node } of stepsOfKind(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
+async function holdReplicasFromElection(
+  analyzer: ShardAnalyzer,
+  steps: ShardActionPlan['steps'],
+): Promise<void> {
+  const { monitor, topology, operation } = analyzer;
+  const holds = shardStepsOfKind(steps, 'hold');
+  for (const { node } of shardStepsOfKind(steps, 'giveUp'))
+    await recordDataLossConsent(analyzer, analyzer.node(node));
   if (holds.length === 0) return;
-  await operation.proveLock?.();
-  await settleAll(holds.map(({ node }) => holdReplica(monitor, topology, reader.node(node))));
+  await operation.assertLockHeld?.();
+  await settleAll(holds.map(({ node }) => holdReplicaFromPromotion(monitor, topology, analyzer.node(node))));
   await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
 }
 
@@ -180,23 +185,23 @@ async function guardElection(reader: ShardReader, steps: ShardActionPlan['steps'
  * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link findLossesOfRestart})
  * @throws LossRefused, Failure, Cancelled; the node must not be restarted then
  */
-export async function prepareRestart(
+export async function prepareNodeForRestart(
   work: Work,
   nodeId: string,
   mayLoseData: boolean,
-  blocks: WriteBlocks,
+  writeBlocks: WriteBlocks,
 ): Promise<Remark[]> {
   const { monitor, operation } = work;
   const server = monitor.store.findNode(nodeId);
   if (!server) return [];
   for (const deadline = performance.now() + COPY_TIMEOUT_MS; ; await cancelableDelay(250, operation.signal)) {
     const topology = await monitor.query(server.topology.id);
-    const [shard] = shardsOf(topology, [nodeId]);
+    const [shard] = shardsContainingNodes(topology, [nodeId]);
     if (!shard) return [];
-    const reader = new ShardReader(monitor, topology, shard, operation);
+    const analyzer = new ShardAnalyzer(monitor, topology, shard, operation);
     try {
-      const node = reader.node(nodeId);
-      const plan = await reader.plan({ kind: 'restart', node: nodeId, acceptsLoss: false });
+      const node = analyzer.node(nodeId);
+      const plan = await analyzer.plan({ kind: 'restart', node: nodeId, acceptsLoss: false });
       const isRunning = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
       const mayBeCopied =
         isRunning(node) && observedRole(node) !== 'replica' && shard.nodes.filter(isRunning).length > 1;
@@ -204,38 +209,43 @@ export async function prepareRestart(
         operation.step(text('Waiting for a replica of {0} to catch up', node.name));
         continue;
       }
-      if (!mayLoseData) refuseRestart(reader, node, plan);
-      const remarks = operation.acceptLoss ? [] : await runBackupSteps(reader, plan.steps, blocks);
-      if (stepsOfKind(plan.steps, 'handOver').length > 0) return [await failOverBeforeRestart(reader, node)];
+      if (!mayLoseData) refuseRestartIfLossy(analyzer, node, plan);
+      const remarks = operation.acceptLoss ? [] : await runBackupSteps(analyzer, plan.steps, writeBlocks);
+      if (shardStepsOfKind(plan.steps, 'handOver').length > 0)
+        return [await failOverBeforeRestart(analyzer, node)];
       if (!hasMaster(shard)) {
-        const stopPlan = await reader.plan({
+        const stopPlan = await analyzer.plan({
           kind: 'stop',
           nodes: [nodeId],
           acceptsLoss: true,
           comesBack: true,
         });
-        await guardElection(reader, stopPlan.steps);
+        await holdReplicasFromElection(analyzer, stopPlan.steps);
       }
       return remarks;
     } finally {
-      await reader.close();
+      await analyzer.close();
     }
   }
 }
 
-function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss] }: ShardActionPlan): void {
+function refuseRestartIfLossy(
+  analyzer: ShardAnalyzer,
+  node: NodeSnapshot,
+  { losses: [loss] }: ShardActionPlan,
+): void {
   if (!loss) return;
-  const { what, next } = describeShardLoss(loss, (id) => reader.node(id).name);
-  const others = reader.shard.nodes.filter((one) => one !== node);
+  const { what, next } = describeShardLoss(loss, (id) => analyzer.node(id).name);
+  const otherNodes = analyzer.shard.nodes.filter((one) => one !== node);
   // Whatever the user accepts, a restart is not meant to empty a shard that has replicas.
-  if (loss.kind === 'overwritten' || others.some((one) => hasProcess(one) && keyCountOf(one) > 0))
-    refuseLoss(reader.operation, [what], next);
+  if (loss.kind === 'overwritten' || otherNodes.some((one) => isRunningOrPaused(one) && keyCountOf(one) > 0))
+    assertLossAccepted(analyzer.operation, [what], next);
   else if (node.container?.state === 'paused')
     throw new Failure(what, { next: text('The container is paused. Unpause it first.') });
-  else if (others.length > 0) throw new Failure(what, { next });
+  else if (otherNodes.length > 0) throw new Failure(what, { next });
   else
     throw new Failure(what, {
-      next: text('To restart it anyway, use {0} and accept the loss.', userAction('restartNode')),
+      next: text('To restart it anyway, use {0} and accept the loss.', userActionTitle('restartNode')),
     });
 }
 
@@ -254,22 +264,27 @@ async function failOverBeforeRestart(
  * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
  * @throws LockLost, Cancelled
  */
-export async function finishOpenSlots(task: Task, stoppingIds: readonly string[]): Promise<Remark[]> {
+export async function finishOpenSlotsBeforeStop(
+  task: Task,
+  stoppingIds: readonly string[],
+): Promise<Remark[]> {
   const { monitor, topology, operation } = task;
   const master = topology.nodes.find(
     (node) =>
       stoppingIds.includes(node.id) &&
       observedRole(node) === 'master' &&
-      shardFor(topology, node.id)?.replicas.some(
+      shardOfNode(topology, node.id)?.replicas.some(
         (one) =>
-          observedRole(one) === 'replica' && !stoppingIds.includes(one.id) && !knowsOpenSlots(one, node),
+          observedRole(one) === 'replica' &&
+          !stoppingIds.includes(one.id) &&
+          !replicaKnowsOpenSlots(one, node),
       ),
   );
   if (!master) return [];
   const { id, name } = master;
   try {
     const losslessOperation = { ...operation, acceptLoss: false };
-    const { outcome } = await finishMigration(
+    const { outcome } = await finishOpenSlotMoves(
       monitor,
       new MigrationRegistry(),
       topology.id,
@@ -282,7 +297,7 @@ export async function finishOpenSlots(task: Task, stoppingIds: readonly string[]
     );
     return [{ node: id, what }];
   } catch (error) {
-    if (!(error instanceof Failure) || error instanceof LockLost) throw error;
+    if (!(error instanceof Failure) || error instanceof LockLostFailure) throw error;
     const what = text(
       'The interrupted slot move of {0} could not be finished: {1}',
       name,

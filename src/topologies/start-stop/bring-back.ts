@@ -1,12 +1,12 @@
 import { readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { warnOnError } from '../../core/model/failure';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import type { TopologyReader } from '../../core/monitor/roles';
-import { topologiesWithNodes } from '../newest-copy/find-shards';
+import { topologiesContainingNodes } from '../newest-copy/find-shards';
 import type { Remark } from '../nodes/remark';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { type PreparedChange, runLockedIfNeeded } from '../operations/locks';
+import { type LockAwareChange, runLockedIfNeeded } from '../operations/locks';
 import type { StartNodesOptions } from './prepare-starts';
 import { NODE_RETURN_TIMEOUT_MS, TopologyStarter } from './topology-starter';
 
@@ -19,38 +19,38 @@ type StartContainers = (nodeIds: readonly string[], operation: OperationContext)
  * has its role.
  * @throws LossRefused, Failure, Cancelled
  */
-export function bringNodesBack(
+export function startNodesSafely(
   work: Work,
   nodeIds: readonly string[],
-  start: StartContainers,
+  startContainers: StartContainers,
   options: StartNodesOptions = {},
 ): Promise<Remark[]> {
   return runLockedIfNeeded(work, (operation) =>
-    prepareReturn({ ...work, operation }, nodeIds, start, options),
+    prepareSafeStart({ ...work, operation }, nodeIds, startContainers, options),
   );
 }
 
 /** Reads how the nodes went down. Their return needs the lock only to change other nodes than these. @throws Failure */
-async function prepareReturn(
+async function prepareSafeStart(
   work: Work,
   nodeIds: readonly string[],
-  start: StartContainers,
+  startContainers: StartContainers,
   options: StartNodesOptions,
-): Promise<PreparedChange<Remark[]>> {
+): Promise<LockAwareChange<Remark[]>> {
   const { monitor, operation } = work;
   const engine = await monitor.connect();
   const starters = await settleAll(
-    topologiesWithNodes(monitor, nodeIds).map(async (topology) => {
-      const containers = topology.nodes.flatMap(({ container }) => container?.id ?? []);
-      const records = await readTakeDownRecords(engine, topology.id, containers);
+    topologiesContainingNodes(monitor, nodeIds).map(async (topology) => {
+      const containerIds = topology.nodes.flatMap(({ container }) => container?.id ?? []);
+      const records = await readTakeDownRecords(engine, topology.id, containerIds);
       return new TopologyStarter(monitor, topology, nodeIds, records, operation, options);
     }),
   );
   return {
-    wantsLock: () => someInOrder(starters, (starter) => starter.wantsLock()),
+    prefersLock: () => someInOrder(starters, (starter) => starter.prefersLock()),
     warningWithoutLock: 'starting without a hold on the sentinels',
-    needsLock: () => someInOrder(starters, (starter) => starter.needsLock()),
-    run: () => runStarters(work, starters, nodeIds, start),
+    requiresLock: () => someInOrder(starters, (starter) => starter.requiresLock()),
+    run: () => runStarters(work, starters, nodeIds, startContainers),
   };
 }
 
@@ -67,40 +67,46 @@ async function runStarters(
   { monitor, operation }: Work<TopologyReader>,
   starters: readonly TopologyStarter[],
   nodeIds: readonly string[],
-  start: StartContainers,
+  startContainers: StartContainers,
 ): Promise<Remark[]> {
   const startAll = async (ids: readonly string[]): Promise<void> => {
     if (ids.length === 0) return;
     for (const starter of starters) await starter.beforeStart(ids);
-    await start(ids, operation);
+    await startContainers(ids, operation);
     // Not cancellable: a replica that has started has to be held back.
     await settleAll(starters.map((one) => one.afterStart(ids)));
   };
-  const end = async (waitMs: number): Promise<Remark[]> =>
+  const finishStarters = async (waitMs: number): Promise<Remark[]> =>
     (await settleAll(starters.map((one) => one.end(waitMs)))).flat();
   try {
     if (!operation.withLock) for (const starter of starters) await starter.plan();
     for (const starter of starters) await starter.prepare();
-    const firstIds = starters.flatMap((one) => one.firstIds);
-    await startAll(firstIds);
-    const voterIds = starters.flatMap((one) => one.voterIds).filter((id) => !firstIds.includes(id));
-    await startAll(voterIds);
-    for (const starter of starters) await starter.settleRoles();
+    const idsToStartFirst = starters.flatMap((one) => one.idsToStartFirst);
+    await startAll(idsToStartFirst);
+    const idsToStartBeforePromotion = starters
+      .flatMap((one) => one.idsToStartBeforePromotion)
+      .filter((id) => !idsToStartFirst.includes(id));
+    await startAll(idsToStartBeforePromotion);
+    for (const starter of starters) await starter.assignRoles();
     // A sentinel exits if it cannot resolve the name of a master that was still stopped.
     const isStarted = (id: string): boolean =>
-      firstIds.includes(id) ||
-      (voterIds.includes(id) && monitor.store.findNode(id)?.node.container?.state === 'running');
-    for (const starter of starters) await starter.startReplaced(startAll);
-    const replacedIds = starters.flatMap((one) => one.replacedIds);
-    const otherIds = nodeIds.filter((id) => !isStarted(id) && !replacedIds.includes(id));
+      idsToStartFirst.includes(id) ||
+      (idsToStartBeforePromotion.includes(id) &&
+        monitor.store.findNode(id)?.node.container?.state === 'running');
+    for (const starter of starters) await starter.startReplacedMasters(startAll);
+    const replacedMasterIds = starters.flatMap((one) => one.replacedMasterIds);
+    const otherIds = nodeIds.filter((id) => !isStarted(id) && !replacedMasterIds.includes(id));
     // Each of these accepts writes until it is told not to, so it does not wait for the start of others.
-    const demotedIds = otherIds.filter((id) => starters.some((one) => one.demotedIds.includes(id)));
-    for (const id of demotedIds) await startAll([id]);
-    await startAll(otherIds.filter((id) => !demotedIds.includes(id)));
-    for (const starter of starters) await starter.finishRoles();
+    const idsToDemote = otherIds.filter((id) =>
+      starters.some((one) => one.idsToDemoteAfterStart.includes(id)),
+    );
+    for (const id of idsToDemote) await startAll([id]);
+    await startAll(otherIds.filter((id) => !idsToDemote.includes(id)));
+    for (const starter of starters) await starter.finishRoleChanges();
   } catch (error) {
-    if (!(error instanceof LockLost)) await end(0).catch(warnOnError(monitor.log, 'releasing holds'));
+    if (!(error instanceof LockLostFailure))
+      await finishStarters(0).catch(warnOnError(monitor.log, 'releasing holds'));
     throw error;
   }
-  return end(NODE_RETURN_TIMEOUT_MS);
+  return finishStarters(NODE_RETURN_TIMEOUT_MS);
 }

@@ -1,9 +1,9 @@
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { startableNodes } from '../../core/model/capabilities';
-import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
+import { assertChecksPassed, type ReadinessCheck } from '../../core/model/checks';
 import { assertActionPossible } from '../../core/model/conditions';
-import { holdsIn } from '../../core/model/copies/take-down-record';
-import { Failure, requireExisting, rethrowWithChanges } from '../../core/model/failure';
+import { holdRecordsIn } from '../../core/model/copies/take-down-record';
+import { Failure, requireTopologyExists, rethrowWithChanges } from '../../core/model/failure';
 import { outageOf } from '../../core/model/health/outage';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySecrets } from '../../core/model/secrets';
@@ -12,30 +12,30 @@ import { nodeCount, type Spec } from '../../core/model/spec';
 import { render, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
-import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
-import { choosePorts } from '../create/choose-ports';
+import type { NodeProvisioner, RedisServerAccess } from '../../core/monitor/roles';
+import { withFreePortRanges } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
 import {
   createTopology,
-  type LoadData,
-  markComplete,
+  type InitialDataLoader,
   VERIFICATION_TIMEOUT_MS,
+  writeCompletionMarker,
 } from '../create/create-topology';
 import { releaseHolds } from '../holds/release-holds';
 import { refuseWhileRestoring } from '../lockout/admit-clients';
-import { nodeHandles } from '../nodes/node-handle';
-import { refreshTimeSeries } from '../nodes/refresh-time-series';
+import { createNodeHandles } from '../nodes/node-handle';
+import { refreshTimeSeriesClusterMap } from '../nodes/refresh-time-series';
 import type { Remark } from '../nodes/remark';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
 import { beyondRepairFailure } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
 import { undoLeftoverChanges } from '../temporary-changes/undo-leftover-changes';
-import { confirmStarted } from '../verify/node-states';
-import { checkContainersRunning, checkTopology, verifyRunningNodes } from '../verify/verify-topology';
+import { confirmNodesStarted } from '../verify/node-states';
+import { checkContainersRunning, runReadinessChecks, verifyRunningNodes } from '../verify/verify-topology';
 import { startNodes, stopAndRebuild } from './lifecycle';
-import { resumeSentinels } from './misled-sentinels';
+import { resumePausedSentinels } from './misled-sentinels';
 
 /** Restarted servers load their data, and replicas reconnect. */
 const READY_TIMEOUT_MS = 60_000;
@@ -45,7 +45,7 @@ interface BringUpOptions {
   readonly secrets: TopologySecrets;
   /** Identifies the topology file that asks for it. */
   readonly file: string;
-  readonly loadData: LoadData | undefined;
+  readonly loadData: InitialDataLoader | undefined;
 }
 
 /**
@@ -54,7 +54,7 @@ interface BringUpOptions {
  * @throws Failure, Cancelled
  */
 export async function createOrStart(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   spec: Spec,
   operation: OperationContext,
   { secrets, file, loadData }: BringUpOptions,
@@ -64,7 +64,7 @@ export async function createOrStart(
   const existingTopology = findCreatedTopology(monitor, spec.name);
   if (!existingTopology) {
     await removeUnusedNetwork(monitor, spec.name, operation);
-    const specWithFreePorts = await choosePorts(engine, spec);
+    const specWithFreePorts = await withFreePortRanges(engine, spec);
     const { id } = await createTopology(monitor, specWithFreePorts, secrets, operation, { file, loadData });
     return { id, made: true };
   }
@@ -87,7 +87,7 @@ export async function createOrStart(
     remarks.push(
       ...(await startNodes(monitor, ids, operation).catch(rethrowWithChanges(() => completedChanges))),
     );
-    await confirmStarted(monitor, ids, operation);
+    await confirmNodesStarted(monitor, ids, operation);
     // A node that starts with the lockout of a restore would never pass the checks below.
     for (const what of await undoLeftoverChanges(monitor, existingTopology.id, ids))
       remarks.push({ node: ids[0] ?? '', what });
@@ -95,15 +95,15 @@ export async function createOrStart(
   if ((await readSentinelPauses(engine, existingTopology)).length > 0)
     remarks.push(
       ...(await runLockedStep(operation, (lockedOperation) =>
-        resumeSentinels(monitor, existingTopology.id, lockedOperation),
+        resumePausedSentinels(monitor, existingTopology.id, lockedOperation),
       )),
     );
   if (existingTopology.manual) assertActionPossible(await monitor.query(existingTopology.id), 'wait');
   await refuseWhileRestoring(monitor, existingTopology);
   operation.step(text('Waiting until {0} is ready', existingTopology.name));
-  await waitUntilVerified(monitor, existingTopology.id, READY_TIMEOUT_MS, operation);
+  await waitUntilTopologyVerified(monitor, existingTopology.id, READY_TIMEOUT_MS, operation);
   // It is not ready for a failover while an interrupted restart still holds that off.
-  if (holdsIn(await readTakeDownRecords(engine, existingTopology.id)).length > 0)
+  if (holdRecordsIn(await readTakeDownRecords(engine, existingTopology.id)).length > 0)
     await runLockedStep(operation, (lockedOperation) =>
       releaseHolds({ monitor, operation: lockedOperation }, existingTopology.id),
     );
@@ -144,14 +144,14 @@ function cannotBringUpFailure(
  * were created; otherwise the topology can only be removed. May be repeated.
  * @throws Failure, Cancelled
  */
-export async function finishCreation(
-  monitor: Provisioner,
+export async function finishInterruptedCreation(
+  monitor: NodeProvisioner,
   topologyId: string,
   operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const initialTopology = requireExisting(monitor.store.get(topologyId));
-  const spec = requireExisting(initialTopology.spec);
+  const initialTopology = requireTopologyExists(monitor.store.get(topologyId));
+  const spec = requireTopologyExists(initialTopology.spec);
   if (spec.seeded && initialTopology.state !== 'complete') throw unseededFailure(initialTopology);
   if (initialTopology.nodes.length < nodeCount(spec))
     throw beyondRepairFailure(
@@ -165,17 +165,17 @@ export async function finishCreation(
     );
   const stoppedIds = initialTopology.nodes.filter((n) => n.container?.state !== 'running').map((n) => n.id);
   await startNodes(monitor, stoppedIds, operation);
-  const topology = requireExisting(monitor.store.get(topologyId));
-  const nodes = await nodeHandles(monitor, topology);
+  const topology = requireTopologyExists(monitor.store.get(topologyId));
+  const nodes = await createNodeHandles(monitor, topology);
   if (topology.manual) await settleAll(nodes.map((node) => waitForServer(node, operation.signal)));
   else {
     operation.step(text('Connecting {0} nodes', nodes.length));
     const login = await monitor.credentials.loginOf(topologyId, 'sentinel');
     await configureServers(engine, nodes, spec, login, operation, monitor.log);
     operation.step(text('Checking that the topology is ready'));
-    assertChecks(await checkTopology(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
+    assertChecksPassed(await runReadinessChecks(spec, nodes, VERIFICATION_TIMEOUT_MS, operation.signal));
   }
-  await markComplete(engine, topology.nodes.map(requireContainer));
+  await writeCompletionMarker(engine, topology.nodes.map(requireContainer));
   await monitor.relist();
 }
 
@@ -185,8 +185,8 @@ export async function finishCreation(
  * @param requiredNodes `running`: stopped nodes do not matter, as long as the others replace them
  * @throws Failure with the checks that failed; Cancelled
  */
-export async function waitUntilVerified(
-  monitor: ServerAccess,
+export async function waitUntilTopologyVerified(
+  monitor: RedisServerAccess,
   topologyId: string,
   timeoutMs: number,
   operation: OperationContext,
@@ -197,18 +197,19 @@ export async function waitUntilVerified(
     text('waiting for {0} to be ready', name),
     async () => {
       await monitor.relist();
-      const topology = requireExisting(await monitor.queryNodes(topologyId));
+      const topology = requireTopologyExists(await monitor.queryNodes(topologyId));
       // The others may not have noticed yet that a master is gone.
       const outage = outageOf(topology);
-      if (outage) return new NotYet(render(outage.sentence));
+      if (outage) return new ConditionNotMet(render(outage.sentence));
       const runningCheck = checkContainersRunning(topology);
-      if (requiredNodes === 'all' && runningCheck.outcome === 'failed') return notYetPassing([runningCheck]);
+      if (requiredNodes === 'all' && runningCheck.outcome === 'failed')
+        return toFailedChecksCondition([runningCheck]);
       // Discovered topologies are only read.
       const mayWrite = topology.origin !== 'discovered';
       const checks = await verifyRunningNodes(monitor, topology, operation.signal, mayWrite);
-      if (checks.length === 0) return notYetPassing([runningCheck]);
-      const failed = checks.filter((check) => check.outcome === 'failed');
-      return failed.length === 0 || notYetPassing(failed);
+      if (checks.length === 0) return toFailedChecksCondition([runningCheck]);
+      const failedChecks = checks.filter((check) => check.outcome === 'failed');
+      return failedChecks.length === 0 || toFailedChecksCondition(failedChecks);
     },
     {
       signal: operation.signal,
@@ -219,12 +220,14 @@ export async function waitUntilVerified(
     },
   );
   // The cluster may have failed over meanwhile, or Docker may have restarted a node.
-  await refreshTimeSeries(monitor, topologyId);
+  await refreshTimeSeriesClusterMap(monitor, topologyId);
   // The checks wait for the nodes, whose earlier answers may still say that they are down.
   await monitor.queryNodes(topologyId);
 }
 
-const notYetPassing = (failed: readonly ReadinessCheck[]): NotYet =>
-  new NotYet(
-    failed.map((c) => `${render(text('Check failed: {0}', c.what))} (${c.evidence.join('; ')})`).join('; '),
+const toFailedChecksCondition = (failedChecks: readonly ReadinessCheck[]): ConditionNotMet =>
+  new ConditionNotMet(
+    failedChecks
+      .map((c) => `${render(text('Check failed: {0}', c.what))} (${c.evidence.join('; ')})`)
+      .join('; '),
   );

@@ -1,20 +1,23 @@
 import { isBuiltInEngine } from '../../core/docker/engine';
-import { putFiles } from '../../core/docker/files/files';
-import { type FreezeRecord, forgetEndedAbsences } from '../../core/docker/records/absence-records';
-import type { Startup } from '../../core/docker/servers/read-startup';
+import { writeContainerFiles } from '../../core/docker/files/files';
+import {
+  type PausedContainerRecord,
+  removeStalePauseAndIsolationRecords,
+} from '../../core/docker/records/absence-records';
+import type { ServerStartup } from '../../core/docker/servers/read-startup';
 import { warnOnError } from '../../core/model/failure';
-import { hasProcess, isPaused } from '../../core/model/node-presence';
+import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { readFreezeRecord, readNodeStartup } from '../newest-copy/read-member';
-import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { isServerRequestError } from '../nodes/server-errors';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { endIsolation, isolateContainer } from './isolation';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { endContainerIsolation, isolateContainer } from './isolation';
 
 /** A cluster node hears of its successor with the first message from any other node. */
 const DEMOTION_TIMEOUT_MS = 15_000;
@@ -23,9 +26,13 @@ const DEMOTION_TIMEOUT_MS = 15_000;
 const READ_ONLY_MARKER_FILE = { path: 'server-read-only-next', content: '', mode: 0o644, uid: 0, gid: 0 };
 
 /** Without a network, a script could wait for ever or compute other settings, and a server could not bind to its address. */
-const canStartWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }: Startup): boolean =>
+const canStartWithoutNetwork = ({
+  runsOnlyServer = false,
+  isConfiguredByScript,
+  directives,
+}: ServerStartup): boolean =>
   runsOnlyServer &&
-  !isScripted &&
+  !isConfiguredByScript &&
   directives.every(
     ([name, ...addresses]) =>
       name !== 'bind' || addresses.every((one) => /^(-.*|\*|0\.0\.0\.0|127\.0\.0\.1|::\*?|::1)$/.test(one)),
@@ -35,13 +42,13 @@ const canStartWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives
  * Keeps clients from writing to nodes that come back, until these have their roles. A paused master wakes up with its writes
  * paused (freeze.ts). A hand-made container, whose command we do not edit, starts without its networks.
  */
-export class ClientGate {
+export class ClientWriteGate {
   /** By node id. */
-  readonly #freezes = new Map<string, FreezeRecord>();
+  readonly #freezeRecords = new Map<string, PausedContainerRecord>();
   readonly #isolatedIds = new Set<string>();
 
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly topology: TopologySnapshot,
     private readonly nodes: readonly NodeSnapshot[],
   ) {}
@@ -53,21 +60,21 @@ export class ClientGate {
   async prepare(): Promise<void> {
     const engine = await this.monitor.connect();
     const stoppedNodes =
-      this.topology.origin === 'discovered' ? this.nodes.filter((node) => !hasProcess(node)) : [];
-    await endIsolation(
+      this.topology.origin === 'discovered' ? this.nodes.filter((node) => !isRunningOrPaused(node)) : [];
+    await endContainerIsolation(
       engine,
       stoppedNodes.flatMap(({ container }) => container?.id ?? []),
     );
     await settleAll(
       this.nodes.map(async (node) => {
         const record = await readFreezeRecord(engine, node);
-        if (record) this.#freezes.set(node.id, record);
+        if (record) this.#freezeRecords.set(node.id, record);
       }),
     );
   }
 
-  isClosed(nodeId: string): boolean {
-    return this.#freezes.has(nodeId) || this.#isolatedIds.has(nodeId);
+  blocksClientsOf(nodeId: string): boolean {
+    return this.#freezeRecords.has(nodeId) || this.#isolatedIds.has(nodeId);
   }
 
   /** Isolates a stopped node that would wrongly start as a master. Call it before the start. @throws Failure */
@@ -75,7 +82,7 @@ export class ClientGate {
     const { monitor, topology } = this;
     const engine = await monitor.connect();
     if ((await isBuiltInEngine(engine)) && otherNodesInContainer(node, topology.nodes).length === 0)
-      return putFiles(engine, requireContainer(node).id, '/etc', [READ_ONLY_MARKER_FILE]);
+      return writeContainerFiles(engine, requireContainer(node).id, '/etc', [READ_ONLY_MARKER_FILE]);
     if (!canStartWithoutNetwork(await readNodeStartup(monitor, node))) return;
     // Recorded first, so that a failure halfway is undone too.
     this.#isolatedIds.add(node.id);
@@ -84,22 +91,22 @@ export class ClientGate {
 
   /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */
   async renewPause({ id }: NodeSnapshot): Promise<void> {
-    const record = this.#freezes.get(id);
+    const record = this.#freezeRecords.get(id);
     if (!record) return;
     const connection = await this.monitor.connectionTo(id);
     await connection.batch([
       ['CLIENT', 'KILL', 'ID', record.client],
-      UNPAUSE_COMMAND,
-      ...pauseCommands('pause'),
+      CLIENT_UNPAUSE_COMMAND,
+      ...writePauseCommands('pause'),
     ]);
   }
 
   /** Holds the writes of a replaced cluster master until it has made itself a replica. @throws Failure, Cancelled */
   async waitUntilDemoted({ id, name }: NodeSnapshot, { signal, step }: OperationContext): Promise<void> {
-    const check = async (): Promise<true | NotYet> => {
+    const check = async (): Promise<true | ConditionNotMet> => {
       const connection = await this.monitor.connectionTo(id);
-      const [, reply] = await connection.batch([...pauseCommands('pause'), ['INFO', 'replication']]);
-      return parseInfo(String(reply)).get('role') === 'slave' || new NotYet('role:master');
+      const [, reply] = await connection.batch([...writePauseCommands('pause'), ['INFO', 'replication']]);
+      return parseInfo(String(reply)).get('role') === 'slave' || new ConditionNotMet('role:master');
     };
     const stepText = text('Waiting for {0} to learn that it was replaced', name);
     await waitUntil(stepText, check, { signal, step, timeoutMs: DEMOTION_TIMEOUT_MS });
@@ -109,21 +116,21 @@ export class ClientGate {
   async open(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
     if (this.#isolatedIds.delete(node.id)) {
-      await endIsolation(await monitor.connect(), [requireContainer(node).id]);
+      await endContainerIsolation(await monitor.connect(), [requireContainer(node).id]);
       await monitor.relist();
     }
-    if (!this.#freezes.delete(node.id)) return;
+    if (!this.#freezeRecords.delete(node.id)) return;
     const warnOnFailure = warnOnError(
       monitor.log,
       `${node.name} resumes its writes by itself`,
       isServerRequestError,
     );
-    await (await monitor.connectionTo(node.id)).run(UNPAUSE_COMMAND).catch(warnOnFailure);
+    await (await monitor.connectionTo(node.id)).run(CLIENT_UNPAUSE_COMMAND).catch(warnOnFailure);
   }
 
   /** Runs at the end, whatever happened. @throws Failure */
   async end(): Promise<void> {
     for (const node of this.nodes) if (this.#isolatedIds.has(node.id)) await this.open(node);
-    if (this.nodes.some(isPaused)) await forgetEndedAbsences(await this.monitor.connect());
+    if (this.nodes.some(isPaused)) await removeStalePauseAndIsolationRecords(await this.monitor.connect());
   }
 }

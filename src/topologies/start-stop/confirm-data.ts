@@ -1,30 +1,35 @@
 import { errorMessage, Failure } from '../../core/model/failure';
-import type { Info } from '../../core/model/parse/info';
+import type { InfoFields } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from '../nodes/master-data';
-import { readInfo } from '../nodes/node-state';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import {
+  checkDataAfterRestart,
+  infoShowsPositionReached,
+  type RestartDataVerdict,
+  streamPositionFromInfo,
+} from '../nodes/master-data';
+import { readNodeInfo } from '../nodes/node-state';
 import { isServerRequestError } from '../nodes/server-errors';
-import { shardFor } from '../nodes/shard-roles';
+import { shardOfNode } from '../nodes/shard-roles';
 import type { Task } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
 
 /** A master just before it stopped. */
 export interface MasterStateAtStop {
-  readonly info: Info;
+  readonly info: InfoFields;
   /** Whether it is certain that the master accepted no write after that. */
-  readonly wasPaused: boolean;
+  readonly wereWritesPaused: boolean;
   /** The replicas that had all its writes. */
   readonly syncedReplicas: readonly NodeSnapshot[];
   readonly otherMasterIds: readonly string[];
 }
 
 /** A master is back, but it or its successor lacks data. */
-export class DataNotLoaded extends Failure {}
+export class DataNotLoadedFailure extends Failure {}
 
 /**
  * Checks that a master that has been started again, or the replica that has replaced it, has all the data from before
@@ -33,7 +38,7 @@ export class DataNotLoaded extends Failure {}
  * @throws DataNotLoaded, Failure, Cancelled
  */
 export async function verifyDataAfterRestart(
-  task: Task<ServerAccess>,
+  task: Task<RedisServerAccess>,
   node: NodeSnapshot,
   stateAtStop: MasterStateAtStop,
 ): Promise<Text | undefined> {
@@ -43,7 +48,7 @@ export async function verifyDataAfterRestart(
   try {
     const info = await readInfoOnceLoaded(task, node);
     const topology = await monitor.query(task.topology.id);
-    const shard = shardFor(topology, node.id);
+    const shard = shardOfNode(topology, node.id);
     const syncedIds = stateAtStop.syncedReplicas.map(({ id }) => id);
     const successor =
       topology.nodes.find((one) => syncedIds.includes(one.id) && observedRole(one) === 'master') ??
@@ -56,8 +61,12 @@ export async function verifyDataAfterRestart(
     )
       return undefined;
     const verdict = successor
-      ? judgeSuccessor(await readInfo(monitor, successor), stateAtStop, syncedIds.includes(successor.id))
-      : judgeRestart(stateAtStop.info, info, stateAtStop.wasPaused);
+      ? checkSuccessorData(
+          await readNodeInfo(monitor, successor),
+          stateAtStop,
+          syncedIds.includes(successor.id),
+        )
+      : checkDataAfterRestart(stateAtStop.info, info, stateAtStop.wereWritesPaused);
     if (verdict.kind === 'missing') throw dataNotLoadedFailure(node, successor, verdict.why);
     if (verdict.kind === 'unchecked') return uncheckedRemark('its counters do not show what it has loaded');
     return (
@@ -71,21 +80,25 @@ export async function verifyDataAfterRestart(
 }
 
 function readInfoOnceLoaded(
-  { monitor, operation: { signal, step } }: Task<ServerAccess>,
+  { monitor, operation: { signal, step } }: Task<RedisServerAccess>,
   node: NodeSnapshot,
-): Promise<Info> {
-  const check = async (): Promise<Info | NotYet> => {
-    const info = await readInfo(monitor, node, 'all');
-    return info.get('loading') === '1' ? new NotYet('loading:1') : info;
+): Promise<InfoFields> {
+  const check = async (): Promise<InfoFields | ConditionNotMet> => {
+    const info = await readNodeInfo(monitor, node, 'all');
+    return info.get('loading') === '1' ? new ConditionNotMet('loading:1') : info;
   };
   const options = { signal, step, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 200 };
   return waitUntil(text('{0} is loading its data', node.name), check, options);
 }
 
 /** @param wasSynced a replica that was compared key by key has all data, although its offset is lower */
-function judgeSuccessor(info: Info, stateAtStop: MasterStateAtStop, wasSynced: boolean): DataVerdict {
-  const position = positionFromInfo(stateAtStop.info);
-  if (wasSynced || infoHasReached(info, position)) return { kind: 'found' };
+function checkSuccessorData(
+  info: InfoFields,
+  stateAtStop: MasterStateAtStop,
+  wasSynced: boolean,
+): RestartDataVerdict {
+  const position = streamPositionFromInfo(stateAtStop.info);
+  if (wasSynced || infoShowsPositionReached(info, position)) return { kind: 'found' };
   return { kind: 'missing', why: `it has not received offset ${position.offset} of the replication history` };
 }
 
@@ -93,8 +106,8 @@ const dataNotLoadedFailure = (
   node: NodeSnapshot,
   successor: NodeSnapshot | undefined,
   why: string,
-): DataNotLoaded =>
-  new DataNotLoaded(
+): DataNotLoadedFailure =>
+  new DataNotLoadedFailure(
     successor
       ? text('{0} became master while {1} was down, but lacks some of its writes', successor.name, node.name)
       : text('{0} has restarted, but did not load all of its data', node.name),
@@ -102,7 +115,7 @@ const dataNotLoadedFailure = (
       why,
       next: text(
         'Look at the node’s log. If you have a backup with the missing data, use {0}.',
-        userAction('restore'),
+        userActionTitle('restore'),
       ),
       remedies: ['showLog'],
     },

@@ -1,19 +1,19 @@
 /** A master that comes back during an election accepts writes until it is demoted, and they are lost. */
 
-import { peersById, selfPeer } from '../../core/model/cluster-facts';
+import { myselfEntryOf, peersById } from '../../core/model/cluster-facts';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { isPausedOrCutOff, isRunningAndConnected } from '../../core/model/node-presence';
-import { HOLD_VALUES } from '../../core/model/observed/hold';
+import { FAILOVER_HOLD_VALUES } from '../../core/model/observed/hold';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { findNodeAt, masterChosenBySentinels, masterOf, votingMasters } from '../../core/model/topology';
+import { findNodeAt, masterChosenBySentinels, masterOf, slotOwningMasters } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { waitWhile } from '../../core/wait';
-import { isBeforePromotion } from '../failover/sentinel-reset';
+import { isFailoverBeforePromotion } from '../failover/sentinel-reset';
 import { findFailingOverSentinel } from '../nodes/shard-roles';
 import type { Task } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 
 /** Within this time, sentinels complete or abandon a failover that is in progress. */
 export const SENTINEL_FAILOVER_TIMEOUT_MS = 60_000;
@@ -22,7 +22,7 @@ export const SENTINEL_FAILOVER_TIMEOUT_MS = 60_000;
 const hasSuspendedFailover = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'sentinel' &&
   answer.tilt &&
-  answer.views.some((view) => isBeforePromotion(view.failoverState));
+  answer.views.some((view) => isFailoverBeforePromotion(view.failoverState));
 
 const findActivelyFailingOverSentinel = (currentTopology: TopologySnapshot): string | undefined =>
   findFailingOverSentinel({
@@ -49,37 +49,40 @@ const findDisagreeingSentinel = (
 
 /**
  * The topology, once its sentinels have either chosen a master or stopped trying.
- * @param onChosen is awaited when they first have a master that responds
+ * @param onMasterChosen is awaited when they first have a master that responds
  * @throws Failure, Cancelled
  */
 export function waitForSentinelFailover(
   task: Task<TopologyReader>,
-  onChosen?: () => Promise<unknown>,
+  onMasterChosen?: () => Promise<unknown>,
 ): Promise<TopologySnapshot> {
   const { signal, step } = task.operation;
-  let chosenAt: number | undefined;
-  const check = async (): Promise<TopologySnapshot | NotYet> => {
+  let masterChosenAt: number | undefined;
+  const check = async (): Promise<TopologySnapshot | ConditionNotMet> => {
     const currentTopology = await task.monitor.query(task.topology.id);
     const master = masterChosenBySentinels(currentTopology);
-    if (master && chosenAt === undefined) await onChosen?.();
-    chosenAt = master && (chosenAt ?? performance.now());
-    const isRecent = chosenAt !== undefined && performance.now() - chosenAt < SENTINEL_CONNECT_GRACE_MS;
-    const busySentinel = master
-      ? isRecent
+    if (master && masterChosenAt === undefined) await onMasterChosen?.();
+    masterChosenAt = master && (masterChosenAt ?? performance.now());
+    const isChoiceRecent =
+      masterChosenAt !== undefined && performance.now() - masterChosenAt < SENTINEL_CONNECT_GRACE_MS;
+    const failingOverSentinel = master
+      ? isChoiceRecent
         ? findDisagreeingSentinel(currentTopology, master)
         : undefined
       : findActivelyFailingOverSentinel(currentTopology);
-    return busySentinel === undefined ? currentTopology : new NotYet(`${busySentinel} is failing over`);
+    return failingOverSentinel === undefined
+      ? currentTopology
+      : new ConditionNotMet(`${failingOverSentinel} is failing over`);
   };
   const options = { signal, step, timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS, everyMs: 200 };
   return waitUntil(text('Waiting for the sentinels to finish their failover'), check, options);
 }
 
 /** Whether sentinels could replace their master although they were told to wait, because it has been down for too long. */
-export const isDownLongerThanHold = (topology: TopologySnapshot): boolean =>
+export const isMasterDownLongerThanHold = (topology: TopologySnapshot): boolean =>
   topology.nodes.some(hasSuspendedFailover) ||
   allSentinelViews(topology).some(
-    ({ view }) => (view.downForMs ?? 0) > Number(HOLD_VALUES['down-after-milliseconds']) / 2,
+    ({ view }) => (view.downForMs ?? 0) > Number(FAILOVER_HOLD_VALUES['down-after-milliseconds']) / 2,
   );
 
 /**
@@ -113,7 +116,7 @@ export async function waitForClusterElection(
  * The running replicas of the given cluster masters that are paused or cut off. Such a master is writable at once when
  * it returns.
  */
-export const replicasOfAbsentMasters = (
+export const replicasOfPausedOrCutOffMasters = (
   currentTopology: TopologySnapshot,
   nodeIds: readonly string[],
 ): NodeSnapshot[] =>
@@ -124,14 +127,20 @@ export const replicasOfAbsentMasters = (
 
 /** Whether a replica takes its missing master for failed, and enough masters are left to vote for it. */
 function isElectionCandidate(replica: NodeSnapshot, currentTopology: TopologySnapshot): boolean {
-  const self = selfPeer(replica);
+  const myselfEntry = myselfEntryOf(replica);
   const view = replica.answer.kind === 'data' ? replica.answer.cluster : undefined;
   const master = masterOf(replica, currentTopology);
-  if (!self || !view || !master || isRunningAndConnected(master) || self.flags.includes('nofailover'))
+  if (
+    !myselfEntry ||
+    !view ||
+    !master ||
+    isRunningAndConnected(master) ||
+    myselfEntry.flags.includes('nofailover')
+  )
     return false;
   const hasFailed = peersById(view)
-    .get(self.masterId ?? '')
+    .get(myselfEntry.masterId ?? '')
     ?.flags.some((flag) => flag.startsWith('fail'));
   const owners = view.peers.filter(({ slots }) => slots.length > 0);
-  return hasFailed === true && isMajority(votingMasters(currentTopology).length, owners.length);
+  return hasFailed === true && isMajority(slotOwningMasters(currentTopology).length, owners.length);
 }

@@ -1,22 +1,26 @@
 /** Makes a node that comes back a replica of the present master. As a second master, it would accept writes and discard them. */
 
-import { dataFingerprint, hasRunNoWrite, isUnchangedSinceStart } from '../../core/model/copies/running-copy';
+import {
+  dataFingerprint,
+  hasRunNoWrite,
+  isDataUnchangedSinceStart,
+} from '../../core/model/copies/running-copy';
 import { isPausedOrCutOff } from '../../core/model/node-presence';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { masterOf, rootMaster } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { backUpNode } from '../backup/create-backup';
-import { FOLLOW_NOBODY_COMMAND, nodeRef, replicaOfCommand } from '../failover/failover-plan';
-import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
-import { StepLog } from '../failover/switch-roles';
-import { hasBeenMaster, inspectNode, withInfoReply } from '../newest-copy/read-member';
-import { DROP_CLIENTS_COMMAND, REWRITE_COMMAND } from '../nodes/commands';
-import { readInfo } from '../nodes/node-state';
-import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { FOLLOW_NOBODY_COMMAND, replicaOfCommand, toNodeRef } from '../failover/failover-plan';
+import { reconfigureStoppedAsReplicas } from '../failover/rejoin-as-replica';
+import { FailoverStepLog } from '../failover/switch-roles';
+import { hasBeenMaster, inspectNodeData, withInfoReply } from '../newest-copy/read-member';
+import { CONFIG_REWRITE_COMMAND, DROP_CLIENTS_COMMAND } from '../nodes/commands';
+import { readNodeInfo } from '../nodes/node-state';
+import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { wrapServerError } from '../nodes/server-errors';
-import { readSettings } from '../nodes/server-settings';
+import { readServerSettings } from '../nodes/server-settings';
 import type { Task } from '../nodes/task';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { masterRefForSentinels } from './roles-at-start';
@@ -33,44 +37,51 @@ export const roleNotSetMessage = (name: string): Text =>
 interface FollowTask extends Task {
   readonly node: NodeSnapshot;
   /** For a node that is paused or cut off: the INFO reply by which its data was judged. */
-  readonly judged?: Info | undefined;
+  readonly infoAtPlanning?: InfoFields | undefined;
   /** Whether the node's data has to be backed up, which is possible only once it runs. */
   readonly needsBackup?: boolean;
 }
 
 /** @returns no action if the node's configuration file now names the master @throws Failure */
-export async function prepareToFollow(task: FollowTask, master: NodeSnapshot): Promise<AfterStartAction[]> {
-  const { monitor, topology, operation, node, judged, needsBackup = false } = task;
+export async function prepareStartAsReplica(
+  task: FollowTask,
+  master: NodeSnapshot,
+): Promise<AfterStartAction[]> {
+  const { monitor, topology, operation, node, infoAtPlanning, needsBackup = false } = task;
   // The files of discovered topologies are the user's.
   const savesRole = topology.origin === 'created';
   if (savesRole && !isPausedOrCutOff(node)) {
-    const steps = new StepLog(operation, monitor.log);
-    const { unreconfigured } = await rejoinAsReplicas(
+    const stepLog = new FailoverStepLog(operation, monitor.log);
+    const { unreconfiguredNodes } = await reconfigureStoppedAsReplicas(
       monitor,
       topology,
-      [nodeRef(node)],
-      nodeRef(master),
-      steps,
+      [toNodeRef(node)],
+      toNodeRef(master),
+      stepLog,
     );
-    if (unreconfigured.length === 0) return [];
+    if (unreconfiguredNodes.length === 0) return [];
   }
   const masterRef = masterRefForSentinels(await monitor.query(topology.id), master);
   const demote = async (): Promise<Text | undefined> => {
     const connection = await monitor.connectionTo(node.id);
     // Unlike REPLICAOF, a pause is accepted while the server loads its data, so it then begins before the first write.
-    const [, reply] = await connection.batch([...pauseCommands('pause'), ['INFO', 'all']]);
+    const [, reply] = await connection.batch([...writePauseCommands('pause'), ['INFO', 'all']]);
     await connection.run(['PING']);
     const info = parseInfo(String(reply));
-    const hasNewWrites = judged
-      ? dataFingerprint(info) !== dataFingerprint(judged)
-      : !(typeof reply === 'string' && (isUnchangedSinceStart(info) || hasRunNoWrite(info)));
-    const isAtRisk = needsBackup || (info.get('role') === 'master' && hasNewWrites);
-    await using blocks = new WriteBlocks(task);
-    const remark = isAtRisk ? await backUpBeforeFollowing(task, master, blocks) : undefined;
+    const hasNewWrites = infoAtPlanning
+      ? dataFingerprint(info) !== dataFingerprint(infoAtPlanning)
+      : !(typeof reply === 'string' && (isDataUnchangedSinceStart(info) || hasRunNoWrite(info)));
+    const mayLoseWrites = needsBackup || (info.get('role') === 'master' && hasNewWrites);
+    await using writeBlocks = new WriteBlocks(task);
+    const remark = mayLoseWrites ? await backUpBeforeFollowing(task, master, writeBlocks) : undefined;
     await copyMasterAuth(monitor, master, node);
-    blocks.assertUnbroken();
+    writeBlocks.assertNoBlockLapsed();
     await connection.run(replicaOfCommand(masterRef));
-    await connection.batch([DROP_CLIENTS_COMMAND, UNPAUSE_COMMAND, ...(savesRole ? [REWRITE_COMMAND] : [])]);
+    await connection.batch([
+      DROP_CLIENTS_COMMAND,
+      CLIENT_UNPAUSE_COMMAND,
+      ...(savesRole ? [CONFIG_REWRITE_COMMAND] : []),
+    ]);
     return remark;
   };
   return [[node.id, demote]];
@@ -81,7 +92,7 @@ export async function prepareToFollow(task: FollowTask, master: NodeSnapshot): P
  * also disconnects its clients, and no sentinel sends any to it.
  * @throws Failure
  */
-export async function followIfPromoted(
+export async function demoteIfWronglyPromoted(
   { monitor, topology, node }: FollowTask,
   master: NodeSnapshot,
 ): Promise<void> {
@@ -89,8 +100,8 @@ export async function followIfPromoted(
   const allNodes = monitor.store.topologies.flatMap(({ nodes }) => nodes);
   const wokenNode =
     allNodes.find((one) => one.container?.id === node.container?.id && one.port === node.port) ?? node;
-  if ((await readInfo(monitor, wokenNode, 'replication')).get('role') !== 'master') return;
-  const saveCommands = topology.origin === 'created' ? [REWRITE_COMMAND] : [];
+  if ((await readNodeInfo(monitor, wokenNode, 'replication')).get('role') !== 'master') return;
+  const saveCommands = topology.origin === 'created' ? [CONFIG_REWRITE_COMMAND] : [];
   const connection = await monitor.connectionTo(wokenNode.id);
   await connection.runAll([replicaOfCommand(masterRefForSentinels(topology, master)), ...saveCommands]);
   await monitor.queryNodes(monitor.store.findNode(wokenNode.id)?.topology.id ?? topology.id);
@@ -101,17 +112,17 @@ export async function followIfPromoted(
 async function backUpBeforeFollowing(
   task: FollowTask,
   master: NodeSnapshot,
-  blocks: WriteBlocks,
+  writeBlocks: WriteBlocks,
 ): Promise<Text> {
   const { monitor, topology, operation, node } = task;
   const connection = await monitor.connectionTo(node.id);
   await connection.run(FOLLOW_NOBODY_COMMAND);
-  await connection.batch([DROP_CLIENTS_COMMAND, UNPAUSE_COMMAND]);
+  await connection.batch([DROP_CLIENTS_COMMAND, CLIENT_UNPAUSE_COMMAND]);
   // With `replica-read-only no`, it would still take writes.
-  await blocks.add(node);
-  const queriedNode = withInfoReply(node, await readInfo(monitor, node, 'all'));
+  await writeBlocks.add(node);
+  const queriedNode = withInfoReply(node, await readNodeInfo(monitor, node, 'all'));
   const { name } = await backUpNode(monitor, topology, queriedNode, operation, {
-    isPaused: blocks.has(node),
+    areWritesPaused: writeBlocks.has(node),
   });
   return text(
     '{0} {1}',
@@ -122,14 +133,14 @@ async function backUpBeforeFollowing(
 
 /** A node that was set up only as a master has no login for its successor. */
 async function copyMasterAuth(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   master: NodeSnapshot,
   replica: NodeSnapshot,
 ): Promise<void> {
   if (monitor.store.findNode(master.id)?.node.container?.state !== 'running') return;
   const connection = await monitor.connectionTo(replica.id);
-  const { config: replicaConfig } = await readSettings(connection);
-  const { config: masterConfig } = await readSettings(await monitor.connectionTo(master.id));
+  const { config: replicaConfig } = await readServerSettings(connection);
+  const { config: masterConfig } = await readServerSettings(await monitor.connectionTo(master.id));
   const user = masterConfig?.get('masteruser');
   const password = masterConfig?.get(user ? 'masterauth' : 'requirepass');
   if (replicaConfig?.get('masterauth') !== '' || !password) return;
@@ -138,17 +149,22 @@ async function copyMasterAuth(
 }
 
 /** A replica that was absent during a failover still follows the old master, which is a replica itself now. @throws Failure */
-export async function leaveOldMaster({ monitor, topology, operation, node }: FollowTask): Promise<void> {
+export async function redirectFromOldMaster({
+  monitor,
+  topology,
+  operation,
+  node,
+}: FollowTask): Promise<void> {
   const directMaster = masterOf(node, topology);
   const master = rootMaster(node, topology);
   if (!directMaster || !master || directMaster === master) return;
-  if (!hasBeenMaster(await inspectNode(monitor, { node: directMaster, topology }))) return;
+  if (!hasBeenMaster(await inspectNodeData(monitor, { node: directMaster, topology }))) return;
   operation.step(text('{0} follows {1}', node.name, master.name));
   try {
     await copyMasterAuth(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);
     await connection.run(replicaOfCommand(masterRefForSentinels(topology, master)));
-    if (topology.origin === 'created') await connection.run(REWRITE_COMMAND);
+    if (topology.origin === 'created') await connection.run(CONFIG_REWRITE_COMMAND);
   } catch (error) {
     throw wrapServerError(roleNotSetMessage(node.name), error);
   }

@@ -5,21 +5,24 @@
 
 import { pauseContainer } from '../../core/docker/containers/containers';
 import { lingeringTunnelScript, openExec } from '../../core/docker/exec/exec';
-import { type FreezeRecord, writeAbsence } from '../../core/docker/records/absence-records';
-import { hostInContainer } from '../../core/model/addresses/addresses';
-import { ownSlots } from '../../core/model/cluster-facts';
+import {
+  type PausedContainerRecord,
+  writePauseOrIsolationRecord,
+} from '../../core/docker/records/absence-records';
+import { serverHostInsideContainer } from '../../core/model/addresses/addresses';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { errorMessage, warnOnError } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import { observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { areWritesPaused } from '../../core/redis/queries/query-access';
 import { timeLimits } from '../../core/time-limits';
-import { failsOverByItself } from '../holds/holds';
-import { shardsOf } from '../newest-copy/find-shards';
+import { hasAutomaticFailover } from '../holds/holds';
+import { shardsContainingNodes } from '../newest-copy/find-shards';
 import type { NodeInTopology } from '../nodes/node-handle';
-import { pauseCommands, UNPAUSE_COMMAND } from '../nodes/pause-commands';
+import { CLIENT_UNPAUSE_COMMAND, writePauseCommands } from '../nodes/pause-commands';
 import { isExpectedError } from '../nodes/server-errors';
 
 /** If the server is not frozen within this time, as when our process has died, its writes resume. */
@@ -37,8 +40,8 @@ const INDEFINITE_PAUSE_DURATION_MS = 365 * 24 * 3600 * 1000;
 /** WAIT for more replicas than there are blocks until its timeout, and the commands after it run only then. */
 const RESUME_AFTER_WAKING_COMMANDS = [
   ['WAIT', '1000000', String(FREEZE_TIMEOUT_MS)],
-  UNPAUSE_COMMAND,
-  ...pauseCommands('pause', WAKE_PAUSE_DURATION_MS),
+  CLIENT_UNPAUSE_COMMAND,
+  ...writePauseCommands('pause', WAKE_PAUSE_DURATION_MS),
 ];
 
 /**
@@ -51,8 +54,8 @@ const LINGER_SECONDS = 4;
  * and later treated like one that Docker has paused.
  * @throws Failure, Cancelled
  */
-export async function freezeNode(
-  monitor: NodeControl,
+export async function pauseWritesAndContainer(
+  monitor: ServerAndContainerAccess,
   server: NodeInTopology,
   signal: AbortSignal,
 ): Promise<void> {
@@ -65,7 +68,7 @@ export async function freezeNode(
     isExpectedError,
   );
   const target = monitor.targetTo(node.id);
-  const hasPeers = (shardsOf(topology, [node.id])[0]?.nodes.length ?? 0) > 1;
+  const hasPeers = (shardsContainingNodes(topology, [node.id])[0]?.nodes.length ?? 0) > 1;
   const isAloneInContainer = otherNodesInContainer(node, topology.nodes).length === 0;
   if (!target || node.answer.kind !== 'data' || !hasPeers || !isAloneInContainer)
     return pauseContainer(engine, container.id, signal);
@@ -73,21 +76,32 @@ export async function freezeNode(
   let execId = '';
   const script = lingeringTunnelScript(
     node.port,
-    hostInContainer(node.port, container) || undefined,
+    serverHostInsideContainer(node.port, container) || undefined,
     LINGER_SECONDS,
   );
-  const tunnel = async () => {
+  const openLingeringTunnel = async () => {
     const stream = await openExec(engine, container.id, ['sh', '-c', script]);
     execId = stream.execId;
     return stream;
   };
-  using connection = new NodeConnection({ ...target, address: undefined, published: undefined, tunnel });
+  using connection = new NodeConnection({
+    ...target,
+    address: undefined,
+    published: undefined,
+    openTunnel: openLingeringTunnel,
+  });
   const writePause = await pauseWritesForFreeze(monitor, server, connection).catch(warnUnrecorded);
   await pauseContainer(engine, container.id, signal);
   if (!writePause?.isInEffect()) return;
   const { client, info } = writePause;
-  const record: FreezeRecord = { kind: 'freeze', container: container.id, exec: execId, client, info };
-  await writeAbsence(engine, topology, record).catch(warnUnrecorded);
+  const record: PausedContainerRecord = {
+    kind: 'freeze',
+    container: container.id,
+    exec: execId,
+    client,
+    info,
+  };
+  await writePauseOrIsolationRecord(engine, topology, record).catch(warnUnrecorded);
 }
 
 /**
@@ -95,22 +109,25 @@ export async function freezeNode(
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 async function pauseWritesForFreeze(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   { node, topology }: NodeInTopology,
   connection: NodeConnection,
-): Promise<(Pick<FreezeRecord, 'client' | 'info'> & { isInEffect(): boolean }) | undefined> {
+): Promise<(Pick<PausedContainerRecord, 'client' | 'info'> & { isInEffect(): boolean }) | undefined> {
   const isMaster = observedRole(node) === 'master';
   const target = monitor.targetTo(node.id);
-  const [slots] = ownSlots(node);
+  const [slots] = claimedSlotsOf(node);
   const key = slots ? findKeyInSlots('topology-lab:never-written:', slots) : 'topology-lab:never-written';
-  const [isPaused] = await Promise.all([
+  const [areWritesAlreadyPaused] = await Promise.all([
     isMaster && target && areWritesPaused(await monitor.connectionTo(node.id), target, key),
     connection.connect(timeLimits.slowReply),
   ]);
-  if (isPaused === true) return undefined;
-  const mayBeReplaced = isMaster && failsOverByItself(topology);
+  if (areWritesAlreadyPaused === true) return undefined;
+  const mayBeReplaced = isMaster && hasAutomaticFailover(topology);
   const deadline = performance.now() + FREEZE_TIMEOUT_MS;
-  const commands = pauseCommands('pause', mayBeReplaced ? INDEFINITE_PAUSE_DURATION_MS : FREEZE_TIMEOUT_MS);
+  const commands = writePauseCommands(
+    'pause',
+    mayBeReplaced ? INDEFINITE_PAUSE_DURATION_MS : FREEZE_TIMEOUT_MS,
+  );
   const replies = connection.runAll([['CLIENT', 'ID'], ...commands, ['INFO', 'all']], FREEZE_TIMEOUT_MS);
   // Sent along with the pause, so that there is no moment at which only we could end that. A frozen server never replies.
   let hasResumed = false;
@@ -119,10 +136,10 @@ async function pauseWritesForFreeze(
       () => (hasResumed = true),
       (error: unknown) => monitor.log.debug(`${node.name} is frozen: ${errorMessage(error)}`),
     );
-  const [client, ...otherReplies] = await replies;
+  const [clientId, ...otherReplies] = await replies;
   const fields = [...parseInfo(String(otherReplies.at(-1)))].filter(([name]) => !name.startsWith('latency_'));
   return {
-    client: String(client),
+    client: String(clientId),
     info: Object.fromEntries(fields),
     // A server that denies WAIT goes on at once.
     isInEffect: () => !hasResumed && performance.now() < deadline,

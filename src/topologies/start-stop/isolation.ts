@@ -7,7 +7,11 @@ import {
   readAttachedNetworks,
   reconnectNetworks,
 } from '../../core/docker/networks/networks';
-import { readAbsences, removeAbsence, writeAbsence } from '../../core/docker/records/absence-records';
+import {
+  readPauseAndIsolationRecords,
+  removePauseOrIsolationRecord,
+  writePauseOrIsolationRecord,
+} from '../../core/docker/records/absence-records';
 import { requireContainer } from '../../core/model/topology';
 import type { NodeInTopology } from '../nodes/node-handle';
 
@@ -20,8 +24,8 @@ export async function isolateContainer(engine: Engine, { node, topology }: NodeI
   const { id } = requireContainer(node);
   const { HostConfig, NetworkSettings, State } = await inspectContainer(engine, id);
   const endpoints = Object.entries(NetworkSettings.Networks ?? {});
-  const hasOwnNetwork = !/^(host|none|container:.*)$/.test(HostConfig.NetworkMode ?? '');
-  const hasFurtherSettings = endpoints.some(([, endpoint]) => {
+  const usesAttachableNetworks = !/^(host|none|container:.*)$/.test(HostConfig.NetworkMode ?? '');
+  const hasUnrestorableSettings = endpoints.some(([, endpoint]) => {
     const { Links, IPAMConfig, MacAddress, DriverOpts, GwPriority } = endpoint as typeof endpoint &
       ExtraEndpointSettings;
     const { IPv4Address: _, ...addresses } = IPAMConfig ?? {};
@@ -33,16 +37,22 @@ export async function isolateContainer(engine: Engine, { node, topology }: NodeI
     );
   });
   const isDocker = engine.dockerVersion !== undefined;
-  if (!isDocker || !hasOwnNetwork || endpoints.length === 0 || hasFurtherSettings || HostConfig.Links?.length)
+  if (
+    !isDocker ||
+    !usesAttachableNetworks ||
+    endpoints.length === 0 ||
+    hasUnrestorableSettings ||
+    HostConfig.Links?.length
+  )
     return false;
-  const attached = await readAttachedNetworks(engine, id);
+  const attachedNetworks = await readAttachedNetworks(engine, id);
   const networks = endpoints.map(([name, { IPAMConfig }]) => ({
     name,
     address: IPAMConfig?.IPv4Address || undefined,
-    aliases: [...(attached.get(name)?.aliases ?? [])],
+    aliases: [...(attachedNetworks.get(name)?.aliases ?? [])],
   }));
-  await writeAbsence(engine, topology, { kind: 'isolation', container: id, networks });
-  await disconnectNetworks(engine, id, attached);
+  await writePauseOrIsolationRecord(engine, topology, { kind: 'isolation', container: id, networks });
+  await disconnectNetworks(engine, id, attachedNetworks);
   return true;
 }
 
@@ -56,12 +66,12 @@ interface ExtraEndpointSettings {
  * Gives these containers back the networks that {@link isolateContainer} took, in whichever process.
  * @throws Failure
  */
-export async function endIsolation(engine: Engine, containerIds: readonly string[]): Promise<void> {
-  for (const record of containerIds.length > 0 ? await readAbsences(engine) : []) {
+export async function endContainerIsolation(engine: Engine, containerIds: readonly string[]): Promise<void> {
+  for (const record of containerIds.length > 0 ? await readPauseAndIsolationRecords(engine) : []) {
     if (record.kind !== 'isolation' || !containerIds.includes(record.container)) continue;
-    const attached = await readAttachedNetworks(engine, record.container);
-    const missing = record.networks.filter(({ name }) => !attached.has(name));
-    await reconnectNetworks(engine, record.container, new Map(missing.map((one) => [one.name, one])));
-    await removeAbsence(engine, record);
+    const attachedNetworks = await readAttachedNetworks(engine, record.container);
+    const missingNetworks = record.networks.filter(({ name }) => !attachedNetworks.has(name));
+    await reconnectNetworks(engine, record.container, new Map(missingNetworks.map((one) => [one.name, one])));
+    await removePauseOrIsolationRecord(engine, record);
   }
 }

@@ -2,15 +2,15 @@
 
 import type { Application } from '../../core/application';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
-import { holdsIn } from '../../core/model/copies/take-down-record';
+import { holdRecordsIn } from '../../core/model/copies/take-down-record';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { TopologyBusy } from '../../core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { releaseHolds } from '../holds/release-holds';
 import type { Remark } from '../nodes/remark';
 import { runOperation } from '../run-operation';
-import { resumeSentinels } from './misled-sentinels';
+import { resumePausedSentinels } from './misled-sentinels';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
@@ -30,16 +30,16 @@ export async function resumeLeftoverSentinelPauses(
       pauses.some(({ sentinels }) => sentinels.includes(container?.id ?? '')),
   );
   if (!hasPause) return [];
-  const doing = text('Unpausing the sentinels of {0}', topology.name);
-  const result = runOperation(app, topology, { doing }, operation, (innerOperation) =>
-    resumeSentinels(app.monitor, topology.id, innerOperation, wakingNodeIds),
+  const progressTitle = text('Unpausing the sentinels of {0}', topology.name);
+  const result = runOperation(app, topology, { progressTitle }, operation, (innerOperation) =>
+    resumePausedSentinels(app.monitor, topology.id, innerOperation, wakingNodeIds),
   );
   return wakingNodeIds ? result : result.catch(noRemarksIfBusy);
 }
 
 /** Scripts start nodes side by side. The operation that is at work ends its own pauses and holds. */
 function noRemarksIfBusy(error: unknown): Remark[] {
-  if (error instanceof TopologyBusy) return [];
+  if (error instanceof TopologyBusyFailure) return [];
   throw error;
 }
 
@@ -53,9 +53,10 @@ export async function releaseLeftoverHolds(
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<Remark[]> {
-  if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
-  const doing = text('Allowing failovers in {0} again', topology.name);
-  return runOperation(app, topology, { doing }, operation, (innerOperation) =>
+  if (holdRecordsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0)
+    return [];
+  const progressTitle = text('Allowing failovers in {0} again', topology.name);
+  return runOperation(app, topology, { progressTitle }, operation, (innerOperation) =>
     releaseHolds({ monitor: app.monitor, operation: innerOperation }, topology.id, {
       waitMs: MASTER_RETURN_TIMEOUT_MS,
     }),

@@ -8,19 +8,19 @@ import {
 import type { Engine } from '../../core/docker/engine';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { requireNetworkHolder, stopIdleNetworkHolder } from '../../core/docker/networks/shared-network';
-import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
-import { forgetStopRecords } from '../../core/docker/records/stop-records';
+import { removeStalePauseAndIsolationRecords } from '../../core/docker/records/absence-records';
+import { removeDiscoveredStopRecords } from '../../core/docker/records/stop-records';
 import {
   recordStoppedTopology,
   removeStaleStoppedTopologies,
 } from '../../core/docker/records/stopped-topologies';
 import { startServerContainer } from '../../core/docker/servers/start-server';
 import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
-import { hasProcess } from '../../core/model/node-presence';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { sharesNetwork } from '../../core/model/spec';
+import { sharesNetworkNamespace } from '../../core/model/spec';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import {
   dataNodes,
@@ -29,28 +29,38 @@ import {
   requireContainer,
   topologyStructure,
 } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
-import { discardSyncSnapshots } from '../data-files/discard-sync-snapshots';
+import { userActionTitle } from '../../core/model/user-actions';
+import type {
+  EngineAccess,
+  NodeProvisioner,
+  ServerAndContainerAccess,
+  TopologyReader,
+} from '../../core/monitor/roles';
+import { discardLeftoverSyncSnapshots } from '../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
-import { nodeIdsInSameContainers, topologiesWithNodes } from '../newest-copy/find-shards';
-import { readFinalPosition, recordStop } from '../newest-copy/record-stop';
+import { nodeIdsInSameContainers, topologiesContainingNodes } from '../newest-copy/find-shards';
+import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import { failureDetectionMs } from '../nodes/succession';
 import type { Task, Work } from '../nodes/task';
-import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, forEachLimit, waitUntil } from '../nodes/wait';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
-import { confirmStarted } from '../verify/node-states';
+import { confirmNodesStarted } from '../verify/node-states';
 import { WriteBlocks } from '../write-pause/write-blocks';
 import { assertStoppable } from './assert-stoppable';
-import { createReplicaWaits, restartOrder } from './await-replicas';
-import { findLossesOfStop, finishOpenSlots, prepareRestart, prepareStop } from './before-stop';
-import { bringNodesBack } from './bring-back';
-import { freezeNode } from './freeze';
-import { endIsolation } from './isolation';
+import { createReplicaRejoinWaiter, sortForRestart } from './await-replicas';
+import {
+  findLossesOfStop,
+  finishOpenSlotsBeforeStop,
+  prepareNodeForRestart,
+  prepareNodesForStop,
+} from './before-stop';
+import { startNodesSafely } from './bring-back';
+import { pauseWritesAndContainer } from './freeze';
+import { endContainerIsolation } from './isolation';
 import type { StartNodesOptions } from './prepare-starts';
-import { queryNodesInContainers, stopNodeContainer } from './stop-container';
+import { queryNodesInContainers, stopNodeContainerSafely } from './stop-container';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
 const MAX_CONCURRENT_ACTIONS = 3;
@@ -66,7 +76,7 @@ const existingNodesOf = ({ store }: TopologyReader, ids: readonly string[]): Nod
   ids.flatMap((id) => store.findNode(id)?.node ?? []);
 
 /** A sentence about the nodes that are done, for the failure of a later step; none if there are none. */
-function describeCompleted(
+function describeCompletedNodes(
   monitor: TopologyReader,
   ids: readonly string[],
   describe: (names: Text) => Text,
@@ -89,7 +99,7 @@ async function forEachContainer(
   try {
     await forEachLimit([...byContainer], concurrency, async ([containerId, node]) => {
       const isSharedContainer = nodes.some((other) => other !== node && other.container?.id === containerId);
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       operation.step(describeStep(isSharedContainer ? requireContainer(node).name : node.name));
       await action(engine, containerId, operation.signal);
     });
@@ -106,7 +116,7 @@ async function forEachContainer(
  * @throws Failure, Cancelled
  */
 export async function startNodes(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
   options: StartNodesOptions = {},
@@ -123,7 +133,7 @@ export async function startNodes(
   const stoppedIds = await findStoppedNodeIds(monitor, [...idsToStart], operation.signal);
   const startedIds: string[] = [];
   const start = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
-    await discardSyncSnapshots(monitor, ids);
+    await discardLeftoverSyncSnapshots(monitor, ids);
     await forEachContainer(
       { monitor, operation: innerOperation },
       ids,
@@ -134,17 +144,21 @@ export async function startNodes(
   };
   const completedChanges = () => [
     ...rebuildMessages,
-    ...describeCompleted(monitor, startedIds, (names) => text('Already started: {0}.', names)),
+    ...describeCompletedNodes(monitor, startedIds, (names) => text('Already started: {0}.', names)),
   ];
-  const remarks = await bringNodesBack({ monitor, operation }, stoppedIds, start, options).catch(
+  const remarks = await startNodesSafely({ monitor, operation }, stoppedIds, start, options).catch(
     rethrowWithChanges(completedChanges),
   );
-  const discovered = topologiesWithNodes(monitor, stoppedIds).filter(({ origin }) => origin === 'discovered');
-  if (discovered.length === 0) return remarks;
+  const discoveredTopologies = topologiesContainingNodes(monitor, stoppedIds).filter(
+    ({ origin }) => origin === 'discovered',
+  );
+  if (discoveredTopologies.length === 0) return remarks;
   await removeStaleStoppedTopologies(await monitor.connect());
   // Nothing of ours is left among the user's volumes once all data nodes run.
-  const runningNodes = discovered.map(dataNodes).flatMap((nodes) => (nodes.every(hasProcess) ? nodes : []));
-  await forgetStopRecords(await monitor.connect(), runningNodes);
+  const runningNodes = discoveredTopologies
+    .map(dataNodes)
+    .flatMap((nodes) => (nodes.every(isRunningOrPaused) ? nodes : []));
+  await removeDiscoveredStopRecords(await monitor.connect(), runningNodes);
   return remarks;
 }
 
@@ -161,33 +175,36 @@ export function topologiesToRebuild(
     const { nodes, missing, state } = topology;
     if (!missing) return false;
     if (missing.nodes.some(isToStart)) return true;
-    const isDown =
-      !dataNodes(topology).some(hasProcess) ||
+    const isAnyMasterDown =
+      !dataNodes(topology).some(isRunningOrPaused) ||
       topologyStructure(topology).shards.some(({ master }) => !master);
-    return nodes.some(isToStart) && (missing.network || missing.holder || (isDown && state === 'complete'));
+    return (
+      nodes.some(isToStart) &&
+      (missing.network || missing.holder || (isAnyMasterDown && state === 'complete'))
+    );
   });
 }
 
 const nodesWithoutNetwork = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
-  missing?.network || missing?.holder ? nodes.filter(hasProcess) : [];
+  missing?.network || missing?.holder ? nodes.filter(isRunningOrPaused) : [];
 
 /**
  * Creates what was removed from a topology. Nodes that run without their network are stopped first.
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, LossRefused, Cancelled
  */
-export async function stopAndRebuild(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
+export async function stopAndRebuild(task: Task<NodeProvisioner>, suggestedImage?: string): Promise<void> {
   const { monitor, topology, operation } = task;
   const disconnectedNodes = nodesWithoutNetwork(topology);
   const loss = joinTexts((await findLossesOfStop(monitor, disconnectedNodes)).warnings, '. ');
   const next = text(
     'The nodes have to restart to be connected to a network again. Stop them, then use {0}.',
-    userAction('startAll'),
+    userActionTitle('startAll'),
   );
-  if (loss) refuseLoss(operation, [loss], next);
+  if (loss) assertLossAccepted(operation, [loss], next);
   if (disconnectedNodes.length > 0) await stopNodes(monitor, idsOf(disconnectedNodes), operation);
   // This needs their logs, which go with containers that are created again.
-  await discardSyncSnapshots(monitor, idsOf(topology.nodes));
+  await discardLeftoverSyncSnapshots(monitor, idsOf(topology.nodes));
   await rebuildTopology(task, suggestedImage);
 }
 
@@ -198,7 +215,7 @@ const LISTING_TIMEOUT_MS = 20_000;
 
 /** Those of the nodes that are not running, once the engine's list has caught up. @throws Failure, Cancelled */
 export async function findStoppedNodeIds(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -210,7 +227,7 @@ export async function findStoppedNodeIds(
       .filter(({ container }) => container?.state === 'running');
     for (const { name, container } of runningNodes) {
       const details = await inspectContainer(engine, container.id, signal).catch(ignoreNotFound);
-      if (!details?.State.Running) return new NotYet(`${name} has exited, but is listed as running`);
+      if (!details?.State.Running) return new ConditionNotMet(`${name} has exited, but is listed as running`);
     }
     return nodeIds.filter((id) => !runningNodes.some((node) => node.id === id));
   };
@@ -223,7 +240,7 @@ export async function findStoppedNodeIds(
 
 export interface StopNodesOptions {
   /** Ids of the nodes that are stopped or restarted even if their memory holds the only copy of their keys. */
-  readonly mayLoseData?: readonly string[];
+  readonly lossAcceptedNodeIds?: readonly string[];
 }
 
 /** An election, and the other replicas' change to the new master, take this much longer than noticing the failure. */
@@ -238,29 +255,31 @@ const FAILOVER_TIMEOUT_MS = 60_000;
  * @throws LossRefused, Failure, Cancelled
  */
 export async function stopNodes(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { mayLoseData = [] }: StopNodesOptions = {},
+  { lossAcceptedNodeIds = [] }: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
   const work = { monitor, operation };
-  const alsoDown = nodeIdsInSameContainers(monitor, existingNodesOf(monitor, nodeIds));
-  const topologyIds = topologiesWithNodes(monitor, alsoDown).map(({ id }) => id);
+  const allStoppingIds = nodeIdsInSameContainers(monitor, existingNodesOf(monitor, nodeIds));
+  const topologyIds = topologiesContainingNodes(monitor, allStoppingIds).map(({ id }) => id);
   const remarks: Remark[] = [];
-  await using blocks = new WriteBlocks(work);
+  await using writeBlocks = new WriteBlocks(work);
   for (const id of topologyIds) {
     // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
     await releaseHolds(work, id);
     const topology = await monitor.query(id, { retry: true });
     const servers = topology.nodes
-      .filter((node) => alsoDown.includes(node.id))
+      .filter((node) => allStoppingIds.includes(node.id))
       .map((node) => ({ node, topology }));
     await assertStoppable(work, servers);
-    remarks.push(...(await prepareStop({ ...work, topology }, alsoDown, mayLoseData, blocks)));
-    remarks.push(...(await finishOpenSlots({ ...work, topology }, alsoDown)));
+    remarks.push(
+      ...(await prepareNodesForStop({ ...work, topology }, allStoppingIds, lossAcceptedNodeIds, writeBlocks)),
+    );
+    remarks.push(...(await finishOpenSlotsBeforeStop({ ...work, topology }, allStoppingIds)));
   }
   const stopOrderOf = ({ container }: NodeSnapshot): number => {
-    const roles = existingNodesOf(monitor, alsoDown).flatMap((n) =>
+    const roles = existingNodesOf(monitor, allStoppingIds).flatMap((n) =>
       n.container?.id === container?.id ? [observedRole(n)] : [],
     );
     return roles.includes('master') ? 1 : roles.every((role) => role === 'sentinel') ? 0 : 2;
@@ -285,8 +304,10 @@ export async function stopNodes(
       if (stoppedIds.length > 0) await findStoppedNodeIds(monitor, stoppedIds, operation.signal);
       const servers = await queryNodesInContainers(monitor, batch);
       const stop: ContainerAction = async (_, id) => {
-        blocks.assertUnbroken(idsOf(servers.map(({ node }) => node)));
-        if (await stopNodeContainer(work, id, servers, { alsoDown, mayLoseData }, remarks))
+        writeBlocks.assertNoBlockLapsed(idsOf(servers.map(({ node }) => node)));
+        if (
+          await stopNodeContainerSafely(work, id, servers, { allStoppingIds, lossAcceptedNodeIds }, remarks)
+        )
           awaitsFailover = true;
         stoppedIds.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
       };
@@ -295,23 +316,24 @@ export async function stopNodes(
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
-    if (!(error instanceof LockLost)) for (const id of topologyIds) await releaseHoldsAfterFailure(work, id);
-    const completedChanges = describeCompleted(monitor, stoppedIds, (names) =>
+    if (!(error instanceof LockLostFailure))
+      for (const id of topologyIds) await releaseHoldsAfterFailure(work, id);
+    const completedChanges = describeCompletedNodes(monitor, stoppedIds, (names) =>
       text('Already stopped: {0}.', names),
     );
     throw addChangesToFailure(error, completedChanges);
   }
   // The following steps rely on the engine's container list.
-  await findStoppedNodeIds(monitor, alsoDown, NEVER_ABORTED);
-  for (const topology of topologiesWithNodes(monitor, alsoDown)) {
+  await findStoppedNodeIds(monitor, allStoppingIds, NEVER_ABORTED);
+  for (const topology of topologiesContainingNodes(monitor, allStoppingIds)) {
     await recordStoppedTopology(await monitor.connect(), topology);
     if (awaitsFailover) operation.step(text('Waiting for a replica to take over'));
     const waitMs = awaitsFailover
       ? Math.min((failureDetectionMs(topology) ?? ELECTION_GRACE_MS) + ELECTION_GRACE_MS, FAILOVER_TIMEOUT_MS)
       : 0;
     remarks.push(...(await releaseHolds(work, topology.id, { waitMs })));
-    if (!sharesNetwork(topology.spec)) continue;
-    await operation.proveLock?.();
+    if (!sharesNetworkNamespace(topology.spec)) continue;
+    await operation.assertLockHeld?.();
     await stopIdleNetworkHolder(await monitor.connect(), topology.id);
   }
   return remarks;
@@ -348,62 +370,64 @@ export async function describeAutoRemovedContainers(
  * @throws Failure, also if the engine would delete one of the containers when it stops; Cancelled
  */
 export async function restartNodes(
-  monitor: Provisioner,
+  monitor: NodeProvisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { mayLoseData = [], isFault }: StopNodesOptions & Pick<StartNodesOptions, 'isFault'> = {},
+  { lossAcceptedNodeIds = [], isDrillFault }: StopNodesOptions & Pick<StartNodesOptions, 'isDrillFault'> = {},
 ): Promise<readonly Remark[]> {
   const work = { monitor, operation };
   const engine = await monitor.connect();
   for (const { container } of existingNodesOf(monitor, nodeIds).filter(hasContainer))
     assertNotAutoRemoved(await inspectContainer(engine, container.id, operation.signal));
-  for (const { id, name } of topologiesWithNodes(monitor, nodeIds).filter(({ spec }) => sharesNetwork(spec)))
+  for (const { id, name } of topologiesContainingNodes(monitor, nodeIds).filter(({ spec }) =>
+    sharesNetworkNamespace(spec),
+  ))
     await requireNetworkHolder(engine, { topology: id, name }, operation.signal);
   const remarks: Remark[] = [];
   const describeStep = (name: string) => text('Restarting {0}, which may save its data first', name);
   // A drill measures how the servers recover.
-  const waits = await createReplicaWaits(work, isFault ? [] : nodeIds);
+  const rejoinWaiter = await createReplicaRejoinWaiter(work, isDrillFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
-    await waits.beforeRestart(id);
-    await using blocks = new WriteBlocks(work);
-    remarks.push(...(await prepareRestart(work, id, mayLoseData.includes(id), blocks)));
+    await rejoinWaiter.beforeRestart(id);
+    await using writeBlocks = new WriteBlocks(work);
+    remarks.push(...(await prepareNodeForRestart(work, id, lossAcceptedNodeIds.includes(id), writeBlocks)));
     // A stopped node is only started, which can still be refused.
-    const comesBack = existingNodesOf(monitor, [id]).some(hasProcess);
+    const isPartOfRestart = existingNodesOf(monitor, [id]).some(isRunningOrPaused);
     const start = async (): Promise<void> => {
       // Not cancellable: the node would stay stopped.
-      const starting = startNodes(
+      const startPromise = startNodes(
         monitor,
         [id],
         { ...operation, signal: NEVER_ABORTED },
-        { comesBack, isFault },
+        { isPartOfRestart, isDrillFault },
       );
       const completedChanges = () =>
-        describeCompleted(monitor, comesBack ? [id] : [], (name) =>
+        describeCompletedNodes(monitor, isPartOfRestart ? [id] : [], (name) =>
           text('{0} was stopped for its restart.', name),
         );
-      remarks.push(...(await starting.catch(rethrowWithChanges(completedChanges))));
+      remarks.push(...(await startPromise.catch(rethrowWithChanges(completedChanges))));
       // A server that does not come back ends the restart before the next one is stopped.
-      await confirmStarted(monitor, [id], { ...operation, signal: NEVER_ABORTED });
+      await confirmNodesStarted(monitor, [id], { ...operation, signal: NEVER_ABORTED });
     };
     const policy = {
-      alsoDown: nodeIdsInSameContainers(monitor, existingNodesOf(monitor, [id])),
-      mayLoseData,
-      isFault,
+      allStoppingIds: nodeIdsInSameContainers(monitor, existingNodesOf(monitor, [id])),
+      lossAcceptedNodeIds,
+      isDrillFault,
     };
     await forEachContainer(work, [id], describeStep, async (_, containerId) => {
       const servers = await queryNodesInContainers(monitor, [containerId]);
-      await stopNodeContainer(work, containerId, servers, policy, remarks, start);
+      await stopNodeContainerSafely(work, containerId, servers, policy, remarks, start);
     });
   };
   const restartedIds: string[] = [];
   try {
-    for (const id of restartOrder(monitor, nodeIds)) {
+    for (const id of sortForRestart(monitor, nodeIds)) {
       await restart(id);
       restartedIds.push(id);
     }
-    await waits.afterRestarts();
+    await rejoinWaiter.afterRestarts();
   } catch (error) {
-    const completedChanges = describeCompleted(monitor, restartedIds, (names) =>
+    const completedChanges = describeCompletedNodes(monitor, restartedIds, (names) =>
       text('Already restarted: {0}.', names),
     );
     // The remarks tell of failovers and backups.
@@ -417,21 +441,21 @@ export interface PauseNodesOptions {
    * Ids of the nodes that get a plain `docker pause`: their writes are not paused first, so a master accepts them as soon
    * as it wakes up.
    */
-  readonly withoutWritePause?: readonly string[];
+  readonly idsWithoutWritePause?: readonly string[];
 }
 
 /** Freezes the nodes: their connections stay open but silent. @throws Failure, Cancelled */
 export async function pauseNodes(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { withoutWritePause = [] }: PauseNodesOptions = {},
+  { idsWithoutWritePause = [] }: PauseNodesOptions = {},
 ): Promise<readonly Remark[]> {
-  await forgetEndedAbsences(await monitor.connect());
+  await removeStalePauseAndIsolationRecords(await monitor.connect());
   const pause: ContainerAction = (engine, id, signal) => {
     const server = findNodeInContainer(monitor, nodeIds, id);
-    return server && !withoutWritePause.includes(server.node.id)
-      ? freezeNode(monitor, server, signal)
+    return server && !idsWithoutWritePause.includes(server.node.id)
+      ? pauseWritesAndContainer(monitor, server, signal)
       : pauseContainer(engine, id, signal);
   };
   return forEachContainer({ monitor, operation }, nodeIds, (name) => text('Pausing {0}', name), pause);
@@ -446,27 +470,33 @@ const findNodeInContainer = (
 
 /** A master that was replaced meanwhile comes back as a replica. @throws LossRefused, Failure, Cancelled */
 export function unpauseNodes(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const unpausedIds: string[] = [];
-  const wake: ContainerAction = (engine, id, signal) => {
+  const unpauseOrStart: ContainerAction = (engine, id, signal) => {
     const server = findNodeInContainer(monitor, nodeIds, id);
-    return (server && !hasProcess(server.node) ? startServerContainer : unpauseContainer)(engine, id, signal);
+    return (server && !isRunningOrPaused(server.node) ? startServerContainer : unpauseContainer)(
+      engine,
+      id,
+      signal,
+    );
   };
   const unpause = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
     await forEachContainer(
       { monitor, operation: innerOperation },
       ids,
       (name) => text('Unpausing {0}', name),
-      wake,
+      unpauseOrStart,
     );
     unpausedIds.push(...ids);
   };
   const completedChanges = () =>
-    describeCompleted(monitor, unpausedIds, (names) => text('Already unpaused: {0}.', names));
-  return bringNodesBack({ monitor, operation }, nodeIds, unpause).catch(rethrowWithChanges(completedChanges));
+    describeCompletedNodes(monitor, unpausedIds, (names) => text('Already unpaused: {0}.', names));
+  return startNodesSafely({ monitor, operation }, nodeIds, unpause).catch(
+    rethrowWithChanges(completedChanges),
+  );
 }
 
 /**
@@ -475,13 +505,13 @@ export function unpauseNodes(
  * @throws LossRefused, Failure, Cancelled
  */
 export function reconnectNode(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   operation: OperationContext,
   connect: () => Promise<unknown>,
 ): Promise<readonly Remark[]> {
-  return bringNodesBack({ monitor, operation }, [node.id], async () => {
-    await endIsolation(await monitor.connect(), [requireContainer(node).id]);
+  return startNodesSafely({ monitor, operation }, [node.id], async () => {
+    await endContainerIsolation(await monitor.connect(), [requireContainer(node).id]);
     await connect();
     await monitor.relist();
   });
@@ -489,15 +519,15 @@ export function reconnectNode(
 
 /** Kills the nodes as a crash would: nothing is saved first. @throws Failure, Cancelled */
 export function killNodes(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   const kill: ContainerAction = async (engine, id, signal) => {
     const server = findNodeInContainer(monitor, nodeIds, id);
-    const position = server && (await readFinalPosition(monitor, server, 'kill'));
+    const position = server && (await readInfoBeforeStop(monitor, server, 'kill'));
     await killContainer(engine, id, 'SIGKILL', signal);
-    if (position) await recordStop(monitor, position);
+    if (position) await recordStopPosition(monitor, position);
   };
   return forEachContainer({ monitor, operation }, nodeIds, (name) => text('Killing {0}', name), kill);
 }

@@ -1,26 +1,26 @@
 /** A server starts in the role that its command or file gives it, which may be from before a failover. */
 
-import { peersOf, selfPeer } from '../../core/model/cluster-facts';
+import { clusterPeersOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeAt, findNodeByName, masterChosenBySentinels } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import { nodeRef, type Promotion, replicaOfCommand } from '../failover/failover-plan';
-import { newMasterRef } from '../failover/master-address';
+import { userActionTitle } from '../../core/model/user-actions';
+import { type PromotionPlan, replicaOfCommand, toNodeRef } from '../failover/failover-plan';
+import { refWithMasterAddress } from '../failover/master-address';
 import { planPromotions } from '../failover/plan-failover';
 import { runPromotion } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
-import { promotedFirstMessage } from '../newest-copy/decision';
-import { readInfo } from '../nodes/node-state';
+import { replicaPromotedFirstMessage } from '../newest-copy/decision';
+import { readNodeInfo } from '../nodes/node-state';
 import { isExpectedError } from '../nodes/server-errors';
-import { findFailingOverSentinel, shardFor } from '../nodes/shard-roles';
+import { findFailingOverSentinel, shardOfNode } from '../nodes/shard-roles';
 import { masterNamedBySentinels } from '../nodes/succession';
 import type { Task } from '../nodes/task';
-import { NotYet, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
 import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
 
 /**
@@ -35,13 +35,14 @@ export async function promoteBeforeStart(
 ): Promise<NodeSnapshot> {
   const { monitor, topology, operation } = task;
   const { id, name } = successor;
-  operation.step(promotedFirstMessage(oldMaster.name, name));
-  const check = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
+  operation.step(replicaPromotedFirstMessage(oldMaster.name, name));
+  const check = async (): Promise<NodeSnapshot | PromotionPlan | ConditionNotMet> => {
     const currentTopology = await monitor.query(topology.id, { retry: true });
     const node = findNodeByName(currentTopology, id);
-    const shard = shardFor(currentTopology, id);
-    const busySentinel = findFailingOverSentinel(currentTopology);
-    if (busySentinel !== undefined) return new NotYet(`${busySentinel} is failing over`);
+    const shard = shardOfNode(currentTopology, id);
+    const failingOverSentinel = findFailingOverSentinel(currentTopology);
+    if (failingOverSentinel !== undefined)
+      return new ConditionNotMet(`${failingOverSentinel} is failing over`);
     if (
       shard?.master === node &&
       masterNamedBySentinels(currentTopology)?.id === oldMaster.id &&
@@ -52,15 +53,15 @@ export async function promoteBeforeStart(
       await (await monitor.connectionTo(id)).run(
         replicaOfCommand(masterRefForSentinels(currentTopology, oldMaster)),
       );
-      return new NotYet(`${name} is not a replica yet`);
+      return new ConditionNotMet(`${name} is not a replica yet`);
     }
     if (shard?.master)
-      return isContested(shard.master, currentTopology)
-        ? new NotYet(`${name} has outdated slots`)
+      return isListedWithoutSlots(shard.master, currentTopology)
+        ? new ConditionNotMet(`${name} has outdated slots`)
         : shard.master;
     return (
       (shard && planPromotions(currentTopology, shard, node)[0]) ??
-      new NotYet(`${name} does not answer as a replica with data`)
+      new ConditionNotMet(`${name} does not answer as a replica with data`)
     );
   };
   const refusalMessage = text(
@@ -76,16 +77,16 @@ export async function promoteBeforeStart(
   });
   if (!('method' in masterOrPromotion)) return masterOrPromotion;
   await runPromotion(task, topology.id, id, masterOrPromotion.method, {
-    isForStart: true,
-    isCompared: true,
+    isBeforeOldMasterStart: true,
+    areOverwritesBackedUp: true,
   });
   return findNodeByName(await monitor.query(topology.id), id);
 }
 
 /** Whether other cluster nodes know a master without its slots. */
-function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
-  const id = selfPeer(master)?.id;
-  const peers = nodes.flatMap(peersOf);
+function isListedWithoutSlots(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
+  const id = myselfEntryOf(master)?.id;
+  const peers = nodes.flatMap(clusterPeersOf);
   return peers.some((peer) => peer.id === id && peer.slots.length === 0);
 }
 
@@ -94,16 +95,16 @@ function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean
  * @returns a remark on the outcome
  * @throws Cancelled, LockLost
  */
-export async function failBack(
+export async function failBackToOriginalMaster(
   task: Task,
   interimMaster: NodeSnapshot,
   originalMaster: NodeSnapshot,
 ): Promise<Text> {
   const { monitor, topology, operation } = task;
   const stepText = text('{0} synchronizes with {1}', originalMaster.name, interimMaster.name);
-  const isLinked = async (): Promise<true | NotYet> =>
-    (await readInfo(monitor, originalMaster, 'replication')).get('master_link_status') === 'up' ||
-    new NotYet('master_link_status:down');
+  const isLinked = async (): Promise<true | ConditionNotMet> =>
+    (await readNodeInfo(monitor, originalMaster, 'replication')).get('master_link_status') === 'up' ||
+    new ConditionNotMet('master_link_status:down');
   try {
     operation.step(stepText);
     await waitUntil(stepText, isLinked, {
@@ -118,13 +119,13 @@ export async function failBack(
       interimMaster.name,
     );
   } catch (error) {
-    if (error instanceof LockLost || !isExpectedError(error)) throw error;
+    if (error instanceof LockLostFailure || !isExpectedError(error)) throw error;
     return text(
       '{0} had lost data, so {1} was promoted. Giving the role back failed ({2}). Use {3} to try again.',
       originalMaster.name,
       interimMaster.name,
       errorMessage(error),
-      userAction('failover'),
+      userActionTitle('failover'),
     );
   }
 }
@@ -136,6 +137,6 @@ export function masterRefForSentinels(currentTopology: TopologySnapshot, { id }:
     (one) => findNodeAt(currentTopology, one.view.masterIp, one.view.masterPort) === master,
   )?.view;
   return view
-    ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort }
-    : newMasterRef(currentTopology, master);
+    ? { ...toNodeRef(master), ip: view.masterIp, port: view.masterPort }
+    : refWithMasterAddress(currentTopology, master);
 }

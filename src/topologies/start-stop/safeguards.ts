@@ -2,23 +2,23 @@
 
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { lacks } from '../../core/model/images/server-capabilities';
+import { serverLacks } from '../../core/model/images/server-capabilities';
 import { serverVersionOf } from '../../core/model/images/server-version';
-import { hasProcess, isPaused } from '../../core/model/node-presence';
-import { LockLost } from '../../core/model/operation-context';
+import { isPaused, isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure } from '../../core/model/operation-context';
 import { parseServerFacts } from '../../core/model/parse/info';
-import { LossRefused, refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted, LossNotAcceptedFailure } from '../../core/model/refuse-loss';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { dataNodes, requireContainer, rootMaster } from '../../core/model/topology';
 import { backUpNode } from '../backup/create-backup';
-import { type ShardStep, stepsOfKind } from '../newest-copy/decision';
+import { type ShardStep, shardStepsOfKind } from '../newest-copy/decision';
 import { stopMasterFirstAdvice } from '../newest-copy/describe-loss';
 import { readClusterViewOrFile } from '../newest-copy/find-shards';
 import { withInfoReply } from '../newest-copy/read-member';
-import { ShardReader } from '../newest-copy/shard-reader';
+import { ShardAnalyzer } from '../newest-copy/shard-reader';
 import { queryInfo, scanKeys } from '../nodes/keyspace';
 import type { Remark } from '../nodes/remark';
 import { wrapServerError } from '../nodes/server-errors';
@@ -27,57 +27,65 @@ import { settleAll } from '../nodes/wait';
 import type { WriteBlocks } from '../write-pause/write-blocks';
 
 /**
- * @param blocks receives the nodes that accept writes, and must be kept until they have stopped or copied another node
+ * @param writeBlocks receives the nodes that accept writes, and must be kept until they have stopped or copied another node
  * @throws LossRefused if a backup fails; Failure, Cancelled
  */
 export async function runBackupSteps(
-  reader: ShardReader,
+  analyzer: ShardAnalyzer,
   steps: readonly ShardStep[],
-  blocks: WriteBlocks,
+  writeBlocks: WriteBlocks,
 ): Promise<Remark[]> {
-  const { monitor, topology, operation } = reader;
+  const { monitor, topology, operation } = analyzer;
   const remarks: Remark[] = [];
-  for (const step of stepsOfKind(steps, 'backUp')) {
-    const node = reader.node(step.node);
-    const other = reader.node(step.other);
+  for (const step of shardStepsOfKind(steps, 'backUp')) {
+    const node = analyzer.node(step.node);
+    const other = analyzer.node(step.other);
     const reason =
       other === node
         ? text('{0} has a module that may keep data outside of keys.', node.name)
         : text('{0} may have writes that {1} lacks.', node.name, other.name);
     const addRemark = (what: Text): void =>
-      void remarks.push({ node: node.id, what: text('{0} {1}', reason, what), isAboutData: true });
+      void remarks.push({ node: node.id, what: text('{0} {1}', reason, what), reportsFateOfData: true });
     try {
       const temporaryServer =
-        hasProcess(node) && !isPaused(node) ? undefined : await reader.contents.loadIntoTemporaryServer(node);
+        isRunningOrPaused(node) && !isPaused(node)
+          ? undefined
+          : await analyzer.contents.loadIntoTemporaryServer(node);
       if (isPaused(node) && !temporaryServer)
-        refuseLoss(
+        assertLossAccepted(
           operation,
           [reason, text('It has no append-only file, so it cannot be backed up while it is paused.')],
           stopMasterFirstAdvice(node.name, other.name),
         );
-      else if (!hasProcess(node) && !temporaryServer)
+      else if (!isRunningOrPaused(node) && !temporaryServer)
         addRemark(text('Its data files were not found, so they were neither compared nor backed up.'));
       else {
-        await operation.proveLock?.();
-        if (!temporaryServer && !replicatesWritesTo(reader, node, other)) await blocks.add(node);
-        const judgedInfo = reader.judgedInfoOf(node.id);
-        const source = judgedInfo && !temporaryServer ? withInfoReply(node, judgedInfo) : node;
+        await operation.assertLockHeld?.();
+        if (!temporaryServer && !replicatesWritesTo(analyzer, node, other)) await writeBlocks.add(node);
+        const infoAtPlanning = analyzer.pausedOrCutOffInfoOf(node.id);
+        const source = infoAtPlanning && !temporaryServer ? withInfoReply(node, infoAtPlanning) : node;
         const { name } = await backUpNode(monitor, topology, source, operation, {
-          standIn: temporaryServer,
-          isPaused: blocks.has(node),
+          temporaryServer,
+          areWritesPaused: writeBlocks.has(node),
         });
         addRemark(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
       }
     } catch (error) {
-      if (!(error instanceof Failure) || error instanceof LockLost || error instanceof LossRefused)
+      if (
+        !(error instanceof Failure) ||
+        error instanceof LockLostFailure ||
+        error instanceof LossNotAcceptedFailure
+      )
         throw error;
       const failureMessage = text(
         'The previous data of {0} could not be backed up ({1}).',
         node.name,
         error.message,
       );
-      const outcome = hasProcess(node) ? text('Nothing was changed.') : text('{0} stays stopped.', node.name);
-      throw new LossRefused(joinTexts([reason, failureMessage, outcome], ' ') ?? failureMessage, {
+      const outcome = isRunningOrPaused(node)
+        ? text('Nothing was changed.')
+        : text('{0} stays stopped.', node.name);
+      throw new LossNotAcceptedFailure(joinTexts([reason, failureMessage, outcome], ' ') ?? failureMessage, {
         next: text(
           'To keep them, copy the data folder out of the container {0} with docker cp first. You can import it into another topology.',
           requireContainer(node).name,
@@ -90,7 +98,7 @@ export async function runBackupSteps(
 }
 
 /** Whether the other node replicates a master, and so gets its further writes before that one stops. */
-function replicatesWritesTo({ topology }: ShardReader, node: NodeSnapshot, other: NodeSnapshot): boolean {
+function replicatesWritesTo({ topology }: ShardAnalyzer, node: NodeSnapshot, other: NodeSnapshot): boolean {
   const { answer } = other;
   const isLinked =
     answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up';
@@ -104,46 +112,54 @@ function replicatesWritesTo({ topology }: ShardReader, node: NodeSnapshot, other
  * open slot.
  * @throws Failure, Cancelled
  */
-export async function backUpStrandedKeys(task: Task, starting: readonly NodeSnapshot[]): Promise<Remark[]> {
+export async function backUpKeysInUnownedSlots(
+  task: Task,
+  startingNodes: readonly NodeSnapshot[],
+): Promise<Remark[]> {
   const { monitor, topology, operation } = task;
-  if (topology.shape !== 'cluster' || starting.every(hasProcess)) return [];
+  if (topology.shape !== 'cluster' || startingNodes.every(isRunningOrPaused)) return [];
   const nodes = dataNodes(topology).filter(({ container }) => container);
   const views = await settleAll(nodes.map((node) => readClusterViewOrFile(monitor, topology, node)));
   if (views.every((view) => !view?.open.length)) return [];
   const remarks: Remark[] = [];
   for (const [i, node] of nodes.entries()) {
     const view = views[i];
-    const self = view?.peers.find(({ flags }) => flags.includes('myself'));
+    const myselfEntry = view?.peers.find(({ flags }) => flags.includes('myself'));
     if (
       !view ||
-      !self?.flags.includes('master') ||
-      hasProcess(node) ||
-      !starting.some(({ id }) => id === node.id)
+      !myselfEntry?.flags.includes('master') ||
+      isRunningOrPaused(node) ||
+      !startingNodes.some(({ id }) => id === node.id)
     )
       continue;
     const ownsSlot = (slot: number): boolean =>
-      includesSlot(self.slots, slot) || view.open.some((open) => open.slot === slot);
-    const reader = new ShardReader(monitor, topology, { nodes: [node], namedMasterId: undefined }, operation);
+      includesSlot(myselfEntry.slots, slot) || view.open.some((open) => open.slot === slot);
+    const analyzer = new ShardAnalyzer(
+      monitor,
+      topology,
+      { nodes: [node], namedMasterId: undefined },
+      operation,
+    );
     try {
-      const server = await reader.contents.loadIntoTemporaryServer(node);
+      const server = await analyzer.contents.loadIntoTemporaryServer(node);
       const version = server && serverVersionOf(parseServerFacts(await queryInfo(server, 'server')));
-      if (!server || lacks(version, 'deletesStrandedKeysOnStart')) continue;
-      let strandedCount = 0;
+      if (!server || serverLacks(version, 'deletesStrandedKeysOnStart')) continue;
+      let unownedKeyCount = 0;
       for await (const { keys } of scanKeys(server, operation.signal))
-        strandedCount += keys.filter((key) => !ownsSlot(keySlotOfBytes(key))).length;
-      if (strandedCount === 0) continue;
-      const { name } = await backUpNode(monitor, topology, node, operation, { standIn: server });
+        unownedKeyCount += keys.filter((key) => !ownsSlot(keySlotOfBytes(key))).length;
+      if (unownedKeyCount === 0) continue;
+      const { name } = await backUpNode(monitor, topology, node, operation, { temporaryServer: server });
       const what = text(
         '{0} had keys in slots that it does not own, which its server deletes when it starts (keys: {1}). They are in the backup “{2}”.',
         node.name,
-        formatCount(strandedCount),
+        formatCount(unownedKeyCount),
         name,
       );
-      remarks.push({ node: node.id, what, isAboutData: true });
+      remarks.push({ node: node.id, what, reportsFateOfData: true });
     } catch (error) {
       throw wrapServerError(text('{0} could not be checked', node.name), error);
     } finally {
-      await reader.close();
+      await analyzer.close();
     }
   }
   return remarks;

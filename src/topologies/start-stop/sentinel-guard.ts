@@ -1,6 +1,6 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { warnOnError } from '../../core/model/failure';
-import { hasProcess, isRunningAndConnected } from '../../core/model/node-presence';
+import { isRunningAndConnected, isRunningOrPaused } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
@@ -11,14 +11,14 @@ import {
   sentinelViewsOf,
 } from '../../core/model/topology';
 import { cancelableDelay } from '../../core/wait';
-import { isNeverElected } from '../failover/plan-failover';
-import { holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
+import { hasZeroReplicaPriority } from '../failover/plan-failover';
+import { holdReplicaFromPromotion, postponeSentinelFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
 import { releaseHolds, waitForSentinelReconnection } from '../holds/release-holds';
 import { isServerRequestError } from '../nodes/server-errors';
 import { failureDetectionMs, masterNamedBySentinels } from '../nodes/succession';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { isDownLongerThanHold, waitForSentinelFailover } from './elections';
+import { isMasterDownLongerThanHold, waitForSentinelFailover } from './elections';
 
 /** How long a master takes to start and be heard by the sentinels. */
 const MASTER_START_DURATION_MS = 5000;
@@ -27,7 +27,7 @@ const MASTER_START_DURATION_MS = 5000;
 const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 
 /** Sees to it that a master returns either as the one that the sentinels wait for, or after they have replaced it. */
-export class SentinelGuard {
+export class SentinelFailoverGuard {
   /** The replicas that were held back, because the sentinels could not be told to wait. */
   heldReplicaIds: readonly string[] = [];
   hasHolds = false;
@@ -41,19 +41,19 @@ export class SentinelGuard {
     private readonly task: Task,
     nodeIds: readonly string[],
   ) {
-    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(hasProcess);
+    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(isRunningOrPaused);
     this.#startingNodes = dataNodes(task.topology).filter(
       (node) => this.isWatched && nodeIds.includes(node.id) && !isRunningAndConnected(node),
     );
   }
 
   /** Those of these nodes that are data nodes, and come back beside live sentinels. */
-  startingAmong(nodeIds: readonly string[]): NodeSnapshot[] {
+  startingDataNodesAmong(nodeIds: readonly string[]): NodeSnapshot[] {
     return this.#startingNodes.filter(({ id }) => nodeIds.includes(id));
   }
 
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
-  async findAwaitedMaster(): Promise<NodeSnapshot | undefined> {
+  async findReplaceableStartingMaster(): Promise<NodeSnapshot | undefined> {
     const { monitor, topology } = this.task;
     if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected))
       return undefined;
@@ -61,28 +61,31 @@ export class SentinelGuard {
   }
 
   /** Prevents a failover, or lets it finish. Without the lock, it can only do the latter. @throws Failure, Cancelled */
-  async beforePlan(): Promise<void> {
+  async preventOrAwaitFailover(): Promise<void> {
     const { monitor, topology, operation } = this.task;
     if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected)) return;
     const topologyBefore = await monitor.query(topology.id);
     const master = this.#startingMasterIn(topologyBefore);
     if (master && operation.withLock) await this.#waitIfFailoverImminent(master, topologyBefore);
     if (!master || operation.withLock) return void (await waitForSentinelFailover(this.task));
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     this.hasHolds = true;
-    const isPostponed = await postponeFailover(monitor, topologyBefore);
+    const isPostponed = await postponeSentinelFailover(monitor, topologyBefore);
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const release = () => releaseHolds(this.task, topology.id, { complete: this.heldReplicaIds });
+    const release = () => releaseHolds(this.task, topology.id, { upToDateReplicaIds: this.heldReplicaIds });
     const currentTopology = await waitForSentinelFailover(this.task, release);
-    if (!this.#startingMasterIn(currentTopology) || (isPostponed && !isDownLongerThanHold(topologyBefore)))
+    if (
+      !this.#startingMasterIn(currentTopology) ||
+      (isPostponed && !isMasterDownLongerThanHold(topologyBefore))
+    )
       return;
     const replicas = currentTopology.nodes.filter(
-      (node) => observedRole(node) === 'replica' && !isNeverElected(node),
+      (node) => observedRole(node) === 'replica' && !hasZeroReplicaPriority(node),
     );
     if (replicas.length === 0) return;
     this.heldReplicaIds = replicas.map((node) => node.id);
-    await operation.proveLock?.();
-    await settleAll(replicas.map((node) => holdReplica(monitor, currentTopology, node)));
+    await operation.assertLockHeld?.();
+    await settleAll(replicas.map((node) => holdReplicaFromPromotion(monitor, currentTopology, node)));
     await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
     await waitForSentinelFailover(this.task, release);
   }
@@ -92,9 +95,9 @@ export class SentinelGuard {
    * replica that starts, or find the next container at the master's previous address.
    * @throws Failure
    */
-  async afterStart(nodeIds: readonly string[]): Promise<void> {
+  async waitUntilSentinelsSeeMaster(nodeIds: readonly string[]): Promise<void> {
     const { monitor, topology } = this.task;
-    if (dataNodes(topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
+    if (dataNodes(topology).length < 2 || this.startingDataNodesAmong(nodeIds).length === 0) return;
     const currentTopology = await monitor.query(topology.id);
     const master = this.#startingMasterIn(currentTopology);
     if (!master || !nodeIds.includes(master.id) || (await monitor.readExitReason(master)) !== undefined)

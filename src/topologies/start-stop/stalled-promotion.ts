@@ -7,23 +7,23 @@
 import { errorMessage } from '../../core/model/failure';
 import { allSentinelViews } from '../../core/model/health/node-health';
 import { isPaused, isRunningAndConnected } from '../../core/model/node-presence';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
   dataNodes,
-  isNodeAt,
+  isNodeAtAddress,
   masterChosenBySentinels,
-  promotedNodeIn,
+  promotedNodeInSentinelView,
   promotedReplicaIn,
   sentinelViewsOf,
 } from '../../core/model/topology';
-import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { waitWhile } from '../../core/wait';
 import {
-  isBeforePromotion,
-  isBeforeReplicaSelection,
+  isFailoverBeforePromotion,
+  isFailoverBeforeReplicaSelection,
   sentinelResetCommand,
 } from '../failover/sentinel-reset';
 import type { Remark } from '../nodes/remark';
@@ -34,11 +34,11 @@ import { runLockedStep } from '../operations/locks';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
 function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot): boolean {
-  if (!isBeforePromotion(view.failoverState) && view.failoverState !== 'wait_promotion') return false;
-  const presentNodes = dataNodes(currentTopology).filter(isRunningAndConnected);
+  if (!isFailoverBeforePromotion(view.failoverState) && view.failoverState !== 'wait_promotion') return false;
+  const runningNodes = dataNodes(currentTopology).filter(isRunningAndConnected);
   return promotedReplicaIn(view)
-    ? !presentNodes.some((node) => node === promotedNodeIn(view, currentTopology))
-    : presentNodes.length === 1;
+    ? !runningNodes.some((node) => node === promotedNodeInSentinelView(view, currentTopology))
+    : runningNodes.length === 1;
 }
 
 /**
@@ -48,7 +48,7 @@ function isFailoverStalled(view: SentinelView, currentTopology: TopologySnapshot
  * @throws Failure
  */
 export async function cancelStalledPromotions(
-  task: Task<ServerAccess>,
+  task: Task<RedisServerAccess>,
   returningNode?: NodeSnapshot,
 ): Promise<Remark[]> {
   const { monitor, topology: currentTopology, operation } = task;
@@ -58,8 +58,8 @@ export async function cancelStalledPromotions(
     const [view] = sentinelViewsOf(sentinel);
     if (!master || !view || !isFailoverStalled(view, currentTopology)) continue;
     const { name } = sentinel;
-    const cancel = async ({ proveLock }: OperationContext): Promise<unknown> => {
-      await proveLock?.();
+    const cancel = async ({ assertLockHeld }: OperationContext): Promise<unknown> => {
+      await assertLockHeld?.();
       return (await monitor.connectionTo(sentinel.id)).run(sentinelResetCommand(view.masterName));
     };
     let what = text(
@@ -69,7 +69,7 @@ export async function cancelStalledPromotions(
     try {
       await runLockedStep(operation, cancel);
     } catch (error) {
-      if (error instanceof LockLost || !isExpectedError(error)) throw error;
+      if (error instanceof LockLostFailure || !isExpectedError(error)) throw error;
       if (returningNode) {
         const refusalMessage = text(
           '{0} was not started, because {1} would promote a replica although the master is back',
@@ -85,7 +85,7 @@ export async function cancelStalledPromotions(
         errorMessage(error),
       );
     }
-    remarks.push({ node: master.id, what, isAboutData: true });
+    remarks.push({ node: master.id, what, reportsFateOfData: true });
   }
   return remarks;
 }
@@ -104,25 +104,28 @@ export async function refuseIfChosenForPromotion(
 ): Promise<void> {
   const { monitor, topology, operation } = task;
   let currentTopology = topology;
-  const isChoosing = async (): Promise<boolean> => {
+  const isSelectingReplica = async (): Promise<boolean> => {
     currentTopology = await monitor.query(topology.id);
-    return allSentinelViews(currentTopology).some(({ view }) => isBeforeReplicaSelection(view.failoverState));
+    return allSentinelViews(currentTopology).some(({ view }) =>
+      isFailoverBeforeReplicaSelection(view.failoverState),
+    );
   };
   await waitWithProgress(operation.step, text('Waiting for the sentinels to finish their failover'), () =>
-    waitWhile(isChoosing, { timeoutMs: ELECTION_TIMEOUT_MS, everyMs: 100, signal: operation.signal }),
+    waitWhile(isSelectingReplica, { timeoutMs: ELECTION_TIMEOUT_MS, everyMs: 100, signal: operation.signal }),
   );
   const isChosenIn = (view: SentinelView) =>
-    promotedReplicaIn(view) && (promotedNodeIn(view, currentTopology) ?? replica).id === replica.id;
+    promotedReplicaIn(view) &&
+    (promotedNodeInSentinelView(view, currentTopology) ?? replica).id === replica.id;
   const risk = text('It would promote {0}, which may lack writes of its master.', replica.name);
   for (const { node } of allSentinelViews(currentTopology).filter(({ view }) => isChosenIn(view))) {
     const chosenMessage = text('{0} has chosen {1} for a failover.', node, replica.name);
-    refuseLoss(operation, [chosenMessage, risk], text('Bring the master back first.'));
+    assertLossAccepted(operation, [chosenMessage, risk], text('Bring the master back first.'));
   }
   for (const { name } of currentTopology.nodes.filter(
     (node) => node.intended === 'sentinel' && isPaused(node),
   )) {
     const pausedMessage = text('{0} is paused, and may have chosen {1} for a failover.', name, replica.name);
-    refuseLoss(operation, [pausedMessage, risk], text('Unpause {0} first.', name));
+    assertLossAccepted(operation, [pausedMessage, risk], text('Unpause {0} first.', name));
   }
 }
 
@@ -131,5 +134,5 @@ export const mayWakeAsMaster = (node: NodeSnapshot, currentTopology: TopologySna
   allSentinelViews(currentTopology).some(
     ({ view }) =>
       isFailoverStalled(view, currentTopology) ||
-      !view.replicas.some(({ ip, port }) => isNodeAt(node, ip, port)),
+      !view.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );

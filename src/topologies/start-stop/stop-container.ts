@@ -1,21 +1,21 @@
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { stopServerContainer } from '../../core/docker/servers/stop-server';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
-import { readFinalPosition, recordStop } from '../newest-copy/record-stop';
-import { REWRITE_COMMAND } from '../nodes/commands';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { readInfoBeforeStop, recordStopPosition } from '../newest-copy/record-stop';
+import { CONFIG_REWRITE_COMMAND } from '../nodes/commands';
 import { type NodeInTopology, readRole } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
 import type { Work } from '../nodes/task';
-import type { TakeDownPolicy } from './master-guard';
-import { takeDown } from './take-down';
+import type { ServerStopPolicy } from './master-guard';
+import { takeServersDown } from './take-down';
 
 /** The servers in some containers, as they reply now. Each topology is asked once. @throws Failure */
 export async function queryNodesInContainers(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   containerIds: readonly string[],
 ): Promise<NodeInTopology[]> {
   const isInContainers = ({ container }: NodeSnapshot): boolean =>
@@ -35,11 +35,11 @@ export async function queryNodesInContainers(
  * @param start starts the container again
  * @returns whether a replica stays held back until another one has taken over
  */
-export async function stopNodeContainer(
+export async function stopNodeContainerSafely(
   work: Work,
   containerId: string,
   queriedServers: readonly NodeInTopology[],
-  policy: Omit<TakeDownPolicy, 'comesBack'>,
+  policy: Omit<ServerStopPolicy, 'isPartOfRestart'>,
   remarks: Remark[],
   start?: () => Promise<void>,
 ): Promise<boolean> {
@@ -50,9 +50,9 @@ export async function stopNodeContainer(
   const stop = async (beforeStop: () => Promise<void>): Promise<void> => {
     await beforeStop();
     try {
-      const position = servers[0] && (await readFinalPosition(monitor, servers[0], 'stop'));
+      const position = servers[0] && (await readInfoBeforeStop(monitor, servers[0], 'stop'));
       await stopServerContainer(engine, containerId, operation.signal);
-      if (position) await recordStop(monitor, position);
+      if (position) await recordStopPosition(monitor, position);
     } catch (error) {
       if (!start || !(error instanceof Cancelled)) throw error;
       // The server has been told to exit, which cannot be taken back.
@@ -63,8 +63,8 @@ export async function stopNodeContainer(
       );
     }
   };
-  const fullPolicy = { ...policy, comesBack: start !== undefined };
-  return takeDown(work, servers, fullPolicy, { stop, ...(start && { start }) }, remarks);
+  const fullPolicy = { ...policy, isPartOfRestart: start !== undefined };
+  return takeServersDown(work, servers, fullPolicy, { stop, ...(start && { start }) }, remarks);
 }
 
 /** How long a canceled restart still waits to start its node again. */
@@ -76,7 +76,7 @@ const staysStoppedFailure = (servers: readonly NodeInTopology[]): Failure =>
       'The restart was canceled while {0} was shutting down, so it will stay stopped',
       servers.map(({ node }) => node.name).join(', '),
     ),
-    { next: text('Use {0}.', userAction('startAll')) },
+    { next: text('Use {0}.', userActionTitle('startAll')) },
   );
 
 /**
@@ -86,15 +86,15 @@ const staysStoppedFailure = (servers: readonly NodeInTopology[]): Failure =>
  * be stoppable, so a failure to save is only logged.
  * @throws Failure when the engine does not respond
  */
-async function saveRoleBeforeStop(monitor: NodeControl, nodeId: string): Promise<void> {
+async function saveRoleBeforeStop(monitor: ServerAndContainerAccess, nodeId: string): Promise<void> {
   const { node, topology } = monitor.store.findNode(nodeId) ?? {};
   if (topology?.shape !== 'replication' || topology.origin === 'discovered') return;
   if (node?.container?.state !== 'running') return;
-  const { likelyReplicaOf } = await readStartup(await monitor.connect(), node.container.id);
+  const { likelyReplicaOf } = await readServerStartup(await monitor.connect(), node.container.id);
   try {
     const connection = await monitor.connectionTo(nodeId);
     const isReplica = (await readRole({ connection }, ROLE_TIMEOUT_MS)) === 'slave';
-    if (isReplica !== Boolean(likelyReplicaOf)) await connection.run(REWRITE_COMMAND);
+    if (isReplica !== Boolean(likelyReplicaOf)) await connection.run(CONFIG_REWRITE_COMMAND);
   } catch (error) {
     monitor.log.warn(`${node.name}: its role was not saved: ${errorMessage(error)}`);
   }

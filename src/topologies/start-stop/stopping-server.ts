@@ -1,19 +1,19 @@
-import { restrictsLoading } from '../../core/model/config/acl';
+import { mayRestrictAofLoading } from '../../core/model/config/acl';
 import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../data-files/data-files';
 import type { RedisCommand } from '../nodes/commands';
-import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../nodes/master-data';
+import { STOP_WRITE_PAUSE_DURATION_MS, writePauseMethodForStop } from '../nodes/master-data';
 import { openDedicatedConnection } from '../nodes/node-handle';
-import { pauseCommands, WRITE_PAUSE_DURATION_MS } from '../nodes/pause-commands';
-import { readSettings } from '../nodes/server-settings';
-import { pauseStrategyFor, pauseWrites, type WritePause } from '../write-pause/pause-writes';
+import { WRITE_PAUSE_DURATION_MS, writePauseCommands } from '../nodes/pause-commands';
+import { readServerSettings } from '../nodes/server-settings';
+import { pauseWrites, type WritePause, writePauseStrategyFor } from '../write-pause/pause-writes';
 
 /** The server writes its whole data set while clients wait. */
 const SAVE_TIMEOUT_MS = 120_000;
@@ -27,57 +27,57 @@ export class StoppingServer {
   readonly #connection: NodeConnection;
   readonly #log: Log;
   /** How long a pause lasts unless it is renewed, ms. */
-  readonly #pauseMs: number;
+  readonly #pauseDurationMs: number;
   #pauseCommands: readonly RedisCommand[] = [];
   #pause: WritePause | undefined;
-  #renewal: NodeJS.Timeout | undefined;
+  #renewalTimer: NodeJS.Timeout | undefined;
   /** When the pause may expire (performance.now(), ms). */
   #pausedUntil = 0;
   #hasLapsed = false;
 
   /**
-   * @param saves whether it will be told to save, after which no write may follow. Otherwise the pause is short, so that
+   * @param savesBeforeStop whether it will be told to save, after which no write may follow. Otherwise the pause is short, so that
    *   it ends soon if this process dies
    */
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     readonly node: NodeSnapshot,
-    saves: boolean,
+    savesBeforeStop: boolean,
   ) {
     this.#connection = openDedicatedConnection(monitor, node);
     this.#log = monitor.log;
-    this.#pauseMs = saves ? STOP_PAUSE_DURATION_MS : WRITE_PAUSE_DURATION_MS;
+    this.#pauseDurationMs = savesBeforeStop ? STOP_WRITE_PAUSE_DURATION_MS : WRITE_PAUSE_DURATION_MS;
   }
 
   /** Whether no write can have been accepted since the last {@link info}. */
-  get isPaused(): boolean {
+  get areWritesPaused(): boolean {
     return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#pausedUntil;
   }
 
   /** Does nothing on a replica. @throws Failure, NoRoute, NoReply, ServerError */
   async pause(): Promise<void> {
-    const pauseMethod = pauseMethodForStop(this.node);
+    const pauseMethod = writePauseMethodForStop(this.node);
     if (!pauseMethod) return;
     await this.#connection.run(['PING']);
     const server = { name: this.node.name, connection: this.#connection };
     this.#pause = await pauseWrites(
       server,
-      pauseStrategyFor(this.monitor, this.node.id, pauseMethod),
+      writePauseStrategyFor(this.monitor, this.node.id, pauseMethod),
       this.#log,
-      this.#pauseMs,
+      this.#pauseDurationMs,
       PAUSE_REPLY_TIMEOUT_MS,
     );
     this.#pausedUntil = this.#pause.until;
-    this.#pauseCommands = pauseCommands(pauseMethod, this.#pauseMs);
-    if (this.#pauseMs === WRITE_PAUSE_DURATION_MS && pauseMethod === 'pause')
-      this.#renewal = setInterval(() => this.#renew(), RENEW_INTERVAL_MS);
+    this.#pauseCommands = writePauseCommands(pauseMethod, this.#pauseDurationMs);
+    if (this.#pauseDurationMs === WRITE_PAUSE_DURATION_MS && pauseMethod === 'pause')
+      this.#renewalTimer = setInterval(() => this.#renew(), RENEW_INTERVAL_MS);
   }
 
   /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
-  async info(): Promise<Info> {
+  async info(): Promise<InfoFields> {
     const sentAt = performance.now();
     const replies = await this.#connection.runAll([...this.#pauseCommands, ['INFO']]);
-    this.#pausedUntil = Math.max(this.#pausedUntil, sentAt + this.#pauseMs);
+    this.#pausedUntil = Math.max(this.#pausedUntil, sentAt + this.#pauseDurationMs);
     this.#hasLapsed = false;
     return parseInfo(String(replies.at(-1)));
   }
@@ -103,16 +103,16 @@ export class StoppingServer {
    * Rewrites its append-only file if it would skip the transactions in it at its next start (core/model/config/acl.ts).
    * @throws Failure, NoRoute, NoReply, ServerError
    */
-  async makeLoadable(): Promise<void> {
+  async rewriteAofIfUnloadable(): Promise<void> {
     const connection = this.#connection;
-    const rules = (await readSettings(connection)).users?.get('default');
-    if (rules && restrictsLoading(rules))
+    const rules = (await readServerSettings(connection)).users?.get('default');
+    if (rules && mayRestrictAofLoading(rules))
       await compactAppendOnlyFile({ name: this.node.name, connection }, this.#pauseCommands);
   }
 
   /** Lets clients write again. Never throws. @param precedingCommands the commands to send before that */
-  async resume(precedingCommands: readonly RedisCommand[] = []): Promise<void> {
-    clearInterval(this.#renewal);
+  async resumeWrites(precedingCommands: readonly RedisCommand[] = []): Promise<void> {
+    clearInterval(this.#renewalTimer);
     const pause = this.#pause;
     this.#pause = undefined;
     this.#pauseCommands = [];
@@ -123,16 +123,16 @@ export class StoppingServer {
 
   /** Call it once the server has stopped: its next process must not be paused. */
   close(): void {
-    clearInterval(this.#renewal);
+    clearInterval(this.#renewalTimer);
     // Unlike a pause, a refusal has a note, whose lease this process would keep.
-    if (pauseMethodForStop(this.node) === 'refuse') void this.#pause?.release();
+    if (writePauseMethodForStop(this.node) === 'refuse') void this.#pause?.release();
     this.#connection.close();
   }
 
   #renew(): void {
     const sentAt = performance.now();
     this.#hasLapsed ||= sentAt > this.#pausedUntil;
-    this.#pausedUntil = sentAt + this.#pauseMs;
+    this.#pausedUntil = sentAt + this.#pauseDurationMs;
     // A server that does not reply is saving or has exited, and accepts no writes either.
     this.#connection.batch(this.#pauseCommands).catch(debugOnError(this.#log, `pausing ${this.node.name}`));
   }
@@ -141,7 +141,10 @@ export class StoppingServer {
 const PAUSE_REPLY_TIMEOUT_MS = 3000;
 
 /** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRoute, NoReply, ServerError */
-export function saveUnpaused(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
+export function saveRdbWithoutWritePause(
+  monitor: ServerAndContainerAccess,
+  node: NodeSnapshot,
+): Promise<void> {
   const server = new StoppingServer(monitor, node, false);
   return server.save().finally(() => server.close());
 }

@@ -7,9 +7,9 @@
 
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { isBeingDemoted } from '../../core/model/health/node-health';
-import { hasProcess } from '../../core/model/node-presence';
-import { LockLost, type OperationContext } from '../../core/model/operation-context';
+import { isBeingDemotedBySentinels } from '../../core/model/health/node-health';
+import { isRunningOrPaused } from '../../core/model/node-presence';
+import { LockLostFailure, type OperationContext } from '../../core/model/operation-context';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -22,13 +22,13 @@ import {
   requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/lookup-stalls';
-import { isBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
+import { isFailoverBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
 import type { Remark } from '../nodes/remark';
 import { isExpectedError } from '../nodes/server-errors';
 import type { Task, Work } from '../nodes/task';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
 import { runLockedStep } from '../operations/locks';
 
 /**
@@ -41,7 +41,7 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
   const topology = await monitor.query(topologyBefore.id);
   // No failover outlasts a restart of its sentinel.
   const sentinelIds = sentinelNodes(topologyBefore)
-    .filter(hasProcess)
+    .filter(isRunningOrPaused)
     .map(({ id }) => id);
   const runningMaster = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
   const masterIds = runningMaster ? [runningMaster.id] : startedIds;
@@ -56,14 +56,14 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
         cancelFailover({ monitor, operation: lockedOperation }, sentinel, view);
       return await runLockedStep(operation, runCancel);
     } catch (error) {
-      if (error instanceof LockLost || !isExpectedError(error)) throw error;
+      if (error instanceof LockLostFailure || !isExpectedError(error)) throw error;
       return mayContinueRemark(sentinel, errorMessage(error));
     }
   };
-  const suspects = topology.nodes.filter(
+  const sentinelsToCheck = topology.nodes.filter(
     (node) => sentinelIds.includes(node.id) && mayHaveSuspendedFailover(node),
   );
-  const messages = await settleAll(suspects.map(check));
+  const messages = await settleAll(sentinelsToCheck.map(check));
   for (const master of masters)
     if (startedIds.includes(master.id) && isBeingReplaced(master, topology))
       messages.push(
@@ -72,12 +72,12 @@ export async function cancelSuspendedFailovers(task: Task, startedIds: readonly 
           master.name,
         ),
       );
-  return messages.flatMap((what) => (what ? { node: firstMaster.id, what, isAboutData: true } : []));
+  return messages.flatMap((what) => (what ? { node: firstMaster.id, what, reportsFateOfData: true } : []));
 }
 
 /** A failover that is not suspended moves too fast to be canceled safely. */
 const isBeingReplaced = (master: NodeSnapshot, topology: TopologySnapshot): boolean =>
-  isBeingDemoted(master, topology) ||
+  isBeingDemotedBySentinels(master, topology) ||
   (observedRole(master) === 'master' &&
     topology.nodes
       .flatMap(({ answer }) => (answer.kind === 'sentinel' && !answer.tilt ? answer.views : []))
@@ -114,8 +114,8 @@ function waitForSuspendedFailover(
   { id, name }: NodeSnapshot,
   masterIds: readonly string[],
 ): Promise<SentinelView | undefined> {
-  let isSilentWithoutLookup = false;
-  const check = async (): Promise<SentinelView | NotYet | undefined> => {
+  let isUnresponsiveWithoutDnsLookup = false;
+  const check = async (): Promise<SentinelView | ConditionNotMet | undefined> => {
     const currentTopology = await monitor.query(topologyId, { relist: true });
     if (possibleMasters(currentTopology, masterIds).length === 0) return undefined;
     const sentinel = findNodeByName(currentTopology, id);
@@ -124,18 +124,18 @@ function waitForSuspendedFailover(
     if (failovers.length === 0 && !mayHaveSuspendedFailover(sentinel)) return undefined;
     if (answer.kind === 'unreachable') {
       // The sentinel was queried once more, because a DNS lookup could have ended just before we checked for one.
-      if (isSilentWithoutLookup) throw new Failure(text('{0} is not responding', name));
-      isSilentWithoutLookup = !(await isWaitingForDns(
+      if (isUnresponsiveWithoutDnsLookup) throw new Failure(text('{0} is not responding', name));
+      isUnresponsiveWithoutDnsLookup = !(await isWaitingForDns(
         await monitor.connect(),
         requireContainer(sentinel).id,
       ));
     }
-    if (answer.kind !== 'sentinel') return new NotYet(`${name} does not answer`);
-    const master = onlyMaster(currentTopology)?.answer;
-    if (master?.kind !== 'data') return new NotYet('there is not exactly one master');
+    if (answer.kind !== 'sentinel') return new ConditionNotMet(`${name} does not answer`);
+    const masterAnswer = onlyMaster(currentTopology)?.answer;
+    if (masterAnswer?.kind !== 'data') return new ConditionNotMet('there is not exactly one master');
     return (
-      failovers.find(({ masterRunId }) => masterRunId === master.server.runId) ??
-      new NotYet(`${name} has not reached the master`)
+      failovers.find(({ masterRunId }) => masterRunId === masterAnswer.server.runId) ??
+      new ConditionNotMet(`${name} has not reached the master`)
     );
   };
   const options = { signal, step, timeoutMs: DNS_LOOKUP_TIMEOUT_MS, everyMs: 500 };
@@ -144,17 +144,17 @@ function waitForSuspendedFailover(
 
 /** @throws Failure, and connection errors */
 async function cancelFailover(
-  work: Work<ServerAccess>,
+  work: Work<RedisServerAccess>,
   sentinel: NodeSnapshot,
   { masterName }: SentinelView,
 ): Promise<Text> {
   const { monitor, operation } = work;
   const connection = await monitor.connectionTo(sentinel.id);
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   // TILT mode may have ended while we waited for the lock.
   const fields = flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName]));
   const state = fields?.get('failover-state') ?? 'none';
-  if (!isBeforePromotion(state)) return mayContinueRemark(sentinel, `failover-state ${state}`);
+  if (!isFailoverBeforePromotion(state)) return mayContinueRemark(sentinel, `failover-state ${state}`);
   await connection.run(sentinelResetCommand(masterName));
   return text(
     '{0} would have finished an earlier failover after TILT mode, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET, so the sentinel discovers the running nodes again.',

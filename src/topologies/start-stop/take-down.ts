@@ -1,20 +1,20 @@
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
-import { LockLost } from '../../core/model/operation-context';
+import { LockLostFailure } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { releaseHolds, releaseHoldsAfterFailure } from '../holds/release-holds';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
-import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
 import { verifyDataAfterRestart } from './confirm-data';
-import { MasterGuard, type TakeDownPolicy } from './master-guard';
-import { saveUnpaused } from './stopping-server';
+import { MasterStopGuard, type ServerStopPolicy } from './master-guard';
+import { saveRdbWithoutWritePause } from './stopping-server';
 
 /** The caller's actions on the container. */
-interface TakeDownSteps {
+interface ContainerStopCallbacks {
   /** Stops it, and calls `beforeStop` right before that. If it throws, the server is taken to be running. */
   stop(beforeStop: () => Promise<void>): Promise<void>;
   /** Starts it again, if the policy says that it comes back. */
@@ -43,41 +43,43 @@ const STUCK_STOP_TIMEOUT_MS = 30_000;
  * @returns whether a replica stays held back until another one has taken over
  * @throws LossRefused, DataNotLoaded, Failure, Cancelled
  */
-export async function takeDown(
+export async function takeServersDown(
   work: Work,
   nodes: readonly NodeInTopology[],
-  policy: TakeDownPolicy,
-  steps: TakeDownSteps,
+  policy: ServerStopPolicy,
+  callbacks: ContainerStopCallbacks,
   remarks: Remark[],
 ): Promise<boolean> {
   const { monitor, operation } = work;
   // Stopping several containers begins with this check of all their servers.
-  if (policy.comesBack) await assertStoppable(work, nodes);
+  if (policy.isPartOfRestart) await assertStoppable(work, nodes);
   const guards = nodes
     .filter(({ node }) => observedRole(node) === 'master')
-    .map(({ node, topology }) => new MasterGuard(monitor, topology, node, policy, operation));
+    .map(({ node, topology }) => new MasterStopGuard(monitor, topology, node, policy, operation));
   const topologyIds = new Set(guards.map(({ topology }) => topology.id));
   let isStopped = false;
   try {
     for (const guard of guards) await runGuardStep(guard, () => guard.prepare());
     for (const { node } of nodes)
-      if (policy.saves && observedRole(node) === 'replica')
-        await saveUnpaused(monitor, node).catch(failWith(text('{0} could not save its data', node.name)));
-    await stopUnlessStuck();
+      if (policy.savesBeforeStop && observedRole(node) === 'replica')
+        await saveRdbWithoutWritePause(monitor, node).catch(
+          rethrowAsFailure(text('{0} could not save its data', node.name)),
+        );
+    await stopAndResumeWritesIfStuck();
     isStopped = true;
     for (const guard of guards) guard.onStopped();
-    if (!steps.start) {
+    if (!callbacks.start) {
       for (const { node, noSuccessorRemark } of guards)
         if (noSuccessorRemark) remarks.push({ node: node.id, what: noSuccessorRemark });
       return guards.some((guard) => guard.awaitsFailover);
     }
-    await steps.start();
+    await callbacks.start();
     for (const { topology, node, stateAtStop } of guards) {
       const what = stateAtStop && (await verifyDataAfterRestart({ ...work, topology }, node, stateAtStop));
       if (what) remarks.push({ node: node.id, what });
     }
   } catch (error) {
-    if (error instanceof LockLost) for (const guard of guards) guard.abandon();
+    if (error instanceof LockLostFailure) for (const guard of guards) guard.abandon();
     else {
       if (!isStopped) await settleAll(guards.map((guard) => guard.resume()));
       for (const id of topologyIds) remarks.push(...(await releaseHoldsAfterFailure(work, id)));
@@ -88,16 +90,16 @@ export async function takeDown(
     remarks.push(...(await releaseHolds(work, id, { waitMs: MASTER_ACCEPTED_TIMEOUT_MS })));
   return false;
 
-  async function stopUnlessStuck(): Promise<void> {
+  async function stopAndResumeWritesIfStuck(): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     try {
-      await steps.stop(async () => {
+      await callbacks.stop(async () => {
         // Checking the masters can make them save their data, which only the holder of the lock may do.
-        await operation.proveLock?.();
+        await operation.assertLockHeld?.();
         for (const guard of guards) await runGuardStep(guard, () => guard.beforeStop());
-        await operation.proveLock?.();
+        await operation.assertLockHeld?.();
         throwIfCancelled(operation.signal);
-        if (!policy.saves)
+        if (!policy.savesBeforeStop)
           timer = setTimeout(
             () => void settleAll(guards.map((guard) => guard.resume())),
             STUCK_STOP_TIMEOUT_MS,
@@ -109,11 +111,11 @@ export async function takeDown(
   }
 
   /** A server that has died or hangs meanwhile must still be stoppable, unless its data has to be saved first. */
-  async function runGuardStep({ node }: MasterGuard, step: () => Promise<void>): Promise<void> {
+  async function runGuardStep({ node }: MasterStopGuard, step: () => Promise<void>): Promise<void> {
     try {
       await step();
     } catch (error) {
-      if (policy.saves || !isServerRequestError(error))
+      if (policy.savesBeforeStop || !isServerRequestError(error))
         throw wrapServerError(text('{0} could not save its data', node.name), error);
       monitor.log.warn(`${node.name} is stopped without a check of its replicas: ${errorMessage(error)}`);
       const what = text(

@@ -1,49 +1,54 @@
 import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
 import {
-  hasProcess,
   isPaused,
   isPausedOrCutOff,
   isRunningAndConnected,
+  isRunningOrPaused,
 } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, masterChosenBySentinels } from '../../core/model/topology';
-import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import { userActionTitle } from '../../core/model/user-actions';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';
-import { isLoading, ServerError } from '../../core/redis/reply';
+import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { cancelableDelay } from '../../core/wait';
 import { PROMOTE_COMMAND } from '../failover/failover-plan';
-import { holdAtStart, holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from '../holds/holds';
+import {
+  holdReplicaAtNextStart,
+  holdReplicaFromPromotion,
+  postponeSentinelFailover,
+  SENTINEL_NOTICE_DELAY_MS,
+} from '../holds/holds';
 import { releaseHolds } from '../holds/release-holds';
-import { type ShardStep, stepsOfKind } from '../newest-copy/decision';
-import { inspectNode } from '../newest-copy/read-member';
-import { recordConsent } from '../newest-copy/record-stop';
+import { type ShardStep, shardStepsOfKind } from '../newest-copy/decision';
+import { inspectNodeData } from '../newest-copy/read-member';
+import { recordDataLossConsent } from '../newest-copy/record-stop';
 import type { Remark } from '../nodes/remark';
-import { failWith, isServerRequestError, wrapServerError } from '../nodes/server-errors';
+import { isServerRequestError, rethrowAsFailure, wrapServerError } from '../nodes/server-errors';
 import { masterNamedBySentinels } from '../nodes/succession';
 import type { Task } from '../nodes/task';
 import { settleAll, waitWithProgress } from '../nodes/wait';
 import { WriteBlocks } from '../write-pause/write-blocks';
-import { ClientGate } from './client-gate';
-import { replicasOfAbsentMasters, waitForClusterElection } from './elections';
+import { ClientWriteGate } from './client-gate';
+import { replicasOfPausedOrCutOffMasters, waitForClusterElection } from './elections';
 import {
   type AfterStartAction,
-  followIfPromoted,
-  leaveOldMaster,
-  prepareToFollow,
+  demoteIfWronglyPromoted,
+  prepareStartAsReplica,
+  redirectFromOldMaster,
   roleNotSetMessage,
 } from './follow-master';
-import { informSentinels, withMisledSentinelsPaused } from './misled-sentinels';
-import { planSafeStarts, type ShardPlan, type StartNodesOptions } from './prepare-starts';
-import { failBack, promoteBeforeStart } from './roles-at-start';
-import { backUpStrandedKeys, runBackupSteps } from './safeguards';
-import { SentinelGuard } from './sentinel-guard';
+import { informSentinelsOfMaster, withOutdatedSentinelsPaused } from './misled-sentinels';
+import { planShardStartsWithoutLoss, type ShardStartPlan, type StartNodesOptions } from './prepare-starts';
+import { failBackToOriginalMaster, promoteBeforeStart } from './roles-at-start';
+import { backUpKeysInUnownedSlots, runBackupSteps } from './safeguards';
+import { SentinelFailoverGuard } from './sentinel-guard';
 import { cancelStalledPromotions, mayWakeAsMaster, refuseIfChosenForPromotion } from './stalled-promotion';
 import { cancelSuspendedFailovers } from './suspended-failover';
-import { endReplacedMaster, findMastersReplacedWhilePaused, wasMaster } from './unrecorded-pause';
+import { findMastersReplacedWhilePaused, killReplacedMaster, wasMasterBeforePause } from './unrecorded-pause';
 
 /** How long a server may take to respond after its start, and a master to be accepted again by the others. */
 export const NODE_RETURN_TIMEOUT_MS = 15_000;
@@ -53,44 +58,47 @@ const STEPS_WITHOUT_LOCK: readonly ShardStep['kind'][] = ['startFirst', 'secondM
 
 /** Carries out the part of bring-back.ts that concerns one topology. */
 export class TopologyStarter implements Task {
-  readonly #afterStart: AfterStartAction[] = [];
+  readonly #afterStartActions: AfterStartAction[] = [];
   /** The actions that run first for the nodes that are being unpaused. */
-  readonly #afterWaking: (() => Promise<void>)[] = [];
+  readonly #afterUnpauseActions: (() => Promise<void>)[] = [];
   readonly #remarks: Remark[] = [];
   readonly #startingNodes: readonly NodeSnapshot[];
-  #plans: readonly ShardPlan[] = [];
-  readonly #sentinelGuard: SentinelGuard;
-  readonly #gate: ClientGate;
-  readonly #blocks: WriteBlocks;
+  #plans: readonly ShardStartPlan[] = [];
+  readonly #sentinelGuard: SentinelFailoverGuard;
+  readonly #clientGate: ClientWriteGate;
+  readonly #writeBlocks: WriteBlocks;
   /** Ids of the paused nodes whose data can be backed up only once they are awake. */
   readonly #backUpLaterIds: string[] = [];
   /** Whether the sentinels wait until they can have noticed that a replica is held back. */
   #postponesElection = false;
   /** Ids of the nodes whose role can only be corrected once they run. */
-  readonly demotedIds: string[] = [];
-  #hasRecords: boolean;
+  readonly idsToDemoteAfterStart: string[] = [];
+  #hasTakeDownRecords: boolean;
   /** The node that we have made the master of a Sentinel topology. */
   #promotedNode: NodeSnapshot | undefined;
 
   constructor(
-    readonly monitor: NodeControl,
+    readonly monitor: ServerAndContainerAccess,
     readonly topology: TopologySnapshot,
     private readonly nodeIds: readonly string[],
-    private readonly records: readonly TakeDownRecord[],
+    private readonly takeDownRecords: readonly TakeDownRecord[],
     readonly operation: OperationContext,
     private readonly options: StartNodesOptions,
   ) {
     this.#startingNodes = topology.nodes.filter(({ id }) => nodeIds.includes(id));
-    this.#hasRecords = records.length > 0;
-    const isGuarded = topology.shape === 'sentinel' && !this.#isUnassisted;
-    this.#sentinelGuard = new SentinelGuard({ monitor, topology, operation }, isGuarded ? nodeIds : []);
-    this.#gate = new ClientGate(monitor, topology, this.#startingNodes);
-    this.#blocks = new WriteBlocks({ monitor, operation });
+    this.#hasTakeDownRecords = takeDownRecords.length > 0;
+    const isGuarded = topology.shape === 'sentinel' && !this.#isManualOrDrill;
+    this.#sentinelGuard = new SentinelFailoverGuard(
+      { monitor, topology, operation },
+      isGuarded ? nodeIds : [],
+    );
+    this.#clientGate = new ClientWriteGate(monitor, topology, this.#startingNodes);
+    this.#writeBlocks = new WriteBlocks({ monitor, operation });
   }
 
   /** In manual mode and in drills, the user wants to see what the servers do by themselves. */
-  get #isUnassisted(): boolean {
-    return Boolean(this.topology.manual || this.options.isFault);
+  get #isManualOrDrill(): boolean {
+    return Boolean(this.topology.manual || this.options.isDrillFault);
   }
 
   get #steps(): ShardStep[] {
@@ -98,57 +106,61 @@ export class TopologyStarter implements Task {
   }
 
   /** Ids of the masters that have to respond before other nodes start. */
-  get firstIds(): string[] {
-    return stepsOfKind(this.#steps, 'startFirst').map(({ node }) => node);
+  get idsToStartFirst(): string[] {
+    return shardStepsOfKind(this.#steps, 'startFirst').map(({ node }) => node);
   }
 
   /** Ids of the nodes that have to run before a promotion, because they would otherwise not learn of it. */
-  get voterIds(): string[] {
-    const plansWithPromotion = this.#plans.filter(({ steps }) => stepsOfKind(steps, 'promote').length > 0);
-    // A cluster replica can take over by itself, but an old master first has to hear that it was replaced.
-    const needsVoters = plansWithPromotion.some(
-      ({ reader, steps }) =>
-        this.topology.shape !== 'cluster' ||
-        stepsOfKind(steps, 'promote').some(({ node }) => reader.member(node).masterUntil),
+  get idsToStartBeforePromotion(): string[] {
+    const plansWithPromotion = this.#plans.filter(
+      ({ steps }) => shardStepsOfKind(steps, 'promote').length > 0,
     );
-    const shardNodeIds = plansWithPromotion.flatMap(({ reader }) => reader.shard.nodes.map(({ id }) => id));
-    return needsVoters
+    // A cluster replica can take over by itself, but an old master first has to hear that it was replaced.
+    const needsOtherNodesRunning = plansWithPromotion.some(
+      ({ analyzer, steps }) =>
+        this.topology.shape !== 'cluster' ||
+        shardStepsOfKind(steps, 'promote').some(({ node }) => analyzer.memberById(node).masterUntil),
+    );
+    const shardNodeIds = plansWithPromotion.flatMap(({ analyzer }) =>
+      analyzer.shard.nodes.map(({ id }) => id),
+    );
+    return needsOtherNodesRunning
       ? this.#startingNodes.map(({ id }) => id).filter((id) => !shardNodeIds.includes(id))
       : [];
   }
 
   /** Whether no node has to be started. Unpausing must be possible while another operation holds replicas back. */
-  get #onlyWakes(): boolean {
-    return this.#startingNodes.every(hasProcess);
+  get #isUnpauseOnly(): boolean {
+    return this.#startingNodes.every(isRunningOrPaused);
   }
 
   /** Whether the lock would let this start prevent a failover, or end holds. @throws Failure */
-  async wantsLock(): Promise<boolean> {
-    if (this.#onlyWakes && this.#hasHolds) return true;
+  async prefersLock(): Promise<boolean> {
+    if (this.#isUnpauseOnly && this.#hasHolds) return true;
     return (
-      (await this.#sentinelGuard.findAwaitedMaster()) !== undefined ||
+      (await this.#sentinelGuard.findReplaceableStartingMaster()) !== undefined ||
       (await this.#findElectableReplicas()).length > 0
     );
   }
 
   get #hasHolds(): boolean {
-    return this.records.some(({ kind }) => kind !== 'consent');
+    return this.takeDownRecords.some(({ kind }) => kind !== 'consent');
   }
 
   /** The cluster replicas that could be elected just as their master accepts writes again. */
   async #findElectableReplicas(): Promise<NodeSnapshot[]> {
     if (
       this.topology.shape !== 'cluster' ||
-      this.#isUnassisted ||
+      this.#isManualOrDrill ||
       !this.#startingNodes.some(isPausedOrCutOff)
     )
       return [];
-    return replicasOfAbsentMasters(await this.monitor.query(this.topology.id), this.nodeIds);
+    return replicasOfPausedOrCutOffMasters(await this.monitor.query(this.topology.id), this.nodeIds);
   }
 
   /** Changes no other node than those that come back. If no lock is needed, the start is planned afterwards. @throws LossRefused, Failure, Cancelled */
-  async needsLock(): Promise<boolean> {
-    if (this.#hasHolds && !this.#onlyWakes) return true;
+  async requiresLock(): Promise<boolean> {
+    if (this.#hasHolds && !this.#isUnpauseOnly) return true;
     await this.plan();
     return this.#steps.some(({ kind }) => !STEPS_WITHOUT_LOCK.includes(kind));
   }
@@ -156,25 +168,25 @@ export class TopologyStarter implements Task {
   /** @throws LossRefused, Failure, Cancelled */
   async plan(): Promise<void> {
     const { monitor, operation, options } = this;
-    await this.#sentinelGuard.beforePlan();
-    if (this.topology.shape === 'cluster' && !this.#isUnassisted)
+    await this.#sentinelGuard.preventOrAwaitFailover();
+    if (this.topology.shape === 'cluster' && !this.#isManualOrDrill)
       await waitForClusterElection(this, this.nodeIds);
     for (const replica of operation.withLock ? [] : await this.#findElectableReplicas()) {
-      await operation.proveLock?.();
-      this.#hasRecords = true;
-      await holdReplica(monitor, this.topology, replica);
+      await operation.assertLockHeld?.();
+      this.#hasTakeDownRecords = true;
+      await holdReplicaFromPromotion(monitor, this.topology, replica);
     }
-    for (const replacedMaster of this.#isUnassisted
+    for (const replacedMaster of this.#isManualOrDrill
       ? []
       : await findMastersReplacedWhilePaused(this, this.nodeIds)) {
-      this.#remarks.push(...(await endReplacedMaster(replacedMaster)));
+      this.#remarks.push(...(await killReplacedMaster(replacedMaster)));
       await monitor.relist();
     }
-    this.#plans = await planSafeStarts(this, this.nodeIds, options);
-    for (const { reader } of this.#plans)
-      for (const node of reader.shard.nodes)
-        if (this.#isCutOff(node) && reader.member(node.id).state === 'silent')
-          refuseLoss(
+    this.#plans = await planShardStartsWithoutLoss(this, this.nodeIds, options);
+    for (const { analyzer } of this.#plans)
+      for (const node of analyzer.shard.nodes)
+        if (this.#isCutOff(node) && analyzer.memberById(node.id).state === 'silent')
+          assertLossAccepted(
             operation,
             [
               text(
@@ -182,104 +194,118 @@ export class TopologyStarter implements Task {
                 node.name,
               ),
             ],
-            text('Stop it, connect it to its network, and then use {0}.', userAction('startNode')),
+            text('Stop it, connect it to its network, and then use {0}.', userActionTitle('startNode')),
           );
   }
 
   /** Runs before any node starts. @throws LossRefused, Failure, Cancelled */
   async prepare(): Promise<void> {
     const { monitor, operation } = this;
-    await this.#gate.prepare();
+    await this.#clientGate.prepare();
     const task = { monitor, topology: monitor.store.get(this.topology.id) ?? this.topology, operation };
-    if (!this.#isUnassisted && !this.options.comesBack)
-      this.#remarks.push(...(await backUpStrandedKeys(task, this.#startingNodes)));
-    for (const { reader, steps } of this.options.isFault ? [] : this.#plans) {
-      const { topology } = reader;
+    if (!this.#isManualOrDrill && !this.options.isPartOfRestart)
+      this.#remarks.push(...(await backUpKeysInUnownedSlots(task, this.#startingNodes)));
+    for (const { analyzer, steps } of this.options.isDrillFault ? [] : this.#plans) {
+      const { topology } = analyzer;
       // A master copies nobody before we tell it to, so it can wake up first.
-      const canWait = ({ kind, node }: ShardStep): boolean =>
+      const canBackUpAfterUnpause = ({ kind, node }: ShardStep): boolean =>
         kind === 'backUp' &&
-        isPaused(reader.node(node)) &&
-        reader.member(node).follows === undefined &&
+        isPaused(analyzer.node(node)) &&
+        analyzer.memberById(node).follows === undefined &&
         !topology.manual &&
-        stepsOfKind(steps, 'follow').some((step) => step.node === node);
-      this.#backUpLaterIds.push(...steps.filter(canWait).map(({ node }) => node));
-      const immediateSteps = steps.filter((step) => !canWait(step));
+        shardStepsOfKind(steps, 'follow').some((step) => step.node === node);
+      this.#backUpLaterIds.push(...steps.filter(canBackUpAfterUnpause).map(({ node }) => node));
+      const immediateSteps = steps.filter((step) => !canBackUpAfterUnpause(step));
       this.#remarks.push(
-        ...(await runBackupSteps(reader, immediateSteps, this.#blocks).finally(() => reader.close())),
+        ...(await runBackupSteps(analyzer, immediateSteps, this.#writeBlocks).finally(() =>
+          analyzer.close(),
+        )),
       );
-      for (const { node } of stepsOfKind(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
-      for (const replica of stepsOfKind(steps, 'hold').map(({ node }) => reader.node(node))) {
-        await operation.proveLock?.();
-        this.#hasRecords = true;
-        const hold = () => holdReplica(monitor, topology, replica);
+      for (const { node } of shardStepsOfKind(steps, 'giveUp'))
+        await recordDataLossConsent(analyzer, analyzer.node(node));
+      for (const replica of shardStepsOfKind(steps, 'hold').map(({ node }) => analyzer.node(node))) {
+        await operation.assertLockHeld?.();
+        this.#hasTakeDownRecords = true;
+        const hold = () => holdReplicaFromPromotion(monitor, topology, replica);
         if (this.nodeIds.includes(replica.id)) {
           // The replica answers the queries that have waited for it before we can hold it back.
-          if (hasProcess(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
+          if (isRunningOrPaused(replica) && topology.shape === 'sentinel' && !this.#postponesElection) {
             this.#postponesElection = true;
-            await postponeFailover(monitor, topology);
+            await postponeSentinelFailover(monitor, topology);
           }
           // This comes second, because with the longer timeout a sentinel no longer takes a paused replica for down.
-          if (this.#sentinelGuard.isWatched) await refuseIfChosenForPromotion(reader, replica);
-          if (!hasProcess(replica)) await holdAtStart(reader, replica);
+          if (this.#sentinelGuard.isWatched) await refuseIfChosenForPromotion(analyzer, replica);
+          if (!isRunningOrPaused(replica)) await holdReplicaAtNextStart(analyzer, replica);
           this.#runAfterStart(replica.id, hold);
         } else await hold();
       }
     }
     // A server rejects PING until it has loaded its data.
     for (const { node } of [
-      ...stepsOfKind(this.#steps, 'keepMaster'),
-      ...stepsOfKind(this.#steps, 'promote'),
+      ...shardStepsOfKind(this.#steps, 'keepMaster'),
+      ...shardStepsOfKind(this.#steps, 'promote'),
     ])
       this.#runAfterStart(node, async () => (await monitor.connectionTo(node)).run(['PING']));
-    if (this.topology.shape === 'cluster' && !this.#isUnassisted)
-      for (const { reader } of this.#plans)
-        for (const node of reader.shard.nodes) {
-          const isMaster = reader.judgedInfoOf(node.id)?.get('role') === 'master';
-          if (isMaster && this.#gate.isClosed(node.id) && reader.shard.namedMasterId !== node.id)
-            this.#runAfterStart(node.id, () => this.#gate.waitUntilDemoted(node, operation));
+    if (this.topology.shape === 'cluster' && !this.#isManualOrDrill)
+      for (const { analyzer } of this.#plans)
+        for (const node of analyzer.shard.nodes) {
+          const isMaster = analyzer.pausedOrCutOffInfoOf(node.id)?.get('role') === 'master';
+          if (
+            isMaster &&
+            this.#clientGate.blocksClientsOf(node.id) &&
+            analyzer.shard.namedMasterId !== node.id
+          )
+            this.#runAfterStart(node.id, () => this.#clientGate.waitUntilDemoted(node, operation));
         }
   }
 
   #runAfterStart(nodeId: string, action: () => Promise<unknown>): void {
-    this.#afterStart.push([nodeId, async () => void (await action())]);
+    this.#afterStartActions.push([nodeId, async () => void (await action())]);
   }
 
   /** Runs when only the masters that come first have started. @throws LossRefused, Failure, Cancelled */
-  async settleRoles(): Promise<void> {
+  async assignRoles(): Promise<void> {
     const { monitor, operation } = this;
     const { manual } = this.topology;
-    for (const { reader, steps } of this.#plans) {
-      let elected: NodeSnapshot | undefined;
+    for (const { analyzer, steps } of this.#plans) {
+      let promotedMaster: NodeSnapshot | undefined;
       for (const step of steps) {
-        const node = reader.node(step.node);
+        const node = analyzer.node(step.node);
         if (step.kind === 'keepMaster') {
-          await operation.proveLock?.();
+          await operation.assertLockHeld?.();
           await (await monitor.connectionTo(node.id)).run(PROMOTE_COMMAND);
         } else if (step.kind === 'promote') {
-          const oldMaster = reader.node(step.other);
-          elected = await promoteBeforeStart(this, node, oldMaster);
-          if (this.topology.shape === 'sentinel') this.#promotedNode = elected;
-          const names = [oldMaster.name, elected.name];
-          const what = reader.wasCutShort
+          const oldMaster = analyzer.node(step.other);
+          promotedMaster = await promoteBeforeStart(this, node, oldMaster);
+          if (this.topology.shape === 'sentinel') this.#promotedNode = promotedMaster;
+          const names = [oldMaster.name, promotedMaster.name];
+          const what = analyzer.wasComparisonSkipped
             ? text('{0} may have lost data that its replicas still have, so {1} is now master', ...names)
             : text('{0} lost data that its replicas still have, so {1} is now master', ...names);
-          if (stepsOfKind(steps, 'handOver').length === 0) this.#remarks.push({ node: oldMaster.id, what });
+          if (shardStepsOfKind(steps, 'handOver').length === 0)
+            this.#remarks.push({ node: oldMaster.id, what });
         } else if (step.kind === 'follow') {
           // In manual mode, the user wants to see what the servers do by themselves.
-          if (manual && !elected) continue;
+          if (manual && !promotedMaster) continue;
           const backupFacts = {
-            judged: reader.judgedInfoOf(node.id),
+            infoAtPlanning: analyzer.pausedOrCutOffInfoOf(node.id),
             needsBackup: this.#backUpLaterIds.includes(node.id),
           };
-          const followTask = { monitor, topology: reader.topology, operation, node, ...backupFacts };
-          const actions = await prepareToFollow(followTask, elected ?? reader.node(step.other));
-          this.#afterStart.unshift(...actions);
-          if (actions.length > 0) this.demotedIds.push(node.id);
-        } else if (step.kind === 'secondMaster' && (!manual || hasProcess(reader.node(step.other)))) {
+          const followTask = { monitor, topology: analyzer.topology, operation, node, ...backupFacts };
+          const actions = await prepareStartAsReplica(
+            followTask,
+            promotedMaster ?? analyzer.node(step.other),
+          );
+          this.#afterStartActions.unshift(...actions);
+          if (actions.length > 0) this.idsToDemoteAfterStart.push(node.id);
+        } else if (
+          step.kind === 'secondMaster' &&
+          (!manual || isRunningOrPaused(analyzer.node(step.other)))
+        ) {
           const what = text(
             '{0} is now a second master in addition to {1}. Compare their data, and make one a replica of the other (REPLICAOF). That replaces its data, so save a copy first.',
             node.name,
-            reader.node(step.other).name,
+            analyzer.node(step.other).name,
           );
           this.#remarks.push({ node: node.id, what });
         }
@@ -289,13 +315,13 @@ export class TopologyStarter implements Task {
 
   /** Runs right before some of the nodes are started, unpaused or reconnected. @throws Failure, Cancelled */
   async beforeStart(nodeIds: readonly string[]): Promise<void> {
-    this.#blocks.assertUnbroken();
-    await this.#cancelPromotions(this.#sentinelGuard.startingAmong(nodeIds));
-    for (const { reader } of this.#plans)
-      for (const node of reader.shard.nodes.filter(({ id }) => nodeIds.includes(id))) {
-        const startsAsMaster = !hasProcess(node) && reader.member(node.id).follows === undefined;
-        if (startsAsMaster && this.demotedIds.includes(node.id) && !this.options.isFault)
-          await this.#gate.isolate(node);
+    this.#writeBlocks.assertNoBlockLapsed();
+    await this.#cancelPromotions(this.#sentinelGuard.startingDataNodesAmong(nodeIds));
+    for (const { analyzer } of this.#plans)
+      for (const node of analyzer.shard.nodes.filter(({ id }) => nodeIds.includes(id))) {
+        const startsAsMaster = !isRunningOrPaused(node) && analyzer.memberById(node.id).follows === undefined;
+        if (startsAsMaster && this.idsToDemoteAfterStart.includes(node.id) && !this.options.isDrillFault)
+          await this.#clientGate.isolate(node);
         // The node's role is set while only we can reach it.
         else if (this.#isCutOff(node)) await this.#runAfterStartActions(node);
       }
@@ -313,16 +339,20 @@ export class TopologyStarter implements Task {
     const task = await this.#withFreshSnapshot();
     this.#remarks.push(...(await cancelStalledPromotions(task, firstNode)));
     // Beside a master that stays down, the order of a failover that was abandoned could get a held replica elected.
-    const isHeld = this.#postponesElection;
+    const isElectionPostponed = this.#postponesElection;
     const master =
-      masterChosenBySentinels(task.topology) ?? (isHeld ? masterNamedBySentinels(task.topology) : undefined);
+      masterChosenBySentinels(task.topology) ??
+      (isElectionPostponed ? masterNamedBySentinels(task.topology) : undefined);
     if (!master) return;
-    for (const node of returningNodes.filter((one) => isPaused(one) && !this.demotedIds.includes(one.id))) {
+    for (const node of returningNodes.filter(
+      (one) => isPaused(one) && !this.idsToDemoteAfterStart.includes(one.id),
+    )) {
       const server = { ...task, node };
-      const isAtRisk = node.id !== master.id && (isHeld || mayWakeAsMaster(node, task.topology));
-      if (isAtRisk && !wasMaster(server, await inspectNode(task.monitor, server)))
-        this.#afterWaking.push(() =>
-          followIfPromoted(server, master).catch(failWith(roleNotSetMessage(node.name))),
+      const mayBecomeMaster =
+        node.id !== master.id && (isElectionPostponed || mayWakeAsMaster(node, task.topology));
+      if (mayBecomeMaster && !wasMasterBeforePause(server, await inspectNodeData(task.monitor, server)))
+        this.#afterUnpauseActions.push(() =>
+          demoteIfWronglyPromoted(server, master).catch(rethrowAsFailure(roleNotSetMessage(node.name))),
         );
     }
   }
@@ -333,61 +363,63 @@ export class TopologyStarter implements Task {
 
   /** Runs right after some of the nodes were started. @throws Failure, Cancelled */
   async afterStart(nodeIds: readonly string[]): Promise<void> {
-    await settleAll(this.#afterWaking.splice(0).map((action) => action()));
-    const isAwaited = (id: string): boolean =>
-      this.#hasRecords ||
-      this.#gate.isClosed(id) ||
+    await settleAll(this.#afterUnpauseActions.splice(0).map((action) => action()));
+    const mustWaitFor = (id: string): boolean =>
+      this.#hasTakeDownRecords ||
+      this.#clientGate.blocksClientsOf(id) ||
       this.#plans.some(
-        ({ reader }) => this.topology.shape === 'sentinel' && reader.shard.namedMasterId === id,
+        ({ analyzer }) => this.topology.shape === 'sentinel' && analyzer.shard.namedMasterId === id,
       ) ||
-      [...this.firstIds, ...this.voterIds].includes(id) ||
-      this.#afterStart.some(([one]) => one === id);
+      [...this.idsToStartFirst, ...this.idsToStartBeforePromotion].includes(id) ||
+      this.#afterStartActions.some(([one]) => one === id);
     const nodes = this.#startingNodes.filter(
-      (node) => nodeIds.includes(node.id) && isAwaited(node.id) && !this.#isCutOff(node),
+      (node) => nodeIds.includes(node.id) && mustWaitFor(node.id) && !this.#isCutOff(node),
     );
     const initialize = (node: NodeSnapshot): Promise<void> =>
       waitWithProgress(this.operation.step, text('Waiting for {0} to respond', node.name), async () => {
         await this.#runAfterStartActions(node);
-        await this.#gate.open(node);
+        await this.#clientGate.open(node);
       });
     await settleAll(nodes.map(initialize));
-    await this.#sentinelGuard.afterStart(nodeIds);
+    await this.#sentinelGuard.waitUntilSentinelsSeeMaster(nodeIds);
   }
 
   /** Ids of the starting nodes that sentinels may still take for their master, although we have promoted another. */
-  get replacedIds(): string[] {
-    const ids = this.#promotedNode ? stepsOfKind(this.#steps, 'promote').map(({ other }) => other) : [];
+  get replacedMasterIds(): string[] {
+    const ids = this.#promotedNode ? shardStepsOfKind(this.#steps, 'promote').map(({ other }) => other) : [];
     return ids.filter((id) => this.nodeIds.includes(id));
   }
 
   /** @throws Failure, Cancelled */
-  async startReplaced(start: (nodeIds: readonly string[]) => Promise<void>): Promise<void> {
+  async startReplacedMasters(start: (nodeIds: readonly string[]) => Promise<void>): Promise<void> {
     if (this.#promotedNode)
-      await withMisledSentinelsPaused(
+      await withOutdatedSentinelsPaused(
         this.monitor,
         this.topology.id,
         this.#promotedNode,
         this.operation,
-        () => start(this.replacedIds),
+        () => start(this.replacedMasterIds),
       );
   }
 
   /** Runs when all nodes have started. @throws Failure, Cancelled */
-  async finishRoles(): Promise<void> {
+  async finishRoleChanges(): Promise<void> {
     const { topology, nodeIds } = this;
     const master = this.#promotedNode;
-    const misledRemark = master && (await informSentinels(this, master));
-    if (misledRemark) this.#remarks.push({ node: master.id, what: misledRemark });
-    for (const { reader, steps } of this.#plans)
-      for (const { node, other } of stepsOfKind(steps, 'handOver')) {
-        const what = await failBack(this, reader.node(node), reader.node(other));
+    const disagreementRemark = master && (await informSentinelsOfMaster(this, master));
+    if (disagreementRemark) this.#remarks.push({ node: master.id, what: disagreementRemark });
+    for (const { analyzer, steps } of this.#plans)
+      for (const { node, other } of shardStepsOfKind(steps, 'handOver')) {
+        const what = await failBackToOriginalMaster(this, analyzer.node(node), analyzer.node(other));
         this.#remarks.push({ node: other, what });
       }
-    const wasAbsent = dataNodes({ ...topology, nodes: this.#startingNodes }).some(isPausedOrCutOff);
-    if (topology.shape !== 'cluster' && !this.#isUnassisted && wasAbsent) {
+    const wasAnyPausedOrCutOff = dataNodes({ ...topology, nodes: this.#startingNodes }).some(
+      isPausedOrCutOff,
+    );
+    if (topology.shape !== 'cluster' && !this.#isManualOrDrill && wasAnyPausedOrCutOff) {
       const task = await this.#withFreshSnapshot({ retry: true });
       for (const node of task.topology.nodes)
-        if (nodeIds.includes(node.id)) await leaveOldMaster({ ...task, node });
+        if (nodeIds.includes(node.id)) await redirectFromOldMaster({ ...task, node });
     }
     if (this.#postponesElection) await cancelableDelay(SENTINEL_NOTICE_DELAY_MS);
     // Anybody may start the replica later, as with a restart policy.
@@ -399,63 +431,71 @@ export class TopologyStarter implements Task {
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
   async end(waitMs: number): Promise<Remark[]> {
-    await this.#blocks[Symbol.asyncDispose]();
-    await this.#gate.end();
+    await this.#writeBlocks[Symbol.asyncDispose]();
+    await this.#clientGate.end();
     // Without the lock, the holds may be those of an operation that is under way.
-    const hasRecords = this.#hasRecords || this.#sentinelGuard.hasHolds;
-    if (!hasRecords || (this.#onlyWakes && this.operation.withLock)) return this.#remarks;
-    const staysDown = this.#plans.some(({ reader: { shard } }) =>
+    const hasRecords = this.#hasTakeDownRecords || this.#sentinelGuard.hasHolds;
+    if (!hasRecords || (this.#isUnpauseOnly && this.operation.withLock)) return this.#remarks;
+    const doesMasterStayDown = this.#plans.some(({ analyzer: { shard } }) =>
       shard.nodes.some(
         (node) =>
           node.id === shard.namedMasterId && !isRunningAndConnected(node) && !this.nodeIds.includes(node.id),
       ),
     );
     const holdRemarks = await releaseHolds(this, this.topology.id, {
-      waitMs: staysDown ? 0 : waitMs,
-      complete: [...this.#sentinelGuard.heldReplicaIds, ...this.#favoredIds].filter(
-        (id) => !stepsOfKind(this.#steps, 'hold').some(({ node }) => node === id),
+      waitMs: doesMasterStayDown ? 0 : waitMs,
+      upToDateReplicaIds: [...this.#sentinelGuard.heldReplicaIds, ...this.#idsKeptOverDiscardedData].filter(
+        (id) => !shardStepsOfKind(this.#steps, 'hold').some(({ node }) => node === id),
       ),
     });
     return [...this.#remarks, ...holdRemarks];
   }
 
   /** Ids of the starting nodes in whose favor the user has given up the data of another. An earlier start may have held them. */
-  get #favoredIds(): string[] {
+  get #idsKeptOverDiscardedData(): string[] {
     return this.#plans
-      .filter(({ steps }) => stepsOfKind(steps, 'giveUp').length > 0)
-      .flatMap(({ reader }) => reader.shard.nodes.flatMap(({ id }) => (this.nodeIds.includes(id) ? id : [])));
+      .filter(({ steps }) => shardStepsOfKind(steps, 'giveUp').length > 0)
+      .flatMap(({ analyzer }) =>
+        analyzer.shard.nodes.flatMap(({ id }) => (this.nodeIds.includes(id) ? id : [])),
+      );
   }
 
   /** The nodes that a failover may have been under way for: data nodes beside live sentinels, and paused sentinels. */
   #nodesAtRiskOfFailover(): NodeSnapshot[] {
     const { nodes, shape } = this.topology;
     const isSentinel = ({ intended }: NodeSnapshot): boolean => intended === 'sentinel';
-    const upNodes = nodes.filter(hasProcess);
-    if (shape !== 'sentinel' || this.#isUnassisted || !upNodes.some(isSentinel) || upNodes.every(isSentinel))
+    const upNodes = nodes.filter(isRunningOrPaused);
+    if (
+      shape !== 'sentinel' ||
+      this.#isManualOrDrill ||
+      !upNodes.some(isSentinel) ||
+      upNodes.every(isSentinel)
+    )
       return [];
-    return this.#startingNodes.filter((node) => !isSentinel(node) || hasProcess(node));
+    return this.#startingNodes.filter((node) => !isSentinel(node) || isRunningOrPaused(node));
   }
 
   /** Waits for a node to respond, and runs its after-start actions. The caller reports a server that has exited. */
   async #runAfterStartActions(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
-    const actions = this.#afterStart.flatMap(([id, action]) => (id === node.id ? [action] : []));
+    const actions = this.#afterStartActions.flatMap(([id, action]) => (id === node.id ? [action] : []));
     for (let deadline = performance.now() + NODE_RETURN_TIMEOUT_MS; ; await cancelableDelay(20))
       try {
-        await this.#gate.renewPause(node);
+        await this.#clientGate.renewPause(node);
         await (await monitor.connectionTo(node.id)).batch([['PING']]);
         const warnings: (Text | undefined)[] = [];
         for (const action of actions) warnings.push(await action());
-        for (const what of warnings) if (what) this.#remarks.push({ node: node.id, what, isAboutData: true });
+        for (const what of warnings)
+          if (what) this.#remarks.push({ node: node.id, what, reportsFateOfData: true });
         return;
       } catch (error) {
         if (!isServerRequestError(error)) throw error;
         // Its image has no program through which we could reach it from inside.
-        if (error instanceof NoRoute && error.how === 'unreachable' && !hasProcess(node))
-          await this.#gate.open(node);
-        if (isLoading(error)) deadline = performance.now() + NODE_RETURN_TIMEOUT_MS;
+        if (error instanceof NoRoute && error.how === 'unreachable' && !isRunningOrPaused(node))
+          await this.#clientGate.open(node);
+        if (isLoadingError(error)) deadline = performance.now() + NODE_RETURN_TIMEOUT_MS;
         else if ((await monitor.readExitReason(node)) !== undefined) return;
-        const isRefused = error instanceof ServerError && !isLoading(error);
+        const isRefused = error instanceof ServerError && !isLoadingError(error);
         if (!isRefused && performance.now() < deadline) continue;
         if (actions.length === 0) return;
         throw wrapServerError(roleNotSetMessage(node.name), error);

@@ -1,33 +1,43 @@
 /** Prepares a node for waking up if somebody else has paused it, so that no record tells what data it has in memory. */
 
 import { inspectContainer, killContainer, unpauseContainer } from '../../core/docker/containers/containers';
-import { peersOf } from '../../core/model/cluster-facts';
-import { runningCopy } from '../../core/model/copies/examined-copy';
+import { clusterPeersOf } from '../../core/model/cluster-facts';
+import { dataCopyOfRunningServer } from '../../core/model/copies/examined-copy';
 import { hasReachedPosition } from '../../core/model/copies/proofs';
 import { isPaused } from '../../core/model/node-presence';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
-import { refuseLoss } from '../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../core/model/refuse-loss';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { isNodeAt, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
-import type { NodeControl } from '../../core/monitor/roles';
-import { failsOverByItself } from '../holds/holds';
+import {
+  isNodeAtAddress,
+  observedRole,
+  otherNodesInContainer,
+  requireContainer,
+} from '../../core/model/topology';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { hasAutomaticFailover } from '../holds/holds';
 import { stopMasterFirstAdvice } from '../newest-copy/describe-loss';
 import { findShards } from '../newest-copy/find-shards';
-import { inspectNode, type NodeInspection, readFreezeRecord, readFullInfo } from '../newest-copy/read-member';
+import {
+  inspectNodeData,
+  type NodeDataInspection,
+  readFreezeRecord,
+  readFullInfo,
+} from '../newest-copy/read-member';
 import type { NodeInTopology } from '../nodes/node-handle';
 import type { Remark } from '../nodes/remark';
-import { failWith } from '../nodes/server-errors';
+import { rethrowAsFailure } from '../nodes/server-errors';
 import type { Task } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
-import { endIsolation, isolateContainer } from './isolation';
-import { saveUnpaused } from './stopping-server';
+import { endContainerIsolation, isolateContainer } from './isolation';
+import { saveRdbWithoutWritePause } from './stopping-server';
 
 /** A paused node, and the running master of its shard. */
 export interface PausedNodeTask extends Task, NodeInTopology {
   readonly master: NodeSnapshot;
-  readonly examined: NodeInspection;
+  readonly inspection: NodeDataInspection;
 }
 
 /**
@@ -55,18 +65,22 @@ export async function findMastersReplacedWhilePaused(
     );
     for (const node of nodes.filter(({ id }) => unrecordedIds.includes(id))) {
       if (!master || otherNodesInContainer(node, topology.nodes).length > 0) continue;
-      const examined = await inspectNode(monitor, { node, topology });
-      const pausedNode = { monitor, topology, operation, node, master, examined };
-      if (!wasMaster(pausedNode, examined)) await refuseOverwrite(pausedNode);
-      else if (failsOverByItself(topology) && namedMasterId === master.id) replacedMasters.push(pausedNode);
+      const inspection = await inspectNodeData(monitor, { node, topology });
+      const pausedNode = { monitor, topology, operation, node, master, inspection };
+      if (!wasMasterBeforePause(pausedNode, inspection)) await refuseOverwrite(pausedNode);
+      else if (hasAutomaticFailover(topology) && namedMasterId === master.id)
+        replacedMasters.push(pausedNode);
     }
   }
   return replacedMasters;
 }
 
 /** The other nodes remember the node's last role. Without them, its log or its configuration tells. */
-export function wasMaster({ node, topology }: NodeInTopology, { history, startup }: NodeInspection): boolean {
-  const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isNodeAt(node, ip, port));
+export function wasMasterBeforePause(
+  { node, topology }: NodeInTopology,
+  { history, startup }: NodeDataInspection,
+): boolean {
+  const peer = topology.nodes.flatMap(clusterPeersOf).find(({ ip, port }) => isNodeAtAddress(node, ip, port));
   return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.likelyReplicaOf === undefined);
 }
 
@@ -75,23 +89,23 @@ export function wasMaster({ node, topology }: NodeInTopology, { history, startup
  * @throws LossRefused, Failure
  */
 async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
-  const { monitor, topology, operation, node, master, examined } = pausedNode;
+  const { monitor, topology, operation, node, master, inspection } = pausedNode;
   const engine = await monitor.connect();
   const readStartTime = async (target: NodeSnapshot): Promise<number> =>
     Date.parse((await inspectContainer(engine, requireContainer(target).id)).State.StartedAt);
   const replication = master.answer.kind === 'data' ? master.answer.replication : undefined;
-  const isListed = replication?.replicas?.some(({ ip, port }) => isNodeAt(node, ip, port));
-  if (isListed || (await readStartTime(master)) < (await readStartTime(node))) return;
+  const isListedAsReplica = replication?.replicas?.some(({ ip, port }) => isNodeAtAddress(node, ip, port));
+  if (isListedAsReplica || (await readStartTime(master)) < (await readStartTime(node))) return;
   const info = await readFullInfo(monitor, master).catch(
-    failWith(text('{0} could not be checked', master.name)),
+    rethrowAsFailure(text('{0} could not be checked', master.name)),
   );
-  const evidence = await inspectNode(monitor, { node: master, topology });
-  const copy = runningCopy(info, { ...evidence, stopRecord: undefined });
-  const links = [...copy.links, ...(examined.history?.links ?? [])];
-  const hasAllWrites = examined.history?.endsAt.some((end) => hasReachedPosition(copy, end, links));
-  if (hasAllWrites || (info.get('aof_enabled') === '1' && copy.content === 'data')) return;
-  if (examined.files?.kind === 'aof' && examined.files.content === 'blank') return;
-  refuseLoss(
+  const masterInspection = await inspectNodeData(monitor, { node: master, topology });
+  const masterCopy = dataCopyOfRunningServer(info, { ...masterInspection, stopRecord: undefined });
+  const links = [...masterCopy.links, ...(inspection.history?.links ?? [])];
+  const hasAllWrites = inspection.history?.endsAt.some((end) => hasReachedPosition(masterCopy, end, links));
+  if (hasAllWrites || (info.get('aof_enabled') === '1' && masterCopy.content === 'data')) return;
+  if (inspection.files?.kind === 'aof' && inspection.files.content === 'blank') return;
+  assertLossAccepted(
     operation,
     [
       text(
@@ -110,8 +124,8 @@ async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
  * @returns no remark if it has to be unpaused after all, which the user has then accepted
  * @throws LossRefused, Failure, Cancelled
  */
-export async function endReplacedMaster(pausedNode: PausedNodeTask): Promise<Remark[]> {
-  const { monitor, operation, node, master, examined } = pausedNode;
+export async function killReplacedMaster(pausedNode: PausedNodeTask): Promise<Remark[]> {
+  const { monitor, operation, node, master, inspection } = pausedNode;
   const engine = await monitor.connect();
   const { id } = requireContainer(node);
   const replacedMessage = text('{1} replaced {0} while it was paused.', node.name, master.name);
@@ -119,35 +133,37 @@ export async function endReplacedMaster(pausedNode: PausedNodeTask): Promise<Rem
     const loss = text(
       'Once unpaused, it accepts the writes that are waiting for it, and then discards them.',
     );
-    refuseLoss(
+    assertLossAccepted(
       operation,
       [replacedMessage, loss],
       text('Its container was started with --rm, so it cannot be restarted instead.'),
     );
     return [];
   }
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   operation.step(text('Restarting {0} as a replica of {1}', node.name, master.name));
-  const hasWritesOnDisk = examined.files?.kind === 'aof';
+  const hasWritesOnDisk = inspection.files?.kind === 'aof';
   if (!hasWritesOnDisk && (await isolateContainer(engine, pausedNode))) await saveInIsolation(monitor, node);
   else if (!hasWritesOnDisk) {
     const loss = text('It has to restart as a replica, which drops any writes that are only in its memory.');
-    refuseLoss(operation, [replacedMessage, loss], text('It stays paused.'));
+    assertLossAccepted(operation, [replacedMessage, loss], text('It stays paused.'));
   }
   await killContainer(engine, id, 'SIGKILL');
   await confirmKilled(monitor, [node.id], { ...operation, signal: NEVER_ABORTED });
-  await endIsolation(engine, [id]);
+  await endContainerIsolation(engine, [id]);
   const restartedMessage = text(
     'It was restarted as a replica, because it would have accepted the writes that were waiting for it, and then discarded them. Settings that it had only in memory are gone.',
   );
-  return [{ node: node.id, what: text('{0} {1}', replacedMessage, restartedMessage), isAboutData: true }];
+  return [
+    { node: node.id, what: text('{0} {1}', replacedMessage, restartedMessage), reportsFateOfData: true },
+  ];
 }
 
 /** The server runs the writes that have waited, but its replies never leave the container. @throws Failure */
-async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
+async function saveInIsolation(monitor: ServerAndContainerAccess, node: NodeSnapshot): Promise<void> {
   await unpauseContainer(await monitor.connect(), requireContainer(node).id);
   await monitor.relist();
-  await saveUnpaused(monitor, node).catch(
-    failWith(text('{0} could not save its data, so it stays cut off from its network', node.name)),
+  await saveRdbWithoutWritePause(monitor, node).catch(
+    rethrowAsFailure(text('{0} could not save its data, so it stays cut off from its network', node.name)),
   );
 }

@@ -6,7 +6,7 @@ import type { Text } from '../../core/model/text';
  * @param onMessage receives messages about what was undone, and which nodes have failed
  * @throws Failure if the engine does not respond
  */
-export async function checkLeftoverChanges(
+export async function undoLeftoverChangesIfAny(
   { monitor, notify }: Pick<Application, 'monitor' | 'notify'>,
   topologyId: string,
   onMessage: (message: Text) => void = notify,

@@ -6,56 +6,56 @@
 
 import { removeChangeNote, writeChangeNote } from '../../core/docker/records/change-notes';
 import { takeWorkLease } from '../../core/locks/work-lease';
-import { requireExisting, warnOnError } from '../../core/model/failure';
+import { requireTopologyExists, warnOnError } from '../../core/model/failure';
 import {
-  type ChangeNote,
-  type SavedSettings,
+  type SettingsSavedBeforeRestart,
   type TemporaryChange,
+  type TemporaryChangeNote,
   type TemporarySetting,
   type TemporarySettingChange,
-  type TemporaryValues,
+  type TemporarySettingValues,
   toChangedNode,
 } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { render } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { type ConnectedServer, queryInfo, querySetting } from '../nodes/keyspace';
+import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import {
   describeUndoProblems,
   findChangedNode,
-  findNoteLocation,
-  type UndoResult,
-  undoNote,
+  findChangeNoteLocation,
+  type NodeUndoResult,
+  undoChangeNote,
 } from './undo-changes';
-import { readSettingsToSave, withoutClearPassword } from './undo-restart';
+import { readSettingsToSave, withoutPlaintextPassword } from './undo-restart';
 
 /** Only the first call of any method has an effect. */
-export interface NotedChanges extends AsyncDisposable {
+export interface TemporaryChangesHandle extends AsyncDisposable {
   /**
    * Undoes the changes. Those that cannot be undone yet stay in the note.
    * @throws Failure if the engine does not respond
    */
-  undo(): Promise<UndoResult[]>;
+  undo(): Promise<NodeUndoResult[]>;
   /** Leaves the note to the next command. */
   abandon(): Promise<void>;
   /** Removes the note without undoing anything, for changes that have ended with their server. @throws Failure */
   discardNote(): Promise<void>;
 }
 
-export const NO_CHANGES: NotedChanges = {
+export const NO_TEMPORARY_CHANGES: TemporaryChangesHandle = {
   undo: async () => [],
   abandon: async () => {},
   discardNote: async () => {},
   [Symbol.asyncDispose]: async () => {},
 };
 
-interface NoteOptions {
+interface ChangeNoteOptions {
   /** The caller's work lease, if it has one that outlasts the changes. */
   readonly creator?: string | undefined;
-  readonly saved?: SavedSettings | undefined;
+  readonly saved?: SettingsSavedBeforeRestart | undefined;
 }
 
 /**
@@ -63,36 +63,36 @@ interface NoteOptions {
  * failure.
  * @throws Failure
  */
-export async function noteChanges(
-  monitor: NodeControl,
+export async function recordTemporaryChanges(
+  monitor: ServerAndContainerAccess,
   changes: readonly TemporaryChange[],
-  { creator, saved }: NoteOptions = {},
-): Promise<NotedChanges> {
-  if (changes.length === 0) return NO_CHANGES;
+  { creator, saved }: ChangeNoteOptions = {},
+): Promise<TemporaryChangesHandle> {
+  if (changes.length === 0) return NO_TEMPORARY_CHANGES;
   const engine = await monitor.connect();
-  const noteLocation = requireExisting(findNoteLocation(monitor, changes));
+  const noteLocation = requireTopologyExists(findChangeNoteLocation(monitor, changes));
   const topology = noteLocation.topology.id;
   const lease = creator ? undefined : await takeWorkLease(engine, topology, monitor.log);
   const content = { topology, at: monitor.now(), creator: creator ?? lease?.creator, changes };
-  let note: ChangeNote | undefined;
+  let note: TemporaryChangeNote | undefined;
   try {
-    note = await writeChangeNote(engine, noteLocation, content, saved && withoutClearPassword(saved));
+    note = await writeChangeNote(engine, noteLocation, content, saved && withoutPlaintextPassword(saved));
   } catch (error) {
     await lease?.release();
     throw error;
   }
-  const finishOnce = async <T>(action: (note: ChangeNote) => Promise<T>): Promise<T | undefined> => {
+  const finishOnce = async <T>(action: (note: TemporaryChangeNote) => Promise<T>): Promise<T | undefined> => {
     const pendingNote = note;
     note = undefined;
     return pendingNote && action(pendingNote).finally(() => lease?.release());
   };
-  const undoPendingNote = async (pendingNote: ChangeNote): Promise<UndoResult[]> => {
+  const undoPendingNote = async (pendingNote: TemporaryChangeNote): Promise<NodeUndoResult[]> => {
     // A node may have been started or unpaused since the last listing.
     if (changes.some((one) => findChangedNode(monitor, one)?.node.container?.state !== 'running'))
       await monitor.relist();
-    return undoNote(monitor, pendingNote, { isLeftover: false, saved });
+    return undoChangeNote(monitor, pendingNote, { hasOperationEnded: false, saved });
   };
-  const undo = async (): Promise<UndoResult[]> => (await finishOnce(undoPendingNote)) ?? [];
+  const undo = async (): Promise<NodeUndoResult[]> => (await finishOnce(undoPendingNote)) ?? [];
   return {
     undo,
     abandon: () => finishOnce(async () => {}),
@@ -108,11 +108,11 @@ export async function noteChanges(
 export async function planSettingChanges(
   node: NodeSnapshot,
   server: ConnectedServer,
-  values: TemporaryValues,
+  values: TemporarySettingValues,
 ): Promise<TemporarySettingChange[]> {
   const changes: TemporarySettingChange[] = [];
   for (const [name, temporaryValue] of Object.entries(values) as [TemporarySetting, string][]) {
-    const previousValue = await querySetting(server, name);
+    const previousValue = await queryConfigValue(server, name);
     if (previousValue !== undefined && previousValue !== temporaryValue)
       changes.push({
         kind: 'setting',
@@ -131,11 +131,11 @@ export async function planSettingChanges(
  * @throws Failure, NoRoute, NoReply, ServerError; the settings have been set back then
  */
 export async function changeSettingsTemporarily(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodes: readonly NodeSnapshot[],
-  values: TemporaryValues,
+  values: TemporarySettingValues,
   onError?: (node: NodeSnapshot, error: unknown) => void,
-): Promise<NotedChanges> {
+): Promise<TemporaryChangesHandle> {
   const runOnEachNode = <T>(
     action: (node: NodeSnapshot, server: ConnectedServer) => Promise<T[]>,
   ): Promise<T[]> =>
@@ -152,7 +152,7 @@ export async function changeSettingsTemporarily(
       }),
     ).then((results) => results.flat());
   const changes = await runOnEachNode((node, server) => planSettingChanges(node, server, values));
-  const notedChanges = await noteChanges(monitor, changes);
+  const changesHandle = await recordTemporaryChanges(monitor, changes);
   try {
     await runOnEachNode(async ({ id }, { connection }) => {
       for (const { node, name, during } of changes)
@@ -160,10 +160,10 @@ export async function changeSettingsTemporarily(
       return [];
     });
   } catch (error) {
-    await notedChanges[Symbol.asyncDispose]();
+    await changesHandle[Symbol.asyncDispose]();
     throw error;
   }
-  return notedChanges;
+  return changesHandle;
 }
 
 /**
@@ -171,9 +171,14 @@ export async function changeSettingsTemporarily(
  * server.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function noteRestart(monitor: NodeControl, node: NodeSnapshot): Promise<NotedChanges> {
+export async function recordSettingsBeforeRestart(
+  monitor: ServerAndContainerAccess,
+  node: NodeSnapshot,
+): Promise<TemporaryChangesHandle> {
   const server = { name: node.name, connection: await monitor.connectionTo(node.id) };
   const runId = (await queryInfo(server, 'server')).get('run_id');
-  const saved = await readSettingsToSave(monitor, node, server);
-  return noteChanges(monitor, [{ kind: 'restart', ...toChangedNode(node), runId }], { saved });
+  const savedSettings = await readSettingsToSave(monitor, node, server);
+  return recordTemporaryChanges(monitor, [{ kind: 'restart', ...toChangedNode(node), runId }], {
+    saved: savedSettings,
+  });
 }

@@ -2,8 +2,8 @@
 
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import {
-  type NoteLocation,
-  readSavedSettingsOf,
+  type ChangeNoteLocation,
+  readSavedSettingsOfNote,
   removeChangeNote,
   writeChangeNote,
 } from '../../core/docker/records/change-notes';
@@ -11,23 +11,23 @@ import { hasVolume } from '../../core/docker/volumes/volumes';
 import { errorMessage } from '../../core/model/failure';
 import {
   type ChangedNode,
-  type ChangeNote,
-  isChangeOf,
-  type SavedSettings,
+  isChangeOfNode,
+  type SettingsSavedBeforeRestart,
   type TemporaryChange,
+  type TemporaryChangeNote,
 } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
-import { admitClients } from '../lockout/admit-clients';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
+import { endClientLockout } from '../lockout/admit-clients';
 import { type NodeInTopology as ListedNode, openDedicatedConnection } from '../nodes/node-handle';
 import { isExpectedError } from '../nodes/server-errors';
 import { settleAll } from '../nodes/wait';
-import { type RestoredSettings, undoRestart, withoutClearPassword } from './undo-restart';
-import { undoSettings } from './undo-setting';
+import { type RestoredSettings, restoreSettingsAfterRestart, withoutPlaintextPassword } from './undo-restart';
+import { undoSettingChanges } from './undo-setting';
 
 /** The outcome of undoing one node's changes. */
-export interface UndoResult {
+export interface NodeUndoResult {
   readonly node: NodeSnapshot;
   readonly changes: readonly TemporaryChange[];
   /** The names of the settings that were set back. */
@@ -41,27 +41,30 @@ export interface UndoResult {
   readonly problem?: string | Text | undefined;
 }
 
-export interface UndoOptions {
+export interface UndoChangesOptions {
   /** Whether the operation that made the changes has ended. */
-  readonly isLeftover: boolean;
+  readonly hasOperationEnded: boolean;
   /** The settings to restore after a restart; read from the note if missing. */
-  readonly saved?: SavedSettings | undefined;
+  readonly saved?: SettingsSavedBeforeRestart | undefined;
   /** The ids of the nodes that the caller has just started. */
   readonly started?: readonly string[] | undefined;
 }
 
-export function findChangedNode({ store }: NodeControl, change: ChangedNode): ListedNode | undefined {
+export function findChangedNode(
+  { store }: ServerAndContainerAccess,
+  change: ChangedNode,
+): ListedNode | undefined {
   const listedNodes = store.topologies.flatMap((topology) =>
     topology.nodes.map((node) => ({ topology, node })),
   );
-  return listedNodes.find(({ node }) => node.container && isChangeOf(change, node));
+  return listedNodes.find(({ node }) => node.container && isChangeOfNode(change, node));
 }
 
 /** Where to keep the note of some changes; undefined if none of their nodes has a container. */
-export function findNoteLocation(
-  monitor: NodeControl,
+export function findChangeNoteLocation(
+  monitor: ServerAndContainerAccess,
   changes: readonly ChangedNode[],
-): NoteLocation | undefined {
+): ChangeNoteLocation | undefined {
   for (const change of changes) {
     const { topology, node } = findChangedNode(monitor, change) ?? {};
     if (topology && node?.container) return { topology, container: node.container };
@@ -73,29 +76,39 @@ export function findNoteLocation(
  * Undoes the changes of a note, and removes it. Those of nodes that are down or fail stay noted, for a later command.
  * @throws Failure if the engine does not respond
  */
-export async function undoNote(
-  monitor: NodeControl,
-  note: ChangeNote,
-  options: UndoOptions,
-): Promise<UndoResult[]> {
+export async function undoChangeNote(
+  monitor: ServerAndContainerAccess,
+  note: TemporaryChangeNote,
+  options: UndoChangesOptions,
+): Promise<NodeUndoResult[]> {
   const engine = await monitor.connect();
   const changes = await withoutObsoleteChanges(monitor, note.changes);
-  const noteLocation = findNoteLocation(monitor, changes);
+  const noteLocation = findChangeNoteLocation(monitor, changes);
   const hasSavedSettingsFile = noteLocation && changes.some(({ kind }) => kind === 'restart');
-  const saved =
+  const savedSettings =
     options.saved ??
-    (hasSavedSettingsFile ? await readSavedSettingsOf(engine, noteLocation, note) : undefined);
-  const results = await undoChanges(monitor, changes, note.at, { ...options, saved });
-  const pending = changes.filter(
+    (hasSavedSettingsFile ? await readSavedSettingsOfNote(engine, noteLocation, note) : undefined);
+  const results = await undoTemporaryChanges(monitor, changes, note.at, { ...options, saved: savedSettings });
+  const pendingChanges = changes.filter(
     (change) => !results.some((result) => !result.isPending && result.changes.includes(change)),
   );
   const isNoteUnchanged =
-    pending.length > 0 && pending.length === note.changes.length && note.creator === undefined;
-  if (isNoteUnchanged || (pending.length > 0 && !noteLocation)) return results;
+    pendingChanges.length > 0 && pendingChanges.length === note.changes.length && note.creator === undefined;
+  if (isNoteUnchanged || (pendingChanges.length > 0 && !noteLocation)) return results;
   // If the note is gone, another process has taken over.
-  if (noteLocation && pending.length > 0 && (await hasVolume(engine, note.volume))) {
-    const remainingNote = { topology: note.topology, at: note.at, creator: undefined, changes: pending };
-    await writeChangeNote(engine, noteLocation, remainingNote, saved && withoutClearPassword(saved));
+  if (noteLocation && pendingChanges.length > 0 && (await hasVolume(engine, note.volume))) {
+    const remainingNote = {
+      topology: note.topology,
+      at: note.at,
+      creator: undefined,
+      changes: pendingChanges,
+    };
+    await writeChangeNote(
+      engine,
+      noteLocation,
+      remainingNote,
+      savedSettings && withoutPlaintextPassword(savedSettings),
+    );
   }
   await removeChangeNote(engine, note);
   return results;
@@ -106,29 +119,29 @@ export async function undoNote(
  * its files in a new container, and a repair keeps the old container until the new one has its settings.
  */
 export async function withoutObsoleteChanges(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   changes: readonly TemporaryChange[],
 ): Promise<TemporaryChange[]> {
-  const isCurrent = (change: TemporaryChange): boolean => {
+  const isStillRelevant = (change: TemporaryChange): boolean => {
     const { node, topology } = findChangedNode(monitor, change) ?? {};
     // The volume of a node whose container was pruned is still there.
     if (!node) return monitor.store.findNode(change.node)?.topology.origin === 'created';
     const isSameContainer = change.container === undefined || change.container === node.container?.id;
     return isSameContainer || topology?.origin === 'created' || change.kind === 'lockout';
   };
-  const containers = changes.every(isCurrent) ? [] : await listAllContainers(await monitor.connect());
+  const containers = changes.every(isStillRelevant) ? [] : await listAllContainers(await monitor.connect());
   return changes.filter(
-    (one) => isCurrent(one) || containers.some(({ facts }) => facts.id === one.container),
+    (one) => isStillRelevant(one) || containers.some(({ facts }) => facts.id === one.container),
   );
 }
 
 /** @param notedAt when the changes were noted, ms since 1970 @returns a result for each changed node that is listed */
-export function undoChanges(
-  monitor: NodeControl,
+export function undoTemporaryChanges(
+  monitor: ServerAndContainerAccess,
   changes: readonly TemporaryChange[],
   notedAt: number,
-  options: UndoOptions,
-): Promise<UndoResult[]> {
+  options: UndoChangesOptions,
+): Promise<NodeUndoResult[]> {
   const byNode = Map.groupBy(changes, (change) => findChangedNode(monitor, change)?.node);
   return settleAll(
     [...byNode].flatMap(([node, nodeChanges]) =>
@@ -138,12 +151,12 @@ export function undoChanges(
 }
 
 async function undoChangesOnNode(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   changes: readonly TemporaryChange[],
   notedAt: number,
-  { isLeftover, saved, started = [] }: UndoOptions,
-): Promise<UndoResult> {
+  { hasOperationEnded, saved, started = [] }: UndoChangesOptions,
+): Promise<NodeUndoResult> {
   const state = node.container?.state;
   if (state !== 'running')
     return { node, changes, isPending: true, problem: state === 'paused' ? text('paused') : undefined };
@@ -152,24 +165,30 @@ async function undoChangesOnNode(
     const server = { name: node.name, connection };
     const restartChange = changes.find((one) => one.kind === 'restart');
     const isJustStarted = started.includes(node.id);
-    const restart =
+    const restoredAfterRestart =
       restartChange &&
       saved &&
-      (await undoRestart(monitor, {
+      (await restoreSettingsAfterRestart(monitor, {
         node,
         server,
         change: restartChange,
         saved,
         at: notedAt,
-        isLeftover,
+        hasOperationEnded,
         isJustStarted,
       }));
     const lockout = changes.find((one) => one.kind === 'lockout');
     const wereClientsLockedOut =
-      lockout !== undefined && (await admitClients(monitor, node, server, lockout.loader));
+      lockout !== undefined && (await endClientLockout(monitor, node, server, lockout.loader));
     const settingChanges = changes.filter((one) => one.kind === 'setting');
-    const restoredSettingNames = await undoSettings(monitor, node, server, settingChanges, notedAt);
-    return { node, changes, settings: restoredSettingNames, wereClientsLockedOut, restart };
+    const restoredSettingNames = await undoSettingChanges(monitor, node, server, settingChanges, notedAt);
+    return {
+      node,
+      changes,
+      settings: restoredSettingNames,
+      wereClientsLockedOut,
+      restart: restoredAfterRestart,
+    };
   } catch (error) {
     if (!isExpectedError(error)) throw error;
     return { node, changes, isPending: true, problem: errorMessage(error) };
@@ -177,7 +196,7 @@ async function undoChangesOnNode(
 }
 
 /** A sentence for each node that runs or is paused, and still has its changes. */
-export const describeUndoProblems = (results: readonly UndoResult[]): Text[] =>
+export const describeUndoProblems = (results: readonly NodeUndoResult[]): Text[] =>
   results.flatMap(({ node, changes, problem }) => {
     if (problem === undefined) return [];
     return changes.some(({ kind }) => kind === 'lockout')
@@ -194,7 +213,7 @@ export const describeUndoProblems = (results: readonly UndoResult[]): Text[] =>
   });
 
 /** A sentence about the settings and users that a restarted server has rejected. */
-export function describeRefusedSettings({ node, restart }: UndoResult): Text[] {
+export function describeRefusedSettings({ node, restart }: NodeUndoResult): Text[] {
   const list = restart?.refused.map(({ name, why }) => `${name} (${why})`).join(', ');
   return list
     ? [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)]

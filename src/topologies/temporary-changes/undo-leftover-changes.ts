@@ -1,17 +1,17 @@
-import { hasCreatorEnded } from '../../core/docker/holder-process';
+import { hasVolumeCreatorExited } from '../../core/docker/holder-process';
 import { readChangeNotes, removeChangeNote } from '../../core/docker/records/change-notes';
 import { listLeaseVolumes } from '../../core/docker/volumes/volumes';
-import { type ChangeNote, isNoteOf } from '../../core/model/observed/change-note';
+import { isChangeNoteOfTopology, type TemporaryChangeNote } from '../../core/model/observed/change-note';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { LABEL } from '../../core/stored/labels';
 import { cancelableDelay } from '../../core/wait';
 import {
   describeRefusedSettings,
   describeUndoProblems,
-  type UndoResult,
-  undoNote,
+  type NodeUndoResult,
+  undoChangeNote,
   withoutObsoleteChanges,
 } from './undo-changes';
 
@@ -26,7 +26,7 @@ const LEASE_RENEWAL_GRACE_MS = 3000;
  * @throws Failure if the engine does not respond
  */
 export async function undoLeftoverChanges(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   topologyId: string,
   justStartedIds: readonly string[] = [],
 ): Promise<Text[]> {
@@ -36,17 +36,20 @@ export async function undoLeftoverChanges(
   if (!topology || notes.length === 0) return [];
   const leftoverVolumes: string[] = [];
   for (const note of notes) {
-    if (!isNoteOf(note, topology)) await removeIfObsolete(monitor, note);
+    if (!isChangeNoteOfTopology(note, topology)) await removeIfObsolete(monitor, note);
     else if (await hasOperationEnded(monitor, note)) leftoverVolumes.push(note.volume);
   }
   if (leftoverVolumes.length === 0) return [];
   await monitor.relist();
-  const results: UndoResult[] = [];
+  const results: NodeUndoResult[] = [];
   // An operation that has finished since its note was read has no lease any more, like one that was killed.
   for (const note of (await readChangeNotes(engine)).filter(({ volume }) =>
     leftoverVolumes.includes(volume),
   )) {
-    const noteResults = await undoNote(monitor, note, { isLeftover: true, started: justStartedIds });
+    const noteResults = await undoChangeNote(monitor, note, {
+      hasOperationEnded: true,
+      started: justStartedIds,
+    });
     // A paused node is reported only once: the note has no creator after the first attempt.
     results.push(...noteResults.filter(({ node }) => node.container?.state !== 'paused' || note.creator));
   }
@@ -62,9 +65,12 @@ export async function undoLeftoverChanges(
   ];
 }
 
-async function hasOperationEnded(monitor: NodeControl, note: ChangeNote): Promise<boolean> {
+async function hasOperationEnded(
+  monitor: ServerAndContainerAccess,
+  note: TemporaryChangeNote,
+): Promise<boolean> {
   const { creator, topology } = note;
-  if (creator === undefined || hasCreatorEnded(note)) return true;
+  if (creator === undefined || hasVolumeCreatorExited(note)) return true;
   const hasWorkEnded = async (): Promise<boolean> => (await monitor.readWorkEndedCheck(topology))(creator);
   if (!(await hasWorkEnded())) return false;
   if ((await listLeaseVolumes(await monitor.connect(), creator)).length > 0) return hasWorkEnded();
@@ -73,7 +79,7 @@ async function hasOperationEnded(monitor: NodeControl, note: ChangeNote): Promis
 }
 
 /** Nothing else removes the note of a discovered topology whose containers the user has removed. */
-async function removeIfObsolete(monitor: NodeControl, note: ChangeNote): Promise<void> {
+async function removeIfObsolete(monitor: ServerAndContainerAccess, note: TemporaryChangeNote): Promise<void> {
   const hasContainerIds = note.changes.every(({ container }) => container !== undefined);
   if (LABEL.topology in note.labels || !hasContainerIds || note.labels[LABEL.machine]) return;
   if ((await withoutObsoleteChanges(monitor, note.changes)).length === 0)
@@ -92,7 +98,7 @@ const describeClientsAdmitted = (topology: string, isIncomplete: boolean): Text 
       );
 
 /** Nodes with the same settings share a sentence. */
-export function describeUndoneSettings(results: readonly UndoResult[]): Text[] {
+export function describeUndoneSettings(results: readonly NodeUndoResult[]): Text[] {
   const bySettings = Map.groupBy(results, ({ settings = [] }) => settings.join(', '));
   const messages = [...bySettings].flatMap(([settings, nodes]) =>
     settings === ''
@@ -106,7 +112,7 @@ export function describeUndoneSettings(results: readonly UndoResult[]): Text[] {
   return [...messages, ...results.flatMap(describeRestart)];
 }
 
-function describeRestart(result: UndoResult): Text[] {
+function describeRestart(result: NodeUndoResult): Text[] {
   const { restored = [], possiblyIntended = [] } = result.restart ?? {};
   const { name } = result.node;
   const restoredMessage = text(

@@ -2,32 +2,35 @@
 
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { readStartup } from '../../core/docker/servers/read-startup';
+import { readServerStartup } from '../../core/docker/servers/read-startup';
 import { canonicalDirectiveName } from '../../core/model/config/directives';
 import {
   aclEntryName,
+  differingAclUsers,
   differingSettingNames,
-  differingUsers,
   isIdentitySetting,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
-import type { RestartChange, SavedSettings } from '../../core/model/observed/change-note';
-import { HOLD_VALUES } from '../../core/model/observed/hold';
+import type {
+  SettingsSavedBeforeRestart,
+  TemporaryRestartChange,
+} from '../../core/model/observed/change-note';
+import { FAILOVER_HOLD_VALUES } from '../../core/model/observed/hold';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 import { type ConnectedServer, queryInfo } from '../nodes/keyspace';
-import { applySettings, readSettings } from '../nodes/server-settings';
-import { wasWrittenSince } from './undo-setting';
+import { applyServerSettings, readServerSettings } from '../nodes/server-settings';
+import { wasFileWrittenSince } from './undo-setting';
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
 export async function readSettingsToSave(
   monitor: EngineAccess,
   node: NodeSnapshot,
   { connection }: ConnectedServer,
-): Promise<SavedSettings> {
+): Promise<SettingsSavedBeforeRestart> {
   const [{ config, users }, configHashes] = await Promise.all([
-    readSettings(connection),
+    readServerSettings(connection),
     hashConfiguration(monitor, node),
   ]);
   return {
@@ -38,13 +41,16 @@ export async function readSettingsToSave(
 }
 
 /** The default user's rules have the hash of `requirepass`, which is enough to log in as before. */
-export const withoutClearPassword = ({ config, ...rest }: SavedSettings): SavedSettings => ({
+export const withoutPlaintextPassword = ({
+  config,
+  ...rest
+}: SettingsSavedBeforeRestart): SettingsSavedBeforeRestart => ({
   ...rest,
   config: config && Object.fromEntries(Object.entries(config).filter(([name]) => name !== 'requirepass')),
 });
 
 async function hashConfiguration(monitor: EngineAccess, node: NodeSnapshot): Promise<Record<string, string>> {
-  const { directives } = await readStartup(await monitor.connect(), requireContainer(node).id);
+  const { directives } = await readServerStartup(await monitor.connect(), requireContainer(node).id);
   const directivesByName = Map.groupBy(directives, ([name, user = '']) =>
     name === 'user' ? aclEntryName(user) : canonicalDirectiveName(name),
   );
@@ -56,12 +62,12 @@ async function hashConfiguration(monitor: EngineAccess, node: NodeSnapshot): Pro
 export interface RestartedNode {
   readonly node: NodeSnapshot;
   readonly server: ConnectedServer;
-  readonly change: RestartChange;
-  readonly saved: SavedSettings;
+  readonly change: TemporaryRestartChange;
+  readonly saved: SettingsSavedBeforeRestart;
   /** When the settings were saved, ms since 1970. */
   readonly at: number;
   /** Whether the operation that saved the settings has ended, so that the user may have changed the node since. */
-  readonly isLeftover: boolean;
+  readonly hasOperationEnded: boolean;
   /** Whether the caller has just started the server, so that any CONFIG SET since then was ours. */
   readonly isJustStarted: boolean;
 }
@@ -78,33 +84,33 @@ export interface RestoredSettings {
  * Restores the saved settings and users in the server's memory, without changing any file.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function undoRestart(
+export async function restoreSettingsAfterRestart(
   monitor: EngineAccess,
   restartedNode: RestartedNode,
 ): Promise<RestoredSettings> {
-  const { node, server, change, saved, isLeftover } = restartedNode;
+  const { node, server, change, saved, hasOperationEnded } = restartedNode;
   const { connection } = server;
   if ((await queryInfo(server, 'server')).get('run_id') === change.runId)
     return { restored: [], refused: [], possiblyIntended: [] };
-  const before: ServerSettings = {
+  const settingsBefore: ServerSettings = {
     config: saved.config && new Map(Object.entries(saved.config)),
     users: saved.users && new Map(Object.entries(saved.users)),
   };
-  const { toRestore, possiblyIntended } = isLeftover
-    ? await withoutLaterChanges(monitor, restartedNode, before)
-    : { toRestore: before, possiblyIntended: [] };
+  const { toRestore, possiblyIntended } = hasOperationEnded
+    ? await withoutLaterChanges(monitor, restartedNode, settingsBefore)
+    : { toRestore: settingsBefore, possiblyIntended: [] };
   // A new container may have another address, from which its start script has derived the identity settings.
   const isSkipped = (name: string): boolean =>
-    (isLeftover || node.container?.id !== change.container) && isIdentitySetting(name);
+    (hasOperationEnded || node.container?.id !== change.container) && isIdentitySetting(name);
   // A limit that comes before the policy `noeviction` could evict keys under the policy from the file.
   const mustApplyFirst = (name: string): boolean =>
     name === 'maxmemory-policy' && toRestore.config?.get(name) === 'noeviction';
-  const firstPass = await applySettings(
+  const firstPass = await applyServerSettings(
     connection,
     { ...toRestore, users: undefined },
     (name) => !mustApplyFirst(name),
   );
-  const { changed, refused } = await applySettings(connection, toRestore, isSkipped);
+  const { changed, refused } = await applyServerSettings(connection, toRestore, isSkipped);
   return {
     restored: [...firstPass.changed, ...changed],
     refused,
@@ -114,7 +120,9 @@ export async function undoRestart(
 
 /** Whether a start has set this setting on purpose: a hold, or the login for a new master. */
 const isSetByStart = (name: string, before: string | undefined, current: string | undefined): boolean =>
-  Object.entries(HOLD_VALUES).some(([setting, heldValue]) => setting === name && heldValue === current) ||
+  Object.entries(FAILOVER_HOLD_VALUES).some(
+    ([setting, heldValue]) => setting === name && heldValue === current,
+  ) ||
   (/^master(auth|user)$/.test(name) && before === '');
 
 /**
@@ -124,10 +132,10 @@ const isSetByStart = (name: string, before: string | undefined, current: string 
 async function withoutLaterChanges(
   monitor: EngineAccess,
   { node, server, saved, at, isJustStarted }: RestartedNode,
-  before: ServerSettings,
+  settingsBefore: ServerSettings,
 ): Promise<{ toRestore: ServerSettings; possiblyIntended: string[] }> {
-  const [current, commandStats, configHashes] = await Promise.all([
-    readSettings(server.connection),
+  const [currentSettings, commandStats, configHashes] = await Promise.all([
+    readServerSettings(server.connection),
     queryInfo(server, 'commandstats'),
     hashConfiguration(monitor, node),
   ]);
@@ -137,32 +145,32 @@ async function withoutLaterChanges(
     [command, ...subcommands.map((one) => `${command}|${one}`)].some((one) =>
       commandStats.has(`cmdstat_${one}`),
     );
-  const isEdited = (name: string): boolean =>
+  const isEditedInFile = (name: string): boolean =>
     saved.configured !== undefined && saved.configured[name] !== configHashes[name];
-  const aclFile = current.config?.get('aclfile');
-  const folder = current.config?.get('dir') ?? '/';
+  const aclFile = currentSettings.config?.get('aclfile');
+  const folder = currentSettings.config?.get('dir') ?? '/';
   const areUsersChanged =
     wasSent('acl', 'setuser', 'deluser', 'load', 'setrole', 'delrole') ||
-    Boolean(aclFile && (await wasWrittenSince(monitor, node, posix.resolve(folder, aclFile), at)));
+    Boolean(aclFile && (await wasFileWrittenSince(monitor, node, posix.resolve(folder, aclFile), at)));
   const areSettingsChanged = wasSent('config', 'set');
 
   const possiblyIntended: string[] = [];
   const config = new Map<string, string>();
-  for (const name of differingSettingNames(before, current)) {
-    const value = before.config?.get(name);
+  for (const name of differingSettingNames(settingsBefore, currentSettings)) {
+    const value = settingsBefore.config?.get(name);
     if (
-      isEdited(canonicalDirectiveName(name)) ||
-      isSetByStart(canonicalDirectiveName(name), value, current.config?.get(name))
+      isEditedInFile(canonicalDirectiveName(name)) ||
+      isSetByStart(canonicalDirectiveName(name), value, currentSettings.config?.get(name))
     )
       continue;
     if (areSettingsChanged) possiblyIntended.push(name);
     else config.set(name, value ?? '');
   }
-  const users = current.users && new Map(current.users);
-  for (const name of differingUsers(before, current)) {
-    const rules = before.users?.get(name);
+  const users = currentSettings.users && new Map(currentSettings.users);
+  for (const name of differingAclUsers(settingsBefore, currentSettings)) {
+    const rules = settingsBefore.users?.get(name);
     const isDefault = name === 'default';
-    if (isEdited(aclEntryName(name)) || (isDefault && isEdited('requirepass'))) continue;
+    if (isEditedInFile(aclEntryName(name)) || (isDefault && isEditedInFile('requirepass'))) continue;
     if (areUsersChanged || (isDefault && areSettingsChanged)) {
       if (rules) possiblyIntended.push(aclEntryName(name));
     } else if (rules) users?.set(name, rules);

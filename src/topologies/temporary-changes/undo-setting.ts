@@ -1,25 +1,25 @@
 import { posix } from 'node:path';
-import { readContainerFile, statFile } from '../../core/docker/files/files';
+import { readContainerFile, statContainerFile } from '../../core/docker/files/files';
 import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
 import type { TemporarySettingChange } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { type ConnectedServer, queryInfo, querySetting } from '../nodes/keyspace';
+import { type ConnectedServer, queryConfigValue, queryInfo } from '../nodes/keyspace';
 
 /** How far the time of a file may be off: engines round it, and their clock is only roughly known. */
 const FILE_TIME_TOLERANCE_MS = 3000;
 
 /** @param since ms since 1970 @throws Failure */
-export async function wasWrittenSince(
+export async function wasFileWrittenSince(
   monitor: EngineAccess,
   node: NodeSnapshot,
   path: string,
   since: number,
 ): Promise<boolean> {
   const engine = await monitor.connect();
-  const file = await statFile(engine, requireContainer(node).id, path);
+  const file = await statContainerFile(engine, requireContainer(node).id, path);
   return file !== undefined && engine.toLocalTime(file.changedAt) >= since - FILE_TIME_TOLERANCE_MS;
 }
 
@@ -30,7 +30,7 @@ export async function wasWrittenSince(
  * @returns the names of the settings that were set back
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function undoSettings(
+export async function undoSettingChanges(
   monitor: EngineAccess,
   node: NodeSnapshot,
   server: ConnectedServer,
@@ -39,7 +39,7 @@ export async function undoSettings(
 ): Promise<string[]> {
   const undoneNames: string[] = [];
   for (const { name, before, during } of changes.toReversed()) {
-    if ((await querySetting(server, name)) !== during) continue;
+    if ((await queryConfigValue(server, name)) !== during) continue;
     await server.connection.run(['CONFIG', 'SET', name, before], timeLimits.stalledReply);
     undoneNames.unshift(name);
   }
@@ -58,7 +58,7 @@ async function isAnyChangeInConfigFile(
   notedAt: number,
 ): Promise<boolean> {
   const file = (await queryInfo(server, 'server')).get('config_file');
-  if (!file || !posix.isAbsolute(file) || !(await wasWrittenSince(monitor, node, file, notedAt)))
+  if (!file || !posix.isAbsolute(file) || !(await wasFileWrittenSince(monitor, node, file, notedAt)))
     return false;
   const content = String(await readContainerFile(await monitor.connect(), requireContainer(node).id, file));
   // Without this line, it is the user who has edited the file.

@@ -3,16 +3,16 @@ import type { Engine } from '../../core/docker/engine';
 import {
   readTemporaryTopologies,
   removeRunPin,
-  removeTemporaryMarks,
+  removeTemporaryMarkers,
 } from '../../core/docker/records/temporary-marks';
 import { type Lease, LeaseTaken } from '../../core/locks/lease';
-import { requireExisting } from '../../core/model/failure';
+import { requireTopologyExists } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { scaleTimeout } from '../../core/time-limits';
-import { NotYet, waitUntil } from '../nodes/wait';
-import { RUN_HOLDER, takeOverRunLease } from './run-lease';
+import { ConditionNotMet, waitUntil } from '../nodes/wait';
+import { RUN_LEASE_HOLDER, takeOverRunLease } from './run-lease';
 
 /** How long another process may take to remove the topology, or to make it an ordinary one. */
 const LEASE_WAIT_TIMEOUT_MS = 60_000;
@@ -31,18 +31,22 @@ export async function makeTopologyPermanent(
   if (!topology.temporary) return;
   const { id, name } = topology;
   const engine = await monitor.connect();
-  const { lease } = await waitUntil(text('Checking {0}', name), () => tryLease(engine, topology, operation), {
-    signal: operation.signal,
-    step: operation.step,
-    timeoutMs: scaleTimeout(LEASE_WAIT_TIMEOUT_MS),
-  });
+  const { lease } = await waitUntil(
+    text('Checking {0}', name),
+    () => tryTakeLease(engine, topology, operation),
+    {
+      signal: operation.signal,
+      step: operation.step,
+      timeoutMs: scaleTimeout(LEASE_WAIT_TIMEOUT_MS),
+    },
+  );
   if (!lease) return;
   try {
     if ((await readTemporaryTopologies(engine)).has(id)) {
       const what = text('{0} is now a permanent topology, so later runs will not reuse or remove it', name);
-      await removeTemporaryMarks(engine, id);
+      await removeTemporaryMarkers(engine, id);
       await removeRunPin(engine, id);
-      await lease.prove();
+      await lease.assertHeld();
       (operation.onRemark ?? notify)(what);
       activity.addEvent(id, { severity: 'info', what, nodes: [] });
     }
@@ -50,20 +54,22 @@ export async function makeTopologyPermanent(
     await lease.release();
   }
   await monitor.relist();
-  if (topology.nodes.length > 0) requireExisting(monitor.store.get(id));
+  if (topology.nodes.length > 0) requireTopologyExists(monitor.store.get(id));
 }
 
 /** @returns no lease if a run has it */
-async function tryLease(
+async function tryTakeLease(
   engine: Engine,
   { id, name }: TopologySnapshot,
   { signal, step }: OperationContext,
-): Promise<{ readonly lease?: Lease } | NotYet> {
+): Promise<{ readonly lease?: Lease } | ConditionNotMet> {
   const onWait = (): void => step(text('Checking whether a run still uses {0}', name));
   try {
-    return { lease: await takeOverRunLease(engine, id, 'keep', { signal, onWait }) };
+    return { lease: await takeOverRunLease(engine, id, 'keep', { signal, onWaitForHolder: onWait }) };
   } catch (error) {
     if (!(error instanceof LeaseTaken)) throw error;
-    return error.holder === RUN_HOLDER ? {} : new NotYet('another process is removing or keeping it');
+    return error.holder === RUN_LEASE_HOLDER
+      ? {}
+      : new ConditionNotMet('another process is removing or keeping it');
   }
 }

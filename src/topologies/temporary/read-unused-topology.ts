@@ -3,9 +3,9 @@ import { readReuseOffers } from '../../core/docker/records/reuse-offers';
 import { LeaseTaken } from '../../core/locks/lease';
 import { errorMessage } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { nodeHandles } from '../nodes/node-handle';
+import { createNodeHandles } from '../nodes/node-handle';
 import { isExpectedError } from '../nodes/server-errors';
-import { assertUntouched, forgetReads } from './reset-topology';
+import { assertDataUntouched, clearReadsFromStatistics } from './reset-topology';
 import { takeOverRunLease } from './run-lease';
 
 /**
@@ -20,31 +20,32 @@ export async function withUncountedReads<T>(
 ): Promise<T> {
   if (topology.temporary !== 'reusable') return read();
   const engine = await monitor.connect();
-  const readCurrentOffer = async (): Promise<string | undefined> =>
+  const readOfferVolume = async (): Promise<string | undefined> =>
     (await readReuseOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
   /** The next run checks the topology itself, and says why it replaces it. */
-  const leaveToNextRun = (error: unknown): undefined => {
+  const logExpectedError = (error: unknown): undefined => {
     if (!(error instanceof LeaseTaken || isExpectedError(error))) throw error;
     log.info(`reads from ${topology.name} stay in its statistics: ${errorMessage(error)}`);
   };
   const readOfferIfUntouched = async (): Promise<string | undefined> => {
-    const offer = await readCurrentOffer();
-    await assertUntouched(await nodeHandles(monitor, topology));
-    return offer;
+    const offerVolume = await readOfferVolume();
+    await assertDataUntouched(await createNodeHandles(monitor, topology));
+    return offerVolume;
   };
-  const clearReadStatistics = async (offer: string): Promise<void> => {
+  const clearReadStatistics = async (offerVolume: string): Promise<void> => {
     const lease = await takeOverRunLease(engine, topology.id, 'read');
     try {
       // Otherwise, a run has used the topology meanwhile, or it has become permanent.
-      if ((await readCurrentOffer()) === offer) await forgetReads(await nodeHandles(monitor, topology));
+      if ((await readOfferVolume()) === offerVolume)
+        await clearReadsFromStatistics(await createNodeHandles(monitor, topology));
     } finally {
       await lease.release();
     }
   };
-  const offer = await readOfferIfUntouched().catch(leaveToNextRun);
+  const offer = await readOfferIfUntouched().catch(logExpectedError);
   try {
     return await read();
   } finally {
-    if (offer !== undefined) await clearReadStatistics(offer).catch(leaveToNextRun);
+    if (offer !== undefined) await clearReadStatistics(offer).catch(logExpectedError);
   }
 }

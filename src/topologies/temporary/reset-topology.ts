@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Failure } from '../../core/model/failure';
-import { maskValue } from '../../core/model/mask';
-import { commandCounts, isInternalClient, parseClientList } from '../../core/model/parse/client-list';
+import { maskDirectiveValue } from '../../core/model/mask';
+import { isInternalClient, parseClientList, parseCommandCounts } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -9,9 +9,9 @@ import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { asArray } from '../../core/model/util/json';
 import type { RedisReply } from '../../core/redis/reply';
-import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
-import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { checkContainersRunning, checkTopology } from '../verify/verify-topology';
+import { isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
+import { ConditionNotMet, settleAll, waitUntil } from '../nodes/wait';
+import { checkContainersRunning, runReadinessChecks } from '../verify/verify-topology';
 
 export interface RunningTopology {
   readonly spec: Spec;
@@ -19,7 +19,7 @@ export interface RunningTopology {
 }
 
 /** How a server is set up: all that should be the same for every run. */
-export interface NodeSetup {
+export interface NodeSetupState {
   readonly settings: ReadonlyMap<string, string>;
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
@@ -49,8 +49,8 @@ const MASTER_IDENTITY_FIELD_PATTERN =
   /^(?:name|ip|port|flags|quorum|config-epoch|down-after-milliseconds|failover-timeout|parallel-syncs|.*-script)$/;
 
 /** @throws NoRoute, NoReply; ServerError, also before Redis 7 */
-export async function readNodeSetup(node: NodeHandle): Promise<NodeSetup> {
-  const roleCommands = isDataHandle(node)
+export async function readNodeSetupState(node: NodeHandle): Promise<NodeSetupState> {
+  const roleCommands = isDataNodeHandle(node)
     ? ['CONFIG GET *', 'MODULE LIST']
     : ['SENTINEL CONFIG GET *', 'SENTINEL DEBUG', 'SENTINEL MASTERS'];
   const [infoReply, users, settings, modulesOrDebug, masters] = await runAll(node, [
@@ -67,7 +67,7 @@ export async function readNodeSetup(node: NodeHandle): Promise<NodeSetup> {
     users: asArray(users).map(String),
     identity: [
       IDENTITY_INFO_FIELDS.map((field) => info.get(field)),
-      isDataHandle(node) ? asArray(modulesOrDebug).map(String).sort() : modulesOrDebug,
+      isDataNodeHandle(node) ? asArray(modulesOrDebug).map(String).sort() : modulesOrDebug,
       asArray(masters).map((master) =>
         sortedPairsOf(master).filter(([field]) => MASTER_IDENTITY_FIELD_PATTERN.test(field)),
       ),
@@ -81,8 +81,8 @@ export async function readNodeSetup(node: NodeHandle): Promise<NodeSetup> {
 }
 
 /** For a digest in a label, from which weak passwords could otherwise be guessed. */
-export const setupWithoutSecrets = ({ settings, users, identity }: NodeSetup): unknown => [
-  [...settings].map(([name, value]) => [name, maskValue(name, value)]),
+export const setupWithoutSecrets = ({ settings, users, identity }: NodeSetupState): unknown => [
+  [...settings].map(([name, value]) => [name, maskDirectiveValue(name, value)]),
   users.map((line) => line.replace(/ #[\da-f]{64}/g, ' #')),
   identity,
 ];
@@ -115,17 +115,17 @@ const SECRET_COMMAND_PATTERN = /^(?:config\|set|acl\|setuser)/;
 const FILE_SETTING_PATTERN = /^(?:appendonly|dir|dbfilename)$/;
 
 /** Zeroes the statistics. The count of LATENCY RESET then shows that nobody else has done so. */
-export async function resetStatistics(nodes: readonly NodeHandle[]): Promise<void> {
+export async function resetServerStatistics(nodes: readonly NodeHandle[]): Promise<void> {
   await settleAll(
     nodes
-      .filter(isDataHandle)
+      .filter(isDataNodeHandle)
       .map((node) => runAll(node, ['CONFIG RESETSTAT', 'LATENCY RESET', 'ACL LOG RESET', 'SLOWLOG RESET'])),
   );
 }
 
 /** @returns the commands that were called since the statistics were reset */
 async function assertCommandsUnused(node: NodeHandle, ...patterns: readonly RegExp[]): Promise<string[]> {
-  const counts = commandCounts(parseInfo(String(await node.connection.run(['INFO', 'commandstats']))));
+  const counts = parseCommandCounts(parseInfo(String(await node.connection.run(['INFO', 'commandstats']))));
   if (!counts.has('latency|reset')) throw changedSinceCreationFailure(node.name, 'its statistics were reset');
   for (const [command, { done }] of counts)
     if (done > 0 && patterns.some((pattern) => pattern.test(command)))
@@ -134,7 +134,7 @@ async function assertCommandsUnused(node: NodeHandle, ...patterns: readonly RegE
 }
 
 /** The commands with a key that we send ourselves to watch a server (core/redis/queries/query-access.ts, core/redis/usage-meter.ts). */
-const OWN_PROBE_PATTERN = /^(?:pfcount|memory\|usage)$/;
+const MONITOR_PROBE_COMMAND_PATTERN = /^(?:pfcount|memory\|usage)$/;
 
 /**
  * Whether a command works with data, by its entry in the reply to COMMAND INFO. Reading counts too: a worker that polls a
@@ -155,13 +155,16 @@ const writesData = (entry: unknown): boolean =>
  * A program that connects for each job is in no list of clients, but its commands are counted.
  * @param indicatesUse which commands, by their entries in the reply to COMMAND INFO, show that the server was used
  */
-async function assertNoCommands(node: NodeHandle, indicatesUse: (entry: unknown) => boolean): Promise<void> {
+async function assertNoDataCommandsRun(
+  node: NodeHandle,
+  indicatesUse: (entry: unknown) => boolean,
+): Promise<void> {
   const commands = await assertCommandsUnused(node, IRREVERSIBLE_COMMAND_PATTERN, SECRET_COMMAND_PATTERN);
   // A replica also counts what its master sent it while the last run was being emptied.
   if (node.role !== 'master') return;
   const [entries] = await runAll(node, [['COMMAND', 'INFO', ...commands]]);
   const usedCommands = commands.filter(
-    (name, i) => !OWN_PROBE_PATTERN.test(name) && indicatesUse(asArray(entries)[i]),
+    (name, i) => !MONITOR_PROBE_COMMAND_PATTERN.test(name) && indicatesUse(asArray(entries)[i]),
   );
   if (usedCommands.length > 0)
     throw changedSinceCreationFailure(
@@ -171,34 +174,35 @@ async function assertNoCommands(node: NodeHandle, indicatesUse: (entry: unknown)
 }
 
 /** Makes sure that nothing has worked with the data since the last run. @throws Failure, NoRoute, NoReply, ServerError */
-export async function assertUntouched(nodes: readonly NodeHandle[]): Promise<void> {
-  await settleAll(nodes.filter(isDataHandle).map((node) => assertNoCommands(node, usesData)));
+export async function assertDataUntouched(nodes: readonly NodeHandle[]): Promise<void> {
+  await settleAll(nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, usesData)));
 }
 
 /** Takes reads out of the statistics. @throws Failure if anything else was done; NoRoute, NoReply, ServerError */
-export async function forgetReads(nodes: readonly NodeHandle[]): Promise<void> {
-  await settleAll(nodes.filter(isDataHandle).map((node) => assertNoCommands(node, writesData)));
-  await resetStatistics(nodes);
+export async function clearReadsFromStatistics(nodes: readonly NodeHandle[]): Promise<void> {
+  await settleAll(nodes.filter(isDataNodeHandle).map((node) => assertNoDataCommandsRun(node, writesData)));
+  await resetServerStatistics(nodes);
 }
 
 /** Takes back the settings and users of a run. @throws Failure if anything else differs; NoRoute, NoReply, ServerError */
-export async function restoreSetup(node: NodeHandle, baseline: NodeSetup): Promise<void> {
-  const current = await readNodeSetup(node);
-  if (!isDeepStrictEqual(current.identity, baseline.identity))
+export async function restoreNodeSetup(node: NodeHandle, baseline: NodeSetupState): Promise<void> {
+  const currentSetup = await readNodeSetupState(node);
+  if (!isDeepStrictEqual(currentSetup.identity, baseline.identity))
     throw changedSinceCreationFailure(node.name, 'it was restarted, or its role, slots or peers changed');
-  if (isDataHandle(node)) {
+  if (isDataNodeHandle(node)) {
     await assertCommandsUnused(node, IRREVERSIBLE_COMMAND_PATTERN);
-    const userNamesOf = ({ users }: NodeSetup): string[] => users.map((line) => line.split(' ')[1] ?? '');
-    const addedUsers = userNamesOf(current).filter((name) => !userNamesOf(baseline).includes(name));
+    const userNamesOf = ({ users }: NodeSetupState): string[] =>
+      users.map((line) => line.split(' ')[1] ?? '');
+    const addedUsers = userNamesOf(currentSetup).filter((name) => !userNamesOf(baseline).includes(name));
     const changedSettings = [...baseline.settings].filter(
-      ([name, value]) => current.settings.get(name) !== value && !FILE_SETTING_PATTERN.test(name),
+      ([name, value]) => currentSetup.settings.get(name) !== value && !FILE_SETTING_PATTERN.test(name),
     );
     await runAll(node, [
       ...changedSettings.map((setting) => ['CONFIG', 'SET', ...setting]),
       ...addedUsers.map((name) => ['ACL', 'DELUSER', name]),
     ]);
   }
-  if (!isDeepStrictEqual(await readNodeSetup(node), baseline))
+  if (!isDeepStrictEqual(await readNodeSetupState(node), baseline))
     throw changedSinceCreationFailure(node.name, 'its settings or users changed');
 }
 
@@ -206,11 +210,11 @@ export async function restoreSetup(node: NodeHandle, baseline: NodeSetup): Promi
  * Makes sure that no program has used a server since the last run, or is still connected to it.
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
-export async function assertUnused(node: NodeHandle, signal: AbortSignal): Promise<void> {
-  await assertUntouched([node]);
-  const hasNoClients = async (): Promise<true | NotYet> => {
+export async function assertNodeUnused(node: NodeHandle, signal: AbortSignal): Promise<void> {
+  await assertDataUntouched([node]);
+  const hasNoClients = async (): Promise<true | ConditionNotMet> => {
     const clients = parseClientList(String(await node.connection.run(['CLIENT', 'LIST'])));
-    return clients.every(isInternalClient) || new NotYet('a program is still connected');
+    return clients.every(isInternalClient) || new ConditionNotMet('a program is still connected');
   };
   // Our own connections have no name for a moment.
   await waitUntil(text('Checking {0}', node.name), hasNoClients, { signal, timeoutMs: 1000 });
@@ -221,7 +225,7 @@ export async function assertUnused(node: NodeHandle, signal: AbortSignal): Promi
  * @throws Failure, Cancelled, NoRoute, NoReply, ServerError
  */
 export async function emptyTopology({ spec, nodes }: RunningTopology, signal: AbortSignal): Promise<void> {
-  const dataNodes = nodes.filter(isDataHandle);
+  const dataNodes = nodes.filter(isDataNodeHandle);
   await settleAll(
     dataNodes.map((node) =>
       runAll(node, [
@@ -231,14 +235,14 @@ export async function emptyTopology({ spec, nodes }: RunningTopology, signal: Ab
       ]),
     ),
   );
-  const failedCheck = (await checkTopology(spec, nodes, RESET_TIMEOUT_MS, signal)).find(
+  const failedCheck = (await runReadinessChecks(spec, nodes, RESET_TIMEOUT_MS, signal)).find(
     ({ outcome }) => outcome === 'failed',
   );
   if (failedCheck)
     throw new Failure(text('The topology is not ready'), { why: failedCheck.evidence.join('; ') });
   await settleAll(
     dataNodes.map(async (node) => {
-      await waitUntil(text('Checking {0}', node.name), () => isEmpty(node), {
+      await waitUntil(text('Checking {0}', node.name), () => checkIsEmpty(node), {
         signal,
         timeoutMs: RESET_TIMEOUT_MS,
       });
@@ -247,10 +251,10 @@ export async function emptyTopology({ spec, nodes }: RunningTopology, signal: Ab
       if (!asArray(appendOnly).includes('yes')) await runAll(node, ['SAVE']);
     }),
   );
-  await resetStatistics(nodes);
+  await resetServerStatistics(nodes);
 }
 
-async function isEmpty(node: NodeHandle): Promise<true | NotYet> {
+async function checkIsEmpty(node: NodeHandle): Promise<true | ConditionNotMet> {
   const [infoReply, functions, modules] = await runAll(node, [
     'INFO memory keyspace',
     'FUNCTION LIST',
@@ -258,10 +262,11 @@ async function isEmpty(node: NodeHandle): Promise<true | NotYet> {
   ]);
   const [indexes] = asArray(modules).flat().includes('search') ? await runAll(node, ['FT._LIST']) : [];
   const info = parseInfo(String(infoReply));
-  if ([...info.keys()].some((field) => /^db\d+$/.test(field))) return new NotYet('it still has keys');
-  if (asArray(indexes).length > 0) return new NotYet('it still has search indexes');
+  if ([...info.keys()].some((field) => /^db\d+$/.test(field)))
+    return new ConditionNotMet('it still has keys');
+  if (asArray(indexes).length > 0) return new ConditionNotMet('it still has search indexes');
   return (
     (info.get('number_of_cached_scripts') === '0' && asArray(functions).length === 0) ||
-    new NotYet('it still has scripts')
+    new ConditionNotMet('it still has scripts')
   );
 }

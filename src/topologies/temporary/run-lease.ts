@@ -9,20 +9,20 @@
 
 import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { isConflict } from '../../core/docker/engine-errors';
+import { isConflictError } from '../../core/docker/engine-errors';
 import { readLeasePins } from '../../core/docker/records/run-pins';
 import { type Lease, type LeaseOptions, LeaseTaken, takeLease } from '../../core/locks/lease';
 import { LABEL } from '../../core/stored/labels';
 
 /** How a run describes itself as the holder of a lease. Others hold it only for a moment. */
-export const RUN_HOLDER = 'run';
+export const RUN_LEASE_HOLDER = 'run';
 
 const leaseName = (topology: string): string => `${topology}-run`;
 
 /** Exits with 0 when its input closes, and also when the engine stops it. */
 const WAIT_FOR_DISCONNECT_SCRIPT = 'exec 3<&0; trap "exit 0" TERM; cat <&3 >/dev/null & wait';
 
-export interface RunLease extends Pick<Lease, 'prove' | 'release'> {
+export interface RunLease extends Pick<Lease, 'assertHeld' | 'release'> {
   /** Gives the lease up, but leaves its pin as a killed run would, so that the next run cleans up. @throws Failure */
   abandon(): Promise<void>;
 }
@@ -48,20 +48,22 @@ export async function takeRunLease(
     labels: { [LABEL.temporary]: topology },
   };
   const take = async (): Promise<void> => {
-    takenLease = await takeLease(engine, leaseName(topology), RUN_HOLDER, { signal });
+    takenLease = await takeLease(engine, leaseName(topology), RUN_LEASE_HOLDER, { signal });
     await onTaken();
   };
-  const pin = await startHelperContainer(engine, options, take, signal).catch(async (error: unknown) => {
-    await takenLease?.release();
-    // The engine refuses a second container of that name.
-    throw !takenLease && isConflict(error) ? new LeaseTaken(RUN_HOLDER) : error;
-  });
+  const pinContainer = await startHelperContainer(engine, options, take, signal).catch(
+    async (error: unknown) => {
+      await takenLease?.release();
+      // The engine refuses a second container of that name.
+      throw !takenLease && isConflictError(error) ? new LeaseTaken(RUN_LEASE_HOLDER) : error;
+    },
+  );
   const lease = takenLease as Lease;
   return {
-    prove: () => lease.prove(),
-    release: () => lease.release().finally(() => pin.release()),
+    assertHeld: () => lease.assertHeld(),
+    release: () => lease.release().finally(() => pinContainer.release()),
     abandon() {
-      pin.abandon();
+      pinContainer.disconnect();
       return lease.release();
     },
   };
@@ -78,7 +80,8 @@ export async function takeOverRunLease(
   options: LeaseOptions = {},
 ): Promise<Lease> {
   const assertUnpinned = async (): Promise<void> => {
-    if ((await readLeasePins(engine)).get(topology)?.state === 'connected') throw new LeaseTaken(RUN_HOLDER);
+    if ((await readLeasePins(engine)).get(topology)?.state === 'connected')
+      throw new LeaseTaken(RUN_LEASE_HOLDER);
   };
   await assertUnpinned();
   const lease = await takeLease(engine, leaseName(topology), holder, options);

@@ -28,14 +28,14 @@ const CLOCK_SKEW_TOLERANCE_MS = DAY_MS;
  * @param now ms since 1970
  * @param externalHosts names and addresses at which clients on other machines reach its nodes
  */
-export function createAuthority(
+export function createCertificateAuthority(
   topology: { readonly id: string; readonly name: string },
   now: number,
   externalHosts: readonly string[] = [],
 ): CertificateIssuer {
   const { privateKey } = createKeyPair();
   const caCertificate = createSelfSignedCertificate(authorityName(topology), privateKey, now);
-  return loadAuthority(caCertificate, pemOf(privateKey), now, externalHosts);
+  return loadCertificateAuthority(caCertificate, pemOf(privateKey), now, externalHosts);
 }
 
 /**
@@ -60,10 +60,10 @@ function createSelfSignedCertificate(name: string, privateKey: KeyObject, now: n
 /**
  * Loads an authority, which issues certificates that are valid no longer than its own.
  * @param now ms since 1970
- * @param externalHosts as for {@link createAuthority}
+ * @param externalHosts as for {@link createCertificateAuthority}
  * @throws Error when `certificatePem` and `key` are not a certificate and key
  */
-export function loadAuthority(
+export function loadCertificateAuthority(
   certificatePem: string,
   key: string,
   now: number,
@@ -72,12 +72,12 @@ export function loadAuthority(
   const caCertificate = new X509Certificate(certificatePem);
   const signingKey = createPrivateKey(key);
   const { from } = validityPeriod(now);
-  const until = Math.min(validityPeriod(now).validUntil, Date.parse(caCertificate.validTo));
+  const validUntil = Math.min(validityPeriod(now).validUntil, Date.parse(caCertificate.validTo));
   const commonFields = {
     issuer: commonNameOf(caCertificate),
     issuerKey: createPublicKey(signingKey),
     from,
-    validUntil: until,
+    validUntil,
   };
   return {
     certificate: certificatePem,
@@ -85,8 +85,13 @@ export function loadAuthority(
     issue(node: CertificateSubject) {
       const { privateKey, publicKey } = createKeyPair();
       const localHosts = [node.container, node.name, 'localhost', node.address, '127.0.0.1'];
-      const server = splitNamesAndAddresses([...localHosts, ...externalHosts]);
-      const fields = { ...commonFields, subject: node.container.slice(0, 64), publicKey, server };
+      const subjectAltNames = splitNamesAndAddresses([...localHosts, ...externalHosts]);
+      const fields = {
+        ...commonFields,
+        subject: node.container.slice(0, 64),
+        publicKey,
+        server: subjectAltNames,
+      };
       return { certificate: createCertificate(fields, signingKey), key: pemOf(privateKey) };
     },
   };
@@ -118,11 +123,11 @@ const ALL_INTERFACES = '0.0.0.0';
  * is known, and those that the machines of a Swarm use among themselves.
  */
 export function findExternalHosts(
-  { local, portHosts }: Pick<Engine, 'local' | 'portHosts'>,
+  { local, publishedPortHosts }: Pick<Engine, 'local' | 'publishedPortHosts'>,
   { publishOn }: Pick<ContainerSettings, 'publishOn'>,
 ): string[] {
   if (publishOn !== ALL_INTERFACES) return [publishOn];
-  if (!local) return [...portHosts];
+  if (!local) return [...publishedPortHosts];
   return Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .filter(({ family, internal }) => family === 'IPv4' && !internal)

@@ -139,9 +139,9 @@ export function derInteger(bytes: Uint8Array): Buffer {
   return derValue(0x02, (trimmed[0] ?? 0) & 0x80 ? Buffer.concat([Buffer.alloc(1), trimmed]) : trimmed);
 }
 
-/** @param unused number of unused bits at the end */
-export const derBitString = (bytes: Uint8Array, unused = 0): Buffer =>
-  derValue(0x03, Buffer.from([unused]), bytes);
+/** @param unusedBits number of unused bits at the end */
+export const derBitString = (bytes: Uint8Array, unusedBits = 0): Buffer =>
+  derValue(0x03, Buffer.from([unusedBits]), bytes);
 
 /**
  * Encodes an identifier such as `2.5.29.17`: the first two numbers share a byte, and the others are split into groups

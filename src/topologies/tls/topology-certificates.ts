@@ -1,24 +1,24 @@
 import { X509Certificate } from 'node:crypto';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles, readContainerFile } from '../../core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../core/docker/files/files';
 import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
-import { causedBy, Failure } from '../../core/model/failure';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
 import type { CertificateIssuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { Provisioner } from '../../core/monitor/roles';
+import type { NodeProvisioner } from '../../core/monitor/roles';
 import type { Task } from '../nodes/task';
 import {
-  CA_KEY,
+  CA_KEY_PATH,
   CERTIFICATE_EXPIRY_THRESHOLD_MS,
-  INDEX_WITHOUT_CA_KEY,
-  NODE_CERTIFICATE,
+  NODE_CERTIFICATE_PATH,
+  NODE_INDEX_WITHOUT_CA_KEY,
   tlsFiles,
 } from '../server-config/tls';
-import { PRIVATE_FILE } from '../servers/inspect-image';
-import { findExternalHosts, loadAuthority, renewAuthorityCertificate } from './authority';
+import { SERVER_ONLY_FILE_ATTRIBUTES } from '../servers/inspect-image';
+import { findExternalHosts, loadCertificateAuthority, renewAuthorityCertificate } from './authority';
 
 /**
  * The certificate authority of an existing topology, for issuing certificates to its nodes. An authority that expires
@@ -26,8 +26,8 @@ import { findExternalHosts, loadAuthority, renewAuthorityCertificate } from './a
  * @param extraHosts names and addresses to include in certificates, in addition to those from the settings
  * @throws Failure when no node has the authority's key any longer, or it is invalid; Cancelled
  */
-export async function loadIssuer(
-  monitor: Provisioner,
+export async function loadCertificateIssuer(
+  monitor: NodeProvisioner,
   topology: TopologySnapshot,
   signal: AbortSignal,
   extraHosts: readonly string[] = [],
@@ -39,28 +39,28 @@ export async function loadIssuer(
   try {
     const isValidLongEnough =
       Date.parse(new X509Certificate(certificate).validTo) - now > CERTIFICATE_EXPIRY_THRESHOLD_MS;
-    if (isValidLongEnough) return loadAuthority(certificate, key, now, externalHosts);
+    if (isValidLongEnough) return loadCertificateAuthority(certificate, key, now, externalHosts);
     // The renewed certificate is stored next to its key, so that later operations find it.
     const renewedCertificate = renewAuthorityCertificate(certificate, key, now);
-    await putFiles(
+    await writeContainerFiles(
       engine,
       containerId,
       DATA_DIR,
-      [{ path: CA_CERTIFICATE_PATH, content: renewedCertificate, ...PRIVATE_FILE }],
+      [{ path: CA_CERTIFICATE_PATH, content: renewedCertificate, ...SERVER_ONLY_FILE_ATTRIBUTES }],
       {
         signal,
       },
     );
     monitor.credentials.rememberCaCertificate(topology.id, renewedCertificate);
-    return loadAuthority(renewedCertificate, key, now, externalHosts);
+    return loadCertificateAuthority(renewedCertificate, key, now, externalHosts);
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(text('The certificate authority of {0} cannot be used', topology.name), {
-      ...causedBy(error),
+      ...causeOptionsOf(error),
       next: text(
         'Restore {0} and {1} in a node’s volume, or create the topology again.',
         CA_CERTIFICATE_PATH,
-        CA_KEY,
+        CA_KEY_PATH,
       ),
     });
   }
@@ -84,7 +84,7 @@ async function readAuthority(
   signal?: AbortSignal,
 ): Promise<StoredAuthority> {
   for (const { id } of topology.nodes.map(requireContainer)) {
-    const key = await readContainerFile(engine, id, `${DATA_DIR}/${CA_KEY}`, signal);
+    const key = await readContainerFile(engine, id, `${DATA_DIR}/${CA_KEY_PATH}`, signal);
     const certificate =
       key && (await readContainerFile(engine, id, `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, signal));
     if (certificate) return { certificate: certificate.toString(), key: key.toString(), containerId: id };
@@ -94,7 +94,7 @@ async function readAuthority(
     {
       next: text(
         'The key is needed to issue certificates for new nodes. Restore {0} in a node’s volume, or create the topology again.',
-        `${DATA_DIR}/${CA_KEY}`,
+        `${DATA_DIR}/${CA_KEY_PATH}`,
       ),
     },
   );
@@ -112,8 +112,8 @@ export async function copyCaKey(
 ): Promise<void> {
   const { key, containerId } = await readAuthority(engine, topology);
   if (containerId === targetContainerId) return;
-  const file = { path: CA_KEY, content: key, ...PRIVATE_FILE };
-  await putFiles(engine, targetContainerId, DATA_DIR, [file]);
+  const file = { path: CA_KEY_PATH, content: key, ...SERVER_ONLY_FILE_ATTRIBUTES };
+  await writeContainerFiles(engine, targetContainerId, DATA_DIR, [file]);
 }
 
 /**
@@ -121,8 +121,8 @@ export async function copyCaKey(
  * @returns the certificate
  * @throws Failure, Cancelled
  */
-export async function issueCertificate(
-  { monitor, topology, operation }: Task<Provisioner>,
+export async function issueNodeCertificate(
+  { monitor, topology, operation }: Task<NodeProvisioner>,
   node: NodeSnapshot,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
@@ -131,18 +131,18 @@ export async function issueCertificate(
   const addresses = Object.values(NetworkSettings.Networks ?? {})
     .flatMap((network) => [network?.IPAddress, network?.IPAMConfig?.IPv4Address])
     .filter((address): address is string => Boolean(address));
-  const issuer = await loadIssuer(monitor, topology, operation.signal, addresses);
+  const issuer = await loadCertificateIssuer(monitor, topology, operation.signal, addresses);
   const certifiedNode = {
     container,
     name: node.name,
     address: ip ?? addresses[0] ?? '127.0.0.1',
-    index: INDEX_WITHOUT_CA_KEY,
+    index: NODE_INDEX_WITHOUT_CA_KEY,
   };
   const files = tlsFiles(certifiedNode, issuer).map(({ name: path, content }) => ({
     path,
     content,
-    ...PRIVATE_FILE,
+    ...SERVER_ONLY_FILE_ATTRIBUTES,
   }));
-  await putFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
-  return files.find(({ path }) => path === NODE_CERTIFICATE)?.content;
+  await writeContainerFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
+  return files.find(({ path }) => path === NODE_CERTIFICATE_PATH)?.content;
 }

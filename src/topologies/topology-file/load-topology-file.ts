@@ -5,15 +5,15 @@ import { stripComments } from 'jsonc-parser';
 import { URI } from 'vscode-uri';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
+import { assertSupportedEncoding, decodeText } from '../../core/model/util/decode-text';
 import { hashFileUri } from './file-uri-hash';
 import {
-  checkFileSize,
+  assertJsonFileSize,
   type JsonFileFormat,
   MAX_JSON_FILE_BYTES,
   type ParsedTopologyFile,
   parseJsonFile,
-  TOPOLOGY_FORMAT,
+  TOPOLOGY_FILE_FORMAT,
 } from './topology-file';
 
 export interface TopologyFile extends ParsedTopologyFile {
@@ -23,7 +23,7 @@ export interface TopologyFile extends ParsedTopologyFile {
 
 /** Reads a topology file from this machine's disk. @throws Failure */
 export const loadTopologyFile = async (path: string): Promise<TopologyFile> => ({
-  ...(await loadJsonFile(TOPOLOGY_FORMAT, path)),
+  ...(await loadJsonFile(TOPOLOGY_FILE_FORMAT, path)),
   uriHash: hashFileUri(URI.file(resolve(path))),
 });
 
@@ -33,10 +33,10 @@ export async function loadJsonFile<Parsed extends object>(
   path: string,
 ): Promise<Parsed> {
   const bytes = await readSmallFile(path);
-  checkFileSize(format, bytes.length, path);
+  assertJsonFileSize(format, bytes.length, path);
   const content = decodeText(bytes);
   // Comments are often in the system's encoding, such as GBK, and do no harm.
-  checkEncoding(stripComments(content), path);
+  assertSupportedEncoding(stripComments(content), path);
   return parseJsonFile(format, content, resolve(path));
 }
 

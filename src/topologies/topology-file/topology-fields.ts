@@ -3,7 +3,7 @@ import { Failure } from '../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import { isSecretName, maskArgument } from '../../core/model/mask';
 import { majorityOf } from '../../core/model/sizes';
-import { defaultSpec, type Shape, type Spec } from '../../core/model/spec';
+import { defaultSpec, type Spec, type TopologyShape } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
 import { extraConfigProblem, specProblems } from '../../core/model/validate-spec';
@@ -17,11 +17,11 @@ export interface FieldProblem {
   /** The field names and list indexes that lead to the wrong field. */
   readonly path: readonly (string | number)[];
   /** Whether the name of the field is wrong, rather than its value. */
-  readonly isInName?: true;
+  readonly isInFieldName?: true;
   readonly what: Text;
 }
 
-export type CheckedFields =
+export type FieldCheckResult =
   { readonly spec: Spec; readonly fields: TopologyFields } | { readonly problems: readonly FieldProblem[] };
 
 const FIELD_TYPES = new Map(
@@ -53,8 +53,8 @@ export const invalidTopologyFailure = (source: string, problems: readonly Text[]
   });
 
 /** @returns the spec and the given fields in their standard form, or everything that is wrong with them */
-export function checkTopologyFields(input: object, defaultName: string): CheckedFields {
-  const fields = normalizeFields(input);
+export function checkTopologyFields(input: object, defaultName: string): FieldCheckResult {
+  const fields = normalizeTopologyFields(input);
   const shape = SHAPE_NAMES.find((one) => one === fields.shape);
   const { error } = (shape ? SHAPE_SCHEMAS[shape] : topologySchema).safeParse(fields);
   if (!shape || error)
@@ -63,7 +63,7 @@ export function checkTopologyFields(input: object, defaultName: string): Checked
   if (shape === 'cluster' && 'replicas' in fields) {
     if ((fields.replicasPerMaster ?? fields.replicas) !== fields.replicas) {
       const what = text('In a cluster, “replicas” is the same as “replicasPerMaster”. Keep one of them.');
-      return { problems: [{ path: ['replicas'], isInName: true, what }] };
+      return { problems: [{ path: ['replicas'], isInFieldName: true, what }] };
     }
     fields.replicasPerMaster = fields.replicas;
     delete fields.replicas;
@@ -78,7 +78,7 @@ export function checkTopologyFields(input: object, defaultName: string): Checked
 }
 
 /** Rewrites what can have only one meaning, such as `"2"` and `"Cluster"`, and leaves the rest for the schema to judge. */
-export function normalizeFields(input: object): Record<string, unknown> {
+export function normalizeTopologyFields(input: object): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(input)
       .filter(([name, value]) => name !== '$schema' && value !== undefined && value !== null)
@@ -121,19 +121,19 @@ function parseStringValue(name: string, value: string): unknown {
   }
 }
 
-export const withSuggestion = (what: Text, suggestion: string | undefined): Text =>
+export const withDidYouMean = (what: Text, suggestion: string | undefined): Text =>
   suggestion === undefined ? what : text('{0} Did you mean “{1}”?', what, suggestion);
 
 /** Never quotes a value: it may be a password in the wrong field. */
 function describeIssue(
   issue: z.core.$ZodIssue,
   fields: TopologyFields,
-  shape: Shape | undefined,
+  shape: TopologyShape | undefined,
 ): FieldProblem[] {
   if (issue.code === 'unrecognized_keys')
     return issue.keys
       .slice(0, MAX_FIELD_PROBLEMS)
-      .map((name) => ({ path: [name], isInName: true, what: describeUnknownField(name, shape) }));
+      .map((name) => ({ path: [name], isInFieldName: true, what: describeUnknownField(name, shape) }));
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   const name = String(path[0]);
   const what = text('“{0}” must be {1}.', name, describeExpectedValue(issue, name));
@@ -142,7 +142,7 @@ function describeIssue(
   return [
     {
       path,
-      what: isMisspelledOption ? withSuggestion(what, closestWord(value, issue.values.map(String))) : what,
+      what: isMisspelledOption ? withDidYouMean(what, closestWord(value, issue.values.map(String))) : what,
     },
   ];
 }
@@ -159,7 +159,7 @@ function describeExpectedValue(issue: z.core.$ZodIssue, name: string): Text {
 }
 
 /** Maps the field names of other tools to ours. */
-const SYNONYMS: ReadonlyMap<string, string> = new Map([
+const FIELD_NAME_SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['mode', 'shape'],
   ['type', 'shape'],
   ['version', 'image'],
@@ -171,7 +171,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['rdb', 'seed'],
 ]);
 
-function describeUnknownField(name: string, shape: Shape | undefined): Text {
+function describeUnknownField(name: string, shape: TopologyShape | undefined): Text {
   if (shape && FIELD_TYPES.has(name))
     return text('“{0}” is not supported when “shape” is “{1}”.', name, shape);
   if (isSecretName(name))
@@ -179,9 +179,9 @@ function describeUnknownField(name: string, shape: Shape | undefined): Text {
       '“{0}” is not supported: it would be stored in plain text. Set “auth” to “password”, and provide the password when you create the topology.',
       name.slice(0, 60),
     );
-  const knownNames = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
-  const suggestion = closestWord(SYNONYMS.get(name) ?? name, knownNames);
-  return withSuggestion(text('“{0}” is not supported.', name.slice(0, 60)), suggestion);
+  const supportedNames = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
+  const suggestion = closestWord(FIELD_NAME_SYNONYMS.get(name) ?? name, supportedNames);
+  return withDidYouMean(text('“{0}” is not supported.', name.slice(0, 60)), suggestion);
 }
 
 function findSeedProblems(paths: readonly string[]): FieldProblem[] {
@@ -202,7 +202,7 @@ function findSpecRuleProblems(spec: Spec): FieldProblem[] {
     .slice(0, MAX_FIELD_PROBLEMS)
     .map(({ field, what }) => ({
       path: [field, ...(field === 'extraConfig' ? badLineIndexes.splice(0, 1) : [])],
-      what: withSuggestion(
+      what: withDidYouMean(
         text('“{0}”: {1}', field, what),
         // A name made from an address would show its password.
         field === 'name' && spec.name && maskArgument(spec.name) === spec.name

@@ -32,4 +32,4 @@ export function topologyNameFromPath(path: string): string {
 }
 
 /** Scheme of documents that show a spec; the text is in the query of their URI, and its file in the fragment. */
-export const SPEC_SCHEME = 'redis-topology-spec';
+export const SPEC_URI_SCHEME = 'redis-topology-spec';

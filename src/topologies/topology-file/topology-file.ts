@@ -17,7 +17,7 @@ import {
   type TopologyFields,
 } from './topology-fields';
 import { fileNameOf, topologyNameFromPath } from './topology-file-name';
-import { SHAPE_SCHEMAS, SIZE_FIELDS } from './topology-schema';
+import { SHAPE_SCHEMAS, TOPOLOGY_SIZE_FIELDS } from './topology-schema';
 
 export const MAX_JSON_FILE_BYTES = 2 ** 20;
 
@@ -29,14 +29,18 @@ export interface JsonFileFormat<Parsed extends object> {
   createFailure(file: string, problems: readonly Text[]): Failure;
 }
 
-export const TOPOLOGY_FORMAT: JsonFileFormat<ParsedTopologyFile> = {
+export const TOPOLOGY_FILE_FORMAT: JsonFileFormat<ParsedTopologyFile> = {
   example: '{ "shape": "cluster" }',
   check: (value, path) => checkTopologyFields(value, topologyNameFromPath(path)),
   createFailure: invalidTopologyFailure,
 };
 
 /** To be called before a file is read. @throws Failure if it is too large to be of this format */
-export function checkFileSize({ createFailure }: JsonFileFormat<object>, bytes: number, path: string): void {
+export function assertJsonFileSize(
+  { createFailure }: JsonFileFormat<object>,
+  bytes: number,
+  path: string,
+): void {
   if (bytes > MAX_JSON_FILE_BYTES)
     throw createFailure(fileNameOf(path), [
       text('The file is larger than 1 MB. Check that it is the right one.'),
@@ -60,7 +64,7 @@ export function parseJsonFile<Parsed extends object>(
   content: string,
   path: string,
 ): Parsed {
-  checkFileSize(format, content.length, path);
+  assertJsonFileSize(format, content.length, path);
   const file = fileNameOf(path);
   const { root, value, problem, withPosition } = parseJsonWithComments(content, file);
   if (problem) throw format.createFailure(file, [problem]);
@@ -83,7 +87,7 @@ export function parseJsonFile<Parsed extends object>(
 
 /** @param path absolute; provides the topology's name if the file does not @throws Failure */
 export const parseTopologyFile = (content: string, path: string): ParsedTopologyFile =>
-  parseJsonFile(TOPOLOGY_FORMAT, content, path);
+  parseJsonFile(TOPOLOGY_FILE_FORMAT, content, path);
 
 /** The spec of {@link parseTopologyFile}. */
 export const parseSpecFromFile = (content: string, path: string): Spec =>
@@ -108,7 +112,7 @@ export function parseJsonWithComments(content: string, file: string): ParsedJson
   };
   const errors: ParseError[] = [];
   try {
-    const root = parseTree(withPlainSpaces(source), errors, {
+    const root = parseTree(normalizeJsonSpaces(source), errors, {
       allowTrailingComma: true,
       allowEmptyContent: true,
     });
@@ -128,7 +132,7 @@ export function parseJsonWithComments(content: string, file: string): ParsedJson
 const NON_JSON_SPACE = /[^\S \t\r\n]|[\u200b-\u200f\u2060]/g;
 
 /** Replaces odd spaces outside strings and comments with plain ones, which keeps all offsets. */
-export function withPlainSpaces(source: string): string {
+export function normalizeJsonSpaces(source: string): string {
   if (source.search(NON_JSON_SPACE) < 0) return source;
   const scanner = createScanner(source);
   const tokens: string[] = [];
@@ -142,7 +146,7 @@ export function withPlainSpaces(source: string): string {
 
 /** The text that a problem is about. For a missing field, and for a whole object or list, that is the opening bracket. */
 export function findProblemRange(
-  { path, isInName }: FieldProblem,
+  { path, isInFieldName }: FieldProblem,
   root: Node,
 ): Pick<Node, 'offset' | 'length'> {
   let node = root;
@@ -156,7 +160,7 @@ export function findProblemRange(
     const [name, value] =
       node.children?.findLast(({ children }) => children?.[0]?.value === step)?.children ?? [];
     if (!name || !value) break;
-    node = isInName && depth === path.length - 1 ? name : value;
+    node = isInFieldName && depth === path.length - 1 ? name : value;
   }
   return { offset: node.offset, length: node.type === 'object' || node.children?.length ? 1 : node.length };
 }
@@ -192,7 +196,7 @@ function describeSyntaxError({ error, offset }: ParseError, source: string): Tex
 export function formatTopologyFile(spec: Spec): string {
   const defaults = Object.entries(defaultSpec(spec.shape, spec.name, spec.image));
   const defaultJsonByKey = new Map(defaults.map(([key, value]) => [key, JSON.stringify(value)]));
-  const alwaysWrittenKeys = ['name', 'image', ...SIZE_FIELDS];
+  const alwaysWrittenKeys = ['name', 'image', ...TOPOLOGY_SIZE_FIELDS];
   const writtenEntries = Object.entries(spec).filter(
     ([key, value]) =>
       key in SHAPE_SCHEMAS[spec.shape].shape &&
@@ -201,18 +205,18 @@ export function formatTopologyFile(spec: Spec): string {
   return `${JSON.stringify(Object.fromEntries(writtenEntries), null, 2)}\n`;
 }
 
-export interface FileProblem {
+export interface JsonFileProblem {
   readonly offset: number;
   readonly length: number;
   readonly what: Text;
 }
 
 /** The wrong fields of a file, each with the text to underline. Syntax errors are left to the editor. */
-export function findProblemsInFile(
+export function findProblemsInJsonFile(
   content: string,
   file: string,
-  format: JsonFileFormat<object> = TOPOLOGY_FORMAT,
-): FileProblem[] {
+  format: JsonFileFormat<object> = TOPOLOGY_FILE_FORMAT,
+): JsonFileProblem[] {
   if (content.length > MAX_JSON_FILE_BYTES) return [];
   const { root, value, problem } = parseJsonWithComments(content, file);
   if (problem || root?.type !== 'object' || !value) return [];

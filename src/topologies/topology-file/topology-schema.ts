@@ -10,7 +10,14 @@ import { APP_RIGHTS } from '../../core/model/spec';
 export const SHAPE_NAMES = ['replication', 'sentinel', 'cluster'] as const;
 
 /** The fields that say which nodes there are. */
-export const SIZE_FIELDS = ['shape', 'replicas', 'sentinels', 'quorum', 'masters', 'replicasPerMaster'];
+export const TOPOLOGY_SIZE_FIELDS = [
+  'shape',
+  'replicas',
+  'sentinels',
+  'quorum',
+  'masters',
+  'replicasPerMaster',
+];
 
 const optionalField = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
   z.optional(type).check(z.describe(description));

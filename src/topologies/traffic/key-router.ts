@@ -1,12 +1,12 @@
-import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
+import { claimedSlotsOf, myselfEntryOf } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { authoritativeMaster, votingMasters } from '../../core/model/topology';
-import type { ServerAccess } from '../../core/monitor/roles';
+import { authoritativeMaster, slotOwningMasters } from '../../core/model/topology';
+import type { RedisServerAccess } from '../../core/monitor/roles';
 import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, NotRedis, type RedisReply, ServerError } from '../../core/redis/reply';
@@ -30,7 +30,7 @@ interface RoutedCommand {
 }
 
 /** Returns an error that is to be expected while nodes fail, and throws any other. */
-export function expectNodeError(error: unknown): Error {
+export function rethrowIfUnexpected(error: unknown): Error {
   for (const errorClass of [NoRoute, NoReply, NotRedis, ServerError, Failure])
     if (error instanceof errorClass) return error;
   throw error;
@@ -46,7 +46,7 @@ export class KeyRouter {
   #isClosed = false;
 
   constructor(
-    readonly monitor: ServerAccess,
+    readonly monitor: RedisServerAccess,
     readonly topologyId: string,
     private readonly clientName: string,
   ) {}
@@ -57,7 +57,7 @@ export class KeyRouter {
 
   get masters(): readonly NodeSnapshot[] {
     const { topology } = this;
-    if (topology?.shape === 'cluster') return votingMasters(topology);
+    if (topology?.shape === 'cluster') return slotOwningMasters(topology);
     const master = topology && authoritativeMaster(topology);
     return master ? [master] : [];
   }
@@ -72,12 +72,13 @@ export class KeyRouter {
   /** Follows redirections, but repeats nothing that has failed. */
   async send(commands: readonly KeyCommand[]): Promise<ReplyOrError[]> {
     const { masters, topology } = this;
-    const ownerOf = (slot: number) => masters.find((master) => includesSlot(ownSlots(master), slot));
+    const masterOfSlot = (slot: number) =>
+      masters.find((master) => includesSlot(claimedSlotsOf(master), slot));
     const noMasterError = new NoReply('no master is serving the key');
     const requests = commands.map(
       (command): RoutedCommand => ({
         command,
-        node: topology?.shape === 'cluster' ? ownerOf(keySlot(command[1])) : masters[0],
+        node: topology?.shape === 'cluster' ? masterOfSlot(keySlot(command[1])) : masters[0],
         needsAsking: false,
         outcome: noMasterError,
       }),
@@ -122,11 +123,13 @@ export class KeyRouter {
         ({ outcome }) => outcome instanceof ServerError && ['MOVED', 'ASK'].includes(outcome.code),
       );
       if (redirected.length === 0) return [];
-      const view = parseClusterNodes(String(await connection.run(['CLUSTER', 'NODES'], timeLimits.reply)));
-      for (const request of redirected) this.#redirect(request, view);
+      const clusterView = parseClusterNodes(
+        String(await connection.run(['CLUSTER', 'NODES'], timeLimits.reply)),
+      );
+      for (const request of redirected) this.#redirect(request, clusterView);
       return redirected;
     } catch (error) {
-      for (const request of requests) request.outcome = expectNodeError(error);
+      for (const request of requests) request.outcome = rethrowIfUnexpected(error);
       return [];
     } finally {
       this.#pendingBatchCounts.set(node.id, (this.#pendingBatchCounts.get(node.id) ?? 1) - 1);
@@ -138,7 +141,7 @@ export class KeyRouter {
     const slot = keySlot(request.command[1]);
     const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
     const id = migration?.peerId ?? peers.find(({ slots }) => includesSlot(slots, slot))?.id;
-    request.node = this.topology?.nodes.find((node) => id !== undefined && selfPeer(node)?.id === id);
+    request.node = this.topology?.nodes.find((node) => id !== undefined && myselfEntryOf(node)?.id === id);
     request.needsAsking = migration !== undefined;
   }
 }

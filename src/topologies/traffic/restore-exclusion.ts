@@ -3,9 +3,9 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { parseClientList } from '../../core/model/parse/client-list';
 import {
   RESTORE_CLIENT_PREFIX,
-  SAMPLE_CLIENT_PREFIX,
-  SENDER_KEY,
-  SENDER_STOPPED_BY_RESTORE,
+  SAMPLE_TRAFFIC_CLIENT_PREFIX,
+  TRAFFIC_SENDER_ID_KEY,
+  TRAFFIC_STOPPED_BY_RESTORE_VALUE,
 } from '../../core/model/sample-traffic';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
@@ -25,7 +25,7 @@ async function hasClientNamed(connection: NodeConnection, prefix: string): Promi
 }
 
 /** A restore would take added or deleted sample keys for its own failure. @throws Failure, NoRoute, NoReply */
-export async function refuseDuringRestore(router: KeyRouter): Promise<void> {
+export async function assertNoRestoreRunning(router: KeyRouter): Promise<void> {
   const hasRestoreClient = await Promise.all(
     router.masters.map((node) => hasClientNamed(router.connectionTo(node), RESTORE_CLIENT_PREFIX)),
   );
@@ -47,9 +47,12 @@ export async function stopTrafficForRestore(
   operation: OperationContext,
 ): Promise<void> {
   const deadline = performance.now() + SENDER_STOP_TIMEOUT_MS;
-  while (performance.now() < deadline && (await hasClientNamed(connection, SAMPLE_CLIENT_PREFIX))) {
+  while (performance.now() < deadline && (await hasClientNamed(connection, SAMPLE_TRAFFIC_CLIENT_PREFIX))) {
     operation.step(text('Stopping the sample traffic'));
-    await connection.batch([['SET', SENDER_KEY, SENDER_STOPPED_BY_RESTORE, 'XX']], timeLimits.slowReply);
+    await connection.batch(
+      [['SET', TRAFFIC_SENDER_ID_KEY, TRAFFIC_STOPPED_BY_RESTORE_VALUE, 'XX']],
+      timeLimits.slowReply,
+    );
     await cancelableDelay(250, operation.signal);
   }
 }

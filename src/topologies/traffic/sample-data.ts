@@ -43,6 +43,6 @@ export function randomTrafficCommand({ hotKey }: SampleTrafficOptions, random: (
   const randomUpTo = (count: number): number => 1 + Math.floor(random() * count);
   const isHot = hotKey && random() < 0.5;
   if (!isHot && random() < 0.5) return ['HGETALL', customerKey(randomUpTo(CUSTOMER_COUNT))];
-  const product = isHot ? 1 : randomUpTo(PRODUCT_COUNT);
-  return random() < 0.5 ? ['GET', productKey(product)] : [...setProductCommand(product), 'XX'];
+  const productId = isHot ? 1 : randomUpTo(PRODUCT_COUNT);
+  return random() < 0.5 ? ['GET', productKey(productId)] : [...setProductCommand(productId), 'XX'];
 }

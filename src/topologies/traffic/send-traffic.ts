@@ -1,22 +1,23 @@
-import { isStopped } from '../../core/model/capabilities';
+import { areAllNodesStopped } from '../../core/model/capabilities';
 import { errorMessage } from '../../core/model/failure';
 import {
   type SampleTrafficOptions,
-  SENDER_KEY,
-  SENDER_STOPPED,
-  SENDER_STOPPED_BY_RESTORE,
+  TRAFFIC_SENDER_ID_KEY,
+  TRAFFIC_STOPPED_BY_RESTORE_VALUE,
+  TRAFFIC_STOPPED_VALUE,
 } from '../../core/model/sample-traffic';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { expectNodeError, type KeyRouter } from './key-router';
+import { type KeyRouter, rethrowIfUnexpected } from './key-router';
 import { randomTrafficCommand } from './sample-data';
-import { checkFreeMemory } from './sample-keys';
+import { findMemoryShortage } from './sample-keys';
 
 /** Why sample traffic has ended. */
-export type TrafficEnd =
-  { readonly reason: SimpleEndReason } | { readonly reason: 'memory'; readonly memoryShortage: Text };
+export type TrafficEndCause =
+  | { readonly reason: TrafficEndReasonWithoutDetails }
+  | { readonly reason: 'memory'; readonly memoryShortage: Text };
 
-export type SimpleEndReason =
+export type TrafficEndReasonWithoutDetails =
   'stopped' | 'keysRemoved' | 'replaced' | 'restore' | 'topologyStopped' | 'topologyGone';
 
 export interface TrafficCounts {
@@ -43,18 +44,18 @@ export async function sendTraffic(
   traffic: SampleTrafficOptions,
   counts: TrafficCounts,
   signal: AbortSignal,
-): Promise<TrafficEnd> {
-  let dueCommands = 0;
+): Promise<TrafficEndCause> {
+  let dueCommandCount = 0;
   let lastBatchAt = performance.now();
   const sendBatch = async (): Promise<undefined> => {
     const now = performance.now();
-    dueCommands += (Math.min(now - lastBatchAt, MAX_CATCH_UP_DURATION_MS) * traffic.rate) / 1000;
+    dueCommandCount += (Math.min(now - lastBatchAt, MAX_CATCH_UP_DURATION_MS) * traffic.rate) / 1000;
     lastBatchAt = now;
-    if (dueCommands < 1) return;
-    const commands = Array.from({ length: Math.floor(dueCommands) }, () =>
+    if (dueCommandCount < 1) return;
+    const commands = Array.from({ length: Math.floor(dueCommandCount) }, () =>
       randomTrafficCommand(traffic, Math.random),
     );
-    dueCommands -= commands.length;
+    dueCommandCount -= commands.length;
     const errors = (await router.send(commands)).filter((outcome) => outcome instanceof Error);
     counts.succeeded += commands.length - errors.length;
     counts.failed += errors.length;
@@ -63,17 +64,18 @@ export async function sendTraffic(
   const timers: NodeJS.Timeout[] = [];
   router.monitor.setViewing(senderId, router.topologyId);
   try {
-    return await new Promise<TrafficEnd>((resolve, reject) => {
-      const resolveIfEnded = (pendingEnd: Promise<TrafficEnd | undefined>): void => {
+    return await new Promise<TrafficEndCause>((resolve, reject) => {
+      const resolveIfEnded = (pendingEnd: Promise<TrafficEndCause | undefined>): void => {
         pendingEnd.then((ending) => ending && resolve(ending), reject);
       };
-      const check = (): void => {
-        resolveIfEnded(checkSender(router, senderId));
-        for (const node of router.topology?.nodes ?? []) resolveIfEnded(checkNode(router, node));
+      const checkEndConditions = (): void => {
+        resolveIfEnded(findReasonToStopSender(router, senderId));
+        for (const node of router.topology?.nodes ?? [])
+          resolveIfEnded(checkMasterMemoryOrConnectReplica(router, node));
       };
       timers.push(
         setInterval(() => resolveIfEnded(sendBatch()), BATCH_INTERVAL_MS),
-        setInterval(check, CHECK_INTERVAL_MS),
+        setInterval(checkEndConditions, CHECK_INTERVAL_MS),
       );
       signal.addEventListener('abort', () => resolve({ reason: 'stopped' }));
     });
@@ -83,29 +85,35 @@ export async function sendTraffic(
   }
 }
 
-async function checkSender(router: KeyRouter, senderId: string): Promise<TrafficEnd | undefined> {
+async function findReasonToStopSender(
+  router: KeyRouter,
+  senderId: string,
+): Promise<TrafficEndCause | undefined> {
   const { topology } = router;
   if (!topology) return { reason: 'topologyGone' };
-  if (isStopped(topology)) return { reason: 'topologyStopped' };
-  const [currentSender] = await router.send([['GET', SENDER_KEY]]);
+  if (areAllNodesStopped(topology)) return { reason: 'topologyStopped' };
+  const [currentSender] = await router.send([['GET', TRAFFIC_SENDER_ID_KEY]]);
   if (currentSender === senderId || currentSender instanceof Error) return undefined;
-  if (currentSender === SENDER_STOPPED) return { reason: 'stopped' };
+  if (currentSender === TRAFFIC_STOPPED_VALUE) return { reason: 'stopped' };
   if (currentSender === null) return { reason: 'keysRemoved' };
-  return { reason: currentSender === SENDER_STOPPED_BY_RESTORE ? 'restore' : 'replaced' };
+  return { reason: currentSender === TRAFFIC_STOPPED_BY_RESTORE_VALUE ? 'restore' : 'replaced' };
 }
 
-async function checkNode(router: KeyRouter, node: NodeSnapshot): Promise<TrafficEnd | undefined> {
+async function checkMasterMemoryOrConnectReplica(
+  router: KeyRouter,
+  node: NodeSnapshot,
+): Promise<TrafficEndCause | undefined> {
   if (node.answer.kind !== 'data') return undefined;
   const { server, replication, cluster } = node.answer;
   try {
     if (replication.role === 'master') {
-      const memoryShortage = server.maxMemory > 0 ? await checkFreeMemory(router, node) : undefined;
+      const memoryShortage = server.maxMemory > 0 ? await findMemoryShortage(router, node) : undefined;
       return memoryShortage && { reason: 'memory', memoryShortage };
     }
     // With a connection to the replicas, dashboards still show the traffic while the only master is down.
     if (!cluster) await router.connectionTo(node).run(['ROLE']);
   } catch (error) {
-    router.monitor.log.debug(`sample traffic on ${node.name}: ${errorMessage(expectNodeError(error))}`);
+    router.monitor.log.debug(`sample traffic on ${node.name}: ${errorMessage(rethrowIfUnexpected(error))}`);
   }
   return undefined;
 }

@@ -9,7 +9,7 @@ import {
   MAX_TRAFFIC_RATE,
   SAMPLE_KEY_PREFIX,
   type SampleTrafficOptions,
-  senderClientName,
+  trafficSenderClientName,
 } from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -20,10 +20,15 @@ import { KeyRouter } from './key-router';
 import { trafficSenders } from './running-traffic';
 import { HOT_KEY, SAMPLE_KEY_COUNT } from './sample-data';
 import { deleteSampleData, writeSampleData } from './sample-keys';
-import { type SimpleEndReason, sendTraffic, type TrafficCounts, type TrafficEnd } from './send-traffic';
+import {
+  sendTraffic,
+  type TrafficCounts,
+  type TrafficEndCause,
+  type TrafficEndReasonWithoutDetails,
+} from './send-traffic';
 
 export interface TrafficResult extends Readonly<TrafficCounts> {
-  readonly reason: TrafficEnd['reason'];
+  readonly reason: TrafficEndCause['reason'];
   readonly removedKeys: number;
   readonly summary: Text;
 }
@@ -32,11 +37,11 @@ export interface RunningTraffic {
   readonly counts: Readonly<TrafficCounts>;
   /** Rejects with a Failure if the keys could not be removed. */
   readonly ended: Promise<TrafficResult>;
-  stop(data: 'keep' | 'remove'): Promise<void>;
+  stop(sampleData: 'keep' | 'remove'): Promise<void>;
 }
 
 /** Explains why a number is not a valid rate; undefined if it is valid. */
-export const validateRate = (rate: number): Text | undefined =>
+export const trafficRateProblem = (rate: number): Text | undefined =>
   isValidTrafficRate(rate)
     ? undefined
     : text('The rate must be a whole number from 1 to {0}.', MAX_TRAFFIC_RATE);
@@ -47,7 +52,7 @@ export function proposeTraffic(
   topology: TopologySnapshot,
   traffic: SampleTrafficOptions,
 ): Proposal<RunningTraffic> {
-  const problem = validateRate(traffic.rate);
+  const problem = trafficRateProblem(traffic.rate);
   if (problem) throw new Failure(problem);
   return {
     title: text('Write sample data to {0}?', topology.name),
@@ -80,7 +85,7 @@ async function startTraffic(
   operation: OperationContext,
 ): Promise<RunningTraffic> {
   const senderId = randomUUID();
-  const router = new KeyRouter(app.monitor, id, senderClientName(traffic));
+  const router = new KeyRouter(app.monitor, id, trafficSenderClientName(traffic));
   try {
     operation.step(text('Writing sample data'));
     const topology = await queryTopology(app, id);
@@ -121,14 +126,14 @@ async function startTraffic(
         ...finalCounts,
         reason,
         summary,
-        removedKeys: shouldRemoveKeys ? await removeKeys(app, id, senderId) : 0,
+        removedKeys: shouldRemoveKeys ? await removeSampleKeys(app, id, senderId) : 0,
       };
     });
   const runningTraffic: RunningTraffic = {
     counts,
     ended,
-    async stop(data) {
-      stopController.abort(data);
+    async stop(sampleData) {
+      stopController.abort(sampleData);
       await Promise.allSettled([ended]);
     },
   };
@@ -137,12 +142,12 @@ async function startTraffic(
 }
 
 /** Stops the sample traffic of any window or process, and deletes its keys. @returns their number @throws Failure */
-export async function removeTraffic(app: Application, { id }: TopologySnapshot): Promise<number> {
+export async function stopTrafficAndRemoveKeys(app: Application, { id }: TopologySnapshot): Promise<number> {
   await trafficSenders.get(id)?.stop('keep');
-  return removeKeys(app, id);
+  return removeSampleKeys(app, id);
 }
 
-async function removeKeys(app: Application, id: string, senderId?: string): Promise<number> {
+async function removeSampleKeys(app: Application, id: string, senderId?: string): Promise<number> {
   const removedCount = await deleteSampleData(app.monitor, id, senderId);
   if (removedCount > 0) logActivity(app, id, describeSampleRemoval(removedCount));
   return removedCount;
@@ -158,7 +163,7 @@ const logActivity = ({ activity }: Application, id: string, what: Text): void =>
 
 const NOT_RUNNING_MESSAGE = text('Sample traffic stopped because no node is running');
 
-const END_MESSAGES: Readonly<Record<SimpleEndReason, Text>> = {
+const END_MESSAGES: Readonly<Record<TrafficEndReasonWithoutDetails, Text>> = {
   stopped: text('Sample traffic stopped'),
   keysRemoved: text('Sample traffic stopped because its data is gone'),
   replaced: text('Sample traffic was taken over by another window or command'),

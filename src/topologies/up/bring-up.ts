@@ -1,22 +1,22 @@
 import type { Application } from '../../core/application';
 import { startableNodes } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
-import { startEffects } from '../../core/model/health/effects';
+import { nodeStartEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
-import { prepareSeed, withImageForSeed } from '../backup/seed';
+import { createSeedLoader, withImageForSeed } from '../backup/seed';
 import { createSecrets } from '../create/new-secrets';
-import { waitForPorts, waitForPortsOrNotify } from '../create/published-ports';
-import { assertFreePorts, portNeeds } from '../create/wanted-ports';
+import { waitForPublishedPorts, waitForPublishedPortsOrNotify } from '../create/published-ports';
+import { assertRequiredPortsFree, portRequirementsOf } from '../create/wanted-ports';
 import { refuseWhileRestoring } from '../lockout/admit-clients';
-import { restartCreation } from '../rebuild/create-again';
+import { restartInterruptedCreation } from '../rebuild/create-again';
 import { runOperation } from '../run-operation';
-import { createOrStart, finishCreation, waitUntilVerified } from '../start-stop/bring-up';
+import { createOrStart, finishInterruptedCreation, waitUntilTopologyVerified } from '../start-stop/bring-up';
 import { describeTiltedSentinels } from '../verify/tilted-sentinels';
-import type { UpRequest } from './propose-creation';
+import type { BringUpRequest } from './propose-creation';
 
 /** How long restarted servers may take to load their data and connect to each other. */
 const READY_TIMEOUT_MS = 60_000;
@@ -26,15 +26,15 @@ const READY_TIMEOUT_MS = 60_000;
  * @param requiredNodes `running`: stopped nodes do not matter, as long as the others replace them
  * @throws Failure listing the failed checks; Cancelled
  */
-export async function waitUntilReady(
+export async function waitUntilTopologyReady(
   { monitor }: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
   requiredNodes: 'all' | 'running' = 'all',
 ): Promise<void> {
   await refuseWhileRestoring(monitor, topology);
-  await waitUntilVerified(monitor, topology.id, READY_TIMEOUT_MS, operation, requiredNodes);
-  await waitForPorts(monitor, topology.id, operation);
+  await waitUntilTopologyVerified(monitor, topology.id, READY_TIMEOUT_MS, operation, requiredNodes);
+  await waitForPublishedPorts(monitor, topology.id, operation);
 }
 
 const withRemarkHandler = ({ notify }: Application, operation: OperationContext): OperationContext => ({
@@ -47,11 +47,11 @@ const withRemarkHandler = ({ notify }: Application, operation: OperationContext)
  * stopped nodes if it exists. The files of a seed are not even read for an existing topology.
  * @throws Failure, Cancelled
  */
-export async function bringUp(
+export async function bringUpTopology(
   app: Application,
   requestedSpec: Spec,
   operation: OperationContext,
-  { asked: requestedFields, mark: file = '', password, seed }: Omit<UpRequest, 'spec'> = {},
+  { asked: requestedFields, mark: file = '', password, seed }: Omit<BringUpRequest, 'spec'> = {},
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
@@ -60,7 +60,7 @@ export async function bringUp(
     existingTopology && existingTopology.state !== 'partial'
       ? requestedSpec
       : await withImageForSeed(requestedSpec, seed);
-  const loadData = existingTopology ? undefined : await prepareSeed(app, seed);
+  const loadData = existingTopology ? undefined : await createSeedLoader(app, seed);
   const createOrStartTopology = async (innerOperation: OperationContext) => {
     // If the user gave only a name, an interrupted creation begins again with its own spec.
     const hasExplicitSpec =
@@ -69,12 +69,12 @@ export async function bringUp(
       spec: hasExplicitSpec || !existingTopology?.spec ? spec : undefined,
       file,
       password,
-      prepareSeed: () => prepareSeed(app, seed),
-      assertPorts: () => assertFreePorts(app, spec, portNeeds(requestedFields ?? {})),
+      prepareSeed: () => createSeedLoader(app, seed),
+      assertPortsFree: () => assertRequiredPortsFree(app, spec, portRequirementsOf(requestedFields ?? {})),
     };
     if (
       existingTopology &&
-      (await restartCreation(
+      (await restartInterruptedCreation(
         { monitor, topology: existingTopology, operation: withRemarkHandler(app, innerOperation) },
         attempt,
       ))
@@ -92,11 +92,11 @@ export async function bringUp(
   // A new topology needs no lock: nobody else knows it yet.
   if (!existingTopology) return createOrStartTopology(operation);
   if (password !== undefined && existingTopology.state === 'complete')
-    await assertPassword(app, existingTopology, password);
+    await assertPasswordMatches(app, existingTopology, password);
   const stoppedNodeIds = startableNodes(existingTopology).map(({ id }) => id);
   const options = {
-    doing: text('Bringing up {0}', spec.name),
-    effects: startEffects(existingTopology, stoppedNodeIds),
+    progressTitle: text('Bringing up {0}', spec.name),
+    effects: nodeStartEffects(existingTopology, stoppedNodeIds),
     startsNodes: stoppedNodeIds.length > 0,
     exclusive:
       existingTopology.state === 'partial' || existingTopology.missing !== undefined || ('ifNeeded' as const),
@@ -104,7 +104,7 @@ export async function bringUp(
   const result = await runOperation(app, existingTopology, options, operation, createOrStartTopology);
   // The topology had no containers before, so its password could not be read then.
   if (password !== undefined && existingTopology.state !== 'complete')
-    await assertPassword(app, existingTopology, password);
+    await assertPasswordMatches(app, existingTopology, password);
   if (!result.made)
     for (const what of await describeTiltedSentinels(monitor, existingTopology.nodes))
       (operation.onRemark ?? app.notify)(what);
@@ -112,7 +112,7 @@ export async function bringUp(
 }
 
 /** @throws Failure if applications could not log in to an existing topology with this password */
-async function assertPassword(
+async function assertPasswordMatches(
   { monitor }: Application,
   { id, name }: TopologySnapshot,
   password: string,
@@ -140,7 +140,7 @@ export function finishInterruptedTopology(
     what: text('Finished creating {0}: it is ready', name),
   });
   const options = {
-    doing: text('Finishing {0}', name),
+    progressTitle: text('Finishing {0}', name),
     entry: {
       nodes: nodes.map((node) => node.id),
       stepActions: ['start'] as const,
@@ -149,13 +149,13 @@ export function finishInterruptedTopology(
   };
   return runOperation(app, topology, options, operation, async (innerOperation) => {
     if (
-      !(await restartCreation({
+      !(await restartInterruptedCreation({
         monitor: app.monitor,
         topology,
         operation: withRemarkHandler(app, innerOperation),
       }))
     )
-      await finishCreation(app.monitor, id, innerOperation);
-    await waitForPortsOrNotify(app, id, innerOperation);
+      await finishInterruptedCreation(app.monitor, id, innerOperation);
+    await waitForPublishedPortsOrNotify(app, id, innerOperation);
   });
 }

@@ -2,27 +2,27 @@ import type { Application } from '../../core/application';
 import { Failure } from '../../core/model/failure';
 import { passwordProblem } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { containerCount, type Spec, sharesNetwork } from '../../core/model/spec';
+import { containerCount, type Spec, sharesNetworkNamespace } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { withReachableClients } from '../../core/monitor/reachability';
-import { prepareSeed, type Seed, withImageForSeed } from '../backup/seed';
+import { withHostClientsIfNeeded } from '../../core/monitor/reachability';
+import { createSeedLoader, type SeedData, withImageForSeed } from '../backup/seed';
 import { setUpTopology, tearDownTopology, withFreePorts } from '../create/create';
-import { isEncrypted, machineWarnings } from '../create/placement';
+import { isAllTrafficEncrypted, swarmMachineWarnings } from '../create/placement';
 import {
-  describeSize,
-  exposureWarnings,
-  sizeOf,
+  describeTopologySize,
+  networkExposureWarnings,
   specSummaryParts,
   specWarnings,
+  topologySizeOf,
 } from '../create/spec-summary';
-import { movedPortRemarks, type PortNeeds } from '../create/wanted-ports';
+import { movedPortRemarks, type PortRequirements } from '../create/wanted-ports';
 import type { Proposal } from '../proposal';
 import { assertRemovable } from '../removal/remove-topology';
-import { normalizeFields, type TopologyFields } from '../topology-file/topology-fields';
+import { normalizeTopologyFields, type TopologyFields } from '../topology-file/topology-fields';
 
 /** Sets `auth` in the fields if the user chose a password. @throws Failure if the fields rule out a password */
-export function withChosenPassword(fields: object, password: string | undefined): TopologyFields {
-  const normalized = normalizeFields(fields);
+export function withAuthForPassword(fields: object, password: string | undefined): TopologyFields {
+  const normalized = normalizeTopologyFields(fields);
   if (password === undefined) return normalized;
   if (normalized.auth === 'none') throw new Failure(text('A password was given, but “auth” is “none”'));
   return { auth: 'password', ...normalized };
@@ -34,36 +34,40 @@ export function withChosenPassword(fields: object, password: string | undefined)
  * @param userPlacement set if the user chose the ports, which then stay as they are, and the machines
  * @throws Failure
  */
-export async function proposeCreation(
+export async function proposeTopologyCreation(
   app: Application,
   requestedSpec: Spec,
   password?: string,
-  seed?: Seed,
+  seed?: SeedData,
   userPlacement?: { readonly machines: readonly string[] | undefined },
 ): Promise<Proposal<string>> {
   const problem = password === undefined ? undefined : passwordProblem(password);
   if (problem) throw new Failure(text('{0} cannot be created', requestedSpec.name), { next: problem });
-  const spec = await withReachableClients(app.monitor, await withImageForSeed(requestedSpec, seed));
+  const spec = await withHostClientsIfNeeded(app.monitor, await withImageForSeed(requestedSpec, seed));
   return {
     title: text('Create {0}?', spec.name),
     remarks: [
       containerCount(spec) === 1
-        ? text('Creates 1 container: {0}.', describeSize(sizeOf(spec)))
-        : text('Creates {0} containers: {1}.', containerCount(spec), describeSize(sizeOf(spec))),
+        ? text('Creates 1 container: {0}.', describeTopologySize(topologySizeOf(spec)))
+        : text(
+            'Creates {0} containers: {1}.',
+            containerCount(spec),
+            describeTopologySize(topologySizeOf(spec)),
+          ),
       ...(seed ? [text('It starts with the data in {0}.', seed.paths.join(', '))] : []),
       ...specWarnings(spec, app.monitor.containerSettings().publishOn),
     ],
     // Lines for the configuration files are shown verbatim.
     lines: [...specSummaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
     async run(operation) {
-      const loadData = await prepareSeed(app, seed);
-      const withPorts = userPlacement ? spec : await withFreePorts(app, spec);
-      return setUpTopology(app, withPorts, password, operation, userPlacement?.machines, { loadData });
+      const loadData = await createSeedLoader(app, seed);
+      const specWithPorts = userPlacement ? spec : await withFreePorts(app, spec);
+      return setUpTopology(app, specWithPorts, password, operation, userPlacement?.machines, { loadData });
     },
   };
 }
 
-export interface UpRequest {
+export interface BringUpRequest {
   readonly spec: Spec;
   /** Fields that the topology must have been created with, if it exists. If omitted, it is taken as it is. */
   readonly asked?: TopologyFields;
@@ -71,14 +75,14 @@ export interface UpRequest {
   readonly mark?: string | undefined;
   /** The password that applications log in with; generated if omitted. */
   readonly password?: string | undefined;
-  readonly seed?: Seed | undefined;
+  readonly seed?: SeedData | undefined;
 }
 
 /** Warns about what could go wrong between the machines of a Swarm that a new topology is spread over. */
 export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Text[]> {
   const { machines, machineFacts } = await monitor.connect();
   const usedMachines = machineFacts.filter(({ name }) => machines.includes(name));
-  return machineWarnings(usedMachines, isEncrypted(spec, monitor.containerSettings())).map(
+  return swarmMachineWarnings(usedMachines, isAllTrafficEncrypted(spec, monitor.containerSettings())).map(
     ({ what, detail }) => text('{0}. {1}', what, detail),
   );
 }
@@ -87,11 +91,11 @@ export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, s
 export function creationWarnings(
   { spec, nodes }: TopologySnapshot,
   requestedSpec: Spec,
-  ports: PortNeeds,
+  ports: PortRequirements,
 ): Text[] {
   const publishedOn = nodes.find(({ container }) => container?.publishedOn)?.container?.publishedOn;
   return [
-    ...(spec && publishedOn !== undefined ? exposureWarnings(spec, publishedOn) : []),
+    ...(spec && publishedOn !== undefined ? networkExposureWarnings(spec, publishedOn) : []),
     ...movedPortRemarks(requestedSpec, ports, spec ?? requestedSpec),
   ];
 }
@@ -117,14 +121,14 @@ export function proposeTopologyRemoval(app: Application, topology: TopologySnaps
 
 /** Lists what removing a topology deletes, line by line. */
 function removalSummary({ nodes, spec, missing }: TopologySnapshot): Text[] {
-  const hasHolder = sharesNetwork(spec) && nodes.length > 0 && !missing?.holder;
+  const hasNetworkHolder = sharesNetworkNamespace(spec) && nodes.length > 0 && !missing?.holder;
   const volumes = new Set([
     ...nodes.flatMap(({ container }) => container?.volumeName ?? []),
     ...(missing?.nodes ?? []).map(({ remains }) => remains.volumeName),
   ]);
   const networks = [...new Set(nodes.flatMap(({ container }) => container?.networkName ?? []))];
   return [
-    text('Containers: {0}', nodes.length + (hasHolder ? 1 : 0)),
+    text('Containers: {0}', nodes.length + (hasNetworkHolder ? 1 : 0)),
     text('Volumes and their data: {0}', volumes.size),
     text('Network: {0}', networks.length === 0 ? text('none') : networks.join(', ')),
     text(''),

@@ -12,15 +12,15 @@ import {
   restoreAsNewTopology,
   restoreTopology,
 } from '../backup/backup';
-import { totalKeys } from '../backup/backup-layout';
+import { totalBackupKeys } from '../backup/backup-layout';
 import { findImportData } from '../backup/data-sources';
-import { withUpload } from '../backup/import-data';
-import { oneShardRemarks, refuseOneShard } from '../backup/one-shard';
-import { checkRestore } from '../backup/restore-backup';
+import { withFilesUploadedToVolume } from '../backup/import-data';
+import { assertBackupCanReplaceData, singleShardBackupWarnings } from '../backup/one-shard';
+import { assertBackupRestorable } from '../backup/restore-backup';
 import { queryTopology } from '../find-topologies';
 import { sum } from '../nodes/keyspace';
 import type { Confirmation, Proposal } from '../proposal';
-import { proposeCreation } from './propose-creation';
+import { proposeTopologyCreation } from './propose-creation';
 
 /** Finds a backup by name or id. @throws Failure that lists the existing ones */
 export function selectBackup<T extends Pick<Backup, 'id' | 'name'>>(
@@ -43,21 +43,21 @@ export async function proposeRestore(
   topology: TopologySnapshot,
   backup: Backup,
 ): Promise<Proposal<RestoreResult>> {
-  const current = await queryTopology(app, topology.id);
-  assertActionPossible(current, 'restore');
-  refuseOneShard(backup, current);
+  const currentTopology = await queryTopology(app, topology.id);
+  assertActionPossible(currentTopology, 'restore');
+  assertBackupCanReplaceData(backup, currentTopology);
   const sourceDescription = text(
     'The data is replaced by the backup "{0}" (keys: {1}), except for keys that have expired since the backup was made.',
     backup.name,
-    formatCount(totalKeys(backup)),
+    formatCount(totalBackupKeys(backup)),
   );
   return {
     ...(await replacementConfirmation(
       app,
       topology,
-      joinTexts([sourceDescription, ...oneShardRemarks(backup)], ' ') ?? sourceDescription,
+      joinTexts([sourceDescription, ...singleShardBackupWarnings(backup)], ' ') ?? sourceDescription,
     )),
-    check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
+    check: (operation) => assertBackupRestorable(app.monitor, backup, topology.id, operation),
     run: (operation) => restoreTopology(app, backup, topology, operation),
   };
 }
@@ -69,25 +69,25 @@ export async function proposeImport(
   paths: readonly string[],
 ): Promise<Proposal<RestoreResult>> {
   assertActionPossible(await queryTopology(app, topology.id), 'restore');
-  const data = await findImportData(paths);
+  const importData = await findImportData(paths);
   const sourceDescription = text('The current data is replaced by the data in {0}.', paths.join(', '));
   return {
     ...(await replacementConfirmation(
       app,
       topology,
-      joinTexts([sourceDescription, ...data.remarks], ' ') ?? sourceDescription,
+      joinTexts([sourceDescription, ...importData.remarks], ' ') ?? sourceDescription,
     )),
-    lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
+    lines: importData.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
     check: (operation) =>
-      withUpload(app.monitor, data, topology.id, operation, (upload) =>
-        checkRestore(app.monitor, upload, topology.id, operation),
+      withFilesUploadedToVolume(app.monitor, importData, topology.id, operation, (upload) =>
+        assertBackupRestorable(app.monitor, upload, topology.id, operation),
       ),
     run: (operation) => importIntoTopology(app, paths, topology, operation),
   };
 }
 
 /** Plans a new topology like the one that a backup was taken from, with its data. @throws Failure */
-export async function proposeRestoreAsNew(
+export async function proposeRestoreAsNewTopology(
   app: Application,
   name: string,
   backup: Backup,
@@ -96,10 +96,10 @@ export async function proposeRestoreAsNew(
     throw new Failure(text('The backup "{0}" comes from servers that were created elsewhere', backup.name), {
       next: text('Create a topology, then restore the backup into it.'),
     });
-  const creation = await proposeCreation(app, { ...backup.spec, name });
+  const creation = await proposeTopologyCreation(app, { ...backup.spec, name });
   return {
     ...creation,
-    remarks: [...oneShardRemarks(backup), ...creation.remarks],
+    remarks: [...singleShardBackupWarnings(backup), ...creation.remarks],
     run: (operation) => restoreAsNewTopology(app, backup, name, operation),
   };
 }
@@ -114,27 +114,27 @@ async function replacementConfirmation(
   sourceDescription: Text,
 ): Promise<Confirmation> {
   const { name, nodes } = topology;
-  const keys = sum(mastersOf(topology).map(keyCountOf));
-  const programs = await features.programNames(
+  const keyCount = sum(mastersOf(topology).map(keyCountOf));
+  const clientProgramNames = await features.programNames(
     monitor,
     nodes.filter(({ answer }) => answer.kind === 'data'),
   );
-  const names = joinTexts(programs, ', ');
+  const programNameList = joinTexts(clientProgramNames, ', ');
   const deletionRemark = text(
     'This deletes its current data: all keys ({0}), functions and search indexes.',
-    formatCount(keys),
+    formatCount(keyCount),
   );
-  const advice = text(
+  const downtimeRemark = text(
     'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
   );
   const backupRemarks =
-    keys > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
-  const programRemarks = names
-    ? [text('Connected now: {0}. These programs get errors until the restore has ended.', names)]
+    keyCount > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
+  const programRemarks = programNameList
+    ? [text('Connected now: {0}. These programs get errors until the restore has ended.', programNameList)]
     : [];
   return {
     title: text('Replace the data of {0}?', name),
-    remarks: [deletionRemark, sourceDescription, ...backupRemarks, advice, ...programRemarks],
+    remarks: [deletionRemark, sourceDescription, ...backupRemarks, downtimeRemark, ...programRemarks],
     brief: [deletionRemark, sourceDescription, ...backupRemarks, ...programRemarks],
     lines: [],
   };

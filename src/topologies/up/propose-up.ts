@@ -3,21 +3,21 @@ import { listAllContainers } from '../../core/docker/containers/list-containers'
 import { isNetworkEncrypted } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { composeProjectOf } from '../../core/model/compose-labels';
-import { warningTextOf } from '../../core/model/conditions';
+import { findActionWarningText } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { describeMissing } from '../../core/model/health/describe-missing';
+import { describeMissingParts } from '../../core/model/health/describe-missing';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { findCreatedTopology } from '../../core/monitor/known-topologies';
-import { prepareSeed } from '../backup/seed';
-import { assertFreePorts, portNeeds } from '../create/wanted-ports';
+import { createSeedLoader } from '../backup/seed';
+import { assertRequiredPortsFree, portRequirementsOf } from '../create/wanted-ports';
 import { interruptedDrillRemarks } from '../find-topologies';
 import type { Proposal } from '../proposal';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { bringUp, finishInterruptedTopology } from './bring-up';
-import { proposeCreation, swarmWarnings, type UpRequest } from './propose-creation';
+import { bringUpTopology, finishInterruptedTopology } from './bring-up';
+import { type BringUpRequest, proposeTopologyCreation, swarmWarnings } from './propose-creation';
 
 /**
  * Plans to create a topology, finish its creation or start its stopped nodes, and to wait until it is ready. Its result
@@ -25,9 +25,9 @@ import { proposeCreation, swarmWarnings, type UpRequest } from './propose-creati
  * @param onRemark receives the risks of a new topology, and the interrupted drills that were undone
  * @throws Failure if it exists, but not as requested
  */
-export async function proposeUp(
+export async function proposeBringUp(
   app: Application,
-  request: UpRequest,
+  request: BringUpRequest,
   onRemark: (note: Text) => void,
 ): Promise<Proposal<string>> {
   const { spec, asked: requestedFields, password, seed } = request;
@@ -35,19 +35,19 @@ export async function proposeUp(
   const existingTopology = findCreatedTopology(app.monitor, spec.name);
   if (!existingTopology) {
     // A dry run reports a missing file, too.
-    await prepareSeed(app, seed);
-    await assertFreePorts(app, spec, portNeeds(requestedFields ?? {}));
+    await createSeedLoader(app, seed);
+    await assertRequiredPortsFree(app, spec, portRequirementsOf(requestedFields ?? {}));
     for (const warning of await swarmWarnings(app, spec)) onRemark(warning);
     return {
-      ...(await proposeCreation(app, spec, password, seed)),
+      ...(await proposeTopologyCreation(app, spec, password, seed)),
       async run(operation) {
-        const { id } = await bringUp(app, spec, operation, request);
+        const { id } = await bringUpTopology(app, spec, operation, request);
         if (await isNameUsedElsewhere(app, spec.name))
           onRemark(
             text(
               'Containers that were created elsewhere also go by the name {0}. This is a new topology beside them. If you meant those, remove it and use {1}.',
               spec.name,
-              userAction('startAll'),
+              userActionTitle('startAll'),
             ),
           );
         return id;
@@ -55,11 +55,11 @@ export async function proposeUp(
     };
   }
   if (requestedFields && !existingTopology.missing)
-    await assertAsRequested(app, existingTopology, requestedFields);
+    await assertCreatedAsRequested(app, existingTopology, requestedFields);
   const isIncomplete = existingTopology.state === 'incomplete';
   const stoppedNodes = startableNodes(existingTopology);
   const missingDescription =
-    existingTopology.missing && describeMissing(existingTopology.name, existingTopology.missing);
+    existingTopology.missing && describeMissingParts(existingTopology.name, existingTopology.missing);
   return {
     title: isIncomplete ? text('Finishing {0}', spec.name) : text('Bringing up {0}', spec.name),
     remarks: interruptedDrillRemarks(app, existingTopology.id),
@@ -72,8 +72,8 @@ export async function proposeUp(
       for (const remark of await app.features.undoInterruptedDrills(app, existingTopology.id, operation))
         onRemark(remark);
       if (isIncomplete) await finishInterruptedTopology(app, existingTopology, operation);
-      const { id, made } = await bringUp(app, spec, operation, request);
-      const warning = warningTextOf(await app.monitor.query(id), 'bringUp');
+      const { id, made } = await bringUpTopology(app, spec, operation, request);
+      const warning = findActionWarningText(await app.monitor.query(id), 'bringUp');
       if (warning) onRemark(warning);
       if (app.monitor.store.get(id)?.temporary === 'inUse')
         onRemark(
@@ -88,14 +88,14 @@ export async function proposeUp(
       );
       // The topology's spec is fully known only after the rebuild.
       if (requestedFields)
-        await assertAsRequested(app, app.monitor.store.get(id) ?? existingTopology, requestedFields);
+        await assertCreatedAsRequested(app, app.monitor.store.get(id) ?? existingTopology, requestedFields);
       return id;
     },
   };
 }
 
 /** An existing topology is not changed. @throws Failure if it was created differently */
-async function assertAsRequested(
+async function assertCreatedAsRequested(
   { monitor }: Application,
   { name, spec: existingSpec }: TopologySnapshot,
   requestedFields: TopologyFields,

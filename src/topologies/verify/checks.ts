@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { isPeerFailing } from '../../core/model/answers/peer-reports';
 import type { CommandExchange, ReadinessCheck } from '../../core/model/checks';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
-import { configSignature } from '../../core/model/parse/cluster-nodes';
+import { slotOwnershipSignature } from '../../core/model/parse/cluster-nodes';
 import { parseInfo } from '../../core/model/parse/info';
 import { flatRepliesToMaps, flatReplyToMap } from '../../core/model/parse/sentinel';
 import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
@@ -11,7 +11,12 @@ import type { ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { type RedisReply, ServerError } from '../../core/redis/reply';
 import { type PollOptions, poll } from '../../core/wait';
-import { addressForPeers, isHandleAt, type NodeHandle, parseClusterViewReplies } from '../nodes/node-handle';
+import {
+  addressForPeers,
+  handleHasAddress,
+  type NodeHandle,
+  parseClusterViewReplies,
+} from '../nodes/node-handle';
 
 /** The result of a check: its evidence, and whether it passed. */
 interface CheckResult {
@@ -20,7 +25,7 @@ interface CheckResult {
 }
 
 /** How long a check that fails is repeated. */
-export type RetryOptions = Required<Pick<PollOptions, 'timeoutMs' | 'signal'>>;
+export type CheckRetryOptions = Required<Pick<PollOptions, 'timeoutMs' | 'signal'>>;
 
 /**
  * Repeats a check until it passes or time runs out, and returns the last result. An error counts as a failed check.
@@ -28,7 +33,7 @@ export type RetryOptions = Required<Pick<PollOptions, 'timeoutMs' | 'signal'>>;
  */
 export async function checkUntilPassed(
   what: Text,
-  { timeoutMs, signal }: RetryOptions,
+  { timeoutMs, signal }: CheckRetryOptions,
   runCheck: (transcript: CheckTranscript) => Promise<CheckResult>,
 ): Promise<ReadinessCheck> {
   const attempt = async () => {
@@ -53,7 +58,7 @@ type NodeTest<Node = NodeHandle> = (
 export function checkEachNode<Node extends NodeHandle>(
   what: Text,
   nodes: readonly Node[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
   test: NodeTest<Node>,
 ): Promise<ReadinessCheck> {
   return checkUntilPassed(what, retry, async (transcript) => {
@@ -67,7 +72,7 @@ export function checkEachNode<Node extends NodeHandle>(
 /** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */
 export async function verifyCluster(
   nodes: readonly NodeHandle[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
   // Equal config epochs are worth waiting out before slots move again, but are no error: the masters resolve them at
@@ -80,7 +85,7 @@ export async function verifyCluster(
     }),
     checkUntilPassed(text('All nodes agree about slot ownership'), retry, async (transcript) => {
       const nodeViews = await readViews(nodes, transcript);
-      const signatures = new Set(nodeViews.map((v) => configSignature(v.view)));
+      const signatures = new Set(nodeViews.map((v) => slotOwnershipSignature(v.view)));
       return {
         passed: signatures.size === 1,
         evidence: [
@@ -92,16 +97,19 @@ export async function verifyCluster(
     }),
     checkUntilPassed(text('All 16384 slots are covered'), retry, async (transcript) => {
       const [first] = await readViews(nodes.slice(0, 1), transcript);
-      const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
-      const failing = owners.filter(isPeerFailing);
-      const slots = owners.reduce((sum, p) => sum + countSlots(p.slots), 0);
-      const epochs = owners.map((p) => p.configEpoch);
-      const isSettled = new Set(epochs).size === epochs.length || performance.now() >= epochTieDeadline;
+      const slotOwners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
+      const failingOwners = slotOwners.filter(isPeerFailing);
+      const coveredSlotCount = slotOwners.reduce((sum, p) => sum + countSlots(p.slots), 0);
+      const epochs = slotOwners.map((p) => p.configEpoch);
+      const areEpochsDistinctOrTimedOut =
+        new Set(epochs).size === epochs.length || performance.now() >= epochTieDeadline;
       return {
-        passed: slots === 16384 && failing.length === 0 && isSettled,
+        passed: coveredSlotCount === 16384 && failingOwners.length === 0 && areEpochsDistinctOrTimedOut,
         evidence: [
-          `${slots} slots, ${owners.length} masters, epochs ${epochs.sort((a, b) => a - b).join(', ')}`,
-          ...failing.map((p) => `${p.ip}:${p.port} with ${countSlots(p.slots)} slots: ${p.flags.join(',')}`),
+          `${coveredSlotCount} slots, ${slotOwners.length} masters, epochs ${epochs.sort((a, b) => a - b).join(', ')}`,
+          ...failingOwners.map(
+            (p) => `${p.ip}:${p.port} with ${countSlots(p.slots)} slots: ${p.flags.join(',')}`,
+          ),
         ],
       };
     }),
@@ -129,11 +137,11 @@ const CLUSTER_INFO = ['CLUSTER', 'INFO'];
 async function readView(
   node: NodeHandle,
   transcript: CheckTranscript,
-  quotedCommand: string[],
+  commandToRecord: string[],
 ): Promise<ClusterView> {
   return parseClusterViewReplies(
     node,
-    await transcript.batch(node, [CLUSTER_NODES, CLUSTER_INFO], [quotedCommand]),
+    await transcript.batch(node, [CLUSTER_NODES, CLUSTER_INFO], [commandToRecord]),
   );
 }
 
@@ -142,15 +150,15 @@ const readViews = (nodes: readonly NodeHandle[], transcript: CheckTranscript): P
 
 async function verifyShards(
   views: readonly NodeClusterView[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
   allowWrites: boolean,
 ): Promise<ReadinessCheck[]> {
-  const byClusterId = new Map(views.map((v) => [v.view.myId, v.node]));
+  const nodesByClusterId = new Map(views.map((v) => [v.view.myId, v.node]));
   const peers = views[0]?.view.peers ?? [];
   const shards = peers.flatMap((peer) => {
-    const master = byClusterId.get(peer.id);
+    const master = nodesByClusterId.get(peer.id);
     const [slots] = peer.slots;
-    const replicas = peers.flatMap((r) => (r.masterId === peer.id ? (byClusterId.get(r.id) ?? []) : []));
+    const replicas = peers.flatMap((r) => (r.masterId === peer.id ? (nodesByClusterId.get(r.id) ?? []) : []));
     return master && slots ? [{ master, slots, replicas }] : [];
   });
   const checks = await Promise.all(
@@ -169,7 +177,7 @@ const PROBE_KEY_TTL_SECONDS = 60;
 export function verifyReplicationLinks(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
 ): Promise<ReadinessCheck> {
   const what = text('Every replica is connected to {0}', master.name);
   return checkEachNode(what, replicas, retry, async (replica, transcript) => {
@@ -177,7 +185,7 @@ export function verifyReplicationLinks(
     const masterAddress = `${info.get('master_host')}:${info.get('master_port')}`;
     const link = info.get('master_link_status') ?? '-';
     return {
-      ok: link === 'up' && isHandleAt(master, masterAddress),
+      ok: link === 'up' && handleHasAddress(master, masterAddress),
       line: `${info.get('role')} of ${masterAddress}, link ${link}`,
     };
   });
@@ -191,7 +199,7 @@ export async function verifyWriteReplicates(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
   slots: SlotRange | undefined,
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
 ): Promise<ReadinessCheck> {
   const value = randomUUID();
   const keyPrefix = `redis-topology-lab:probe:${value}:`;
@@ -264,9 +272,9 @@ interface ExpectedSentinelState {
  * configuration.
  */
 export function verifySentinels(
-  { name, master, replicas, sentinels: count, rejectsRemovedNodes }: ExpectedSentinelState,
+  { name, master, replicas, sentinels: sentinelCount, rejectsRemovedNodes }: ExpectedSentinelState,
   sentinels: readonly NodeHandle[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
   const checkEachSentinel = (what: Text, test: NodeTest): Promise<ReadinessCheck> =>
@@ -274,10 +282,10 @@ export function verifySentinels(
       ? checkEachNode(what, sentinels, retry, test)
       : // Without any sentinels the check fails.
         checkUntilPassed(what, retry, async () => ({ passed: false, evidence: [] }));
-  const otherSentinelCount = count - 1;
-  const checkMonitoredMaster = (expected: NodeHandle): Promise<ReadinessCheck> =>
+  const otherSentinelCount = sentinelCount - 1;
+  const checkMonitoredMaster = (expectedMaster: NodeHandle): Promise<ReadinessCheck> =>
     checkEachSentinel(
-      text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(expected)),
+      text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(expectedMaster)),
       async (sentinel, transcript) => {
         const addressReply = await transcript.run(sentinel, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
         const line = Array.isArray(addressReply) ? addressReply.join(':') : String(addressReply);
@@ -285,7 +293,10 @@ export function verifySentinels(
         const flags =
           flatReplyToMap(await sentinel.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
         const isDown = /\b[so]_down\b/.test(flags);
-        return { ok: isHandleAt(expected, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
+        return {
+          ok: handleHasAddress(expectedMaster, line) && !isDown,
+          line: isDown ? `${line} (${flags})` : line,
+        };
       },
     );
   const testKnowsAllNodes: NodeTest = async (sentinel, transcript) => {
@@ -293,14 +304,15 @@ export function verifySentinels(
     const listedReplicas = Number(masterFields?.get('num-slaves'));
     const listedSentinels = Number(masterFields?.get('num-other-sentinels'));
     const listsExpectedCount = async (
-      listed: number,
-      expected: number,
+      listedCount: number,
+      expectedCount: number,
       subcommand: string,
     ): Promise<boolean> =>
-      listed === expected ||
+      listedCount === expectedCount ||
       (!rejectsRemovedNodes &&
-        listed > expected &&
-        countReachable(await transcript.run(sentinel, ['SENTINEL', subcommand, name])) === expected);
+        listedCount > expectedCount &&
+        countReachableEntries(await transcript.run(sentinel, ['SENTINEL', subcommand, name])) ===
+          expectedCount);
     const ok =
       (await listsExpectedCount(listedReplicas, replicas, 'REPLICAS')) &&
       (await listsExpectedCount(listedSentinels, otherSentinelCount, 'SENTINELS'));
@@ -324,7 +336,7 @@ export function verifySentinels(
 }
 
 /** Sentinels never forget a node by themselves: one that was removed stays in their lists as down. */
-const countReachable = (list: unknown): number =>
+const countReachableEntries = (list: unknown): number =>
   flatRepliesToMaps(list).filter((entry) => !/\b(s_down|disconnected)\b/.test(entry.get('flags') ?? ''))
     .length;
 
@@ -353,16 +365,16 @@ export class CheckTranscript {
     return reply ?? null;
   }
 
-  /** @param quotedCommands the commands whose replies matter to the check @throws NoRoute, NoReply */
+  /** @param commandsToRecord the commands whose replies matter to the check @throws NoRoute, NoReply */
   async batch(
     { name, connection }: NodeHandle,
     commands: readonly (readonly string[])[],
-    quotedCommands = commands,
+    commandsToRecord = commands,
   ): Promise<(RedisReply | ServerError)[]> {
     const exchanges: CommandExchange[] = [];
     this.#batches.push(exchanges);
     const replies = await connection.batch(commands);
-    for (const command of quotedCommands) {
+    for (const command of commandsToRecord) {
       const reply = replies[commands.indexOf(command)] ?? null;
       exchanges.push({
         node: name,

@@ -1,5 +1,5 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { KILLED_REPORT, readExitReport } from '../../core/docker/containers/logs';
+import { KILLED_EXIT_REPORT, readExitReport } from '../../core/docker/containers/logs';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { untestedVersionRemark } from '../../core/model/images/untested-version';
@@ -7,14 +7,14 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
-import { isLoading, ServerError } from '../../core/redis/reply';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../core/monitor/roles';
+import { isLoadingError, ServerError } from '../../core/redis/reply';
 import { isTlsTrustError } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
 import type { Remark } from '../nodes/remark';
-import { forEachLimit, NotYet, waitUntil, waitWithProgress } from '../nodes/wait';
+import { ConditionNotMet, forEachLimit, waitUntil, waitWithProgress } from '../nodes/wait';
 import { readServerVersion } from '../servers/inspect-image';
-import { runningImage } from '../servers/running-image';
+import { readContainerImageName } from '../servers/running-image';
 
 /**
  * Reads back the result of an action on nodes. That an engine accepted a request says little: it reports a container as
@@ -23,7 +23,7 @@ import { runningImage } from '../servers/running-image';
  * @throws Failure if a node is not in the promised state; Cancelled
  */
 export type NodeStateCheck = (
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   nodeIds: readonly string[],
   operation: OperationContext,
 ) => Promise<Remark[]>;
@@ -35,7 +35,7 @@ const MAX_CONCURRENT_CHECKS = 6;
 const confirmEachNode =
   (
     check: (
-      monitor: NodeControl,
+      monitor: ServerAndContainerAccess,
       node: NodeSnapshot,
       operation: OperationContext,
     ) => Promise<Text | undefined>,
@@ -52,14 +52,14 @@ const confirmEachNode =
   };
 
 /** Confirms that the servers reply. A server that runs but is still loading or silent gets a remark. */
-export const confirmStarted: NodeStateCheck = confirmEachNode((monitor, node, { signal, step }) =>
+export const confirmNodesStarted: NodeStateCheck = confirmEachNode((monitor, node, { signal, step }) =>
   waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
     waitForReply(monitor, node, signal, reportCause),
   ),
 );
 
 async function waitForReply(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   signal: AbortSignal,
   reportCause: (cause: string) => void,
@@ -72,7 +72,7 @@ async function waitForReply(
     const why = await readExitReport(engine, requireContainer(node).id, signal);
     if (why !== undefined) {
       const what = text('{0} exited right after it was started', node.name);
-      if (why === KILLED_REPORT) throw new Failure(what, { why });
+      if (why === KILLED_EXIT_REPORT) throw new Failure(what, { why });
       const next = text('Fix the problem shown in the node’s log, then start the node again.');
       const versionWarning = await describeUntestedVersion(monitor, node, signal);
       throw new Failure(what, {
@@ -91,23 +91,26 @@ async function waitForReply(
 
 /** A rebuilt node runs what its tag means now. Other people's images are not started just to learn their version. */
 async function describeUntestedVersion(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   signal: AbortSignal,
 ): Promise<Text | undefined> {
   if (monitor.store.findNode(node.id)?.topology.origin !== 'created') return undefined;
   const engine = await monitor.connect();
-  const image = await runningImage(engine, requireContainer(node).id, signal);
+  const image = await readContainerImageName(engine, requireContainer(node).id, signal);
   return untestedVersionRemark(await readServerVersion(engine, image, signal));
 }
 
-async function findNoReplyReason(monitor: ServerAccess, { id }: NodeSnapshot): Promise<string | undefined> {
+async function findNoReplyReason(
+  monitor: RedisServerAccess,
+  { id }: NodeSnapshot,
+): Promise<string | undefined> {
   try {
     await (await monitor.connectionTo(id)).run(['PING']);
     return undefined;
   } catch (error) {
     // A server that rejects our login or certificate is up. One that is loading may yet find its files damaged.
-    const isUp = (error instanceof ServerError && !isLoading(error)) || isTlsTrustError(error);
+    const isUp = (error instanceof ServerError && !isLoadingError(error)) || isTlsTrustError(error);
     return isUp ? undefined : errorMessage(error);
   }
 }
@@ -117,17 +120,19 @@ type InspectedState = Awaited<ReturnType<typeof inspectContainer>>['State'];
 /** A container that is gone passes: one that was started with `--rm` is deleted when it stops. */
 const confirmContainerState = (
   describeAction: (node: string) => Text,
-  isReached: (state: InspectedState) => boolean,
+  isExpectedState: (state: InspectedState) => boolean,
   remarkFor?: (node: NodeSnapshot, state: InspectedState) => Text | undefined,
 ): NodeStateCheck =>
   confirmEachNode(async (monitor, node, { signal }) => {
     const engine = await monitor.connect();
-    const checkState = async (): Promise<InspectedState | NotYet | undefined> => {
+    const checkState = async (): Promise<InspectedState | ConditionNotMet | undefined> => {
       const inspection = await inspectContainer(engine, requireContainer(node).id, signal).catch(
         ignoreNotFound,
       );
       const state = inspection?.State;
-      return !state || isReached(state) ? state : new NotYet(`its container is ${state.Status}`);
+      return !state || isExpectedState(state)
+        ? state
+        : new ConditionNotMet(`its container is ${state.Status}`);
     };
     const finalState = await waitUntil(describeAction(node.name), checkState, {
       signal,
@@ -137,12 +142,12 @@ const confirmContainerState = (
     return finalState && remarkFor?.(node, finalState);
   });
 
-export const confirmPaused = confirmContainerState(
+export const confirmNodesPaused = confirmContainerState(
   (node) => text('Pausing {0}', node),
   ({ Paused }) => Paused,
 );
 
-export const confirmUnpaused = confirmContainerState(
+export const confirmNodesUnpaused = confirmContainerState(
   (node) => text('Unpausing {0}', node),
   ({ Running, Paused }) => Running && !Paused,
 );

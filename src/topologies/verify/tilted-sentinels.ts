@@ -1,9 +1,9 @@
 import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { NoReply } from '../../core/redis/reply';
-import { readInfo } from '../nodes/node-state';
+import { readNodeInfo } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 
 /**
@@ -11,7 +11,7 @@ import { settleAll } from '../nodes/wait';
  * next failover would be late, and waiting it out would cost every caller 30 seconds.
  */
 export async function describeTiltedSentinels(
-  monitor: NodeControl,
+  monitor: ServerAndContainerAccess,
   resumedNodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
   const sentinels = monitor.store.topologies
@@ -19,18 +19,18 @@ export async function describeTiltedSentinels(
     .flatMap(({ nodes }) => nodes)
     .filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
   const states = await settleAll(sentinels.map((node) => readTiltState(monitor, node)));
-  const describeInState = (state: TiltState, formatMessage: (names: Text) => Text): Text[] => {
+  const describeSentinelsInState = (state: TiltState, formatMessage: (names: Text) => Text): Text[] => {
     const names = sentinels.filter((_, i) => states[i] === state).map(({ name }) => name);
     return names.length > 0 ? [formatMessage(nameList(names))] : [];
   };
   return [
-    ...describeInState('tilt', (names) =>
+    ...describeSentinelsInState('tilt', (names) =>
       text(
         'TILT mode on {0}: a sentinel that was paused or blocked starts no failover for 30 seconds.',
         names,
       ),
     ),
-    ...describeInState('silent', (names) =>
+    ...describeSentinelsInState('silent', (names) =>
       text(
         'No reply from {0}: a sentinel that is blocked enters TILT mode, and then starts no failover for 30 seconds.',
         names,
@@ -41,9 +41,9 @@ export async function describeTiltedSentinels(
 
 type TiltState = 'tilt' | 'silent' | undefined;
 
-async function readTiltState(monitor: NodeControl, node: NodeSnapshot): Promise<TiltState> {
+async function readTiltState(monitor: ServerAndContainerAccess, node: NodeSnapshot): Promise<TiltState> {
   try {
-    return (await readInfo(monitor, node, 'sentinel')).get('sentinel_tilt') === '1' ? 'tilt' : undefined;
+    return (await readNodeInfo(monitor, node, 'sentinel')).get('sentinel_tilt') === '1' ? 'tilt' : undefined;
   } catch (error) {
     if (error instanceof NoReply) return 'silent';
     // A sentinel that we cannot reach or log in to must not fail a start that has succeeded. `status` reports it.

@@ -1,19 +1,19 @@
 import type { ReadinessCheck } from '../../core/model/checks';
-import { errorMessage, requireExisting } from '../../core/model/failure';
+import { errorMessage, requireTopologyExists } from '../../core/model/failure';
 import { monitoredMasterName } from '../../core/model/health/node-health';
 import { joinNames } from '../../core/model/node-names';
 import { isRunningAndConnected } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { render, type Text, text } from '../../core/model/text';
-import type { ServerAccess } from '../../core/monitor/roles';
-import { findSearchProblems } from '../nodes/modules';
-import { isDataHandle, type NodeHandle, nodeHandles } from '../nodes/node-handle';
+import type { RedisServerAccess } from '../../core/monitor/roles';
+import { findClusterSearchProblems } from '../nodes/modules';
+import { createNodeHandles, isDataNodeHandle, type NodeHandle } from '../nodes/node-handle';
 import type { Work } from '../nodes/task';
 import {
+  type CheckRetryOptions,
   checkEachNode,
   checkUntilPassed,
-  type RetryOptions,
   verifyCluster,
   verifyReplicationLinks,
   verifySentinels,
@@ -31,12 +31,12 @@ const CHECK_TIMEOUT_MS = 3000;
  * @throws Failure, Cancelled
  */
 export async function verifyTopology(
-  { monitor, operation }: Work<ServerAccess>,
+  { monitor, operation }: Work<RedisServerAccess>,
   topologyId: string,
   allowWrites = true,
 ): Promise<ReadinessCheck[]> {
   await monitor.relist();
-  const topology = requireExisting(monitor.store.get(topologyId));
+  const topology = requireTopologyExists(monitor.store.get(topologyId));
   operation.step(text('Checking {0}', topology.name));
   const checks = await verifyRunningNodes(monitor, topology, operation.signal, allowWrites, true);
   const clusterSnapshot = topology.shape === 'cluster' ? await monitor.queryNodes(topologyId) : undefined;
@@ -47,21 +47,26 @@ export async function verifyTopology(
 }
 
 /** A check that is listed only if it has failed. */
-const failIfEvidence = (what: Text, evidence: readonly string[]): ReadinessCheck[] =>
+const failedCheckIfEvidence = (what: Text, evidence: readonly string[]): ReadinessCheck[] =>
   evidence.length === 0 ? [] : [{ what, outcome: 'failed', evidence }];
 
-async function checkSearch(monitor: ServerAccess, topology: TopologySnapshot): Promise<ReadinessCheck[]> {
-  const evidence = (await findSearchProblems(monitor, topology)).map((fault) => render(fault));
-  return failIfEvidence(text('Searches find each document once'), evidence);
+async function checkSearch(
+  monitor: RedisServerAccess,
+  topology: TopologySnapshot,
+): Promise<ReadinessCheck[]> {
+  const evidence = (await findClusterSearchProblems(monitor, topology)).map((fault) => render(fault));
+  return failedCheckIfEvidence(text('Searches find each document once'), evidence);
 }
 
 /** A cluster with partly migrated slots serves clients and so is ready, but `redis-cli --cluster check` fails it too. */
 function checkOpenSlots({ nodes }: TopologySnapshot): ReadinessCheck[] {
   const evidence = nodes.flatMap(({ name, answer }) => {
-    const open = (answer.kind === 'data' && answer.cluster?.open) || [];
-    return open[0] ? [`${name}: ${open.length} open, such as ${open[0].slot} (${open[0].kind})`] : [];
+    const openSlots = (answer.kind === 'data' && answer.cluster?.open) || [];
+    return openSlots[0]
+      ? [`${name}: ${openSlots.length} open, such as ${openSlots[0].slot} (${openSlots[0].kind})`]
+      : [];
   });
-  return failIfEvidence(text('No slot is partly migrated'), evidence);
+  return failedCheckIfEvidence(text('No slot is partly migrated'), evidence);
 }
 
 /**
@@ -70,16 +75,16 @@ function checkOpenSlots({ nodes }: TopologySnapshot): ReadinessCheck[] {
  * @throws Cancelled
  */
 export async function verifyRunningNodes(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   signal: AbortSignal,
   allowWrites: boolean,
   rejectsRemovedNodes = false,
 ): Promise<ReadinessCheck[]> {
   // A node without a network would still answer us through the engine, but no client.
-  const running = topology.nodes.filter(isRunningAndConnected);
-  if (running.length === 0) return [];
-  const nodes = await nodeHandles(monitor, { ...topology, nodes: running });
+  const runningNodes = topology.nodes.filter(isRunningAndConnected);
+  if (runningNodes.length === 0) return [];
+  const nodes = await createNodeHandles(monitor, { ...topology, nodes: runningNodes });
   const { check, responding } = await verifyNodesRespond(nodes, signal);
   if (responding.length === 0) return [check];
   const topologyToCheck = {
@@ -88,7 +93,7 @@ export async function verifyRunningNodes(
     size: countNodes(topology),
     rejectsRemovedNodes,
   };
-  const topologyChecks = await checkTopology(
+  const topologyChecks = await runReadinessChecks(
     topologyToCheck,
     responding,
     CHECK_TIMEOUT_MS,
@@ -101,7 +106,7 @@ export async function verifyRunningNodes(
     check,
     ...(uncheckedNodes.length === 0
       ? topologyChecks
-      : topologyChecks.map((c) => markAsPartial(c, uncheckedNodes))),
+      : topologyChecks.map((c) => withUncheckedNodesNote(c, uncheckedNodes))),
   ];
 }
 
@@ -111,13 +116,13 @@ const allNodesOf = ({ nodes, missing }: TopologySnapshot): NodeSnapshot[] => [
   ...(missing?.nodes ?? []),
 ];
 
-function countNodes({ nodes }: TopologySnapshot): ExpectedCounts {
+function countNodes({ nodes }: TopologySnapshot): ExpectedNodeCounts {
   const sentinels = nodes.filter((n) => n.intended === 'sentinel').length;
   return { data: nodes.length - sentinels, sentinels };
 }
 
 /** Marks a check that could not ask all nodes. */
-const markAsPartial = (
+const withUncheckedNodesNote = (
   { what, evidence, ...rest }: ReadinessCheck,
   uncheckedNodes: readonly NodeSnapshot[],
 ): ReadinessCheck => ({
@@ -173,18 +178,18 @@ async function verifyNodesRespond(
 }
 
 /** Number of nodes of each kind, including those that cannot be asked. */
-interface ExpectedCounts {
+interface ExpectedNodeCounts {
   readonly data: number;
   readonly sentinels: number;
 }
 
 interface TopologyToCheck {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly name: string;
   /** The name under which sentinels monitor its master; by default, `name`. */
   readonly masterName?: string | undefined;
   /** By default, the number of nodes passed. */
-  readonly size?: ExpectedCounts;
+  readonly size?: ExpectedNodeCounts;
   /** Set if sentinels must list no removed nodes. A topology is ready without that. */
   readonly rejectsRemovedNodes?: boolean;
 }
@@ -195,7 +200,7 @@ interface TopologyToCheck {
  * @param allowWrites whether to include checks that write, and delete what they wrote
  * @throws Cancelled
  */
-export async function checkTopology(
+export async function runReadinessChecks(
   topology: TopologyToCheck,
   nodes: readonly NodeHandle[],
   timeoutMs: number,
@@ -205,7 +210,7 @@ export async function checkTopology(
   if (nodes.length === 0) return [NO_NODES_CHECK];
   const retry = { timeoutMs, signal };
   if (topology.shape === 'cluster') return verifyCluster(nodes, retry, allowWrites);
-  const dataNodes = nodes.filter(isDataHandle);
+  const dataNodes = nodes.filter(isDataNodeHandle);
   let master: NodeHandle | undefined;
   const singleMasterCheck = await checkUntilPassed(
     text('Exactly one node is master'),
@@ -246,7 +251,7 @@ export async function checkTopology(
 async function verifyReplication(
   master: NodeHandle,
   dataNodes: readonly NodeHandle[],
-  retry: RetryOptions,
+  retry: CheckRetryOptions,
   allowWrites: boolean,
 ): Promise<ReadinessCheck[]> {
   const replicas = dataNodes.filter((m) => m !== master);

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
+import { errorMessage, Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { ServerAndContainerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import type { FailoverNode } from '../nodes/node-handle';
 import {
-  type PauseMethod,
-  pauseCommands,
+  CLIENT_UNPAUSE_COMMAND,
   REFUSE_WRITES_SETTINGS,
-  UNPAUSE_COMMAND,
   WRITE_PAUSE_DURATION_MS,
+  type WritePauseMethod,
+  writePauseCommands,
 } from '../nodes/pause-commands';
 import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 
@@ -39,14 +39,18 @@ export interface WritePause {
 type PausedMaster = Pick<FailoverNode, 'name' | 'connection'>;
 
 /** How to hold a master's writes: with CLIENT PAUSE, or with a function that makes it refuse them for a while. */
-export type PauseStrategy = Exclude<PauseMethod, 'refuse'> | (() => Promise<AsyncDisposable>);
+export type WritePauseStrategy = Exclude<WritePauseMethod, 'refuse'> | (() => Promise<AsyncDisposable>);
 
-export function pauseStrategyFor(monitor: NodeControl, nodeId: string, method: PauseMethod): PauseStrategy {
+export function writePauseStrategyFor(
+  monitor: ServerAndContainerAccess,
+  nodeId: string,
+  method: WritePauseMethod,
+): WritePauseStrategy {
   if (method !== 'refuse') return method;
   return () =>
     changeSettingsTemporarily(
       monitor,
-      [requireExisting(monitor.store.findNode(nodeId)).node],
+      [requireTopologyExists(monitor.store.findNode(nodeId)).node],
       REFUSE_WRITES_SETTINGS,
     );
 }
@@ -58,18 +62,18 @@ export function pauseStrategyFor(monitor: NodeControl, nodeId: string, method: P
  */
 export async function pauseWrites(
   master: PausedMaster,
-  strategy: PauseStrategy,
+  strategy: WritePauseStrategy,
   log: Log,
   durationMs: number = WRITE_PAUSE_DURATION_MS,
   replyTimeoutMs = 500,
 ): Promise<WritePause> {
-  const refusal = typeof strategy === 'function' ? await strategy() : undefined;
+  const writeRefusalSettings = typeof strategy === 'function' ? await strategy() : undefined;
   const since = performance.now();
   const release = async (): Promise<void> =>
-    refusal ? refusal[Symbol.asyncDispose]() : resumeWrites(master, log);
+    writeRefusalSettings ? writeRefusalSettings[Symbol.asyncDispose]() : resumeWrites(master, log);
   try {
     const commands = [
-      ...(strategy === 'pause' ? pauseCommands(strategy, durationMs) : []),
+      ...(strategy === 'pause' ? writePauseCommands(strategy, durationMs) : []),
       ['INFO', 'replication'],
     ];
     const replies = await master.connection.runAll(commands, replyTimeoutMs);
@@ -92,7 +96,7 @@ export async function pauseWrites(
 async function resumeWrites(master: PausedMaster, log: Log): Promise<void> {
   for (let attempt = 0; attempt < MAX_RESUME_ATTEMPTS; attempt++) {
     try {
-      const replies = await master.connection.batch([UNPAUSE_COMMAND], 500);
+      const replies = await master.connection.batch([CLIENT_UNPAUSE_COMMAND], 500);
       for (const reply of replies)
         if (reply instanceof ServerError) log.warn(`${master.name}: ${reply.message}`);
       return;

@@ -1,35 +1,35 @@
 /** A backup guards a discard only if the node takes no writes between the two. */
 
 import { debugOnError, Failure, warnOnError } from '../../core/model/failure';
-import { LockLost } from '../../core/model/operation-context';
-import { type Info, parseInfo } from '../../core/model/parse/info';
+import { LockLostFailure } from '../../core/model/operation-context';
+import { type InfoFields, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterChosenBySentinels } from '../../core/model/topology';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import type { RedisCommand } from '../nodes/commands';
-import { queryInfo, querySetting } from '../nodes/keyspace';
+import { queryConfigValue, queryInfo } from '../nodes/keyspace';
 import { openDedicatedConnection } from '../nodes/node-handle';
 import {
-  pauseCommands,
-  pauseMethodOf,
+  CLIENT_UNPAUSE_COMMAND,
   REFUSE_WRITES_SETTINGS,
-  UNPAUSE_COMMAND,
+  writePauseCommands,
+  writePauseMethodOf,
 } from '../nodes/pause-commands';
-import { failWith } from '../nodes/server-errors';
+import { rethrowAsFailure } from '../nodes/server-errors';
 import type { Work } from '../nodes/task';
 import { settleAll } from '../nodes/wait';
-import { changeSettingsTemporarily, type NotedChanges } from '../temporary-changes/note-changes';
+import { changeSettingsTemporarily, type TemporaryChangesHandle } from '../temporary-changes/note-changes';
 
 /** If this process dies, clients wait for this long at most. A discard that has been ordered is over by then. */
 const PAUSE_DURATION_MS = 15_000;
 
 const RENEW_INTERVAL_MS = 200;
 
-const MIN_REPLICAS = 'min-replicas-to-write';
+const MIN_REPLICAS_SETTING = 'min-replicas-to-write';
 
-const acceptsWrites = (info: Info): boolean =>
+const acceptsWrites = (info: InfoFields): boolean =>
   info.get('role') === 'master' || (info.get('slave_read_only') ?? info.get('replica_read_only')) === '0';
 
 /**
@@ -51,7 +51,7 @@ export class WriteBlocks implements AsyncDisposable {
       else await block.end();
     } catch (error) {
       await block.end();
-      failWith(text('Writes could not be paused on {0}', node.name))(error);
+      rethrowAsFailure(text('Writes could not be paused on {0}', node.name))(error);
     }
   }
 
@@ -69,7 +69,7 @@ export class WriteBlocks implements AsyncDisposable {
    * @param nodeIds the nodes to check; all by default
    * @throws Failure if a node may have accepted writes, as when this process was suspended
    */
-  assertUnbroken(nodeIds?: readonly string[]): void {
+  assertNoBlockLapsed(nodeIds?: readonly string[]): void {
     for (const { node, hasLapsed } of this.#blocks.values())
       if (hasLapsed && (nodeIds?.includes(node.id) ?? true))
         throw new Failure(text('Writes could not be paused long enough on {0}', node.name), {
@@ -78,14 +78,18 @@ export class WriteBlocks implements AsyncDisposable {
   }
 
   /** The commands between which, in one pipeline, a cluster master accepts a write of ours, such as FLUSHALL. */
-  exemptionCommands({ id }: Pick<NodeSnapshot, 'id'>): [before: RedisCommand[], after: RedisCommand[]] {
-    if (!this.#blocks.get(id)?.isRefusing) return [[], []];
-    const setMinReplicas = (count: string): RedisCommand[] => [['CONFIG', 'SET', MIN_REPLICAS, count]];
-    return [setMinReplicas('0'), setMinReplicas(REFUSE_WRITES_SETTINGS[MIN_REPLICAS])];
+  commandsAroundExemptWrite({
+    id,
+  }: Pick<NodeSnapshot, 'id'>): [before: RedisCommand[], after: RedisCommand[]] {
+    if (!this.#blocks.get(id)?.isRefusingWrites) return [[], []];
+    const setMinReplicas = (count: string): RedisCommand[] => [
+      ['CONFIG', 'SET', MIN_REPLICAS_SETTING, count],
+    ];
+    return [setMinReplicas('0'), setMinReplicas(REFUSE_WRITES_SETTINGS[MIN_REPLICAS_SETTING])];
   }
 
   /** Ends the block of a node that was stopped, and has not saved its settings meanwhile. Never throws. */
-  async forget({ id }: Pick<NodeSnapshot, 'id'>): Promise<void> {
+  async endForStoppedNode({ id }: Pick<NodeSnapshot, 'id'>): Promise<void> {
     await this.#blocks.get(id)?.end({ hasStopped: true });
   }
 
@@ -98,14 +102,14 @@ export class WriteBlocks implements AsyncDisposable {
 
 class WriteBlock {
   readonly #connection: NodeConnection;
-  #initialInfo: Info = new Map();
-  #refusal: NotedChanges | undefined;
+  #initialInfo: InfoFields = new Map();
+  #writeRefusalSettings: TemporaryChangesHandle | undefined;
   /** When the pause may expire, by the wall clock, which also runs while the machine sleeps. */
   #pausedUntil: number | undefined;
-  #hasGap = false;
+  #mayHaveAcceptedWrites = false;
   #timer: NodeJS.Timeout | undefined;
-  #renewal: Promise<void> | undefined;
-  #ending: Promise<void> | undefined;
+  #pendingRenewal: Promise<void> | undefined;
+  #endPromise: Promise<void> | undefined;
 
   constructor(
     private readonly work: Work,
@@ -115,16 +119,16 @@ class WriteBlock {
   }
 
   get hasEnded(): boolean {
-    return this.#ending !== undefined;
+    return this.#endPromise !== undefined;
   }
 
-  get isRefusing(): boolean {
-    return this.#refusal !== undefined && !this.#ending;
+  get isRefusingWrites(): boolean {
+    return this.#writeRefusalSettings !== undefined && !this.#endPromise;
   }
 
   get hasLapsed(): boolean {
-    const isOverdue = this.#pausedUntil !== undefined && !this.#ending && Date.now() >= this.#pausedUntil;
-    return this.#hasGap || isOverdue;
+    const isOverdue = this.#pausedUntil !== undefined && !this.#endPromise && Date.now() >= this.#pausedUntil;
+    return this.#mayHaveAcceptedWrites || isOverdue;
   }
 
   /** @returns false if the node takes no writes anyway @throws Failure, NoRoute, NoReply, ServerError */
@@ -134,10 +138,13 @@ class WriteBlock {
     const server = { name: node.name, connection: this.#connection };
     this.#initialInfo = await queryInfo(server);
     if (!acceptsWrites(this.#initialInfo)) return false;
-    if (this.#mustRefuse() && (await querySetting(server, MIN_REPLICAS)) !== undefined)
-      this.#refusal = await changeSettingsTemporarily(monitor, [node], REFUSE_WRITES_SETTINGS);
+    if (
+      this.#mustRefuseInsteadOfPause() &&
+      (await queryConfigValue(server, MIN_REPLICAS_SETTING)) !== undefined
+    )
+      this.#writeRefusalSettings = await changeSettingsTemporarily(monitor, [node], REFUSE_WRITES_SETTINGS);
     else await this.#pause();
-    this.#renewLater();
+    this.#scheduleRenewal();
     return true;
   }
 
@@ -146,13 +153,13 @@ class WriteBlock {
    * delete the keys of a slot that it has lost (propagateNow), and sentinels take a paused master for down, because
    * their PING waits behind their PUBLISH.
    */
-  #mustRefuse(): boolean {
+  #mustRefuseInsteadOfPause(): boolean {
     const { node } = this;
     const topology = this.work.monitor.store.findNode(node.id)?.topology;
     return (
       this.#initialInfo.get('role') === 'master' &&
       (this.#initialInfo.get('cluster_enabled') === '1' ||
-        pauseMethodOf(node) === 'refuse' ||
+        writePauseMethodOf(node) === 'refuse' ||
         (topology !== undefined && masterChosenBySentinels(topology)?.id === node.id))
     );
   }
@@ -161,14 +168,14 @@ class WriteBlock {
     const sentAt = Date.now();
     const previousExpiry = this.#pausedUntil ?? Number.POSITIVE_INFINITY;
     this.#pausedUntil ??= sentAt + PAUSE_DURATION_MS;
-    await this.#connection.runAll(pauseCommands('pause', PAUSE_DURATION_MS), timeLimits.stalledReply);
-    this.#hasGap ||= Date.now() >= previousExpiry;
+    await this.#connection.runAll(writePauseCommands('pause', PAUSE_DURATION_MS), timeLimits.stalledReply);
+    this.#mayHaveAcceptedWrites ||= Date.now() >= previousExpiry;
     this.#pausedUntil = sentAt + PAUSE_DURATION_MS;
   }
 
-  #renewLater(): void {
+  #scheduleRenewal(): void {
     this.#timer = setTimeout(() => {
-      this.#renewal = this.#renew();
+      this.#pendingRenewal = this.#renew();
     }, RENEW_INTERVAL_MS).unref();
   }
 
@@ -177,32 +184,33 @@ class WriteBlock {
     try {
       const info = parseInfo(String(await this.#connection.run(['INFO'], timeLimits.stalledReply)));
       const hasRestarted = info.get('run_id') !== this.#initialInfo.get('run_id');
-      this.#hasGap ||= hasRestarted && acceptsWrites(info);
-      if (hasRestarted || this.#isReplaced(info)) return void this.end();
+      this.#mayHaveAcceptedWrites ||= hasRestarted && acceptsWrites(info);
+      if (hasRestarted || this.#isDataReplacedOrReadOnly(info)) return void this.end();
       // Without its lock, the operation discards nothing more, and another operation may own the node.
-      await operation.proveLock?.();
-      if (this.#pausedUntil !== undefined && !this.#ending) await this.#pause();
+      await operation.assertLockHeld?.();
+      if (this.#pausedUntil !== undefined && !this.#endPromise) await this.#pause();
     } catch (error) {
-      if (error instanceof LockLost) return void this.end();
+      if (error instanceof LockLostFailure) return void this.end();
       // A node that does not reply may have been stopped on purpose. Otherwise, the pause lapses, which `confirm` reports.
       debugOnError(monitor.log, `keeping writes from ${this.node.name}`)(error);
     }
-    if (!this.#ending) this.#renewLater();
+    if (!this.#endPromise) this.#scheduleRenewal();
   }
 
   /** Whether the data that was to be guarded is gone, or can no longer change. */
-  #isReplaced(info: Info): boolean {
-    const differs = (field: string): boolean => info.get(field) !== this.#initialInfo.get(field);
+  #isDataReplacedOrReadOnly(info: InfoFields): boolean {
+    const hasFieldChanged = (field: string): boolean => info.get(field) !== this.#initialInfo.get(field);
     const hasSynchronized =
-      info.get('master_link_status') === 'up' && (differs('master_link_status') || differs('master_replid'));
+      info.get('master_link_status') === 'up' &&
+      (hasFieldChanged('master_link_status') || hasFieldChanged('master_replid'));
     return !acceptsWrites(info) || hasSynchronized;
   }
 
   /** Never throws: a pause expires by itself, and a refusal stays noted. */
   end({ hasStopped = false } = {}): Promise<void> {
-    this.#hasGap = this.hasLapsed;
-    this.#ending ??= this.#release(hasStopped);
-    return this.#ending;
+    this.#mayHaveAcceptedWrites = this.hasLapsed;
+    this.#endPromise ??= this.#release(hasStopped);
+    return this.#endPromise;
   }
 
   async #release(hasStopped: boolean): Promise<void> {
@@ -210,13 +218,15 @@ class WriteBlock {
     const { name } = this.node;
     clearTimeout(this.#timer);
     // A renewal that is under way would pause the node again.
-    await this.#renewal;
+    await this.#pendingRenewal;
     if (hasStopped)
-      await this.#refusal?.discardNote().catch(warnOnError(log, `the note of ${name} was not removed`));
-    await this.#refusal?.[Symbol.asyncDispose]();
+      await this.#writeRefusalSettings
+        ?.discardNote()
+        .catch(warnOnError(log, `the note of ${name} was not removed`));
+    await this.#writeRefusalSettings?.[Symbol.asyncDispose]();
     if (this.#pausedUntil !== undefined && !hasStopped)
       await this.#connection
-        .run(UNPAUSE_COMMAND)
+        .run(CLIENT_UNPAUSE_COMMAND)
         .catch(warnOnError(log, `${name} resumes its writes by itself`));
     this.#connection.close();
   }

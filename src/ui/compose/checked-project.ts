@@ -1,7 +1,7 @@
 import { ProjectLint } from '../../compose/lint/lint-project';
-import type { FixAttempt, FixScope, LintProblem } from '../../compose/lint/lint-result';
-import type { ProjectChoice } from '../../compose/lint/project-choice';
-import { projectOfFile, seemsToHaveTopology } from '../../compose/lint/project-of-file';
+import type { LintFixAttempt, LintFixScope, LintProblem } from '../../compose/lint/lint-result';
+import type { ComposeProjectChoice } from '../../compose/lint/project-choice';
+import { projectOfFile, textSeemsToDefineTopology } from '../../compose/lint/project-of-file';
 import { ProjectFiles } from '../../compose/projects/project-files';
 import { Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
@@ -10,20 +10,20 @@ import { getOrCreate } from '../../core/model/util/collections';
 import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
 
 /** One check of the project that a Compose file belongs to, with the text that is unsaved at this moment. */
-export class CheckedProject {
+export class CheckedComposeProject {
   /** Undefined if the file is only a part of a project that was not found, or cannot be read. */
-  readonly choice: ProjectChoice | undefined;
+  readonly choice: ComposeProjectChoice | undefined;
   readonly lint: ProjectLint | undefined;
   /** Why the project cannot be read. */
   readonly failure: Failure | undefined;
   /** Whether the project has a topology, or seems to have one if it cannot be read. */
-  readonly isRelevant: boolean;
+  readonly hasTopology: boolean;
   /** The files that the check depends on, including those that do not exist. */
-  readonly inputs: readonly string[];
-  readonly #inputKeys: ReadonlySet<string>;
+  readonly inputFiles: readonly string[];
+  readonly #inputFileKeys: ReadonlySet<string>;
   /** The unsaved text of each file; undefined for a file that is saved. */
   readonly #unsavedTexts = new Map<string, string | undefined>();
-  readonly #fixAttempts = new Map<FixScope, FixAttempt>();
+  readonly #fixAttempts = new Map<LintFixScope, LintFixAttempt>();
   readonly #ignoreEdits = new Map<LintProblem, readonly PatchedFile[] | undefined>();
 
   constructor(
@@ -33,16 +33,17 @@ export class CheckedProject {
     const projectFiles = new ProjectFiles([], log, this.#readUnsavedText);
     try {
       this.choice = projectOfFile(file, projectFiles);
-      this.lint = this.choice && new ProjectLint(this.choice, { readUnsaved: this.#readUnsavedText, log });
+      this.lint =
+        this.choice && new ProjectLint(this.choice, { readUnsavedFile: this.#readUnsavedText, log });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       this.failure = error;
     }
-    this.isRelevant = this.failure
-      ? (this.choice?.files ?? [file]).some((one) => seemsToHaveTopology(projectFiles.read(one) ?? ''))
+    this.hasTopology = this.failure
+      ? (this.choice?.files ?? [file]).some((one) => textSeemsToDefineTopology(projectFiles.read(one) ?? ''))
       : (this.lint?.result.services.length ?? 0) > 0 || this.problems.length > 0;
-    this.inputs = [...new Set([file, ...this.#unsavedTexts.keys(), ...(this.lint?.inputFiles ?? [])])];
-    this.#inputKeys = new Set(this.inputs.map(fileKey));
+    this.inputFiles = [...new Set([file, ...this.#unsavedTexts.keys(), ...(this.lint?.inputFiles ?? [])])];
+    this.#inputFileKeys = new Set(this.inputFiles.map(fileKey));
   }
 
   get problems(): readonly LintProblem[] {
@@ -51,20 +52,20 @@ export class CheckedProject {
 
   /** @param key a {@link fileKey} */
   dependsOn(key: string): boolean {
-    return this.#inputKeys.has(key);
+    return this.#inputFileKeys.has(key);
   }
 
   /** @param key the {@link fileKey} of a folder */
   dependsOnFolder(key: string): boolean {
-    return [...this.#inputKeys].some((one) => one.startsWith(`${key}/`));
+    return [...this.#inputFileKeys].some((one) => one.startsWith(`${key}/`));
   }
 
   /** An attempt costs several checks, so its result is cached. */
-  attemptFix(scope: FixScope): FixAttempt {
+  attemptFix(scope: LintFixScope): LintFixAttempt {
     return getOrCreate(
       this.#fixAttempts,
       scope,
-      () => this.lint?.planFix(scope) ?? { fix: undefined, withheld: new Map() },
+      () => this.lint?.planFix(scope) ?? { fix: undefined, withheldReasons: new Map() },
     );
   }
 
@@ -75,7 +76,7 @@ export class CheckedProject {
 
   /** The files with comments added that accept a problem; undefined if there is no place for such comments. */
   filesWithIgnoreComments(problem: LintProblem): readonly PatchedFile[] | undefined {
-    return getOrCreate(this.#ignoreEdits, problem, () => this.lint?.filesIgnoring(problem));
+    return getOrCreate(this.#ignoreEdits, problem, () => this.lint?.filesWithProblemIgnored(problem));
   }
 
   /**

@@ -5,12 +5,12 @@ import { groupBy } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
 import { fileKey } from '../core/compose-documents';
 import { t } from '../core/localize';
-import { inputFilesOf, type NextStarts } from '../core/next-starts';
-import type { CheckedProject } from './checked-project';
-import { OpenProjects } from './open-projects';
-import { collectProblemMarkers, toDiagnostic } from './problem-markers';
+import { type ComposeNextStartCache, nextStartInputFiles } from '../core/next-starts';
+import type { CheckedComposeProject } from './checked-project';
+import { OpenComposeProjects } from './open-projects';
+import { collectProblemMarkers, markerToDiagnostic } from './problem-markers';
 import { type CodeActionRequest, FIX_ALL_KIND, provideComposeCodeActions } from './quick-fixes';
-import { runningProjects } from './running-project';
+import { listRunningProjects } from './running-project';
 import { saveFixedFilesTogether } from './save-together';
 
 /** The pause in typing after which the files are checked, ms. */
@@ -22,7 +22,7 @@ const CHECK_COMMAND: CommandId = 'redisTopologyLab.checkCompose';
 export class ComposeProblems implements Disposable {
   readonly #diagnostics = languages.createDiagnosticCollection('redisTopologyLab.compose');
   readonly #statusItem = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
-  readonly #projects: OpenProjects;
+  readonly #projects: OpenComposeProjects;
   readonly #disposables: Disposable;
   #refreshTimer: NodeJS.Timeout | undefined;
   /** The serialized diagnostics of each file, so that equal ones are not set again. That would close an open hover. */
@@ -30,11 +30,13 @@ export class ComposeProblems implements Disposable {
 
   /** @param manualUrl the web address of the page that explains the rules, if there is one */
   constructor(
-    private readonly nextStarts: NextStarts,
+    private readonly nextStarts: ComposeNextStartCache,
     private readonly log: Log,
     private readonly manualUrl: string | undefined,
   ) {
-    this.#projects = new OpenProjects(log, (isEdit) => this.#scheduleRefresh(isEdit ? TYPING_DELAY_MS : 0));
+    this.#projects = new OpenComposeProjects(log, (isEdit) =>
+      this.#scheduleRefresh(isEdit ? TYPING_DELAY_MS : 0),
+    );
     this.#disposables = Disposable.from(
       this.#diagnostics,
       this.#statusItem,
@@ -62,7 +64,9 @@ export class ComposeProblems implements Disposable {
   #onDocumentEdited(key: string): void {
     // The editor has moved the diagnostics with the text, maybe away from where they belong.
     if (this.#publishedByFile.has(key)) this.#publishedByFile.set(key, '');
-    const runningProjectFiles = [...this.nextStarts.all.values()].flatMap(({ next }) => inputFilesOf(next));
+    const runningProjectFiles = [...this.nextStarts.all.values()].flatMap(({ next }) =>
+      nextStartInputFiles(next),
+    );
     if (runningProjectFiles.some((file) => fileKey(file) === key)) this.#scheduleRefresh(TYPING_DELAY_MS);
   }
 
@@ -70,7 +74,7 @@ export class ComposeProblems implements Disposable {
   #provideCodeActions(request: CodeActionRequest): CodeAction[] {
     const { uri, context } = request;
     if (!this.#publishedByFile.has(uri.toString()) && !context.only) return [];
-    return provideComposeCodeActions(request, this.#projects.current(), runningProjects(this.nextStarts));
+    return provideComposeCodeActions(request, this.#projects.current(), listRunningProjects(this.nextStarts));
   }
 
   #scheduleRefresh(delayMs: number): void {
@@ -83,13 +87,13 @@ export class ComposeProblems implements Disposable {
     this.#publishedByFile = new Map();
     try {
       const projects = this.#projects.current();
-      const problemMarkers = collectProblemMarkers(projects, runningProjects(this.nextStarts));
+      const problemMarkers = collectProblemMarkers(projects, listRunningProjects(this.nextStarts));
       for (const fileMarkers of groupBy(problemMarkers, ({ place }) => fileKey(place.file))) {
         const uri = Uri.file(fileMarkers[0].place.file);
-        const content = JSON.stringify(fileMarkers);
-        this.#publishedByFile.set(uri.toString(), content);
-        if (previouslyPublished.get(uri.toString()) === content) continue;
-        const diagnostics = fileMarkers.map((mark) => toDiagnostic(mark, this.manualUrl));
+        const serializedMarkers = JSON.stringify(fileMarkers);
+        this.#publishedByFile.set(uri.toString(), serializedMarkers);
+        if (previouslyPublished.get(uri.toString()) === serializedMarkers) continue;
+        const diagnostics = fileMarkers.map((marker) => markerToDiagnostic(marker, this.manualUrl));
         this.#diagnostics.set(uri, diagnostics);
       }
       this.#updateStatusItem(projects);
@@ -101,10 +105,10 @@ export class ComposeProblems implements Disposable {
   }
 
   /** Shows in the language status of a project's files whether everything was checked, with a link to the details. */
-  #updateStatusItem(projects: readonly CheckedProject[]): void {
+  #updateStatusItem(projects: readonly CheckedComposeProject[]): void {
     const document = window.activeTextEditor?.document;
     const project =
-      document && projects.find((one) => one.isRelevant && one.dependsOn(document.uri.toString()));
+      document && projects.find((one) => one.hasTopology && one.dependsOn(document.uri.toString()));
     const result = project?.lint?.result;
     this.#statusItem.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
     if (!project || !result) return;

@@ -1,21 +1,21 @@
 import { commands, Uri, window, workspace } from 'vscode';
 import {
+  describeNextStartCaveat,
+  describeNextStartObstacle,
   describePatchCaveat,
-  describeStartCaveat,
-  describeStartObstacle,
   describeStepsAfterPatch,
   patchedFileNames,
 } from '../../compose/describe-start';
-import { briefPatchCost } from '../../compose/lint/cautions';
+import { describePatchCostBriefly } from '../../compose/lint/cautions';
 import {
-  projectEngineOf,
-  StopRefused,
+  projectEngineAccessOf,
+  ServerStopNotAllowed,
   type WriteAfterBackupsOptions,
   writeAfterBackups,
 } from '../../compose/projects/keep-data';
-import { assertFilesUnchanged, writePatch } from '../../compose/projects/write-patch';
+import { assertPatchInputsUnchanged, writeComposePatch } from '../../compose/projects/write-patch';
 import { Failure } from '../../core/model/failure';
-import type { ComposePatch, NextStart, ServerToBackUp } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStartPrediction, ServerToBackUp } from '../../core/model/observed/next-start';
 import { repairableFindings } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -23,16 +23,16 @@ import { isRecord } from '../../core/model/util/json';
 import { SHOW_PROBLEMS_COMMAND } from '../command-ids';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { findUnsavedDocuments } from '../core/compose-documents';
-import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
-import { inform, offerCommand } from '../core/dialogs/inform';
-import { pickShownTopology } from '../core/dialogs/pick';
+import { askInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
+import { commandButton, showInfoNotification } from '../core/dialogs/inform';
+import { pickTopologyToRead } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { joinNames, localize, t } from '../core/localize';
-import { inputFilesOf } from '../core/next-starts';
-import type { Offer } from '../core/notice';
-import { runCommand } from '../core/run-command';
+import { nextStartInputFiles } from '../core/next-starts';
+import type { NotificationButton } from '../core/notice';
+import { runCommandReportingErrors } from '../core/run-command';
 import { closePatchPreview, showPatchPreview } from './patch-preview';
-import { rangeOf } from './problem-markers';
+import { filePositionToRange } from './problem-markers';
 
 const FIX_FILES_COMMAND = 'redisTopologyLab.fixFiles';
 
@@ -41,11 +41,12 @@ const FIX_FILES_COMMAND = 'redisTopologyLab.fixFiles';
  * applied at once if it is still the current one.
  */
 export const fixFilesCommand: CommandHandler = async (baseContext, args) => {
-  const topology = await pickShownTopology(baseContext, args, text('Select a Compose project'));
-  const context = baseContext.forId(topology.id);
+  const topology = await pickTopologyToRead(baseContext, args, text('Select a Compose project'));
+  const context = baseContext.forEngineHosting(topology.id);
   const refreshNextStart = () => withViewProgress(context.log, () => context.nextStarts.refresh(topology.id));
   let nextStart = await refreshNextStart();
-  if (nextStart && (await askToSave(inputFilesOf(nextStart)))) nextStart = await refreshNextStart();
+  if (nextStart && (await askToSaveUnsavedFiles(nextStartInputFiles(nextStart))))
+    nextStart = await refreshNextStart();
   if (!nextStart?.patch) return explainNoPatch(context, topology, nextStart);
   const { patch } = nextStart;
   if (isRecord(args[1]) && args[1].agreed === patch.diff)
@@ -57,25 +58,25 @@ export const fixFilesCommand: CommandHandler = async (baseContext, args) => {
 export async function offerPatch(
   context: CommandContext,
   topologyId: string,
-  nextStart: NextStart,
+  nextStart: NextStartPrediction,
   patch: ComposePatch,
 ): Promise<void> {
   await previewPatch(context, topologyId, nextStart, patch);
-  const caveat = describeStartCaveat(nextStart);
+  const caveat = describeNextStartCaveat(nextStart);
   const question = text('Apply this patch to {0}?', patchedFileNames(patch));
   const applyAsCommand = () =>
-    runCommand(context, FIX_FILES_COMMAND, [topologyId], () =>
+    runCommandReportingErrors(context, FIX_FILES_COMMAND, [topologyId], () =>
       applyPatch(context, topologyId, nextStart, patch),
     );
   context.notify(caveat ? text('The servers have changed, but {0}. {1}', caveat, question) : question, {
-    offers: [{ title: t('Apply'), run: applyAsCommand }],
+    buttons: [{ title: t('Apply'), run: applyAsCommand }],
   });
 }
 
 const previewPatch = (
   context: CommandContext,
   topologyId: string,
-  nextStart: NextStart,
+  nextStart: NextStartPrediction,
   patch: ComposePatch,
 ): Promise<void> =>
   showPatchPreview({
@@ -84,7 +85,7 @@ const previewPatch = (
       .filter(({ isPatched }) => isPatched)
       .map(({ rule, what, places: [place], edits = [] }) => ({ rule, what, place, cure: edits })),
     cautions: [
-      briefPatchCost(patch) ? describeStepsAfterPatch(patch) : (describePatchCaveat(patch) ?? []),
+      describePatchCostBriefly(patch) ? describeStepsAfterPatch(patch) : (describePatchCaveat(patch) ?? []),
     ].flat(),
     apply: () => applyPatch(context, topologyId, nextStart, patch),
   });
@@ -94,7 +95,7 @@ const previewPatch = (
  * @returns whether any file had to be saved
  * @throws Cancelled, Failure
  */
-async function askToSave(files: readonly string[]): Promise<boolean> {
+async function askToSaveUnsavedFiles(files: readonly string[]): Promise<boolean> {
   const names = findUnsavedDocuments(files).map(({ uri }) => workspace.asRelativePath(uri));
   if (names.length === 0) return false;
   const question = t('Save {0} first?', joinNames(names));
@@ -114,8 +115,12 @@ async function saveFiles(files: readonly string[]): Promise<void> {
  * The button that repairs a project's servers, unless none runs or there is nothing to repair.
  * @param files are saved first, because a repair goes on to check them
  */
-export function repairOffers(context: CommandContext, topologyId: string, files: readonly string[]): Offer[] {
-  const { monitor, diagnostics } = context.forId(topologyId);
+export function serverRepairButtons(
+  context: CommandContext,
+  topologyId: string,
+  files: readonly string[],
+): NotificationButton[] {
+  const { monitor, diagnostics } = context.forEngineHosting(topologyId);
   const hasRunningNode = monitor.store
     .get(topologyId)
     ?.nodes.some(({ container }) => container?.state === 'running');
@@ -125,47 +130,57 @@ export function repairOffers(context: CommandContext, topologyId: string, files:
     await commands.executeCommand('redisTopologyLab.fix', topologyId);
   };
   const title = findUnsavedDocuments(files).length > 0 ? t('Save and Repair…') : t('Repair…');
-  return [{ title, run: () => runCommand(context, FIX_FILES_COMMAND, [topologyId], repair) }];
+  return [{ title, run: () => runCommandReportingErrors(context, FIX_FILES_COMMAND, [topologyId], repair) }];
 }
 
 function explainNoPatch(
   { log }: CommandContext,
   { name }: TopologySnapshot,
-  nextStart: NextStart | undefined,
+  nextStart: NextStartPrediction | undefined,
 ): void {
-  const obstacle = nextStart && describeStartObstacle(nextStart);
-  const showProblemsOffer = offerCommand(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
-  if (!nextStart) inform(log, t('The containers of {0} name no Compose file.', name));
+  const obstacle = nextStart && describeNextStartObstacle(nextStart);
+  const showProblemsButton = commandButton(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
+  if (!nextStart) showInfoNotification(log, t('The containers of {0} name no Compose file.', name));
   else if (obstacle)
-    inform(log, localize(obstacle), ...(nextStart.problems.length > 0 ? [showProblemsOffer] : []));
+    showInfoNotification(
+      log,
+      localize(obstacle),
+      ...(nextStart.problems.length > 0 ? [showProblemsButton] : []),
+    );
   else if (nextStart.problems.length > 0)
-    inform(log, t('What is wrong in the files of {0} needs your action.', name), showProblemsOffer);
-  else inform(log, t('No problem was found in the files of {0}.', name));
+    showInfoNotification(
+      log,
+      t('What is wrong in the files of {0} needs your action.', name),
+      showProblemsButton,
+    );
+  else showInfoNotification(log, t('No problem was found in the files of {0}.', name));
 }
 
 async function applyPatch(
   context: CommandContext,
   topologyId: string,
-  nextStart: NextStart,
+  nextStart: NextStartPrediction,
   patch: ComposePatch,
 ): Promise<void> {
-  if (await askToSave(inputFilesOf(nextStart)))
+  if (await askToSaveUnsavedFiles(nextStartInputFiles(nextStart)))
     return fixFilesCommand(context, [topologyId, { agreed: patch.diff }]);
-  const backups = await backUpAndWrite(
+  const backups = await backUpServersAndWriteFiles(
     context,
     patch.atStake ?? [],
-    () => writePatch(patch),
-    () => assertFilesUnchanged(patch),
+    () => writeComposePatch(patch),
+    () => assertPatchInputsUnchanged(patch),
   );
   await refreshAfterWrite(context, topologyId);
-  inform(
+  showInfoNotification(
     context.log,
     t('Changed {0}. {1}', patchedFileNames(patch), describeStepsAfterPatch({ ...patch, backups })),
-    ...repairOffers(context, topologyId, inputFilesOf(nextStart)),
+    ...serverRepairButtons(context, topologyId, nextStartInputFiles(nextStart)),
     {
       title: t('Undo'),
       run: () =>
-        runCommand(context, FIX_FILES_COMMAND, [topologyId], () => undoPatch(context, topologyId, patch)),
+        runCommandReportingErrors(context, FIX_FILES_COMMAND, [topologyId], () =>
+          undoPatch(context, topologyId, patch),
+        ),
     },
   );
 }
@@ -179,7 +194,7 @@ async function undoPatch(context: CommandContext, topologyId: string, patch: Com
     });
   }
   const files = patch.files.map((file) => ({ ...file, before: file.after, after: file.before }));
-  await writePatch({ files });
+  await writeComposePatch({ files });
   await refreshAfterWrite(context, topologyId);
 }
 
@@ -190,23 +205,23 @@ async function refreshAfterWrite({ nextStarts }: CommandContext, topologyId: str
 }
 
 /** Says that the next start would undo a repair or lose data. */
-export function warnOfNextStart(
+export function warnOfNextStartProblems(
   context: CommandContext,
   topologyId: string,
-  nextStart: NextStart | undefined,
+  nextStart: NextStartPrediction | undefined,
 ): void {
-  const caveat = describeStartCaveat(nextStart);
-  const obstacle = nextStart && describeStartObstacle(nextStart);
+  const caveat = describeNextStartCaveat(nextStart);
+  const obstacle = nextStart && describeNextStartObstacle(nextStart);
   const worstProblem = nextStart?.problems.find(({ losesData }) => losesData) ?? nextStart?.problems[0];
   if (!nextStart || !caveat || !worstProblem) {
     if (obstacle) context.notify(obstacle);
     return;
   }
-  const offer = nextStart.patch
-    ? offerCommand(t('Show Patch'), FIX_FILES_COMMAND, topologyId)
-    : offerCommand(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
+  const button = nextStart.patch
+    ? commandButton(t('Show Patch'), FIX_FILES_COMMAND, topologyId)
+    : commandButton(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
   context.notify(text('The servers have changed, but {0}: {1}', caveat, worstProblem.what), {
-    offers: [offer],
+    buttons: [button],
   });
 }
 
@@ -220,28 +235,31 @@ export async function revealProblemCause(
   const locations = nextStarts.of(topologyId)?.problems.flatMap((problem) => problem.places);
   const location = locations?.find((one) => one.file === file && one.line === line);
   if (!location) throw new Failure(text('This problem no longer exists.'));
-  await window.showTextDocument(Uri.file(location.file), { selection: rangeOf(location) });
+  await window.showTextDocument(Uri.file(location.file), { selection: filePositionToRange(location) });
 }
 
 /**
  * {@link writeAfterBackups} with progress. It asks the user before it stops a server, and if a backup is impossible.
  * @throws Failure, Cancelled
  */
-export async function backUpAndWrite(
+export async function backUpServersAndWriteFiles(
   context: CommandContext,
-  atStake: readonly ServerToBackUp[],
-  write: () => Promise<void>,
-  check: NonNullable<WriteAfterBackupsOptions['check']>,
+  serversToBackUp: readonly ServerToBackUp[],
+  writeFiles: () => Promise<void>,
+  assertFilesCurrent: NonNullable<WriteAfterBackupsOptions['check']>,
 ): Promise<Text[]> {
-  if (atStake.length === 0) return write().then(() => []);
+  if (serversToBackUp.length === 0) return writeFiles().then(() => []);
   const writeWithProgress = (stopsServers: boolean): Promise<Text[]> =>
-    runWithProgress(context, t('Applying the fix'), (operation) =>
-      writeAfterBackups(projectEngineOf(context), atStake, operation, write, { stopsServers, check }),
+    runWithProgressAndLossPrompt(context, t('Applying the fix'), (operation) =>
+      writeAfterBackups(projectEngineAccessOf(context), serversToBackUp, operation, writeFiles, {
+        stopsServers,
+        check: assertFilesCurrent,
+      }),
     );
   try {
     return await writeWithProgress(false);
   } catch (error) {
-    if (!(error instanceof StopRefused)) throw error;
+    if (!(error instanceof ServerStopNotAllowed)) throw error;
     await askInDialog(
       t('Stop {0} and apply the fix?', joinNames(error.containers)),
       t(

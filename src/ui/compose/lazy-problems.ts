@@ -2,7 +2,7 @@ import { Disposable, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { isComposeDocument } from '../core/compose-documents';
-import type { NextStarts } from '../core/next-starts';
+import type { ComposeNextStartCache } from '../core/next-starts';
 import { settings } from '../core/settings';
 
 /**
@@ -11,13 +11,13 @@ import { settings } from '../core/settings';
  * @param manualUrl the web address of the page that explains the rules, if there is one
  */
 export function reportComposeProblems(
-  nextStarts: NextStarts,
+  nextStarts: ComposeNextStartCache,
   log: Log,
   manualUrl: string | undefined,
 ): Disposable {
   let composeProblems: Disposable | undefined;
   let isDisposed = false;
-  const load = (): void => {
+  const loadComposeProblems = (): void => {
     import('./compose-problems')
       .then(({ ComposeProblems }) => {
         if (!isDisposed) composeProblems ??= new ComposeProblems(nextStarts, log, manualUrl);
@@ -25,14 +25,15 @@ export function reportComposeProblems(
       .catch((error: unknown) => log.error(`Compose files: ${errorMessage(error)}`));
   };
   const loadIfComposeIsOpen = (documents = workspace.textDocuments): void => {
-    if (!composeProblems && settings.isLintEnabled() && documents.some(isComposeDocument)) load();
+    if (!composeProblems && settings.isLintEnabled() && documents.some(isComposeDocument))
+      loadComposeProblems();
   };
   loadIfComposeIsOpen();
   return Disposable.from(
     workspace.onDidOpenTextDocument((document) => loadIfComposeIsOpen([document])),
     workspace.onDidSaveTextDocument((document) => loadIfComposeIsOpen([document])),
     settings.onLintChange(loadIfComposeIsOpen),
-    new Disposable(nextStarts.onChange(load)),
+    new Disposable(nextStarts.onChange(loadComposeProblems)),
     new Disposable(() => {
       isDisposed = true;
       composeProblems?.dispose();

@@ -3,17 +3,17 @@
 import { EndOfLine, Range, type TextDocument, TextEdit, Uri, WorkspaceEdit, window, workspace } from 'vscode';
 import { describeStepsAfterPatch } from '../../compose/describe-start';
 import {
-  briefPatchCost,
-  costsOfFix,
+  cautionsAndRisksOfFix,
+  describePatchCostBriefly,
   fixNeedsConsent,
   isComposeDownCaution,
-  withOurBackup,
+  rewordCostsForAutomaticBackup,
 } from '../../compose/lint/cautions';
-import { lintDocument } from '../../compose/lint/lint-document';
+import { lintReportDocument } from '../../compose/lint/lint-document';
 import type { ProjectLint } from '../../compose/lint/lint-project';
 import { type LintFix, withWithheldReasons } from '../../compose/lint/lint-result';
 import { isComposeFileName } from '../../compose/lint/project-of-file';
-import { writePatch } from '../../compose/projects/write-patch';
+import { writeComposePatch } from '../../compose/projects/write-patch';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
@@ -23,23 +23,23 @@ import { isRecord } from '../../core/model/util/json';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { findUnsavedDocuments, isComposeDocument, joinDocumentNames } from '../core/compose-documents';
 import { askInDialog } from '../core/dialogs/confirm';
-import { inform, offerCommand } from '../core/dialogs/inform';
+import { commandButton, showInfoNotification } from '../core/dialogs/inform';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY_MESSAGE } from '../core/remote-window';
-import { CheckedProject } from './checked-project';
-import { backUpAndWrite, fixFilesCommand, repairOffers } from './fix-files';
+import { CheckedComposeProject } from './checked-project';
+import { backUpServersAndWriteFiles, fixFilesCommand, serverRepairButtons } from './fix-files';
 import { closePatchPreview, showPatchPreview } from './patch-preview';
 import {
-  combineChecks,
+  type ComposeProjectChecks,
+  combineProjectChecks,
   findAllowedFix,
   type OfferedEdit,
-  type ProjectChecks,
   whyFixIsWithheld,
 } from './quick-fixes';
-import { runningProjects } from './running-project';
-import { hasUserEdits, saveOffer, trackEdit } from './save-together';
-import { textChanges, toEditorText } from './text-changes';
+import { listRunningProjects } from './running-project';
+import { applyAndTrackFixEdit, hasUserEdits, saveDocumentsButton } from './save-together';
+import { computeTextChanges, stripBomAndCrlf } from './text-changes';
 
 const STATUS_MESSAGE_DURATION_MS = 8000;
 
@@ -47,16 +47,16 @@ const STATUS_MESSAGE_DURATION_MS = 8000;
 export const checkComposeCommand: CommandHandler = async (context, [fileArgument]) => {
   const uri = await chooseComposeFile(fileArgument);
   const name = workspace.asRelativePath(uri);
-  const checked = checkProject(context, uri.fsPath);
-  const lint = requireLint(checked.project);
-  const reasons = checked.project.problems.flatMap((problem) => {
-    const why = whyFixIsWithheld(checked, problem);
+  const checks = checkProject(context, uri.fsPath);
+  const lint = requireLint(checks.project);
+  const withheldFixReasons = checks.project.problems.flatMap((problem) => {
+    const why = whyFixIsWithheld(checks, problem);
     return why ? [[problem.id, why] as const] : [];
   });
   if (!(fileArgument instanceof Uri)) await window.showTextDocument(uri, { preview: false });
   const nameOf = (file: string): string => workspace.asRelativePath(file);
-  const result = withWithheldReasons(lint.result, new Map(reasons));
-  const report = lintDocument(name, result, nameOf, lint.upCommand(lint.choice.folder));
+  const result = withWithheldReasons(lint.result, new Map(withheldFixReasons));
+  const report = lintReportDocument(name, result, nameOf, lint.upCommand(lint.choice.folder));
   await context.showReport(t('Check of {0}', name.replace(/.*[\\/]/, '')), report);
 };
 
@@ -64,22 +64,22 @@ export const checkComposeCommand: CommandHandler = async (context, [fileArgument
 export const fixComposeCommand: CommandHandler = async (context, [fileArgument, offeredEdit]) => {
   if (isOfferedEdit(offeredEdit) && offeredEdit.kind === 'patch') {
     const patch = context.nextStarts.of(offeredEdit.topologyId)?.patch;
-    if (patch && briefPatchCost(patch)) await confirmCost([describeStepsAfterPatch(patch)]);
+    if (patch && describePatchCostBriefly(patch)) await confirmCost([describeStepsAfterPatch(patch)]);
     return fixFilesCommand(context, [offeredEdit.topologyId, { agreed: offeredEdit.diff }]);
   }
   const uri = await chooseComposeFile(fileArgument);
   if (isOfferedEdit(offeredEdit)) return applyOfferedEdit(context, uri.fsPath, offeredEdit);
-  const checked = checkProject(context, uri.fsPath);
-  requireLint(checked.project);
-  const projectWithPatch = checked.running.find(({ nextStart }) => nextStart.patch);
-  const fix = findAllowedFix(checked, 'all');
+  const checks = checkProject(context, uri.fsPath);
+  requireLint(checks.project);
+  const projectWithPatch = checks.running.find(({ nextStart }) => nextStart.patch);
+  const fix = findAllowedFix(checks, 'all');
   if (projectWithPatch && (!fix || projectWithPatch.isUpToDateFor(uri.fsPath)))
     return fixFilesCommand(context, [projectWithPatch.topologyId]);
   if (!fix)
-    return inform(
+    return showInfoNotification(
       context.log,
       t('Nothing in {0} can be fixed automatically.', workspace.asRelativePath(uri)),
-      offerCommand(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
+      commandButton(t('Show Details'), 'redisTopologyLab.checkCompose', uri),
     );
   const { files, fixed } = fix;
   const cautions = await applicableCosts(context, fix);
@@ -92,11 +92,11 @@ export const fixComposeCommand: CommandHandler = async (context, [fileArgument, 
 
 const isOfferedEdit = (value: unknown): value is OfferedEdit => isRecord(value) && Array.isArray(value.files);
 
-const checkProject = ({ log, nextStarts }: CommandContext, file: string): ProjectChecks =>
-  combineChecks(new CheckedProject(file, log), runningProjects(nextStarts));
+const checkProject = ({ log, nextStarts }: CommandContext, file: string): ComposeProjectChecks =>
+  combineProjectChecks(new CheckedComposeProject(file, log), listRunningProjects(nextStarts));
 
 /** @throws Failure */
-function requireLint({ lint, failure, file }: CheckedProject): ProjectLint {
+function requireLint({ lint, failure, file }: CheckedComposeProject): ProjectLint {
   if (lint) return lint;
   if (failure) throw failure;
   const name = workspace.asRelativePath(file);
@@ -122,7 +122,7 @@ async function chooseComposeFile(fileArgument: unknown): Promise<Uri> {
 }
 
 const normalizedTextsOf = (files: readonly PatchedFile[] = []): string[][] =>
-  files.map(({ path, before, after }) => [path, toEditorText(before), toEditorText(after)]);
+  files.map(({ path, before, after }) => [path, stripBomAndCrlf(before), stripBomAndCrlf(after)]);
 
 /**
  * Computes an offered edit again, because it also depends on files that it does not change.
@@ -147,40 +147,48 @@ async function applyOfferedEdit(
   context: CommandContext,
   file: string,
   offeredEdit: OfferedEdit,
-  { isCautioned = false } = {},
+  { isCautioned: wereCostsShown = false } = {},
 ): Promise<void> {
   let currentEdit = recomputeEdit(context, file, offeredEdit);
   const savingFileKey = offeredEdit.kind === 'safe' ? offeredEdit.saving : undefined;
-  const isCostly = currentEdit.fix && fixNeedsConsent(currentEdit.fix);
-  if (currentEdit.fix && isCostly && !isCautioned) {
+  const needsConsent = currentEdit.fix && fixNeedsConsent(currentEdit.fix);
+  if (currentEdit.fix && needsConsent && !wereCostsShown) {
     await confirmCost(await applicableCosts(context, currentEdit.fix));
     currentEdit = recomputeEdit(context, file, offeredEdit);
   }
   // Compose reads the saved files, and what they name may be a stranger's.
-  const mayConfirm =
-    context.isTrusted?.() !== false && findUnsavedDocuments(currentEdit.project.inputs).length === 0;
-  if (!('problemId' in offeredEdit) && !savingFileKey && currentEdit.fix && mayConfirm) {
+  const mayValidateWithCompose =
+    context.isTrusted?.() !== false && findUnsavedDocuments(currentEdit.project.inputFiles).length === 0;
+  if (!('problemId' in offeredEdit) && !savingFileKey && currentEdit.fix && mayValidateWithCompose) {
     await validateWithCompose(requireLint(currentEdit.project), currentEdit.fix);
     currentEdit = recomputeEdit(context, file, offeredEdit);
   }
   const { project, running, fix, files } = currentEdit;
-  const atStake = fix ? requireLint(project).serversAtStakeIn(fix) : [];
+  const serversToBackUp = fix ? requireLint(project).serversToBackUpFor(fix) : [];
   // The user may have typed while the data was being backed up.
-  const assertCurrent = (): void => void recomputeEdit(context, file, offeredEdit);
-  const write = (): Promise<void> => editFiles(files, project.inputs, savingFileKey);
-  const backups = await backUpAndWrite(context, atStake, write, assertCurrent);
+  const assertEditStillCurrent = (): void => void recomputeEdit(context, file, offeredEdit);
+  const write = (): Promise<void> => editFiles(files, project.inputFiles, savingFileKey);
+  const backupMessages = await backUpServersAndWriteFiles(
+    context,
+    serversToBackUp,
+    write,
+    assertEditStillCurrent,
+  );
   notifyWhetherSaved(context, files, savingFileKey !== undefined);
   if (!fix) return;
   // Without a button, a notification shows only the start of its text.
-  const offers = [{ title: t('OK'), run: () => {} }];
-  for (const backup of backups) context.notify(backup, { severity: 'warning', offers });
-  if (!isCautioned && !isCostly)
-    for (const caution of costsOfFix(fix)) context.notify(caution, { severity: 'warning', offers });
-  const [repair] = running.flatMap(({ topologyId }) => repairOffers(context, topologyId, project.inputs));
-  if (repair)
+  const buttons = [{ title: t('OK'), run: () => {} }];
+  for (const backupMessage of backupMessages) context.notify(backupMessage, { severity: 'warning', buttons });
+  if (!wereCostsShown && !needsConsent)
+    for (const caution of cautionsAndRisksOfFix(fix))
+      context.notify(caution, { severity: 'warning', buttons });
+  const [repairButton] = running.flatMap(({ topologyId }) =>
+    serverRepairButtons(context, topologyId, project.inputFiles),
+  );
+  if (repairButton)
     context.notify(
       text('The fix takes effect at the next start. The running servers are not repaired yet.'),
-      { offers: [repair] },
+      { buttons: [repairButton] },
     );
 }
 
@@ -190,15 +198,15 @@ function notifyWhetherSaved(
   isSaving: boolean,
 ): void {
   const names = joinNames(files.map(({ name }) => name));
-  const unsaved = findUnsavedDocuments(files.map(({ path }) => path));
+  const unsavedDocuments = findUnsavedDocuments(files.map(({ path }) => path));
   // A notification cannot be taken back, so this has to stay true after the files are saved.
   const unsavedMessage = text('Changed {0} in the editor.', names);
-  if (unsaved.length === 0) notify(text('Changed and saved {0}.', names));
+  if (unsavedDocuments.length === 0) notify(text('Changed and saved {0}.', names));
   else if (isSaving)
     window.setStatusBarMessage(t('Applied safe Redis fixes to {0}.', names), STATUS_MESSAGE_DURATION_MS);
-  else if (unsaved.every((one) => one === window.activeTextEditor?.document))
+  else if (unsavedDocuments.every((one) => one === window.activeTextEditor?.document))
     window.setStatusBarMessage(localize(unsavedMessage), STATUS_MESSAGE_DURATION_MS);
-  else notify(unsavedMessage, { offers: [saveOffer(unsaved)] });
+  else notify(unsavedMessage, { buttons: [saveDocumentsButton(unsavedDocuments)] });
 }
 
 /** @throws Failure if Compose objects */
@@ -217,9 +225,10 @@ async function validateWithCompose(lint: ProjectLint, fix: LintFix): Promise<voi
 
 /** Keys in a volume outlive their container, so only the warning about “down” depends on containers. */
 async function applicableCosts(context: CommandContext, fix: LintFix): Promise<Text[]> {
-  const costs = withOurBackup(costsOfFix(fix));
-  const isUnused = costs.some(isComposeDownCaution) && (await hasNoContainers(context, fix.result.services));
-  return isUnused ? costs.filter((one) => !isComposeDownCaution(one)) : costs;
+  const costs = rewordCostsForAutomaticBackup(cautionsAndRisksOfFix(fix));
+  const hasNothingToLoseOnDown =
+    costs.some(isComposeDownCaution) && (await hasNoContainers(context, fix.result.services));
+  return hasNothingToLoseOnDown ? costs.filter((one) => !isComposeDownCaution(one)) : costs;
 }
 
 /** Asks only engines that are connected already. It goes by the services, as a project can be started under any name. */
@@ -261,13 +270,13 @@ const unsavedChangesFailure = (documents: readonly TextDocument[]): Failure =>
 
 /**
  * Changes files as typing would: the edit is unsaved, and can be undone.
- * @param inputs all files of their project
+ * @param projectFiles all files of their project
  * @param savingFileKey the `fileKey` of the file whose saving has asked for the edit
  * @throws Failure if one of the files has changed, or they could not be saved together
  */
 async function editFiles(
   files: readonly PatchedFile[],
-  inputs: readonly string[],
+  projectFiles: readonly string[],
   savingFileKey?: string,
 ): Promise<void> {
   const openedFiles = await Promise.all(
@@ -277,26 +286,26 @@ async function editFiles(
   const isSaving = ({ uri }: TextDocument): boolean => uri.toString() === savingFileKey;
   const documentsWithUserEdits = documents.filter((one) => !isSaving(one) && hasUserEdits(one));
   if (savingFileKey && documentsWithUserEdits.length > 0) throw unsavedChangesFailure(documentsWithUserEdits);
-  const isEditable = openedFiles.every(
+  const matchesEditorText = openedFiles.every(
     ({ file: { before, after }, document }) =>
-      toEditorText(document.getText()) === toEditorText(before) &&
+      stripBomAndCrlf(document.getText()) === stripBomAndCrlf(before) &&
       hasByteOrderMark(before) === hasByteOrderMark(after),
   );
-  if (!isEditable) {
-    const unsaved = documents.filter((one) => one.isDirty || isSaving(one));
-    if (unsaved.length > 0) throw unsavedChangesFailure(unsaved);
+  if (!matchesEditorText) {
+    const unsavedDocuments = documents.filter((one) => one.isDirty || isSaving(one));
+    if (unsavedDocuments.length > 0) throw unsavedChangesFailure(unsavedDocuments);
     // The editor shows other characters than the file has, as for comments in GBK, and saving would destroy them.
-    return writePatch({ files });
+    return writeComposePatch({ files });
   }
   const edit = new WorkspaceEdit();
   for (const { file, document } of openedFiles) {
-    const edits = textChanges(file).map(({ start, end, text: newText }) =>
+    const edits = computeTextChanges(file).map(({ start, end, text: newText }) =>
       TextEdit.replace(new Range(start.line, start.character, end.line, end.character), newText),
     );
     const losesCrlf = file.before.includes('\r\n') && !file.after.includes('\r\n');
     edit.set(document.uri, losesCrlf ? [...edits, TextEdit.setEndOfLine(EndOfLine.LF)] : edits);
   }
-  await trackEdit(documents, inputs, async () => {
+  await applyAndTrackFixEdit(documents, projectFiles, async () => {
     // VS Code rejects the edit if a document has a later version than the one that was compared.
     if (!(await workspace.applyEdit(edit))) throw outdatedFixFailure();
   });

@@ -4,14 +4,14 @@ import { Disposable, RelativePattern, Uri, window, workspace } from 'vscode';
 import type { Log } from '../../core/model/log';
 import { fileKeysInTabs, isComposeDocument } from '../core/compose-documents';
 import { settings } from '../core/settings';
-import { CheckedProject } from './checked-project';
+import { CheckedComposeProject } from './checked-project';
 
 /** The projects whose Compose file has been opened, for as long as any of their files is in a tab. */
-export class OpenProjects implements Disposable {
+export class OpenComposeProjects implements Disposable {
   /** By the Compose file that was opened. */
-  readonly #projectsByFile = new Map<string, CheckedProject>();
-  readonly #outdated = new WeakSet<CheckedProject>();
-  readonly #watcher = new InputWatcher((uri) => this.#onFileChanged(uri));
+  readonly #projectsByFile = new Map<string, CheckedComposeProject>();
+  readonly #outdatedProjects = new WeakSet<CheckedComposeProject>();
+  readonly #watcher = new ProjectFileWatcher((uri) => this.#onFileChanged(uri));
   readonly #disposables: Disposable;
 
   /**
@@ -38,19 +38,21 @@ export class OpenProjects implements Disposable {
   }
 
   /** Returns the projects, and first checks again those whose files have changed. */
-  current(): CheckedProject[] {
-    const inTabs = settings.isLintEnabled() ? fileKeysInTabs() : new Set<string>();
+  current(): CheckedComposeProject[] {
+    const openFileKeys = settings.isLintEnabled() ? fileKeysInTabs() : new Set<string>();
     for (const [file, project] of this.#projectsByFile)
-      if (![...inTabs].some((key) => project.dependsOn(key))) this.#projectsByFile.delete(file);
+      if (![...openFileKeys].some((key) => project.dependsOn(key))) this.#projectsByFile.delete(file);
     const newlyOpenedFiles = workspace.textDocuments
-      .filter(({ uri }) => inTabs.has(uri.toString()) && !this.#projectsByFile.has(uri.fsPath))
+      .filter(({ uri }) => openFileKeys.has(uri.toString()) && !this.#projectsByFile.has(uri.fsPath))
       .filter(isComposeDocument)
       .map(({ uri }) => uri.fsPath);
-    const outdated = [...this.#projectsByFile.values()].filter((one) => this.#outdated.has(one));
-    for (const file of [...newlyOpenedFiles, ...outdated.map((one) => one.file)])
-      this.#projectsByFile.set(file, new CheckedProject(file, this.log));
+    const outdatedProjects = [...this.#projectsByFile.values()].filter((one) =>
+      this.#outdatedProjects.has(one),
+    );
+    for (const file of [...newlyOpenedFiles, ...outdatedProjects.map((one) => one.file)])
+      this.#projectsByFile.set(file, new CheckedComposeProject(file, this.log));
     const projects = [...this.#projectsByFile.values()];
-    this.#watcher.watch(projects.flatMap(({ inputs }) => inputs));
+    this.#watcher.watch(projects.flatMap(({ inputFiles }) => inputFiles));
     return projects;
   }
 
@@ -61,16 +63,16 @@ export class OpenProjects implements Disposable {
   #onFileChanged(uri: Uri): void {
     if (uri.scheme !== 'file') return;
     const key = uri.toString();
-    const affected = [...this.#projectsByFile.values()].filter(
+    const affectedProjects = [...this.#projectsByFile.values()].filter(
       (one) => one.dependsOn(key) || one.dependsOnFolder(key),
     );
-    for (const project of affected) this.#outdated.add(project);
-    if (affected.length > 0) this.onChange(true);
+    for (const project of affectedProjects) this.#outdatedProjects.add(project);
+    if (affectedProjects.length > 0) this.onChange(true);
   }
 }
 
 /** Tells when files change, appear or vanish on disk, also outside the workspace. */
-class InputWatcher implements Disposable {
+class ProjectFileWatcher implements Disposable {
   readonly #watchersByFolder = new Map<string, Disposable>();
 
   /** @param onChange is also called for the files' neighbors, and for folders above them */

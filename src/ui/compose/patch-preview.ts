@@ -21,9 +21,9 @@ import { groupBy, onlyItem } from '../../core/model/util/collections';
 import { setContextKey } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';
 import { escapeMarkdown } from '../core/tree/topology-rows';
-import { changedLineNear, toEditorText } from './text-changes';
+import { changedLineNear, stripBomAndCrlf } from './text-changes';
 
-const SCHEME = 'redis-topology-patch';
+const PATCHED_FILE_SCHEME = 'redis-topology-patch';
 
 /** A problem that a patch cures. */
 export interface PatchReason {
@@ -54,8 +54,9 @@ export async function showPatchPreview(preview: PatchPreview): Promise<void> {
   // The diff would take the tab of a file that was opened with a single click.
   await commands.executeCommand('workbench.action.keepEditor');
   const { files } = preview;
-  const query = String(Date.now());
-  const patchedUriOf = ({ path }: PatchedFile): Uri => Uri.file(path).with({ scheme: SCHEME, query });
+  const uniqueQuery = String(Date.now());
+  const patchedUriOf = ({ path }: PatchedFile): Uri =>
+    Uri.file(path).with({ scheme: PATCHED_FILE_SCHEME, query: uniqueQuery });
   let isOpen = false;
   const onTabsChanged = (): void => {
     const { activeTab } = window.tabGroups.activeTabGroup;
@@ -67,24 +68,25 @@ export async function showPatchPreview(preview: PatchPreview): Promise<void> {
     void restoreProblemsView();
   };
   const disposables = Disposable.from(
-    workspace.registerTextDocumentContentProvider(SCHEME, {
+    workspace.registerTextDocumentContentProvider(PATCHED_FILE_SCHEME, {
       provideTextDocumentContent: ({ path }) =>
-        toEditorText(files.find((one) => patchedUriOf(one).path === path)?.after ?? ''),
+        stripBomAndCrlf(files.find((one) => patchedUriOf(one).path === path)?.after ?? ''),
     }),
-    showReasons(preview, patchedUriOf),
+    showReasonComments(preview, patchedUriOf),
     window.tabGroups.onDidChangeTabs(onTabsChanged),
     window.tabGroups.onDidChangeTabGroups(onTabsChanged),
   );
   openPreview = { preview, disposables };
   const title = t('Patch for {0}', joinNames(files.map(({ name }) => name)));
-  const file = onlyItem(files);
+  const singleFile = onlyItem(files);
   const diffEntries = files.map((one) => [Uri.file(one.path), Uri.file(one.path), patchedUriOf(one)]);
-  if (file) await commands.executeCommand('vscode.diff', Uri.file(file.path), patchedUriOf(file), title);
+  if (singleFile)
+    await commands.executeCommand('vscode.diff', Uri.file(singleFile.path), patchedUriOf(singleFile), title);
   else await commands.executeCommand('vscode.changes', title, diffEntries);
 }
 
 /** Shows each reason below the edit that is nearest to its problem, and the cautions below the first edit. */
-function showReasons(
+function showReasonComments(
   { files, reasons, cautions }: PatchPreview,
   patchedUriOf: (file: PatchedFile) => Uri,
 ): Disposable {

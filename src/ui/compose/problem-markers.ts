@@ -4,15 +4,15 @@ import type { LintProblem } from '../../compose/lint/lint-result';
 import { UnreadableFile } from '../../compose/read/limits';
 import { describeWithCause } from '../../core/model/failure';
 import type { FilePosition } from '../../core/model/file-location';
-import type { StartProblem } from '../../core/model/observed/next-start';
+import type { NextStartProblem } from '../../core/model/observed/next-start';
 import { firstOfEach } from '../../core/model/util/collections';
 import { fileKey } from '../core/compose-documents';
 import { localize, t } from '../core/localize';
-import type { CheckedProject } from './checked-project';
-import type { RunningProject } from './running-project';
-import { notSavedMessage, unsavedFixedDocuments } from './save-together';
+import type { CheckedComposeProject } from './checked-project';
+import type { RunningComposeProject } from './running-project';
+import { unsavedFixedDocuments, unsavedFixMessage } from './save-together';
 
-export const rangeOf = ({ line, column, endColumn }: FilePosition): Range =>
+export const filePositionToRange = ({ line, column, endColumn }: FilePosition): Range =>
   new Range(line - 1, column - 1, line - 1, endColumn - 1);
 
 export interface ProblemMarker {
@@ -23,7 +23,7 @@ export interface ProblemMarker {
 }
 
 /** A key that is the same for a problem, whichever of the two checks has found it. */
-export const problemKey = (rule: string | undefined, { file, line }: FilePosition): string =>
+export const problemMarkerKey = (rule: string | undefined, { file, line }: FilePosition): string =>
   `${rule} ${line} ${fileKey(file)}`;
 
 /**
@@ -31,19 +31,19 @@ export const problemKey = (rule: string | undefined, { file, line }: FilePositio
  * affected.
  */
 export function collectProblemMarkers(
-  projects: readonly CheckedProject[],
-  running: readonly RunningProject[],
+  projects: readonly CheckedComposeProject[],
+  runningProjects: readonly RunningComposeProject[],
 ): ProblemMarker[] {
-  const runningMarkers = running.flatMap((runningProject) =>
+  const runningMarkers = runningProjects.flatMap((runningProject) =>
     runningProject.nextStart.problems.flatMap((problem) =>
       problem.places
         .filter(({ file }) => runningProject.isUpToDateFor(file))
-        .map((place) => runningProjectMarker(problem, place, runningProject)),
+        .map((position) => runningProjectMarker(problem, position, runningProject)),
     ),
   );
-  const runningKeys = new Set(runningMarkers.map(({ rule, place }) => problemKey(rule, place)));
+  const runningKeys = new Set(runningMarkers.map(({ rule, place }) => problemMarkerKey(rule, place)));
   const lintMarkers = projects.flatMap((project) => {
-    const sameProjects = running.filter((one) => one.isSameProjectAs(project));
+    const sameProjects = runningProjects.filter((one) => one.isSameProjectAs(project));
     return [
       ...project.problems.map((problem) => lintMarker(problem, sameProjects)),
       ...unreadableProjectMarkers(project),
@@ -51,30 +51,30 @@ export function collectProblemMarkers(
   });
   // An error that is certain from the files stays an error, even while the servers happen to work.
   const errorKeys = new Set(
-    lintMarkers.filter(({ isError }) => isError).map(({ rule, place }) => problemKey(rule, place)),
+    lintMarkers.filter(({ isError }) => isError).map(({ rule, place }) => problemMarkerKey(rule, place)),
   );
   const markers = [
-    ...runningMarkers.map((mark) => ({
-      ...mark,
-      isError: mark.isError || errorKeys.has(problemKey(mark.rule, mark.place)),
+    ...runningMarkers.map((marker) => ({
+      ...marker,
+      isError: marker.isError || errorKeys.has(problemMarkerKey(marker.rule, marker.place)),
     })),
-    ...lintMarkers.filter(({ rule, place }) => !runningKeys.has(problemKey(rule, place))),
+    ...lintMarkers.filter(({ rule, place }) => !runningKeys.has(problemMarkerKey(rule, place))),
     ...unsavedFixedDocuments().map(
       (document): ProblemMarker => ({
         place: { file: document.fileName, line: 1, column: 1, endColumn: 1 },
         isError: false,
-        lines: [notSavedMessage([document])],
+        lines: [unsavedFixMessage([document])],
       }),
     ),
   ];
   // Several open files, and several topologies, may be of one project.
-  return firstOfEach(markers, ({ rule, place, lines }) => `${problemKey(rule, place)} ${lines}`);
+  return firstOfEach(markers, ({ rule, place, lines }) => `${problemMarkerKey(rule, place)} ${lines}`);
 }
 
 function runningProjectMarker(
-  problem: StartProblem,
+  problem: NextStartProblem,
   location: FilePosition,
-  { findings }: RunningProject,
+  { findings }: RunningComposeProject,
 ): ProblemMarker {
   const finding = findings.find(({ id }) => problem.findingIds.includes(id));
   return {
@@ -89,16 +89,16 @@ function runningProjectMarker(
   };
 }
 
-function lintMarker(problem: LintProblem, running: readonly RunningProject[]): ProblemMarker {
+function lintMarker(problem: LintProblem, runningProjects: readonly RunningComposeProject[]): ProblemMarker {
   const { place, rule, severity, what, mayBeFixed, cure } = problem;
-  const [refusal] = running.flatMap((one) => one.findRefusedProblem(rule) ?? []);
-  const advice = mayBeFixed ? (refusal?.byHand ?? []) : cure;
+  const [unpatchedProblem] = runningProjects.flatMap((one) => one.findProblemLeftToUser(rule) ?? []);
+  const advice = mayBeFixed ? (unpatchedProblem?.byHand ?? []) : cure;
   return { place, rule, isError: severity === 'error', lines: [what, ...advice].map(localize) };
 }
 
 /** Without this marker, an empty Problems view would suggest that all is well. */
-function unreadableProjectMarkers({ file, failure, isRelevant }: CheckedProject): ProblemMarker[] {
-  if (!failure || !isRelevant) return [];
+function unreadableProjectMarkers({ file, failure, hasTopology }: CheckedComposeProject): ProblemMarker[] {
+  if (!failure || !hasTopology) return [];
   const location =
     failure instanceof UnreadableFile ? failure.place : { file, line: 1, column: 1, endColumn: 1 };
   return [
@@ -107,12 +107,12 @@ function unreadableProjectMarkers({ file, failure, isRelevant }: CheckedProject)
 }
 
 /** @param manualUrl the web address of the page that has a section for each rule */
-export function toDiagnostic(
+export function markerToDiagnostic(
   { place, rule, isError, lines }: ProblemMarker,
   manualUrl: string | undefined,
 ): Diagnostic {
   const severity = isError ? DiagnosticSeverity.Error : DiagnosticSeverity.Warning;
-  const diagnostic = new Diagnostic(rangeOf(place), lines.join('\n'), severity);
+  const diagnostic = new Diagnostic(filePositionToRange(place), lines.join('\n'), severity);
   diagnostic.source = 'Topology Lab';
   if (rule) diagnostic.code = manualUrl ? { value: rule, target: Uri.parse(`${manualUrl}#${rule}`) } : rule;
   return diagnostic;

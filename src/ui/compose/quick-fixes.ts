@@ -11,8 +11,8 @@ import {
   type Range,
   Uri,
 } from 'vscode';
-import { briefFixCost, briefPatchCost } from '../../compose/lint/cautions';
-import type { FixScope, LintFix, LintProblem } from '../../compose/lint/lint-result';
+import { describeFixCostBriefly, describePatchCostBriefly } from '../../compose/lint/cautions';
+import type { LintFix, LintFixScope, LintProblem } from '../../compose/lint/lint-result';
 import type { LintRule } from '../../compose/rules';
 import type { FilePosition } from '../../core/model/file-location';
 import type { PatchedFile } from '../../core/model/observed/next-start';
@@ -21,8 +21,8 @@ import { firstOfEach } from '../../core/model/util/collections';
 import type { CommandId } from '../command-ids';
 import { fileKey } from '../core/compose-documents';
 import { joinNames, localize, t } from '../core/localize';
-import type { CheckedProject } from './checked-project';
-import type { RunningProject } from './running-project';
+import type { CheckedComposeProject } from './checked-project';
+import type { RunningComposeProject } from './running-project';
 import { isBeingSavedWithProject } from './save-together';
 
 export const FIX_ALL_KIND = CodeActionKind.SourceFixAll.append('redisTopologyLab');
@@ -43,23 +43,23 @@ export interface CodeActionRequest {
 }
 
 /** The check of a project's files, with the checks of its containers. */
-export interface ProjectChecks {
-  readonly project: CheckedProject;
-  readonly running: readonly RunningProject[];
+export interface ComposeProjectChecks {
+  readonly project: CheckedComposeProject;
+  readonly running: readonly RunningComposeProject[];
 }
 
-export const combineChecks = (
-  project: CheckedProject,
-  runningProjects: readonly RunningProject[],
-): ProjectChecks => ({
+export const combineProjectChecks = (
+  project: CheckedComposeProject,
+  runningProjects: readonly RunningComposeProject[],
+): ComposeProjectChecks => ({
   project,
   running: runningProjects.filter((one) => one.isSameProjectAs(project)),
 });
 
 export function provideComposeCodeActions(
   { uri, range, context }: CodeActionRequest,
-  projects: readonly CheckedProject[],
-  running: readonly RunningProject[],
+  projects: readonly CheckedComposeProject[],
+  running: readonly RunningComposeProject[],
 ): CodeAction[] {
   const key = uri.toString();
   if (context.only?.intersects(FIX_ALL_KIND)) {
@@ -67,7 +67,7 @@ export function provideComposeCodeActions(
     const savingFileKey = context.triggerKind === CodeActionTriggerKind.Automatic ? key : undefined;
     return projects
       .filter((one) => one.dependsOn(key))
-      .flatMap((one) => safeFixActions(combineChecks(one, running), FIX_ALL_KIND, savingFileKey))
+      .flatMap((one) => safeFixActions(combineProjectChecks(one, running), FIX_ALL_KIND, savingFileKey))
       .slice(0, 1);
   }
   const isInRange = ({ file, line }: FilePosition): boolean =>
@@ -78,7 +78,7 @@ export function provideComposeCodeActions(
   const upToDateProjects = projectsWithPatch.filter((one) => one.isUpToDateFor(uri.fsPath));
   const actions = projects.flatMap((project) => {
     const problemsInRange = project.problems.filter(({ place }) => isInRange(place));
-    const checks = combineChecks(project, running);
+    const checks = combineProjectChecks(project, running);
     const offersFixAll =
       problemsInRange.length > 0 && !checks.running.some((one) => upToDateProjects.includes(one));
     return [
@@ -100,19 +100,22 @@ export function provideComposeCodeActions(
   );
 }
 
-export function findAllowedFix({ project, running }: ProjectChecks, scope: FixScope): LintFix | undefined {
+export function findAllowedFix(
+  { project, running }: ComposeProjectChecks,
+  scope: LintFixScope,
+): LintFix | undefined {
   const { fix } = project.attemptFix(scope);
   return fix && running.every((one) => one.allowsFix(fix)) ? fix : undefined;
 }
 
 /** Why a problem has no Quick Fix, although one was tried. */
 export function whyFixIsWithheld(
-  { project, running }: ProjectChecks,
+  { project, running }: ComposeProjectChecks,
   problem: LintProblem,
 ): Text | undefined {
   if (!problem.mayBeFixed) return undefined;
-  const { fix, withheld } = project.attemptFix(problem);
-  return fix ? running.flatMap((one) => one.objectionTo(fix) ?? [])[0] : withheld.get(problem.id);
+  const { fix, withheldReasons } = project.attemptFix(problem);
+  return fix ? running.flatMap((one) => one.whyFixIsRefused(fix) ?? [])[0] : withheldReasons.get(problem.id);
 }
 
 const titleWithCost = (title: string, cost: Text | undefined): string =>
@@ -129,7 +132,7 @@ function commandAction(
 
 const editAction = (
   title: string,
-  { file }: CheckedProject,
+  { file }: CheckedComposeProject,
   offeredEdit?: OfferedEdit,
   kind?: CodeActionKind,
 ): CodeAction => commandAction(title, 'redisTopologyLab.fixCompose', [Uri.file(file), offeredEdit], kind);
@@ -140,7 +143,7 @@ const diagnosticsOfRule = (rule: LintRule, { diagnostics }: CodeActionContext): 
   diagnostics.filter((one) => ruleOf(one) === rule);
 
 function singleFixActions(
-  checks: ProjectChecks,
+  checks: ComposeProjectChecks,
   problem: LintProblem,
   context: CodeActionContext,
 ): CodeAction[] {
@@ -155,7 +158,8 @@ function singleFixActions(
     return [commandAction(title, 'redisTopologyLab.checkCompose', [Uri.file(project.file)])];
   }
   const cost =
-    briefFixCost(fix) ?? (project.hasSafeFix(problem) ? undefined : text('may affect other services'));
+    describeFixCostBriefly(fix) ??
+    (project.hasSafeFix(problem) ? undefined : text('may affect other services'));
   const fixAction = editAction(titleWithCost(localize(fix.title), cost), project, {
     kind: 'one',
     problemId: problem.id,
@@ -166,10 +170,14 @@ function singleFixActions(
   ];
 }
 
-function safeFixActions(checks: ProjectChecks, kind?: CodeActionKind, savingFileKey?: string): CodeAction[] {
+function safeFixActions(
+  checks: ComposeProjectChecks,
+  kind?: CodeActionKind,
+  savingFileKey?: string,
+): CodeAction[] {
   const { project } = checks;
   const fix = project.problems.some(({ fixIsSafe }) => fixIsSafe) && findAllowedFix(checks, 'safe');
-  if (!fix || briefFixCost(fix)) return [];
+  if (!fix || describeFixCostBriefly(fix)) return [];
   return [
     editAction(
       t('Apply all safe Redis fixes'),
@@ -180,34 +188,34 @@ function safeFixActions(checks: ProjectChecks, kind?: CodeActionKind, savingFile
   ];
 }
 
-function fixAllActions(checks: ProjectChecks): CodeAction[] {
+function fixAllActions(checks: ComposeProjectChecks): CodeAction[] {
   const { project, running } = checks;
   const fix = findAllowedFix(checks, 'all');
   if (!fix) return running.filter(({ nextStart }) => nextStart.patch).map(previewPatchAction);
-  const title = titleWithCost(t('Fix all Redis problems'), briefFixCost(fix));
+  const title = titleWithCost(t('Fix all Redis problems'), describeFixCostBriefly(fix));
   return [
     editAction(title, project, { kind: 'all', files: fix.files }),
     editAction(t('Preview all Redis fixes'), project),
   ];
 }
 
-const previewPatchAction = ({ topologyId }: RunningProject): CodeAction =>
+const previewPatchAction = ({ topologyId }: RunningComposeProject): CodeAction =>
   commandAction(t('Preview all Redis fixes'), 'redisTopologyLab.fixFiles', [topologyId]);
 
-function patchActions(running: RunningProject): CodeAction[] {
-  const { topologyId, nextStart } = running;
+function patchActions(runningProject: RunningComposeProject): CodeAction[] {
+  const { topologyId, nextStart } = runningProject;
   const { patch } = nextStart;
-  if (!patch) return [previewPatchAction(running)];
+  if (!patch) return [previewPatchAction(runningProject)];
   const offeredEdit: OfferedEdit = { kind: 'patch', topologyId, diff: patch.diff, files: patch.files };
-  const title = titleWithCost(t('Fix all Redis problems'), briefPatchCost(patch));
+  const title = titleWithCost(t('Fix all Redis problems'), describePatchCostBriefly(patch));
   return [
     commandAction(title, 'redisTopologyLab.fixCompose', [undefined, offeredEdit]),
-    previewPatchAction(running),
+    previewPatchAction(runningProject),
   ];
 }
 
 /** The action has no diagnostics, because VS Code would then list it before Fix All. */
-function ignoreProblemActions(project: CheckedProject, problem: LintProblem): CodeAction[] {
+function ignoreProblemActions(project: CheckedComposeProject, problem: LintProblem): CodeAction[] {
   const files = project.filesWithIgnoreComments(problem);
   if (!files) return [];
   const title = t('Ignore {0} for {1}', problem.rule, joinNames(problem.services));

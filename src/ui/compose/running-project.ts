@@ -2,40 +2,40 @@ import { statSync } from 'node:fs';
 import { isKeyLossCaution } from '../../compose/lint/cautions';
 import type { LintFix } from '../../compose/lint/lint-result';
 import type { LintRule } from '../../compose/rules';
-import type { NextStart, StartProblem } from '../../core/model/observed/next-start';
+import type { NextStartPrediction, NextStartProblem } from '../../core/model/observed/next-start';
 import type { Finding } from '../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { memoizeByObject } from '../../core/model/util/collections';
 import { fileKey, findUnsavedDocuments } from '../core/compose-documents';
-import { type CheckedNextStart, inputFilesOf, type NextStarts } from '../core/next-starts';
-import type { CheckedProject } from './checked-project';
+import { type CheckedNextStart, type ComposeNextStartCache, nextStartInputFiles } from '../core/next-starts';
+import type { CheckedComposeProject } from './checked-project';
 import { isChangeContainedIn } from './text-changes';
 
 const modifiedAt = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 
 const modificationTimesOf = memoizeByObject(
-  ({ next }: CheckedNextStart) => new Map(inputFilesOf(next).map((file) => [file, modifiedAt(file)])),
+  ({ next }: CheckedNextStart) => new Map(nextStartInputFiles(next).map((file) => [file, modifiedAt(file)])),
 );
 
 /**
  * The result of checking a project's containers. That check has read the saved files, and knows the servers' roles and
  * keys.
  */
-export class RunningProject {
-  readonly nextStart: NextStart;
+export class RunningComposeProject {
+  readonly nextStart: NextStartPrediction;
   readonly findings: readonly Finding[];
   readonly #modificationTimes: ReadonlyMap<string, number | undefined>;
 
   constructor(
     readonly topologyId: string,
-    knownStart: CheckedNextStart,
+    checkedNextStart: CheckedNextStart,
   ) {
-    this.nextStart = knownStart.next;
-    this.findings = knownStart.findings;
-    this.#modificationTimes = modificationTimesOf(knownStart);
+    this.nextStart = checkedNextStart.next;
+    this.findings = checkedNextStart.findings;
+    this.#modificationTimes = modificationTimesOf(checkedNextStart);
   }
 
-  isSameProjectAs({ choice }: CheckedProject): boolean {
+  isSameProjectAs({ choice }: CheckedComposeProject): boolean {
     const composeFileKeys = this.nextStart.files.map(fileKey);
     return choice?.files.some((file) => composeFileKeys.includes(fileKey(file))) ?? false;
   }
@@ -54,7 +54,7 @@ export class RunningProject {
   /**
    * The problem of a rule that this check leaves to the user, for example because a replica would lose its own keys.
    */
-  findRefusedProblem(rule: LintRule): StartProblem | undefined {
+  findProblemLeftToUser(rule: LintRule): NextStartProblem | undefined {
     const { obstacle, problems } = this.nextStart;
     // With an obstacle, the check has tried no patch at all.
     return problems.find((one) => one.rule === rule && (obstacle ? one.isForUser : !one.isPatched));
@@ -63,7 +63,7 @@ export class RunningProject {
   /** Whether a fix from the files alone does nothing that this check has refused, or would do in another way. */
   allowsFix({ fixed, files }: LintFix): boolean {
     const { patch, problems } = this.nextStart;
-    if (fixed.some(({ rule }) => this.findRefusedProblem(rule))) return false;
+    if (fixed.some(({ rule }) => this.findProblemLeftToUser(rule))) return false;
     // The files' master may not be the one that has the data.
     const isPatchedToo = problems.some((one) => one.losesData || fixed.some(({ rule }) => rule === one.rule));
     if (!patch || !isPatchedToo) return true;
@@ -71,25 +71,25 @@ export class RunningProject {
     const isHarmless =
       !problems.some(({ losesData }) => losesData) &&
       !fixed.some(({ risk }) => risk && isKeyLossCaution(risk));
-    const [master, ...otherMasters] = patch.dataKeeping.filter(({ isMaster }) => isMaster);
+    const [master, ...otherMasters] = patch.dataRetention.filter(({ isMaster }) => isMaster);
     const hostnameWords =
       isHarmless && master && otherMasters.length === 0
         ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
         : [];
     return files.every((file) => {
-      const patched = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
-      return isChangeContainedIn(file, patched, hostnameWords);
+      const patchedFile = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
+      return isChangeContainedIn(file, patchedFile, hostnameWords);
     });
   }
 
   /** Why this check does not allow a fix; undefined if it does. */
-  objectionTo(fix: LintFix): Text | undefined {
+  whyFixIsRefused(fix: LintFix): Text | undefined {
     if (this.allowsFix(fix)) return undefined;
-    const [refusal] = fix.fixed.flatMap(({ rule }) => this.findRefusedProblem(rule) ?? []);
-    return refusal
+    const [problemLeftToUser] = fix.fixed.flatMap(({ rule }) => this.findProblemLeftToUser(rule) ?? []);
+    return problemLeftToUser
       ? text(
           'This is not fixed, because of the project’s containers: {0}',
-          joinTexts(refusal.byHand, ' ') ?? refusal.what,
+          joinTexts(problemLeftToUser.byHand, ' ') ?? problemLeftToUser.what,
         )
       : text(
           'This is not fixed from the files alone, because the running servers need another edit. Preview all Redis fixes to see it.',
@@ -98,5 +98,7 @@ export class RunningProject {
 }
 
 /** The running projects that the tree or a dashboard has shown. No engine is queried. */
-export const runningProjects = (starts: NextStarts): RunningProject[] =>
-  [...starts.all].filter(([, { next }]) => next.isRead).map(([id, known]) => new RunningProject(id, known));
+export const listRunningProjects = (nextStarts: ComposeNextStartCache): RunningComposeProject[] =>
+  [...nextStarts.all]
+    .filter(([, { next }]) => next.isRead)
+    .map(([id, checkedNextStart]) => new RunningComposeProject(id, checkedNextStart));

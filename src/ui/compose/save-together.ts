@@ -6,9 +6,9 @@ import { Disposable, type TextDocument, workspace } from 'vscode';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { fileKey, joinDocumentNames } from '../core/compose-documents';
-import { inform } from '../core/dialogs/inform';
+import { showInfoNotification } from '../core/dialogs/inform';
 import { t } from '../core/localize';
-import type { Offer } from '../core/notice';
+import type { NotificationButton } from '../core/notice';
 
 interface FixedFile {
   /** The {@link fileKey} of each file of its project. */
@@ -36,16 +36,16 @@ export const unsavedFixedDocuments = (): TextDocument[] =>
   [...fixedFiles].flatMap(([one, { state }]) => (one.isDirty && state === 'leftBehind' ? [one] : []));
 
 /** Makes an edit, and has its documents saved with the other files of their project. */
-export async function trackEdit(
+export async function applyAndTrackFixEdit(
   documents: readonly TextDocument[],
-  inputs: readonly string[],
-  edit: () => Promise<void>,
+  projectFiles: readonly string[],
+  applyEdit: () => Promise<void>,
 ): Promise<void> {
   const textsBefore = new Map(
     documents.filter((one) => !hasUserEdits(one)).map((one) => [one, one.getText()]),
   );
-  await edit();
-  const projectFileKeys = new Set(inputs.map(fileKey));
+  await applyEdit();
+  const projectFileKeys = new Set(projectFiles.map(fileKey));
   for (const document of documents) {
     const oldText = textsBefore.get(document);
     const previousEntry = fixedFiles.get(document);
@@ -58,7 +58,7 @@ export async function trackEdit(
 }
 
 /** VS Code itself says why a file cannot be saved. */
-export const saveOffer = (documents: readonly TextDocument[]): Offer => ({
+export const saveDocumentsButton = (documents: readonly TextDocument[]): NotificationButton => ({
   title: t('Save Changes'),
   async run() {
     for (const one of documents) if (one.isDirty && !(await one.save())) return;
@@ -100,12 +100,12 @@ async function saveOtherFixedFiles(savedDocument: TextDocument, log: Log): Promi
   const documents = otherFiles.map(([one]) => one);
   const stillUnsaved = documents.filter(({ isDirty }) => isDirty);
   if (stillUnsaved.length > 0 && hasUnreportedFiles)
-    inform(log, notSavedMessage(stillUnsaved), saveOffer(stillUnsaved));
+    showInfoNotification(log, unsavedFixMessage(stillUnsaved), saveDocumentsButton(stillUnsaved));
   if (stillUnsaved.length === 0 && documents.length > 0)
-    inform(log, t('Also saved {0}, which a fix had changed.', joinDocumentNames(documents)));
+    showInfoNotification(log, t('Also saved {0}, which a fix had changed.', joinDocumentNames(documents)));
 }
 
-export const notSavedMessage = (documents: readonly TextDocument[]): string =>
+export const unsavedFixMessage = (documents: readonly TextDocument[]): string =>
   t(
     'Not saved: {0}. Compose reads only saved files, so a fix may be incomplete.',
     joinDocumentNames(documents),

@@ -17,10 +17,10 @@ export interface TextChange {
 }
 
 /** A document has no byte order mark, and one kind of line break, which the editor also gives to inserted text. */
-export const toEditorText = (content: string): string =>
+export const stripBomAndCrlf = (content: string): string =>
   content.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
 
-const linesOf = (content: string): string[] => toEditorText(content).match(/[^\n]*\n|[^\n]+/g) ?? [];
+const linesOf = (content: string): string[] => stripBomAndCrlf(content).match(/[^\n]*\n|[^\n]+/g) ?? [];
 
 const tokensOf = (content: string): string[] => content.match(/[\w.-]+|./gsu) ?? [];
 
@@ -31,7 +31,7 @@ function positionAfter({ line, character }: TextPosition, content: string): Text
 }
 
 /** The words and lines to replace, in their order. Their positions are those before any of them is made. */
-export function textChanges({ before, after }: FileVersions): TextChange[] {
+export function computeTextChanges({ before, after }: FileVersions): TextChange[] {
   const start = { line: 0, character: 0 };
   return diffToChanges(linesOf(before), linesOf(after), start).flatMap((block) =>
     diffToChanges(tokensOf(block.old), tokensOf(block.text), block.start).map(({ old, ...change }) => change),
@@ -41,10 +41,10 @@ export function textChanges({ before, after }: FileVersions): TextChange[] {
 function diffToChanges(
   before: string[],
   after: string[],
-  from: TextPosition,
+  startPosition: TextPosition,
 ): (TextChange & { old: string })[] {
   const changes: (TextChange & { old: string })[] = [];
-  let position = from;
+  let position = startPosition;
   let isAdjacent = false;
   for (const { added, removed, value } of diffArrays(before, after)) {
     const [old, text] = added ? ['', value.join('')] : [value.join(''), ''];
@@ -61,10 +61,10 @@ function diffToChanges(
 
 /** The last line of the new text of the change that is nearest to a line of the old text. Both count from 0. */
 export function changedLineNear(file: FileVersions, line: number): number {
-  let shift = 0;
-  const candidates = textChanges(file).map(({ start, end, text }) => {
-    const lastLine = start.line + shift + text.replace(/\n$/, '').split('\n').length - 1;
-    shift += text.split('\n').length - 1 - (end.line - start.line);
+  let lineShift = 0;
+  const candidates = computeTextChanges(file).map(({ start, end, text }) => {
+    const lastLine = start.line + lineShift + text.replace(/\n$/, '').split('\n').length - 1;
+    lineShift += text.split('\n').length - 1 - (end.line - start.line);
     return { last: lastLine, distance: Math.abs(start.line - line) };
   });
   return candidates.sort((a, b) => a.distance - b.distance)[0]?.last ?? 0;
@@ -73,9 +73,9 @@ export function changedLineNear(file: FileVersions, line: number): number {
 /** The change in each word's count. */
 function wordCountChanges({ before, after }: FileVersions): Map<string, number> {
   const countChanges = new Map<string, number>();
-  const addWords = (content: string, step: number): void => {
+  const addWords = (content: string, increment: number): void => {
     for (const [word] of content.matchAll(/[\w.-]+/g))
-      countChanges.set(word, (countChanges.get(word) ?? 0) + step);
+      countChanges.set(word, (countChanges.get(word) ?? 0) + increment);
   };
   addWords(after, 1);
   addWords(before, -1);
@@ -87,15 +87,15 @@ function wordCountChanges({ before, after }: FileVersions): Map<string, number> 
  * @param allowedExtraWords words that the smaller change alone may add
  */
 export function isChangeContainedIn(
-  part: FileVersions,
-  whole: FileVersions | undefined,
+  smallerChange: FileVersions,
+  largerChange: FileVersions | undefined,
   allowedExtraWords: readonly string[],
 ): boolean {
-  const wholeCountChanges = whole && wordCountChanges(whole);
-  return [...wordCountChanges(part)].every(
+  const largerCountChanges = largerChange && wordCountChanges(largerChange);
+  return [...wordCountChanges(smallerChange)].every(
     ([word, countChange]) =>
       countChange === 0 ||
       (countChange > 0 && allowedExtraWords.includes(word)) ||
-      (wholeCountChanges?.get(word) ?? 0) / countChange >= 1,
+      (largerCountChanges?.get(word) ?? 0) / countChange >= 1,
   );
 }

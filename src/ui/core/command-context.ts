@@ -3,14 +3,14 @@ import type { Application } from '../../core/application';
 import type { ReportDocument } from '../../core/document';
 import type { Text } from '../../core/model/text';
 import type { EngineSession, EngineSessions } from '../../core/sessions/engine-sessions';
-import type { RequestedView } from '../../protocol';
-import type { NextStarts } from './next-starts';
+import type { RequestedDashboardView } from '../../protocol';
+import type { ComposeNextStartCache } from './next-starts';
 import type { Notice } from './notice';
 
 /** Everything commands need on one engine. */
 export interface CommandContext extends Application {
-  forId(id: unknown): CommandContext;
-  openDashboard(topologyId: string, view?: RequestedView, preserveFocus?: boolean): void;
+  forEngineHosting(id: unknown): CommandContext;
+  openDashboard(topologyId: string, view?: RequestedDashboardView, preserveFocus?: boolean): void;
   isDashboardVisible(topologyId: string): boolean;
   /** Adds to the one notification that a command shows when it ends. */
   notify(message: Text, options?: Omit<Notice, 'what'>): void;
@@ -27,8 +27,8 @@ export interface CommandContext extends Application {
   readonly globalState: Memento;
   /** The extension's own storage folder; it may not exist yet. */
   readonly storageFolder: string;
-  showLog(): void;
-  readonly nextStarts: NextStarts;
+  showExtensionLog(): void;
+  readonly nextStarts: ComposeNextStartCache;
 }
 
 /**
@@ -38,10 +38,16 @@ export interface CommandContext extends Application {
 export type CommandHandler = (context: CommandContext, args: readonly unknown[]) => Promise<void>;
 
 /** The part of the context that is the same on all engines. */
-type SharedContext = Omit<CommandContext, 'monitor' | 'activity' | 'diagnostics' | 'forId'>;
+type EngineIndependentContext = Omit<
+  CommandContext,
+  'monitor' | 'activity' | 'diagnostics' | 'forEngineHosting'
+>;
 
 /** Creates the context for one engine; its `at` leads to the other engines. */
-export function createCommandContext(session: EngineSession, shared: SharedContext): CommandContext {
+export function createCommandContext(
+  session: EngineSession,
+  shared: EngineIndependentContext,
+): CommandContext {
   const { monitor, activity, diagnostics } = session;
   const sessions: EngineSessions = shared.sessions;
   const context: CommandContext = {
@@ -49,7 +55,7 @@ export function createCommandContext(session: EngineSession, shared: SharedConte
     monitor,
     activity,
     diagnostics,
-    forId(id) {
+    forEngineHosting(id) {
       const targetSession = sessions.sessionOf(id);
       return targetSession === undefined || targetSession === session
         ? context

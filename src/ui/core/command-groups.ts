@@ -3,7 +3,7 @@ import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { CommandId } from '../command-ids';
 import type { CommandContext, CommandHandler } from './command-context';
-import { currentCapabilities } from './context-keys';
+import { currentEditorCapabilities } from './context-keys';
 import { quickPick } from './dialogs/quick-pick';
 import { t } from './localize';
 import { settings } from './settings';
@@ -95,7 +95,7 @@ const groupCapabilities = ({
   new Set([
     'always',
     process.platform,
-    ...currentCapabilities(sessions, migrations),
+    ...currentEditorCapabilities(sessions, migrations),
     ...([...terminalEnvironment].length > 0 ? ['inTerminals'] : []),
     ...(settings.discovery().ignore.length > 0 ? ['ignoring'] : []),
   ]);
@@ -106,7 +106,7 @@ interface ContributedCommand {
   readonly title: string | { readonly value: string };
 }
 
-function titleOf(id: string): string {
+function commandTitleOf(id: string): string {
   const contributedCommands: readonly ContributedCommand[] | undefined = extensions.getExtension(
     'topology-lab.redis-topology-lab',
   )?.packageJSON.contributes.commands;
@@ -115,14 +115,14 @@ function titleOf(id: string): string {
 }
 
 /** Creates a command that offers those of a group that are possible now. */
-export const groupCommand =
+export const createGroupPickerCommand =
   (group: CommandGroup): CommandHandler =>
   async (context) => {
     const capabilities = groupCapabilities(context);
     const items = Object.entries(group)
       .filter(([, capability]) => capabilities.has(capability))
       .map(([name]) => `redisTopologyLab.${name}`)
-      .map((id) => ({ label: titleOf(id), id }));
+      .map((id) => ({ label: commandTitleOf(id), id }));
     if (items.length === 0) throw new Failure(text('No topology is available for this command.'));
     const { id } = await quickPick(items, { placeHolder: t('Select a command') });
     await commands.executeCommand(id);

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { commands, Disposable, workspace } from 'vscode';
 import type { Application } from '../../core/application';
-import { BuiltInNotStarted, builtInFolder } from '../../core/docker/built-in-engine';
+import { BuiltInEngineStartFailure, builtInEngineFolder } from '../../core/docker/built-in-engine';
 import {
-  connectionProblemOf,
   type EngineConnectionProblem,
+  engineConnectionProblemOf,
   WindowsContainersFailure,
 } from '../../core/docker/engine-errors';
 import { displayRoleOf, nodeCapabilities } from '../../core/model/capabilities';
@@ -60,7 +60,7 @@ export function syncContextKeys(
       'redisTopologyLab.listed',
       sessions.all.every(({ monitor: { store } }) => store.listed || store.engine.kind === 'unavailable'),
     );
-    setKey('redisTopologyLab.can', [...currentCapabilities(sessions, migrations)].sort().join(' '));
+    setKey('redisTopologyLab.can', [...currentEditorCapabilities(sessions, migrations)].sort().join(' '));
   };
   const scheduleUpdate = () => {
     timer ??= setTimeout(update, UPDATE_DELAY_MS);
@@ -77,12 +77,12 @@ export function syncContextKeys(
 }
 
 /** The actions that are possible on at least one topology, node or other item. */
-export function currentCapabilities(
+export function currentEditorCapabilities(
   sessions: EngineSessions,
   migrations: Application['migrations'],
 ): ReadonlySet<string> {
   const migrationStates = migrations.runningTopologyIds.map((id) => migrations.progressOf(id)?.state);
-  const stores = sessions.allWithAddresses
+  const stores = sessions.allWithWatchedAddresses
     .map(({ monitor }) => monitor.store)
     .filter(({ engine }) => engine.kind === 'ready');
   const topologies = stores.flatMap((store) => store.topologies);
@@ -101,11 +101,11 @@ export function currentCapabilities(
       ? ['deletableBackup']
       : []),
     ...(addressMonitorOf(sessions)?.surveys.length ? ['dismissible'] : []),
-    ...(sessions.hasSeveral ? ['hideable'] : []),
+    ...(sessions.hasSeveralEngines ? ['hideable'] : []),
     ...(migrationStates.length > 0 ? ['migrating'] : []),
     ...(migrationStates.some((state) => state !== 'paused') ? ['pausableMigration'] : []),
     ...(migrationStates.includes('paused') ? ['pausedMigration'] : []),
-    ...(existsSync(builtInFolder(process.env, homedir())) ? ['removableEngine'] : []),
+    ...(existsSync(builtInEngineFolder(process.env, homedir())) ? ['removableEngine'] : []),
   ]);
 }
 
@@ -159,11 +159,11 @@ type EngineState =
 /** Classifies an engine's status by what the user has to do about it. */
 function engineState(status: EngineStatus): EngineState {
   if (status.kind !== 'unavailable') return status.kind;
-  if (status.failure instanceof BuiltInNotStarted) return 'notStarted';
+  if (status.failure instanceof BuiltInEngineStartFailure) return 'notStarted';
   if (status.failure instanceof WindowsContainersFailure) return 'windowsContainers';
-  return connectionProblemOf(status.failure) ?? 'unreachable';
+  return engineConnectionProblemOf(status.failure) ?? 'unreachable';
 }
 
 /** The engine's display name; empty before the engine is first needed. */
-export const engineName = ({ store: { engine } }: EngineMonitor): string =>
+export const engineDisplayName = ({ store: { engine } }: EngineMonitor): string =>
   engine.kind === 'idle' ? '' : engine.name;

@@ -1,13 +1,13 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { Disposable, RelativePattern, Uri, workspace } from 'vscode';
-import { builtInFolder, startBuiltInEngine } from '../../core/docker/built-in-engine';
+import { builtInEngineFolder, startBuiltInEngine } from '../../core/docker/built-in-engine';
 import { dockerConfigFolder, listDockerContexts } from '../../core/docker/contexts';
 import {
-  BUILT_IN_SETTING,
+  BUILT_IN_ENGINE_SETTING,
   type EngineEndpoint,
-  isSameEndpoint,
-  resolveEndpoint,
+  isSameEngineEndpoint,
+  resolveEngineEndpoint,
 } from '../../core/docker/endpoint';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
@@ -29,19 +29,19 @@ export function followDockerContext(sessions: EngineSessions): Disposable {
   const folder = Uri.file(dockerConfigFolder(process.env, homedir()));
   const contextsFolder = Uri.joinPath(folder, 'contexts');
   let timer: NodeJS.Timeout | undefined;
-  const scheduleCheck = () => {
+  const scheduleEndpointCheck = () => {
     clearTimeout(timer);
     timer = setTimeout(() => {
       for (const session of sessions.all) void reconnectIfEndpointChanged(session);
     }, DEBOUNCE_DELAY_MS);
   };
   return Disposable.from(
-    watchFiles(new RelativePattern(folder, 'config.json'), scheduleCheck),
-    watchFiles(new RelativePattern(contextsFolder, '**/*.{json,pem}'), scheduleCheck),
-    pollContexts(scheduleCheck),
+    watchFiles(new RelativePattern(folder, 'config.json'), scheduleEndpointCheck),
+    watchFiles(new RelativePattern(contextsFolder, '**/*.{json,pem}'), scheduleEndpointCheck),
+    pollContexts(scheduleEndpointCheck),
     settings.onDockerContextChange(() => {
       sessions.setAdditionalEngines(settings.additionalEngines());
-      scheduleCheck();
+      scheduleEndpointCheck();
     }),
     { dispose: () => clearTimeout(timer) },
   );
@@ -55,7 +55,7 @@ async function reconnectIfEndpointChanged({ requestedEngine, monitor }: EngineSe
   if (monitor.store.engine.kind === 'idle') return;
   try {
     const configuredEndpoint = await engineEndpoint(requestedEngine);
-    if (monitor.endpoint && isSameEndpoint(monitor.endpoint, configuredEndpoint)) return;
+    if (monitor.endpoint && isSameEngineEndpoint(monitor.endpoint, configuredEndpoint)) return;
   } catch (error) {
     // Reconnecting runs into the same error and reports it as the engine's state.
     monitor.log.warn(`docker configuration: ${errorMessage(error)}`);
@@ -86,14 +86,14 @@ function watchFiles(pattern: RelativePattern, onChange: () => void): Disposable 
  * @throws Failure if it cannot be determined, or if the list already shows the same engine further up
  */
 export async function engineEndpoint(engineSetting: string | undefined): Promise<EngineEndpoint> {
-  const current = settings.endpoint();
-  if (engineSetting === undefined) return current;
+  const currentEndpoint = settings.endpoint();
+  if (engineSetting === undefined) return currentEndpoint;
   const additionalEngines = settings.additionalEngines();
   const precedingEndpoints = additionalEngines
     .slice(0, Math.max(0, additionalEngines.indexOf(engineSetting)))
-    .map(resolveSetting);
-  const endpoint = await resolveSetting(engineSetting);
-  for (const outcome of await Promise.allSettled([current, ...precedingEndpoints])) {
+    .map(resolveEngineSetting);
+  const endpoint = await resolveEngineSetting(engineSetting);
+  for (const outcome of await Promise.allSettled([currentEndpoint, ...precedingEndpoints])) {
     // Endpoints that cannot be determined are reported in their own rows.
     if (outcome.status === 'rejected' || outcome.value.id !== endpoint.id) continue;
     throw new Failure(text('{0} is the same engine as {1}', engineSetting, outcome.value.name), {
@@ -104,14 +104,17 @@ export async function engineEndpoint(engineSetting: string | undefined): Promise
 }
 
 /** As {@link engineEndpoint}, for connecting to it: the built-in engine is started if it is not running. */
-export async function endpointToConnect(engineSetting: string | undefined): Promise<EngineEndpoint> {
+export async function resolveEndpointAndStartBuiltIn(
+  engineSetting: string | undefined,
+): Promise<EngineEndpoint> {
   const endpoint = await engineEndpoint(engineSetting);
-  if (endpoint.source === BUILT_IN_SETTING)
-    await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
+  if (endpoint.source === BUILT_IN_ENGINE_SETTING)
+    await startBuiltInEngine(BUILT_IN_ENGINE_COMMAND_LINE, builtInEngineFolder(process.env, homedir()));
   return endpoint;
 }
 
 /** The built-in engine is a separate program, bundled next to this file. */
-export const BUILT_IN_COMMAND = [process.execPath, join(__dirname, 'built-in-engine.js')];
+export const BUILT_IN_ENGINE_COMMAND_LINE = [process.execPath, join(__dirname, 'built-in-engine.js')];
 
-const resolveSetting = (setting: string) => resolveEndpoint({ setting, env: process.env, home: homedir() });
+const resolveEngineSetting = (setting: string) =>
+  resolveEngineEndpoint({ setting, env: process.env, home: homedir() });

@@ -1,14 +1,14 @@
 import { homedir } from 'node:os';
 import { type QuickPickItem, QuickPickItemKind } from 'vscode';
 import {
-  builtInFolder,
-  builtInSocket,
+  builtInEngineFolder,
+  builtInEngineSocket,
   removeBuiltInEngine,
   startBuiltInEngine,
 } from '../../core/docker/built-in-engine';
 import { listDockerContexts } from '../../core/docker/contexts';
 import {
-  BUILT_IN_SETTING,
+  BUILT_IN_ENGINE_SETTING,
   existingSockets,
   SWARM_PREFIX,
   wellKnownSockets,
@@ -18,19 +18,19 @@ import { debugOnError, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { CommandContext, CommandHandler } from './command-context';
-import { confirm } from './dialogs/confirm';
+import { confirmInDialog } from './dialogs/confirm';
 import { withViewProgress } from './dialogs/progress';
-import { growingQuickPick, inputBox, quickPick } from './dialogs/quick-pick';
-import { BUILT_IN_COMMAND } from './docker-contexts';
+import { inputBox, quickPick, quickPickWhileLoading } from './dialogs/quick-pick';
+import { BUILT_IN_ENGINE_COMMAND_LINE } from './docker-contexts';
 import { t } from './localize';
 import { settings } from './settings';
-import { selectedFirst, selectedRow } from './tree/selection';
+import { getSelectedRowId, sortSelectedFirst } from './tree/selection';
 
 /** Asks for the Docker engine: a context of the docker command, or an address. Changing the setting reconnects. */
-export const chooseContext: CommandHandler = async ({ monitor }) => {
+export const chooseDockerContextCommand: CommandHandler = async ({ monitor }) => {
   const currentSetting = settings.dockerContext();
   const describeChoice = (value: string) => (value === currentSetting ? t('in use') : '');
-  const cliContext: EngineChoice = {
+  const cliContextChoice: EngineChoice = {
     label: t('Use the docker CLI’s context'),
     description: describeChoice(''),
     detail: t('DOCKER_HOST, DOCKER_CONTEXT, or the context selected with “docker context use”'),
@@ -39,12 +39,12 @@ export const chooseContext: CommandHandler = async ({ monitor }) => {
   const engines = await engineChoices(describeChoice);
   const title = t('Use Docker Context');
   // The engine in use may be slow or gone, which is often why the user is here, so the list does not wait for it.
-  const choice = await growingQuickPick(
-    [cliContext, ...engines],
-    swarmChoice(monitor, describeChoice).then((swarm) => [cliContext, ...swarm, ...engines]),
+  const choice = await quickPickWhileLoading(
+    [cliContextChoice, ...engines],
+    swarmChoice(monitor, describeChoice).then((swarm) => [cliContextChoice, ...swarm, ...engines]),
     { title, placeHolder: t('Select the Docker engine for your topologies'), matchOnDetail: true },
   );
-  await settings.setDockerContext(choice.value ?? (await askForAddress(title, currentSetting)));
+  await settings.setDockerContext(choice.value ?? (await askForEngineAddress(title, currentSetting)));
 };
 
 /** An engine to choose from: a context's name or an address; undefined to enter another address. */
@@ -73,11 +73,11 @@ async function swarmChoice(
 async function engineChoices(describeChoice: (value: string) => string): Promise<EngineChoice[]> {
   const home = homedir();
   const contexts = await listDockerContexts(process.env, home);
-  const builtInHost = `unix://${builtInSocket(builtInFolder(process.env, home))}`;
-  const hosts = new Set([...contexts.map(({ host }) => host), builtInHost]);
+  const builtInHost = `unix://${builtInEngineSocket(builtInEngineFolder(process.env, home))}`;
+  const listedHosts = new Set([...contexts.map(({ host }) => host), builtInHost]);
   const sockets = (await existingSockets(wellKnownSockets(process.env, home)))
     .map(({ name, path }) => ({ name, host: `unix://${path}` }))
-    .filter(({ host }) => !hosts.has(host));
+    .filter(({ host }) => !listedHosts.has(host));
   const toChoices = (engines: readonly { name: string; host: string }[], valueKey: 'name' | 'host') =>
     engines.map((one) => ({
       label: one.name,
@@ -88,9 +88,9 @@ async function engineChoices(describeChoice: (value: string) => string): Promise
   const separator = (label: string) => ({ label, kind: QuickPickItemKind.Separator });
   const builtInChoice = {
     label: t('Built-in engine'),
-    description: describeChoice(BUILT_IN_SETTING),
+    description: describeChoice(BUILT_IN_ENGINE_SETTING),
     detail: t('Runs servers as ordinary processes, without Docker'),
-    value: BUILT_IN_SETTING,
+    value: BUILT_IN_ENGINE_SETTING,
   };
   return [
     ...(contexts.length > 0 ? [separator(t('Contexts')), ...toChoices(contexts, 'name')] : []),
@@ -102,7 +102,7 @@ async function engineChoices(describeChoice: (value: string) => string): Promise
 }
 
 /** @throws Cancelled */
-async function askForAddress(title: string, value: string): Promise<string> {
+async function askForEngineAddress(title: string, value: string): Promise<string> {
   const address = await inputBox({
     title,
     prompt: t('Address of the Docker engine'),
@@ -116,7 +116,7 @@ async function askForAddress(title: string, value: string): Promise<string> {
 }
 
 /** Shows another engine in addition to those already shown; its row reports whether it can be reached. */
-export const showAnotherEngine: CommandHandler = async ({ sessions }) => {
+export const showAnotherEngineCommand: CommandHandler = async ({ sessions }) => {
   const additionalEngines = settings.additionalEngines();
   const shownEngines = new Set([...additionalEngines, sessions.main.name]);
   const choices = await engineChoices(() => '');
@@ -125,20 +125,20 @@ export const showAnotherEngine: CommandHandler = async ({ sessions }) => {
     choices.filter(({ value }) => value === undefined || !shownEngines.has(value)),
     { title, placeHolder: t('Select another Docker engine to show'), matchOnDetail: true },
   );
-  const value = choice.value ?? (await askForAddress(title, ''));
+  const value = choice.value ?? (await askForEngineAddress(title, ''));
   await settings.setAdditionalEngines([...new Set([...additionalEngines, value])]);
 };
 
 /** Stops showing an engine; nothing changes on the engine itself. */
-export const hideEngine: CommandHandler = async ({ sessions }, args) => {
+export const hideEngineCommand: CommandHandler = async ({ sessions }, args) => {
   const choice =
     sessions.all.find(({ id }) => id === args[0])?.requestedEngine ?? (await pickEngineToHide(sessions));
   await settings.setAdditionalEngines(settings.additionalEngines().filter((one) => one !== choice));
 };
 
 async function pickEngineToHide(sessions: CommandContext['sessions']): Promise<string> {
-  const selected = sessions.sessionOf(selectedRow());
-  const items = selectedFirst(sessions.all, (session) => session === selected).flatMap(
+  const selectedSession = sessions.sessionOf(getSelectedRowId());
+  const items = sortSelectedFirst(sessions.all, (session) => session === selectedSession).flatMap(
     ({ requestedEngine, name }) =>
       requestedEngine === undefined
         ? []
@@ -162,11 +162,11 @@ async function pickEngineToHide(sessions: CommandContext['sessions']): Promise<s
 export const startBuiltInEngineCommand: CommandHandler = async ({ monitor, log }) => {
   await withViewProgress(log, async (operation) => {
     operation.step(text('Starting the built-in engine'));
-    await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
+    await startBuiltInEngine(BUILT_IN_ENGINE_COMMAND_LINE, builtInEngineFolder(process.env, homedir()));
   });
   // If the settings name no other engine, it is found automatically. Otherwise changing the setting connects to it.
-  if ((await settings.endpoint()).source === BUILT_IN_SETTING) await monitor.reconnect();
-  else await settings.setDockerContext(BUILT_IN_SETTING);
+  if ((await settings.endpoint()).source === BUILT_IN_ENGINE_SETTING) await monitor.reconnect();
+  else await settings.setDockerContext(BUILT_IN_ENGINE_SETTING);
 };
 
 /** Stops the built-in engine and deletes everything on it, after confirmation. */
@@ -174,13 +174,15 @@ export const removeBuiltInEngineCommand: CommandHandler = async ({ monitor, log 
   const remarks = [
     text('All topologies on this engine will be removed with their data, as will its backups and images.'),
   ];
-  await confirm({ title: text('Remove the built-in engine?'), remarks, lines: [] }, t('Remove'));
+  await confirmInDialog({ title: text('Remove the built-in engine?'), remarks, lines: [] }, t('Remove'));
   // First, because a window whose settings name it would start it again.
-  if (settings.dockerContext() === BUILT_IN_SETTING) await settings.setDockerContext('');
-  await settings.setAdditionalEngines(settings.additionalEngines().filter((one) => one !== BUILT_IN_SETTING));
+  if (settings.dockerContext() === BUILT_IN_ENGINE_SETTING) await settings.setDockerContext('');
+  await settings.setAdditionalEngines(
+    settings.additionalEngines().filter((one) => one !== BUILT_IN_ENGINE_SETTING),
+  );
   await withViewProgress(log, async (operation) => {
     operation.step(text('Removing the built-in engine'));
-    await removeBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
+    await removeBuiltInEngine(BUILT_IN_ENGINE_COMMAND_LINE, builtInEngineFolder(process.env, homedir()));
   });
   await monitor.reconnect();
 };

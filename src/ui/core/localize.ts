@@ -1,6 +1,6 @@
 import { l10n } from 'vscode';
 import { errorMessage, Failure, formatFailure as sentenceOf } from '../../core/model/failure';
-import { withNameLists } from '../../core/model/joined-names';
+import { withLocalizedNameLists } from '../../core/model/joined-names';
 import {
   joinTexts,
   nameList,
@@ -16,7 +16,7 @@ export const translate: Translate = (template, _action, editorKey) => l10n.t(edi
 
 /** Renders a text in VS Code's display language. */
 export function localize(message: Text): string {
-  return render(withNameLists(message), translate);
+  return render(withLocalizedNameLists(message), translate);
 }
 
 /** Translates an English template and fills in its arguments. */
@@ -35,5 +35,5 @@ export const errorSentence = (error: unknown): string =>
 export const joinNames = (names: readonly (string | number)[]): string => localize(nameList(names));
 
 /** Joins texts with the display language's form of an English separator. */
-export const localizeAll = (texts: readonly Text[], separator: string): string =>
+export const localizeAndJoin = (texts: readonly Text[], separator: string): string =>
   localize(joinTexts(texts, separator) ?? text(''));

@@ -29,11 +29,14 @@ export function registerMcpServer(extensionPath: string): vscode.Disposable | un
   if (!mcp) return undefined;
   const register = () => {
     const engine = settings.dockerContext();
-    const prefix = settings.registryPrefix();
-    const options = engine === '' ? [] : ['--engine', engine];
-    const args = [join(extensionPath, 'dist', 'command-line.js'), ...options, 'mcp'];
+    const registryPrefix = settings.registryPrefix();
+    const engineArgs = engine === '' ? [] : ['--engine', engine];
+    const args = [join(extensionPath, 'dist', 'command-line.js'), ...engineArgs, 'mcp'];
     // The editor's own program, which runs scripts like Node if it is told to.
-    const env = { ELECTRON_RUN_AS_NODE: '1', ...(prefix && { [REGISTRY_PREFIX_VARIABLE]: prefix }) };
+    const env = {
+      ELECTRON_RUN_AS_NODE: '1',
+      ...(registryPrefix && { [REGISTRY_PREFIX_VARIABLE]: registryPrefix }),
+    };
     mcp.registerServer({ name: SERVER_NAME, server: { command: process.execPath, args, env } });
   };
   const registerAgain = () => {

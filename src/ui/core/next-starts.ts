@@ -1,8 +1,8 @@
 import { Disposable, type TextDocument, workspace } from 'vscode';
 import { warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { NextStart } from '../../core/model/observed/next-start';
-import type { Examination } from '../../core/model/rules/examination';
+import type { NextStartPrediction } from '../../core/model/observed/next-start';
+import type { TopologyExamination } from '../../core/model/rules/examination';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
@@ -12,12 +12,12 @@ import { fileKey } from './compose-documents';
 
 /** What the next start of a Compose project would do, with the findings that it was worked out from. */
 export interface CheckedNextStart {
-  readonly next: NextStart;
+  readonly next: NextStartPrediction;
   readonly findings: readonly Finding[];
 }
 
 /** The files that the problems and the patch of a next start depend on. */
-export const inputFilesOf = ({ files, problems, patch }: NextStart): string[] => [
+export const nextStartInputFiles = ({ files, problems, patch }: NextStartPrediction): string[] => [
   ...files,
   ...problems.flatMap(({ places }) => places.map(({ file }) => file)),
   ...[...(patch?.files ?? []), ...(patch?.review?.otherInputs ?? [])].map(({ path }) => path),
@@ -35,10 +35,13 @@ const fingerprintOf = ({ nodes }: TopologySnapshot, findings: readonly Finding[]
   ].join();
 
 /** Keeps the next start of each Compose project that is being viewed up to date. */
-export class NextStarts implements Disposable {
+export class ComposeNextStartCache implements Disposable {
   readonly #byTopology = new Map<string, CheckedNextStart>();
   /** By topology: its fingerprint at the last poll, and whether that state has been checked. */
-  readonly #lastPolled = new Map<string, { readonly fingerprint: string; readonly isChecked: boolean }>();
+  readonly #lastPollByTopology = new Map<
+    string,
+    { readonly fingerprint: string; readonly isChecked: boolean }
+  >();
   /** By topology: the check that began last. */
   readonly #latestChecks = new Map<string, Promise<unknown>>();
   readonly #changeEmitter = new Emitter<string>();
@@ -50,8 +53,8 @@ export class NextStarts implements Disposable {
     private readonly log: Log,
     private readonly readNextStart: (
       session: EngineSession,
-      examination: Examination,
-    ) => Promise<NextStart | undefined>,
+      examination: TopologyExamination,
+    ) => Promise<NextStartPrediction | undefined>,
   ) {
     const timer = setInterval(() => this.#poll(), STABILITY_CHECK_INTERVAL_MS);
     timer.unref();
@@ -70,22 +73,26 @@ export class NextStarts implements Disposable {
     return this.#byTopology;
   }
 
-  of(topologyId: string): NextStart | undefined {
+  of(topologyId: string): NextStartPrediction | undefined {
     return this.#byTopology.get(topologyId)?.next;
   }
 
-  set(topologyId: string, nextStart: NextStart | undefined, findings: readonly Finding[] = []): void {
+  set(
+    topologyId: string,
+    nextStart: NextStartPrediction | undefined,
+    findings: readonly Finding[] = [],
+  ): void {
     if (nextStart) this.#byTopology.set(topologyId, { next: nextStart, findings });
     if (nextStart || this.#byTopology.delete(topologyId)) this.#changeEmitter.emit(topologyId);
   }
 
   /** Examines a topology and reads its files, whether or not it is being viewed. @throws Failure */
-  async refresh(topologyId: string): Promise<NextStart | undefined> {
+  async refresh(topologyId: string): Promise<NextStartPrediction | undefined> {
     const session = this.sessions.sessionOf(topologyId);
     await session?.monitor.queryNodes(topologyId);
     const examination = await session?.diagnostics.diagnose(topologyId);
     if (!session || !examination) return undefined;
-    return this.#check(session, examination);
+    return this.#readAndStoreNextStart(session, examination);
   }
 
   dispose(): void {
@@ -94,27 +101,30 @@ export class NextStarts implements Disposable {
   }
 
   #poll(): void {
-    for (const id of [...this.#lastPolled.keys(), ...this.#byTopology.keys()])
+    for (const id of [...this.#lastPollByTopology.keys(), ...this.#byTopology.keys()])
       if (!this.sessions.sessionOf(id)?.monitor.store.get(id)) {
-        this.#lastPolled.delete(id);
+        this.#lastPollByTopology.delete(id);
         this.#latestChecks.delete(id);
         this.set(id, undefined);
       }
     for (const session of this.sessions.all)
       for (const { id, origin } of session.monitor.store.topologies) {
         const isViewed = origin === 'discovered' && session.monitor.isViewed(id);
-        const topology = isViewed ? session.diagnostics.examinedTopology(id) : undefined;
+        const topology = isViewed ? session.diagnostics.topologyWithEvidence(id) : undefined;
         if (!topology?.nodes.some(({ evidence }) => evidence)) continue;
         const findings = session.diagnostics.findingsOf(id);
         const fingerprint = fingerprintOf(topology, findings);
-        const previous = this.#lastPolled.get(id);
-        this.#lastPolled.set(id, { fingerprint, isChecked: previous?.fingerprint === fingerprint });
+        const previous = this.#lastPollByTopology.get(id);
+        this.#lastPollByTopology.set(id, { fingerprint, isChecked: previous?.fingerprint === fingerprint });
         if (previous?.fingerprint === fingerprint && !previous.isChecked)
-          this.#logFailureOf(this.#check(session, { topology, findings }));
+          this.#logFailureOf(this.#readAndStoreNextStart(session, { topology, findings }));
       }
   }
 
-  async #check(session: EngineSession, { topology, findings }: Examination): Promise<NextStart | undefined> {
+  async #readAndStoreNextStart(
+    session: EngineSession,
+    { topology, findings }: TopologyExamination,
+  ): Promise<NextStartPrediction | undefined> {
     const pendingRead = this.readNextStart(session, { topology, findings });
     this.#latestChecks.set(topology.id, pendingRead);
     const nextStart = await pendingRead;
@@ -125,7 +135,7 @@ export class NextStarts implements Disposable {
 
   #onFileChanged({ uri }: TextDocument): void {
     for (const [id, { next }] of this.#byTopology)
-      if (inputFilesOf(next).some((file) => fileKey(file) === uri.toString()))
+      if (nextStartInputFiles(next).some((file) => fileKey(file) === uri.toString()))
         this.#logFailureOf(this.refresh(id));
   }
 

@@ -1,7 +1,7 @@
 import type { Text } from '../../core/model/text';
 
 /** A button of a notification. */
-export interface Offer {
+export interface NotificationButton {
   readonly title: string;
   readonly run: () => unknown;
 }
@@ -9,5 +9,5 @@ export interface Offer {
 export interface Notice {
   readonly what: Text;
   readonly severity?: 'warning' | 'error';
-  readonly offers?: readonly Offer[];
+  readonly buttons?: readonly NotificationButton[];
 }

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { env, Uri, window, workspace } from 'vscode';
-import { servePage } from '../../learn/report/serve-page';
+import { servePageTemporarily } from '../../learn/report/serve-page';
 import { defaultDialogFolder } from './dialogs/chosen-files';
 import { t } from './localize';
 import { isRemoteUri } from './remote-window';
@@ -17,7 +17,7 @@ export async function offerToOpenReport(storageFolder: string, file: Uri, html: 
   if (!(await window.showInformationMessage(hint, t('Open')))) return;
   // On the local side of a remote window, our port would be taken for the remote machine's.
   if ([file, defaultDialogFolder()].some(isRemoteUri)) await openLocalCopy(storageFolder, html);
-  else await env.openExternal(Uri.parse(await servePage(html)));
+  else await env.openExternal(Uri.parse(await servePageTemporarily(html)));
 }
 
 async function openLocalCopy(folder: string, html: string): Promise<void> {

@@ -22,6 +22,6 @@ export async function askForRegistryPrefix(): Promise<boolean> {
   return input !== undefined;
 }
 
-export const setRegistryPrefix: CommandHandler = async () => {
+export const setRegistryPrefixCommand: CommandHandler = async () => {
   if (!(await askForRegistryPrefix())) throw new Cancelled();
 };

@@ -2,31 +2,32 @@ import * as vscode from 'vscode';
 import { type ReportDocument, renderMarkdown } from '../../core/document';
 import { localize, t } from './localize';
 
-const SCHEME = 'redis-topology';
+const REPORT_SCHEME = 'redis-topology';
 
 /** Serves the text of reports, which are read-only and never change. They do not survive a reload of the window. */
 export const registerReportProvider = (): vscode.Disposable =>
-  vscode.workspace.registerTextDocumentContentProvider(SCHEME, {
+  vscode.workspace.registerTextDocumentContentProvider(REPORT_SCHEME, {
     provideTextDocumentContent: (uri) =>
-      reports.get(uri.toString()) ?? `${t('This report is no longer available. Run its command again.')}\n`,
+      markdownByUri.get(uri.toString()) ??
+      `${t('This report is no longer available. Run its command again.')}\n`,
   });
 
 /** Reports cannot be generated again, so their text is kept. Beyond this number the oldest are dropped. */
 const MAX_REPORTS = 20;
 
-const reports = new Map<string, string>();
+const markdownByUri = new Map<string, string>();
 
 /** Opens a report, such as the result of a verification, as a read-only document. */
 export async function showReport(title: string, report: ReportDocument): Promise<void> {
   const uri = vscode.Uri.from({
-    scheme: SCHEME,
+    scheme: REPORT_SCHEME,
     authority: 'report',
     path: `/${title}.md`,
     query: String(Date.now()),
   });
-  reports.set(uri.toString(), renderMarkdown(report, localize));
-  const [oldest] = reports.keys();
-  if (reports.size > MAX_REPORTS && oldest !== undefined) reports.delete(oldest);
+  markdownByUri.set(uri.toString(), renderMarkdown(report, localize));
+  const [oldest] = markdownByUri.keys();
+  if (markdownByUri.size > MAX_REPORTS && oldest !== undefined) markdownByUri.delete(oldest);
   await showMarkdown(uri);
 }
 

@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { ConfigurationTarget, type Disposable, workspace } from 'vscode';
 import type descriptions from '../../../package.nls.json';
 import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
-import { type EngineEndpoint, resolveEndpoint } from '../../core/docker/endpoint';
+import { type EngineEndpoint, resolveEngineEndpoint } from '../../core/docker/endpoint';
 import type { ContainerSettings } from '../../core/model/container-settings';
 import { MAX_MEGABYTES } from '../../core/model/sizes';
 import { asArray } from '../../core/model/util/json';
@@ -10,7 +10,7 @@ import { clampToInteger } from '../../core/model/util/whole-number';
 import type { DiscoverySettings } from '../../core/monitor/discoverer';
 import { setTimeoutScale } from '../../core/time-limits';
 
-const SECTION = 'redisTopologyLab';
+const SETTINGS_SECTION = 'redisTopologyLab';
 
 type SettingNameOf<Key> = Key extends `setting.${infer Name}` ? Name : never;
 
@@ -27,7 +27,7 @@ export const settings = {
 
   /** The endpoint of the current engine. @throws Failure if it cannot be determined */
   endpoint(): Promise<EngineEndpoint> {
-    return resolveEndpoint({ setting: settings.dockerContext(), env: process.env, home: homedir() });
+    return resolveEngineEndpoint({ setting: settings.dockerContext(), env: process.env, home: homedir() });
   },
 
   setDockerContext: (value: string): Promise<void> => writeUserSetting('docker.context', value),
@@ -57,13 +57,13 @@ export const settings = {
 
   /** Scales the time limits of this window as the setting says. @throws Failure */
   applyTimeoutScale(): void {
-    setTimeoutScale(readSetting('timeoutScale', 1), `${SECTION}.timeoutScale`);
+    setTimeoutScale(readSetting('timeoutScale', 1), `${SETTINGS_SECTION}.timeoutScale`);
   },
 
   onTimeoutScaleChange: (listener: () => void) => onSettingsChange(['timeoutScale'], listener),
 
   /** How long a single command may block a master while slots are moved, ms. */
-  blockBudgetMs: (): number => readIntegerSetting('migration.blockBudgetMs', 20, 1, 1000),
+  migrationBlockBudgetMs: (): number => readIntegerSetting('migration.blockBudgetMs', 20, 1, 1000),
 
   /** Whether the Compose files that are open are checked. */
   isLintEnabled: (): boolean => readSetting('lint.enabled', true),
@@ -98,8 +98,8 @@ export const settings = {
   },
 
   /** Replaces the lists of the containers that form one topology each. */
-  setContainerGroups: (lists: readonly (readonly string[])[]): Promise<void> =>
-    writeEffectiveSetting('discovery.together', lists),
+  setContainerGroups: (groups: readonly (readonly string[])[]): Promise<void> =>
+    writeEffectiveSetting('discovery.together', groups),
 
   onDiscoveryChange: (listener: () => void) => onSettingsChange(['discovery'], listener),
 
@@ -109,14 +109,14 @@ export const settings = {
 };
 
 const readSetting = <T>(name: SettingName, defaultValue: T): T =>
-  workspace.getConfiguration(SECTION).get(name, defaultValue);
+  workspace.getConfiguration(SETTINGS_SECTION).get(name, defaultValue);
 
 const readIntegerSetting = (name: SettingName, defaultValue: number, min: number, max: number): number =>
   clampToInteger(readSetting(name, defaultValue), defaultValue, min, max);
 
 const onSettingsChange = (names: readonly (SettingName | 'discovery')[], listener: () => void): Disposable =>
   workspace.onDidChangeConfiguration((change) => {
-    if (names.some((name) => change.affectsConfiguration(`${SECTION}.${name}`))) listener();
+    if (names.some((name) => change.affectsConfiguration(`${SETTINGS_SECTION}.${name}`))) listener();
   });
 
 /** VS Code does not enforce a setting's schema. */
@@ -126,12 +126,12 @@ const toStringLists = (value: unknown): string[][] =>
 /** Writes to the user's settings, from which an empty value is removed. */
 async function writeUserSetting(name: SettingName, value: string | readonly unknown[]): Promise<void> {
   const storedValue = value.length > 0 ? value : undefined;
-  await workspace.getConfiguration(SECTION).update(name, storedValue, ConfigurationTarget.Global);
+  await workspace.getConfiguration(SETTINGS_SECTION).update(name, storedValue, ConfigurationTarget.Global);
 }
 
 /** Writes to the scope in effect: a workspace's value replaces the user's. */
 async function writeEffectiveSetting(name: SettingName, value: string | readonly unknown[]): Promise<void> {
-  const configuration = workspace.getConfiguration(SECTION);
+  const configuration = workspace.getConfiguration(SETTINGS_SECTION);
   if (configuration.inspect(name)?.workspaceValue === undefined) return writeUserSetting(name, value);
   // Keep an empty value: if it were removed, the user's would apply again.
   await configuration.update(name, value, ConfigurationTarget.Workspace);

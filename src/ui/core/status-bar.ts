@@ -1,23 +1,23 @@
 import { Disposable, StatusBarAlignment, ThemeColor, window } from 'vscode';
 import {
-  type DisplayState,
-  displayOutage,
   displayStateOf,
-  isAlarm,
+  isWarningOrError,
+  outageToDisplay,
+  type TopologyDisplayState,
   toDisplaySnapshot,
 } from '../../core/model/health/shown-state';
 import { shortDiagnosis } from '../../core/model/health/topology-health';
 import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
-import type { EngineSessions, Session } from '../../core/sessions/engine-sessions';
+import type { EngineSessions, MonitoringSession } from '../../core/sessions/engine-sessions';
 import type { TopologyLocks } from '../../core/sessions/topology-locks';
 import { runningDrills } from '../../drills/drill/running-drills';
 import type { CommandId } from '../command-ids';
 import { localize, t } from './localize';
-import { exerciseIcon, healthWord } from './tree/topology-rows';
+import { exerciseIcon, healthLevelLabel } from './tree/topology-rows';
 
 const LEVELS_WORST_FIRST: readonly HealthLevel[] = ['error', 'warning', 'pending', 'ok', 'off'];
 
-const ICONS: Readonly<Record<HealthLevel, string>> = {
+const ICON_BY_LEVEL: Readonly<Record<HealthLevel, string>> = {
   error: 'error',
   warning: 'warning',
   pending: 'loading~spin',
@@ -52,24 +52,24 @@ export function showStatusBar(sessions: EngineSessions, locks: TopologyLocks): D
   let isVisible = false;
   const update = (): void => {
     // The state of topologies on an engine that is not responding is unknown.
-    const statuses = sessions.allWithAddresses
+    const statuses = sessions.allWithWatchedAddresses
       .filter(({ monitor }) => monitor.store.engine.kind === 'ready')
       .flatMap((session) =>
         sessions.topologiesOf(session).map((one) => statusOf(toDisplaySnapshot(one), session, locks)),
       );
-    const worst = LEVELS_WORST_FIRST.find((level) => statuses.some((one) => one.level === level));
-    if (worst === undefined) {
+    const worstLevel = LEVELS_WORST_FIRST.find((level) => statuses.some((one) => one.level === level));
+    if (worstLevel === undefined) {
       if (isVisible) item.hide();
       isVisible = false;
       return;
     }
-    const worstStatuses = statuses.filter(({ level }) => level === worst);
-    const text = `$(${worstStatuses[0]?.icon ?? ICONS[worst]}) ${summarizeStatuses(worstStatuses)}`;
+    const worstStatuses = statuses.filter(({ level }) => level === worstLevel);
+    const text = `$(${worstStatuses[0]?.icon ?? ICON_BY_LEVEL[worstLevel]}) ${summarizeStatuses(worstStatuses)}`;
     // VS Code redraws the item on every assignment, which would be once a second, so unchanged values are not set.
     if (item.text !== text) item.text = text;
     const tooltip = statuses.map((one) => one.tooltip).join('\n');
     if (item.tooltip !== tooltip) item.tooltip = tooltip;
-    const background = worst === 'error' ? new ThemeColor('statusBarItem.errorBackground') : undefined;
+    const background = worstLevel === 'error' ? new ThemeColor('statusBarItem.errorBackground') : undefined;
     if ((item.backgroundColor === undefined) !== (background === undefined))
       item.backgroundColor = background;
     if (!isVisible) item.show();
@@ -86,7 +86,7 @@ export function showStatusBar(sessions: EngineSessions, locks: TopologyLocks): D
 
 function statusOf(
   topology: TopologySnapshot,
-  { diagnostics }: Session,
+  { diagnostics }: MonitoringSession,
   locks: TopologyLocks,
 ): TopologyStatus {
   const state = displayStateOf(topology, diagnostics.findingsOf(topology.id));
@@ -96,24 +96,28 @@ function statusOf(
   if (runningDrills.get(topology.id))
     return { level: 'pending', words: t('Failure drill on {0}', topology.name), tooltip };
   const runningOperation = locks.currentOperation(topology);
-  if (runningOperation && !isAlarm(level))
-    return { level: 'pending', words: fitLabel(localize(runningOperation), topology, 'pending'), tooltip };
+  if (runningOperation && !isWarningOrError(level))
+    return {
+      level: 'pending',
+      words: labelOrShortFallback(localize(runningOperation), topology, 'pending'),
+      tooltip,
+    };
   return {
     level,
-    words: fitLabel(describeWorstProblem(topology, state), topology, level),
+    words: labelOrShortFallback(describeWorstProblem(topology, state), topology, level),
     tooltip,
-    ...(!state.doing && exerciseIcon(level, topology)),
+    ...(!state.operationTitle && exerciseIcon(level, topology)),
   };
 }
 
 /** Describes the worst problem of a topology; undefined if it has none. An outage is worded as in the dashboard. */
 function describeWorstProblem(
   topology: TopologySnapshot,
-  { health: { level, sentence }, findings, doing, isExplained }: DisplayState,
+  { health: { level, sentence }, findings, operationTitle, isExplainedByOperations }: TopologyDisplayState,
 ): string | undefined {
   if (level === 'ok') return undefined;
-  if (doing || isExplained) return withTopologyName(topology, localize(sentence));
-  const outage = level === 'error' ? displayOutage(topology) : undefined;
+  if (operationTitle || isExplainedByOperations) return withTopologyName(topology, localize(sentence));
+  const outage = level === 'error' ? outageToDisplay(topology) : undefined;
   return withTopologyName(
     topology,
     localize(outage?.sentence ?? shortDiagnosis(topology, findings.slice(0, 1))),
@@ -124,10 +128,14 @@ function describeWorstProblem(
 const withTopologyName = ({ name }: TopologySnapshot, sentence: string): string =>
   sentence.startsWith(`${name} `) ? sentence : t('{0}: {1}', truncateName(name), sentence);
 
-const fitLabel = (label: string | undefined, { name }: TopologySnapshot, level: HealthLevel): string =>
+const labelOrShortFallback = (
+  label: string | undefined,
+  { name }: TopologySnapshot,
+  level: HealthLevel,
+): string =>
   label !== undefined && label.length <= MAX_TEXT_LENGTH
     ? label
-    : t('{0}: {1}', truncateName(name), healthWord(level));
+    : t('{0}: {1}', truncateName(name), healthLevelLabel(level));
 
 /** A small window cuts off the end of the item, which is the state. */
 const truncateName = (name: string): string => (name.length > 24 ? `${name.slice(0, 23)}…` : name);
@@ -136,8 +144,8 @@ const truncateName = (name: string): string => (name.length > 24 ? `${name.slice
 function summarizeStatuses([first, ...rest]: readonly TopologyStatus[]): string {
   if (!first) return '';
   if (rest.length === 0) return first.words;
-  const isCalm = first.level === 'ok' || first.level === 'off';
-  return isCalm
-    ? t('{0}: {1}', t('{0} topologies', rest.length + 1), healthWord(first.level))
+  const isOkOrStopped = first.level === 'ok' || first.level === 'off';
+  return isOkOrStopped
+    ? t('{0}: {1}', t('{0} topologies', rest.length + 1), healthLevelLabel(first.level))
     : t('{0} (and {1} more)', first.words, rest.length);
 }

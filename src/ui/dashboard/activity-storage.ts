@@ -1,12 +1,12 @@
 import type { Memento } from 'vscode';
-import { MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from '../../core/activity/activity-log';
+import { MAX_ACTIVITY_ENTRIES, MAX_ACTIVITY_ENTRY_AGE_MS } from '../../core/activity/activity-log';
 import type { ActivityLogs } from '../../core/activity/activity-logs';
 import type { ActivityEntry } from '../../core/model/activity-entry';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { Store } from '../../core/monitor/store';
-import { isActivityEntry, toSharedEntry } from '../../core/stored/activity';
-import { parseRecords, serializeRecords } from '../../core/stored/records';
+import type { TopologyStore } from '../../core/monitor/store';
+import { isActivityEntry, toSharedActivityEntry } from '../../core/stored/activity';
+import { parseVersionedRecords, serializeVersionedRecords } from '../../core/stored/records';
 
 /** How long changes are collected before they are written, ms. */
 const WRITE_DELAY_MS = 1000;
@@ -15,7 +15,7 @@ const WRITE_DELAY_MS = 1000;
  * How long drill reports are kept if their topology is not on the listed engine, ms. It may be on another one, which is
  * not shown or cannot be reached now.
  */
-const MAX_DRILL_AGE_MS = 30 * MAX_ENTRY_AGE_MS;
+const MAX_DRILL_AGE_MS = 30 * MAX_ACTIVITY_ENTRY_AGE_MS;
 
 const KEY_PREFIX = 'timeline:';
 
@@ -30,17 +30,17 @@ type StoredActivityLogs = Pick<ActivityLogs, 'latest' | 'merge' | 'onChange'>;
 export class ActivityStorage {
   readonly #restoredIds = new Set<string>();
   readonly #changedIds = new Set<string>();
-  readonly #unsubscribe: readonly (() => void)[];
+  readonly #unsubscribeFunctions: readonly (() => void)[];
   #hasDeletedExpired = false;
-  #timer: NodeJS.Timeout | undefined;
+  #writeTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly memento: Memento,
     private readonly activityLogs: StoredActivityLogs,
-    private readonly store: Store,
+    private readonly store: TopologyStore,
     private readonly log: Log,
   ) {
-    this.#unsubscribe = [
+    this.#unsubscribeFunctions = [
       store.subscribe((change) => {
         if (change.kind === 'list') this.#onTopologiesListed();
       }),
@@ -49,7 +49,7 @@ export class ActivityStorage {
   }
 
   dispose(): void {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    for (const unsubscribe of this.#unsubscribeFunctions) unsubscribe();
     // The engine may only have been hidden and can be shown again.
     void this.flush();
   }
@@ -58,17 +58,20 @@ export class ActivityStorage {
     for (const { id } of this.store.topologies) {
       if (this.#restoredIds.has(id)) continue;
       this.#restoredIds.add(id);
-      this.activityLogs.merge(id, this.#read(id).map(toSharedEntry));
+      this.activityLogs.merge(id, this.#read(id).map(toSharedActivityEntry));
     }
     if (!this.#hasDeletedExpired && this.store.listed && this.store.engine.kind === 'ready')
       this.#deleteExpired();
   }
 
   #read(id: string): ActivityEntry[] {
-    const stored = parseRecords(JSON.stringify(this.memento.get(KEY_PREFIX + id) ?? [])) ?? [];
-    const entries = stored.filter(isActivityEntry);
-    if (entries.length < stored.length)
-      this.log.warn(`activity of ${id}: ${stored.length - entries.length} stored entries are malformed`);
+    const storedRecords =
+      parseVersionedRecords(JSON.stringify(this.memento.get(KEY_PREFIX + id) ?? [])) ?? [];
+    const entries = storedRecords.filter(isActivityEntry);
+    if (entries.length < storedRecords.length)
+      this.log.warn(
+        `activity of ${id}: ${storedRecords.length - entries.length} stored entries are malformed`,
+      );
     return entries;
   }
 
@@ -78,7 +81,7 @@ export class ActivityStorage {
       const id = key.slice(KEY_PREFIX.length);
       if (!key.startsWith(KEY_PREFIX) || this.store.get(id)) continue;
       const isKept = ({ at, drill }: ActivityEntry) =>
-        Date.now() - at <= (drill ? MAX_DRILL_AGE_MS : MAX_ENTRY_AGE_MS);
+        Date.now() - at <= (drill ? MAX_DRILL_AGE_MS : MAX_ACTIVITY_ENTRY_AGE_MS);
       if (!this.#read(id).some(isKept)) void this.#write(id, undefined);
     }
   }
@@ -86,13 +89,13 @@ export class ActivityStorage {
   #scheduleWrite(id: string): void {
     if (this.store.get(id)?.origin === 'created') return;
     this.#changedIds.add(id);
-    this.#timer ??= setTimeout(() => void this.flush(), WRITE_DELAY_MS);
+    this.#writeTimer ??= setTimeout(() => void this.flush(), WRITE_DELAY_MS);
   }
 
   /** Writes pending changes immediately. */
   async flush(): Promise<void> {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    clearTimeout(this.#writeTimer);
+    this.#writeTimer = undefined;
     const changedIds = [...this.#changedIds];
     this.#changedIds.clear();
     await Promise.all(
@@ -102,7 +105,7 @@ export class ActivityStorage {
 
   async #write(id: string, entries: readonly ActivityEntry[] | undefined): Promise<void> {
     try {
-      await this.memento.update(KEY_PREFIX + id, entries && JSON.parse(serializeRecords(entries)));
+      await this.memento.update(KEY_PREFIX + id, entries && JSON.parse(serializeVersionedRecords(entries)));
     } catch (error) {
       this.log.warn(`activity of ${id} could not be kept: ${errorMessage(error)}`);
     }

@@ -1,22 +1,22 @@
 import { MAX_ACTIVITY_ENTRIES } from '../../core/activity/activity-log';
-import { cellText, renderPart, type SectionPart } from '../../core/document';
-import { Failure, onFailure } from '../../core/model/failure';
+import { type ReportPart, renderReportPart, toMaskedCellText } from '../../core/document';
+import { catchFailure, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { TopologySource } from '../../core/monitor/roles';
-import { nodeDocument, readNodeDetails } from '../../diagnosis/reports/node-report';
+import { nodeReportDocument, readNodeDetails } from '../../diagnosis/reports/node-report';
 import { runningDrills } from '../../drills/drill/running-drills';
-import type { HostCall, NodeDetails } from '../../protocol';
-import { backupOfLoss } from '../../topologies/lost-writes/lost-writes';
+import type { PageNodeDetails, TopologyPageCall } from '../../protocol';
+import { findBackupOfLostData } from '../../topologies/lost-writes/lost-writes';
 import { estimateMigration, querySlotStats } from '../../topologies/slots/estimate';
 import type { CommandId } from '../command-ids';
 import { COMMANDS } from '../commands';
 import { revealProblemCause } from '../compose/fix-files';
 import type { CommandContext } from '../core/command-context';
 import { failureSentence, localize } from '../core/localize';
-import { remedyOffers, runCommand } from '../core/run-command';
+import { remedyButtons, runCommandReportingErrors } from '../core/run-command';
 import { copyDrillReport, saveDrillReport } from '../drills/drill';
 import { runConsoleCall } from '../learn/console-calls';
-import { runStepCall } from '../learn/step-calls';
+import { runExerciseStepCall } from '../learn/step-calls';
 import { offerToMoveSlotsBack, startSlotMoves } from '../topologies/migration';
 import { PageFailure } from './panel';
 
@@ -24,23 +24,31 @@ import { PageFailure } from './panel';
  * Answers a question from a page, or runs the command of the same name, always on the page's own topology.
  * @throws PageFailure. If it was a command's, the user has already been told in a notification.
  */
-export const runPageCall = (context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> =>
+export const runPageCall = (
+  context: CommandContext,
+  topologyId: string,
+  call: TopologyPageCall,
+): Promise<unknown> =>
   dispatchCall(context, topologyId, call).catch(
-    onFailure((failure) => {
+    catchFailure((failure) => {
       // Without Try Again: the page itself has that button.
-      const remedies = remedyOffers(context, failure.remedies, { on: failure.about ?? topologyId });
+      const remedies = remedyButtons(context, failure.remedies, { on: failure.about ?? topologyId });
       throw new PageFailure(failureSentence(failure), remedies);
     }),
   );
 
-async function dispatchCall(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
-  const { monitor, activity } = context.sessions.addressSessionOf(topologyId) ?? context;
+async function dispatchCall(
+  context: CommandContext,
+  topologyId: string,
+  call: TopologyPageCall,
+): Promise<unknown> {
+  const { monitor, activity } = context.sessions.watchedAddressSessionOf(topologyId) ?? context;
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
-  if (call.name === 'step') return runStepCall(context, topologyId, call);
+  if (call.name === 'step') return runExerciseStepCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
-  if (call.name === 'dismissLosses') return activity.dismiss(topologyId, call.entries);
+  if (call.name === 'dismissLosses') return activity.dismissLosses(topologyId, call.entries);
   if (call.name === 'slotStats') return querySlotStats(context.monitor, topologyId);
-  if (call.name === 'nodeDetails') return nodeDetails(monitor, topologyId, call.node);
+  if (call.name === 'nodeDetails') return readNodeDetailsForPage(monitor, topologyId, call.node);
   if (call.name === 'estimateMigration') return estimateMigration(context.monitor, topologyId, call.moves);
   // These are acknowledged as soon as the work has begun.
   if (call.name === 'startMigration') return startSlotMoves(context, topologyId, call.moves, call.method);
@@ -54,14 +62,14 @@ async function dispatchCall(context: CommandContext, topologyId: string, call: H
   if (call.name === 'topology' && call.place)
     return revealProblemCause(context, topologyId, call.place.file, call.place.line);
   if (call.name === 'node') {
-    const match = monitor.store.findNode(call.node) ?? monitor.store.findJoining(call.node);
+    const match = monitor.store.findNode(call.node) ?? monitor.store.findJoiningNode(call.node);
     if (match?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
   const { id, args } =
     call.name === 'topology' && call.action === 'compareBackup'
       ? compareBackupCommandOf(context, topologyId, call.loss)
-      : commandOf(call, topologyId);
-  const completion = runCommand(context, id, args, COMMANDS[id]);
+      : commandForPageCall(call, topologyId);
+  const completion = runCommandReportingErrors(context, id, args, COMMANDS[id]);
   // These take long, so they are not awaited: the notification and the page's migration view show their progress.
   if (call.name === 'migration' && (call.action === 'finish' || call.action === 'undo')) return undefined;
   const failure = await completion;
@@ -74,15 +82,15 @@ function compareBackupCommandOf(
   { monitor, activity }: CommandContext,
   topologyId: string,
   entryId: string | undefined,
-): ReturnType<typeof commandOf> {
+): ReturnType<typeof commandForPageCall> {
   const entry = activity.latest(topologyId, MAX_ACTIVITY_ENTRIES).find(({ id }) => id === entryId);
-  const backup = entry && backupOfLoss(entry, monitor.store.backups);
+  const backup = entry && findBackupOfLostData(entry, monitor.store.backups);
   if (!backup) throw new Failure(text('This backup no longer exists.'));
   return { id: 'redisTopologyLab.compareBackup', args: [backup.id] };
 }
 
-function commandOf(
-  call: Extract<HostCall, { name: 'migration' | 'node' | 'topology' }>,
+function commandForPageCall(
+  call: Extract<TopologyPageCall, { name: 'migration' | 'node' | 'topology' }>,
   topologyId: string,
 ): { readonly id: CommandId; readonly args: readonly unknown[] } {
   if (call.name === 'migration')
@@ -95,27 +103,27 @@ function commandOf(
 }
 
 /** Reads what the dashboard shows of a node on request. @throws Failure */
-async function nodeDetails(
+async function readNodeDetailsForPage(
   monitor: TopologySource,
   topologyId: string,
   nodeId: string,
-): Promise<NodeDetails> {
+): Promise<PageNodeDetails> {
   const match = monitor.store.findNode(nodeId);
   if (match?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
-  const { lead, sections } = nodeDocument(
+  const { introduction, sections } = nodeReportDocument(
     match.node,
     match.topology,
     await readNodeDetails(monitor, match.node),
   );
   return {
-    notes: lead.map(localize),
+    notes: introduction.map(localize),
     sections: sections.map(({ title, parts }) => ({ title: localize(title), parts: parts.map(toPagePart) })),
   };
 }
 
-function toPagePart(part: SectionPart): NodeDetails['sections'][number]['parts'][number] {
-  if (part.kind === 'note') return { note: cellText(part.note, localize) };
+function toPagePart(part: ReportPart): PageNodeDetails['sections'][number]['parts'][number] {
+  if (part.kind === 'note') return { note: toMaskedCellText(part.note, localize) };
   if (part.kind === 'rows')
-    return { rows: part.rows.map(({ name, value }) => [localize(name), cellText(value, localize)]) };
-  return { lines: renderPart(part, localize).replace(/^ {4}/gm, '') };
+    return { rows: part.rows.map(({ name, value }) => [localize(name), toMaskedCellText(value, localize)]) };
+  return { lines: renderReportPart(part, localize).replace(/^ {4}/gm, '') };
 }

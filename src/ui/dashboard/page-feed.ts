@@ -12,26 +12,26 @@ import { usesTls } from '../../core/model/topology';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { ReplicationHistory } from '../../core/monitor/history/history-recorder';
 import type { OutagePeriod } from '../../core/monitor/history/outage-log';
-import type { HistoryData } from '../../core/monitor/history/replication-history';
+import type { HistorySeriesByNode } from '../../core/monitor/history/replication-history';
 import type { Diagnoser } from '../../core/monitor/roles';
 import type { EngineStatus } from '../../core/monitor/store';
 import type { RunningDrill } from '../../drills/drill/running-drills';
 import type { ConnectedProgram } from '../../drills/programs/program-identity';
 import type {
+  ExerciseStepStatus,
   MessageToPage,
   MigrationStatus,
   PageSnapshot,
   PageUpdate,
-  StepStatus,
   UpdatedNode,
 } from '../../protocol';
-import type { NextStarts } from '../core/next-starts';
+import type { ComposeNextStartCache } from '../core/next-starts';
 
 /** The store's current state, as far as it concerns one page. */
-interface PageState {
+interface DashboardPageState {
   readonly topology: TopologySnapshot | undefined;
   /** Whether the engine's containers have been listed, so that a missing topology really does not exist. */
-  readonly listed: boolean;
+  readonly areContainersListed: boolean;
   readonly engine: EngineStatus;
   readonly now: number;
   /** The array stays the same object until the programs change. */
@@ -42,7 +42,7 @@ interface PageState {
   readonly access?: ClientAccess | undefined;
   readonly nextStart?: NextStartSummary | undefined;
   readonly drill?: RunningDrill | undefined;
-  readonly step?: StepStatus | undefined;
+  readonly step?: ExerciseStepStatus | undefined;
 }
 
 /** The sources of the data that is recorded over time. */
@@ -52,16 +52,16 @@ export interface PageDataSources {
   readonly migrations: Pick<MigrationRegistry, 'progressOf' | 'lastResultOf' | 'onChange'>;
   readonly findings: Pick<
     Diagnoser,
-    'findingsOf' | 'describeUnchecked' | 'failoverConditionsOf' | 'examinedTopology' | 'onChange'
+    'findingsOf' | 'describeUnchecked' | 'failoverConditionsOf' | 'topologyWithEvidence' | 'onChange'
   >;
-  readonly nextStarts?: Pick<NextStarts, 'of' | 'onChange'>;
+  readonly nextStarts?: Pick<ComposeNextStartCache, 'of' | 'onChange'>;
 }
 
 /** How many entries a page initially receives, not counting older ones that hold a drill report. */
 const INITIAL_ENTRY_COUNT = 200;
 
 /** The messages that each replace one part of a page. */
-const partMessagesOf = (state: Partial<PageState>): MessageToPage[] => [
+const partMessagesOf = (state: Partial<DashboardPageState>): MessageToPage[] => [
   { kind: 'programs', programs: state.programs ?? [] },
   { kind: 'outages', outages: state.outages ?? [] },
   { kind: 'notChecked', what: state.notChecked },
@@ -76,34 +76,34 @@ const partMessagesOf = (state: Partial<PageState>): MessageToPage[] => [
 const EMPTY_PART_MESSAGES = partMessagesOf({});
 
 /** Tracks what a page has received and computes the messages that bring it up to date. Sends nothing itself. */
-export class PageFeed {
-  readonly #history: HistoryFeed;
+export class DashboardMessageFeed {
+  readonly #historyFeed: ReplicationHistoryFeed;
   #activityRevision = 0;
   #sentMigration: MigrationStatus = {};
   #sentFindings: readonly Finding[] = [];
   #sentSnapshot: PageSnapshot | undefined;
-  #sentParts = EMPTY_PART_MESSAGES;
-  #hasSentGone = false;
+  #sentPartMessages = EMPTY_PART_MESSAGES;
+  #hasSentTopologyGone = false;
   #sentEngineProblem = '';
 
   constructor(
     private readonly translations: () => Readonly<Record<string, string>>,
     private readonly dataSources: PageDataSources,
   ) {
-    this.#history = new HistoryFeed(dataSources.history);
+    this.#historyFeed = new ReplicationHistoryFeed(dataSources.history);
   }
 
   /** The page was reloaded and has lost all data. */
   reset(): void {
     this.#sentSnapshot = undefined;
-    this.#hasSentGone = false;
+    this.#hasSentTopologyGone = false;
     this.#sentEngineProblem = '';
     this.#sentMigration = {};
   }
 
   /** The messages that bring the page up to date; none if it already is. */
-  nextMessages(state: PageState): MessageToPage[] {
-    const { topology, listed, engine, now } = state;
+  nextMessages(state: DashboardPageState): MessageToPage[] {
+    const { topology, areContainersListed, engine, now } = state;
     const messages: MessageToPage[] = [];
     if (topology) {
       const snapshot = toPageSnapshot(topology);
@@ -111,23 +111,23 @@ export class PageFeed {
       const update = this.#sentSnapshot && diffPageSnapshots(this.#sentSnapshot, snapshot);
       if (hydration) messages.push(hydration);
       else if (update) {
-        messages.push({ kind: 'update', update, now, history: this.#history.readNew(topology.id) });
+        messages.push({ kind: 'update', update, now, history: this.#historyFeed.readNew(topology.id) });
       }
       messages.push(...this.#recordedDataMessages(topology.id));
-      const previousParts = hydration ? EMPTY_PART_MESSAGES : this.#sentParts;
-      this.#sentParts = partMessagesOf(state);
-      messages.push(...this.#sentParts.filter((part, i) => !deepEqual(part, previousParts[i])));
+      const previousParts = hydration ? EMPTY_PART_MESSAGES : this.#sentPartMessages;
+      this.#sentPartMessages = partMessagesOf(state);
+      messages.push(...this.#sentPartMessages.filter((part, i) => !deepEqual(part, previousParts[i])));
       this.#sentSnapshot = snapshot;
-      this.#hasSentGone = false;
-    } else if (listed && !this.#hasSentGone) {
+      this.#hasSentTopologyGone = false;
+    } else if (areContainersListed && !this.#hasSentTopologyGone) {
       messages.push({ kind: 'gone' });
       this.#sentSnapshot = undefined;
-      this.#hasSentGone = true;
+      this.#hasSentTopologyGone = true;
     }
     // Why the page's data may be stale.
-    const trouble = engine.kind === 'unavailable' ? describeWithCause(engine.failure) : undefined;
-    const problemText = trouble ? render(trouble) : '';
-    if (problemText !== this.#sentEngineProblem) messages.push({ kind: 'engine', trouble });
+    const engineProblem = engine.kind === 'unavailable' ? describeWithCause(engine.failure) : undefined;
+    const problemText = engineProblem ? render(engineProblem) : '';
+    if (problemText !== this.#sentEngineProblem) messages.push({ kind: 'engine', trouble: engineProblem });
     this.#sentEngineProblem = problemText;
     return messages;
   }
@@ -141,10 +141,10 @@ export class PageFeed {
       if (change.changed.length + change.removed.length > 0) yield { kind: 'activity', ...change };
     }
     const progress = migrations.progressOf(id);
-    const ended = migrations.lastResultOf(id);
-    if (progress !== this.#sentMigration.progress || ended !== this.#sentMigration.ended)
-      yield { kind: 'migration', progress, ended };
-    this.#sentMigration = { progress, ended };
+    const lastResult = migrations.lastResultOf(id);
+    if (progress !== this.#sentMigration.progress || lastResult !== this.#sentMigration.ended)
+      yield { kind: 'migration', progress, ended: lastResult };
+    this.#sentMigration = { progress, ended: lastResult };
     const findings = this.dataSources.findings.findingsOf(id);
     if (findings !== this.#sentFindings && findings.length + this.#sentFindings.length > 0)
       yield { kind: 'findings', findings };
@@ -154,7 +154,7 @@ export class PageFeed {
   #hydrationMessage(
     snapshot: PageSnapshot,
     tls: boolean,
-    { engine, now }: PageState,
+    { engine, now }: DashboardPageState,
   ): MessageToPage | undefined {
     // A discovered topology changes its shape when sentinels start to monitor it; the page is then rebuilt.
     if (this.#sentSnapshot?.shape === snapshot.shape) return undefined;
@@ -169,7 +169,7 @@ export class PageFeed {
       ...(tls && { tls }),
       translations: this.translations(),
       now,
-      history: this.#history.readAll(snapshot.id),
+      history: this.#historyFeed.readAll(snapshot.id),
       activity: entries.filter((entry, i) => entry.drill || i >= entries.length - INITIAL_ENTRY_COUNT),
     };
   }
@@ -217,20 +217,20 @@ function toUpdatedNode(node: NodeSnapshot, before: NodeSnapshot | undefined): Up
 }
 
 /** Tracks which points a page has received, so that each is sent only once. */
-export class HistoryFeed {
+export class ReplicationHistoryFeed {
   readonly #lastSentTimes = new Map<string, number>();
 
-  constructor(private readonly state: Pick<ReplicationHistory, 'read'>) {}
+  constructor(private readonly history: Pick<ReplicationHistory, 'read'>) {}
 
   /** All points, for a page that has none. */
-  readAll(topologyId: string): HistoryData {
+  readAll(topologyId: string): HistorySeriesByNode {
     this.#lastSentTimes.clear();
     return this.readNew(topologyId);
   }
 
   /** The points that the page does not have yet. */
-  readNew(topologyId: string): HistoryData {
-    const data = this.state.read(topologyId, this.#lastSentTimes);
+  readNew(topologyId: string): HistorySeriesByNode {
+    const data = this.history.read(topologyId, this.#lastSentTimes);
     for (const [node, series] of Object.entries(data)) {
       const newest = Math.max(...Object.values(series).map(({ at }) => at.at(-1) ?? 0), 0);
       this.#lastSentTimes.set(node, Math.max(newest, this.#lastSentTimes.get(node) ?? 0));

@@ -11,40 +11,40 @@ import { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { TopologySource } from '../../core/monitor/roles';
 import { ClientAccessWatch } from '../../diagnosis/watch/client-access-watch';
 import { runningDrills } from '../../drills/drill/running-drills';
-import { ProgramList } from '../../drills/programs/connected-programs';
+import { ConnectedProgramList } from '../../drills/programs/connected-programs';
 import { transcriptOf } from '../../learn/console/transcript';
 import {
-  type CallResult,
-  type HostCall,
+  CALL_HEARTBEAT_INTERVAL_MS,
   type MessageToPage,
   type PageCall,
-  parseToHost,
-  type RequestedView,
+  type PageCallResult,
+  parseMessageToExtension,
+  type RequestedDashboardView,
   readConsoleLayout,
-  WORKING_INTERVAL_MS,
+  type TopologyPageCall,
 } from '../../protocol';
 import { t } from '../core/localize';
-import type { Offer } from '../core/notice';
-import { DashboardDrill } from '../drills/shown-drill';
-import { stepStatuses } from '../learn/step-statuses';
-import { type PageDataSources, PageFeed } from './page-feed';
-import { UpdateThrottle } from './update-throttle';
+import type { NotificationButton } from '../core/notice';
+import { DashboardDrillSelector } from '../drills/shown-drill';
+import { exerciseStepStatuses } from '../learn/step-statuses';
+import { DashboardMessageFeed, type PageDataSources } from './page-feed';
+import { DashboardUpdateThrottle } from './update-throttle';
 
 /** The keys in the workspace's storage. */
-const AS_TABLE_KEY = 'dashboard.asTable';
+const SHOW_AS_TABLE_KEY = 'dashboard.asTable';
 const CONSOLE_LAYOUT_KEY = 'dashboard.consoleLayout';
 
 /** Changes within this interval are sent together, ms. */
 const UPDATE_DELAY_MS = 100;
 
-export interface PanelOptions {
+export interface DashboardPanelOptions {
   readonly extensionUri: vscode.Uri;
   /** Keeps whether the user prefers the table of nodes. */
   readonly workspaceState: vscode.Memento;
   readonly monitor: TopologySource;
   readonly log: Log;
   /** @throws PageFailure, Cancelled */
-  readonly runPageCall: (topologyId: string, call: HostCall) => Promise<unknown>;
+  readonly runPageCall: (topologyId: string, call: TopologyPageCall) => Promise<unknown>;
   readonly records: PageDataSources;
 }
 
@@ -53,7 +53,7 @@ export class PageFailure extends Error {
   override readonly name = 'PageFailure';
   constructor(
     message: string,
-    readonly remedies: readonly Offer[],
+    readonly remedies: readonly NotificationButton[],
   ) {
     super(message);
   }
@@ -63,47 +63,54 @@ export class PageFailure extends Error {
 export class DashboardPanel implements vscode.Disposable {
   readonly #panel: vscode.WebviewPanel;
   readonly #topologyId: string;
-  readonly #options: PanelOptions;
-  readonly #feed: PageFeed;
-  readonly #programs: ProgramList;
-  readonly #access: ClientAccessWatch;
-  readonly #drill: DashboardDrill;
-  readonly #logRefusal: (message: string) => void;
+  readonly #options: DashboardPanelOptions;
+  readonly #feed: DashboardMessageFeed;
+  readonly #connectedPrograms: ConnectedProgramList;
+  readonly #clientAccess: ClientAccessWatch;
+  readonly #drill: DashboardDrillSelector;
+  readonly #logRejectedMessage: (message: string) => void;
   readonly #subscriptions: vscode.Disposable[];
   /** Calls in progress by id, each with the timer that tells the page so. */
-  readonly #callTimers = new Map<number, NodeJS.Timeout>();
+  readonly #heartbeatTimersByCallId = new Map<number, NodeJS.Timeout>();
   /** The remedies offered to the page; each is identified by its position. */
-  readonly #remedies: Offer[] = [];
+  readonly #remedies: NotificationButton[] = [];
   #updateTimer: NodeJS.Timeout | undefined;
-  #pendingView: RequestedView | undefined;
+  #pendingView: RequestedDashboardView | undefined;
   /** The node that was selected in the tree since the page was last updated. */
   #selectedNodeId: string | undefined;
   #isPageReady = false;
   #hasConsole = false;
-  #watchesSteps = false;
+  #isWatchingExerciseSteps = false;
   #isDisposed = false;
-  #visible: boolean | undefined;
-  readonly #throttle = new UpdateThrottle(() => this.#scheduleUpdate());
+  #isVisible: boolean | undefined;
+  readonly #throttle = new DashboardUpdateThrottle(() => this.#scheduleUpdate());
 
-  constructor(panel: vscode.WebviewPanel, topologyId: string, options: PanelOptions) {
+  constructor(panel: vscode.WebviewPanel, topologyId: string, options: DashboardPanelOptions) {
     this.#panel = panel;
     this.#topologyId = topologyId;
     this.#options = options;
     // In English, there is no bundle of translations.
-    this.#feed = new PageFeed(() => l10n.bundle ?? {}, options.records);
-    this.#programs = new ProgramList(
+    this.#feed = new DashboardMessageFeed(() => l10n.bundle ?? {}, options.records);
+    this.#connectedPrograms = new ConnectedProgramList(
       options.monitor,
       () => this.#scheduleUpdate(),
       () => options.records.activity.latest(topologyId, MAX_ACTIVITY_ENTRIES),
     );
-    this.#access = new ClientAccessWatch(options.monitor, () => this.#scheduleUpdate());
-    this.#drill = new DashboardDrill(options.monitor.store, topologyId);
-    this.#logRefusal = createRefusalLogger(options.log, options.monitor.now);
+    this.#clientAccess = new ClientAccessWatch(options.monitor, () => this.#scheduleUpdate());
+    this.#drill = new DashboardDrillSelector(options.monitor.store, topologyId);
+    this.#logRejectedMessage = createRejectedMessageLogger(options.log, options.monitor.now);
     const unsubscribe = options.monitor.store.subscribe((change) => {
       if (change.kind !== 'topology' || change.id === topologyId) this.#scheduleUpdate();
     });
     const { activity, migrations, findings, nextStarts } = options.records;
-    const unsubscribeSources = [activity, migrations, findings, nextStarts ?? [], runningDrills, stepStatuses]
+    const unsubscribeSources = [
+      activity,
+      migrations,
+      findings,
+      nextStarts ?? [],
+      runningDrills,
+      exerciseStepStatuses,
+    ]
       .flat()
       .map((source) =>
         source.onChange((id) => {
@@ -115,7 +122,7 @@ export class DashboardPanel implements vscode.Disposable {
       options.monitor instanceof EngineMonitor ? transcriptOf(options.monitor, topologyId) : undefined;
     const unsubscribeConsole = transcript?.onChange((change) => {
       // A page that is loaded later asks for a replay.
-      if (this.#visible) this.#post({ kind: 'console', ...change });
+      if (this.#isVisible) this.#post({ kind: 'console', ...change });
     });
     this.#subscriptions = [
       ...[unsubscribeConsole ?? [], unsubscribe, unsubscribeSources]
@@ -129,7 +136,7 @@ export class DashboardPanel implements vscode.Disposable {
   }
 
   /** Opens a view in the page, now or as soon as the page has the topology. */
-  show(view: RequestedView): void {
+  show(view: RequestedDashboardView): void {
     this.#pendingView = view;
     this.#selectedNodeId = undefined;
     this.#scheduleUpdate();
@@ -145,15 +152,15 @@ export class DashboardPanel implements vscode.Disposable {
   dispose(): void {
     this.#isDisposed = true;
     clearTimeout(this.#updateTimer);
-    this.#programs.dispose();
-    this.#access.dispose();
-    for (const timer of this.#callTimers.values()) clearInterval(timer);
+    this.#connectedPrograms.dispose();
+    this.#clientAccess.dispose();
+    for (const timer of this.#heartbeatTimersByCallId.values()) clearInterval(timer);
     this.#options.monitor.setViewing(this.#viewerId, undefined);
     vscode.Disposable.from(...this.#subscriptions).dispose();
     this.#throttle.reset();
-    this.#callTimers.clear();
+    this.#heartbeatTimersByCallId.clear();
     if (this.#hasConsole) void this.#runCall({ name: 'console', action: 'close' });
-    if (this.#watchesSteps) void this.#runCall({ name: 'step', action: 'unwatch' });
+    if (this.#isWatchingExerciseSteps) void this.#runCall({ name: 'step', action: 'unwatch' });
   }
 
   get #viewerId(): string {
@@ -163,8 +170,8 @@ export class DashboardPanel implements vscode.Disposable {
   /** VS Code discards a hidden page and loads it again when it is shown; the page then reports that it is ready. */
   #onVisibilityChanged(): void {
     const { visible } = this.#panel;
-    if (visible === this.#visible) return;
-    this.#visible = visible;
+    if (visible === this.#isVisible) return;
+    this.#isVisible = visible;
     this.#options.monitor.setViewing(this.#viewerId, visible ? this.#topologyId : undefined);
     if (visible) {
       this.#scheduleUpdate();
@@ -184,7 +191,7 @@ export class DashboardPanel implements vscode.Disposable {
       lang: vscode.env.language,
       title: this.#title(),
       initialMessages,
-      asTable: workspaceState.get(AS_TABLE_KEY) === true,
+      asTable: workspaceState.get(SHOW_AS_TABLE_KEY) === true,
       consoleLayout: readConsoleLayout(workspaceState.get(CONSOLE_LAYOUT_KEY)),
     });
   }
@@ -202,17 +209,17 @@ export class DashboardPanel implements vscode.Disposable {
     const nextStart = nextStarts?.of(this.#topologyId);
     return this.#feed.nextMessages({
       topology: store.get(this.#topologyId),
-      listed: store.listed,
+      areContainersListed: store.listed,
       engine: store.engine,
       now: now(),
-      programs: this.#programs.current,
+      programs: this.#connectedPrograms.current,
       outages: history.outages(this.#topologyId),
       notChecked: findings.describeUnchecked(this.#topologyId),
       conditions: findings.failoverConditionsOf(this.#topologyId),
-      access: this.#access.current,
+      access: this.#clientAccess.current,
       nextStart: nextStart && summarizeNextStart(nextStart),
       drill: this.#drill.current(),
-      step: stepStatuses.of(this.#topologyId),
+      step: exerciseStepStatuses.of(this.#topologyId),
     });
   }
 
@@ -228,17 +235,18 @@ export class DashboardPanel implements vscode.Disposable {
     this.#panel.title = this.#title();
     // Also while the page is hidden: whoever looks into a missing program's code expects it to be listed afterwards.
     const topology = this.#options.monitor.store.get(this.#topologyId);
-    if (topology) this.#programs.update(topology);
+    if (topology) this.#connectedPrograms.update(topology);
     if (!this.#isPageReady || !this.#panel.visible) return;
-    if (topology?.exercise && !this.#watchesSteps) {
-      this.#watchesSteps = true;
+    if (topology?.exercise && !this.#isWatchingExerciseSteps) {
+      this.#isWatchingExerciseSteps = true;
       void this.#runCall({ name: 'step', action: 'watch' });
     }
-    const examined = this.#options.records.findings.examinedTopology(this.#topologyId);
-    if (examined) this.#access.update(examined);
-    const post = (): PromiseLike<unknown>[] => this.#pendingMessages().map((message) => this.#post(message));
-    if (isUrgent || !topology) post();
-    else this.#throttle.send(post);
+    const examinedTopology = this.#options.records.findings.topologyWithEvidence(this.#topologyId);
+    if (examinedTopology) this.#clientAccess.update(examinedTopology);
+    const postPendingMessages = (): PromiseLike<unknown>[] =>
+      this.#pendingMessages().map((message) => this.#post(message));
+    if (isUrgent || !topology) postPendingMessages();
+    else this.#throttle.send(postPendingMessages);
     if (!topology) return;
     if (this.#pendingView) this.#post({ kind: 'open', ...this.#pendingView });
     if (this.#selectedNodeId) this.#post({ kind: 'selected', node: this.#selectedNodeId });
@@ -247,18 +255,20 @@ export class DashboardPanel implements vscode.Disposable {
   }
 
   #onMessage(raw: unknown): void {
-    const message = parseToHost(raw);
+    const message = parseMessageToExtension(raw);
     if (!message) {
-      this.#logRefusal(`panel ${this.#topologyId}: rejected a message that is not part of the protocol`);
+      this.#logRejectedMessage(
+        `panel ${this.#topologyId}: rejected a message that is not part of the protocol`,
+      );
     } else if (message.kind === 'refused') {
-      this.#logRefusal(`panel ${this.#topologyId}: the page refused a message: ${message.why}`);
+      this.#logRejectedMessage(`panel ${this.#topologyId}: the page refused a message: ${message.why}`);
     } else if (message.kind === 'ready') {
       this.#isPageReady = true;
       this.#throttle.reset();
       this.#feed.reset();
       this.#update(true);
     } else if (message.kind === 'showTable') {
-      this.#savePreference(AS_TABLE_KEY, message.asTable);
+      this.#savePreference(SHOW_AS_TABLE_KEY, message.asTable);
     } else if (message.kind === 'consoleLayout') {
       this.#savePreference(CONSOLE_LAYOUT_KEY, readConsoleLayout(message));
     } else {
@@ -275,22 +285,24 @@ export class DashboardPanel implements vscode.Disposable {
     const call = (await import('../../protocol-calls')).parsePageCall(rawCall);
     if (this.#isDisposed) return;
     if (!call)
-      return this.#logRefusal(`panel ${this.#topologyId}: rejected a call that is not part of the protocol`);
+      return this.#logRejectedMessage(
+        `panel ${this.#topologyId}: rejected a call that is not part of the protocol`,
+      );
     this.#hasConsole ||= call.name === 'console';
-    const timer = setInterval(() => this.#post({ kind: 'working', id }), WORKING_INTERVAL_MS);
+    const timer = setInterval(() => this.#post({ kind: 'working', id }), CALL_HEARTBEAT_INTERVAL_MS);
     // A reloaded page numbers its calls from 1 again, and must not receive the reply to an earlier call with the same
     // id.
-    clearInterval(this.#callTimers.get(id));
-    this.#callTimers.set(id, timer);
+    clearInterval(this.#heartbeatTimersByCallId.get(id));
+    this.#heartbeatTimersByCallId.set(id, timer);
     const result = await this.#runCall(call);
     clearInterval(timer);
-    if (this.#callTimers.get(id) !== timer) return;
-    this.#callTimers.delete(id);
+    if (this.#heartbeatTimersByCallId.get(id) !== timer) return;
+    this.#heartbeatTimersByCallId.delete(id);
     this.#post({ kind: 'reply', id, result });
   }
 
   /** Runs a page's call and always returns a result, so that the page never waits forever. */
-  async #runCall(call: PageCall): Promise<CallResult> {
+  async #runCall(call: PageCall): Promise<PageCallResult> {
     const { log, runPageCall } = this.#options;
     try {
       if (call.name === 'remedy') {
@@ -337,7 +349,7 @@ const MIN_LOG_INTERVAL_MS = 10_000;
 const MAX_LOGGED_LENGTH = 200;
 
 /** Logs messages refused by the page or by the extension. None should be. */
-function createRefusalLogger(log: Log, now: () => number): (description: string) => void {
+function createRejectedMessageLogger(log: Log, now: () => number): (description: string) => void {
   let lastLoggedAt = Number.NEGATIVE_INFINITY;
   let suppressedCount = 0;
   return (description) => {

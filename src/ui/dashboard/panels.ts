@@ -4,12 +4,12 @@ import type { Log } from '../../core/model/log';
 import { isString } from '../../core/model/util/guards';
 import { isRecord } from '../../core/model/util/json';
 import type { TopologySource } from '../../core/monitor/roles';
-import type { Store } from '../../core/monitor/store';
-import type { EngineSessions, Session } from '../../core/sessions/engine-sessions';
-import type { RequestedView } from '../../protocol';
+import type { TopologyStore } from '../../core/monitor/store';
+import type { EngineSessions, MonitoringSession } from '../../core/sessions/engine-sessions';
+import type { RequestedDashboardView } from '../../protocol';
 import { t } from '../core/localize';
 import type { PageDataSources } from './page-feed';
-import { DashboardPanel, type PanelOptions } from './panel';
+import { DashboardPanel, type DashboardPanelOptions } from './panel';
 
 const VIEW_TYPE = 'redisTopologyLab.dashboard';
 
@@ -29,21 +29,21 @@ interface OpenPanel {
 
 /** The open dashboards, at most one per topology, including those that VS Code restores after a reload. */
 export class DashboardPanels implements vscode.Disposable {
-  readonly #sharedOptions: Omit<PanelOptions, keyof PanelBackend>;
+  readonly #sharedOptions: Omit<DashboardPanelOptions, keyof PanelBackend>;
   readonly #openPanels = new Map<string, OpenPanel>();
-  readonly #serializer: vscode.Disposable;
+  readonly #serializerRegistration: vscode.Disposable;
   readonly #unsubscribe: () => void;
 
   constructor(
     context: vscode.ExtensionContext,
     private readonly backends: PanelBackends,
-    runPageCall: PanelOptions['runPageCall'],
+    runPageCall: DashboardPanelOptions['runPageCall'],
     log: Log,
   ) {
     const { extensionUri, workspaceState } = context;
     this.#sharedOptions = { extensionUri, workspaceState, log, runPageCall };
     this.#unsubscribe = backends.onChange(() => this.#reattachPanels());
-    this.#serializer = vscode.window.registerWebviewPanelSerializer(VIEW_TYPE, {
+    this.#serializerRegistration = vscode.window.registerWebviewPanelSerializer(VIEW_TYPE, {
       deserializeWebviewPanel: async (panel, state) => this.#restore(panel, state),
     });
   }
@@ -52,7 +52,7 @@ export class DashboardPanels implements vscode.Disposable {
    * Opens a topology's dashboard or brings it to the front, optionally at a certain view. VS Code itself takes 2.5 s if
    * another dashboard was closed less than a second ago.
    */
-  open(topologyId: string, view?: RequestedView, preserveFocus = false): void {
+  open(topologyId: string, view?: RequestedDashboardView, preserveFocus = false): void {
     const openPanel = this.#openPanels.get(topologyId);
     if (openPanel) openPanel.panel.reveal(undefined, preserveFocus);
     else this.#create(topologyId, preserveFocus);
@@ -77,7 +77,7 @@ export class DashboardPanels implements vscode.Disposable {
 
   dispose(): void {
     this.#unsubscribe();
-    this.#serializer.dispose();
+    this.#serializerRegistration.dispose();
     // The panels themselves are left open for VS Code to close and restore.
     for (const { disposables } of this.#openPanels.values()) disposables.dispose();
     this.#openPanels.clear();
@@ -98,13 +98,13 @@ export class DashboardPanels implements vscode.Disposable {
       panel.dispose();
       return;
     }
-    let closed = false;
+    let isClosed = false;
     const disposeListener = panel.onDidDispose(() => {
-      closed = true;
+      isClosed = true;
     });
     const backend = await this.backends.find(id);
     disposeListener.dispose();
-    if (closed) return;
+    if (isClosed) return;
     // The user has opened the dashboard meanwhile.
     if (this.#openPanels.has(id)) {
       panel.dispose();
@@ -135,11 +135,16 @@ export class DashboardPanels implements vscode.Disposable {
       this.#openPanels.get(topologyId)?.disposables.dispose();
       this.#openPanels.delete(topologyId);
     };
-    const stopWatching = watchForSuccessor(backend.monitor.store, topologyId, panel, (successor) => {
-      if (this.#openPanels.has(successor)) return;
-      detach();
-      this.#attach(panel, successor, backend);
-    });
+    const stopWatching = watchForReplacementTopology(
+      backend.monitor.store,
+      topologyId,
+      panel,
+      (successorId) => {
+        if (this.#openPanels.has(successorId)) return;
+        detach();
+        this.#attach(panel, successorId, backend);
+      },
+    );
     const disposables = vscode.Disposable.from(
       dashboard,
       panel.onDidDispose(detach),
@@ -155,21 +160,23 @@ export class DashboardPanels implements vscode.Disposable {
  * A topology that was there before the removal is a different one.
  * @returns a function that stops watching
  */
-function watchForSuccessor(
-  store: Store,
+function watchForReplacementTopology(
+  store: TopologyStore,
   topologyId: string,
   panel: vscode.WebviewPanel,
   onSuccessor: (successorId: string) => void,
 ): () => void {
   const currentIds = () => store.topologies.map(({ id }) => id);
-  let knownIds = store.get(topologyId) ? currentIds() : [];
+  let idsBeforeRemoval = store.get(topologyId) ? currentIds() : [];
   return store.subscribe(({ kind }) => {
     if (kind !== 'list' || !store.listed) return;
     if (store.get(topologyId)) {
-      knownIds = currentIds();
+      idsBeforeRemoval = currentIds();
       return;
     }
-    const successor = store.topologies.find(({ id, name }) => name === panel.title && !knownIds.includes(id));
+    const successor = store.topologies.find(
+      ({ id, name }) => name === panel.title && !idsBeforeRemoval.includes(id),
+    );
     if (successor) onSuccessor(successor.id);
   });
 }
@@ -178,7 +185,11 @@ function watchForSuccessor(
 const CLOSE_DELAY_MS = { created: 3000, discovered: 30_000, address: 3000, kubernetes: 30_000 } as const;
 
 /** A topology that was never seen, or whose engine is away or was switched, is not known to be removed. */
-function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.WebviewPanel): vscode.Disposable {
+function closeWhenRemoved(
+  store: TopologyStore,
+  topologyId: string,
+  panel: vscode.WebviewPanel,
+): vscode.Disposable {
   let origin = store.get(topologyId)?.origin;
   let timer: NodeJS.Timeout | undefined;
   const unsubscribe = store.subscribe(() => {
@@ -196,7 +207,7 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
 }
 
 /** The monitor of the engine that a topology is on, and the sources of the topology's recorded data. */
-type PanelBackend = Pick<PanelOptions, 'monitor' | 'records'>;
+type PanelBackend = Pick<DashboardPanelOptions, 'monitor' | 'records'>;
 
 interface PanelBackends {
   /** The engine of a known topology; the current engine if the topology is unknown. */
@@ -215,18 +226,23 @@ export function createPanelBackends(
   migrations: PageDataSources['migrations'],
   nextStarts?: PageDataSources['nextStarts'],
 ): PanelBackends {
-  const backendOfSession = ({ monitor, history, activity, diagnostics }: Session): PanelBackend => ({
+  const backendOfSession = ({
+    monitor,
+    history,
+    activity,
+    diagnostics,
+  }: MonitoringSession): PanelBackend => ({
     monitor,
     records: { history, activity, migrations, findings: diagnostics, nextStarts },
   });
   const backendOf = (id: string) =>
-    backendOfSession(sessions.addressSessionOf(id) ?? sessions.sessionOf(id) ?? sessions.main);
+    backendOfSession(sessions.watchedAddressSessionOf(id) ?? sessions.sessionOf(id) ?? sessions.main);
   return {
     of: backendOf,
     async find(id) {
       const warningLogger = (monitor: TopologySource) => (error: unknown) =>
         monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`);
-      const addressSession = sessions.addressSessionOf(id);
+      const addressSession = sessions.watchedAddressSessionOf(id);
       if (addressSession) {
         const { monitor } = addressSession;
         await monitor.relist().catch(warningLogger(monitor));
@@ -240,7 +256,7 @@ export function createPanelBackends(
         if (monitor.store.get(id)) topologyFound.resolve();
       });
       // With only one engine, the page need not wait for its answer.
-      if (sessions.hasSeveral) await Promise.race([topologyFound.promise, Promise.all(connections)]);
+      if (sessions.hasSeveralEngines) await Promise.race([topologyFound.promise, Promise.all(connections)]);
       return backendOf(id);
     },
     onChange: (listener) =>

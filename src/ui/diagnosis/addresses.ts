@@ -3,17 +3,21 @@ import { parseServerUrl } from '../../core/model/addresses/server-url';
 import { Cancelled, Failure } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { NotAskedReason, TopologySnapshot } from '../../core/model/snapshot';
-import type { AddressAccess, AddressEntry } from '../../diagnosis/addresses/address-entry';
-import { AccessNeeded, AddressUnreachable, findByAddress } from '../../diagnosis/watch/watch-address';
+import type { AddressEntryWithLogins, WatchedAddressEntry } from '../../diagnosis/addresses/address-entry';
+import {
+  AccessInputNeeded,
+  AddressUnreachable,
+  surveyServersByAddress,
+} from '../../diagnosis/watch/watch-address';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { failureSentence, joinNames, localize, t } from '../core/localize';
-import { SavedAddresses } from './saved-addresses';
+import { SavedAddressMonitor } from './saved-addresses';
 
 /** Asks for an address, then only for what the servers turn out to need, and shows their topology. */
-export const addServers: CommandHandler = async (context) => {
+export const addServersCommand: CommandHandler = async (context) => {
   let options: InputBoxOptions = {
     prompt: t(
       'The address of a data node or a sentinel. The other servers are discovered through it. The extension only reads from the servers.',
@@ -36,37 +40,37 @@ export const addServers: CommandHandler = async (context) => {
 
 /** @throws Failure, Cancelled */
 async function addServersAt(context: CommandContext, address: string): Promise<void> {
-  const monitor = savedAddressesOf(context);
-  const { url, password, mayBePassword } = parseServerUrl(address);
+  const savedAddresses = savedAddressMonitorOf(context);
+  const { url, password, userMayBePassword } = parseServerUrl(address);
   const { user, ...entry } = url;
-  let access: AddressAccess = {
+  let access: AddressEntryWithLogins = {
     entry: { ...entry, allowed: [] },
     logins: password ? [{ user, password }] : [],
   };
-  let possiblePassword = mayBePassword ? user : undefined;
+  let possiblePassword = userMayBePassword ? user : undefined;
   for (;;) {
     const result = await withNotificationProgress(
       context.log,
       t('Add Servers by Address'),
       true,
-      (operation) => findByAddress(monitor, access, operation),
+      (operation) => surveyServersByAddress(savedAddresses, access, operation),
     ).catch((error: unknown) => {
-      if (error instanceof AccessNeeded) return error;
+      if (error instanceof AccessInputNeeded) return error;
       throw error;
     });
-    if (result instanceof AccessNeeded) {
-      if (result.need === 'login' && possiblePassword !== undefined) {
+    if (result instanceof AccessInputNeeded) {
+      if (result.missingInput === 'login' && possiblePassword !== undefined) {
         access = { ...access, logins: [{ password: possiblePassword }] };
         possiblePassword = undefined;
-      } else access = await askForMissingAccess(result, access, mayBePassword ? undefined : user);
+      } else access = await askForMissingAccess(result, access, userMayBePassword ? undefined : user);
       continue;
     }
-    const extendedAccess = await askToReachPeers(result.snapshot(), access).catch((error: unknown) => {
+    const extendedAccess = await askToLogInToPeers(result.snapshot(), access).catch((error: unknown) => {
       result.dispose();
       throw error;
     });
     if (!extendedAccess) {
-      await monitor.add(result);
+      await savedAddresses.add(result);
       return context.openDashboard(result.id);
     }
     result.dispose();
@@ -74,19 +78,19 @@ async function addServersAt(context: CommandContext, address: string): Promise<v
   }
 }
 
-export const removeServers: CommandHandler = async (context, [id]) => {
-  const monitor = savedAddressesOf(context);
-  const items = monitor.surveys
-    .filter((one) => typeof id !== 'string' || one === monitor.surveyOf(id))
+export const removeServersCommand: CommandHandler = async (context, [id]) => {
+  const savedAddresses = savedAddressMonitorOf(context);
+  const items = savedAddresses.surveys
+    .filter((one) => typeof id !== 'string' || one === savedAddresses.surveyOf(id))
     .map((one) => ({ label: one.name, id: one.id }));
-  await monitor.remove(
+  await savedAddresses.remove(
     (await pickUnlessSingle(items, { placeHolder: t('Select the servers to stop watching') })).id,
   );
 };
 
-export function savedAddressesOf({ sessions }: CommandContext): SavedAddresses {
-  const monitor = sessions.addressSession?.monitor;
-  if (!(monitor instanceof SavedAddresses)) throw new Error('this window has no list of addresses');
+export function savedAddressMonitorOf({ sessions }: CommandContext): SavedAddressMonitor {
+  const monitor = sessions.watchedAddressSession?.monitor;
+  if (!(monitor instanceof SavedAddressMonitor)) throw new Error('this window has no list of addresses');
   return monitor;
 }
 
@@ -104,14 +108,18 @@ const askForText = (options: InputBoxOptions): Promise<string> =>
   inputBox({ title: t('Add Servers by Address'), ...options });
 
 /** Most servers have only a password, so the user name is asked for only on request. @throws Cancelled */
-async function askForLogin(title: string, knownUser: string | undefined, hasFailed = false): Promise<Login> {
+async function askForLogin(
+  title: string,
+  previousUser: string | undefined,
+  hasFailed = false,
+): Promise<Login> {
   const retryItem = { label: t('Enter the Password Again') };
   const otherUserItem = { label: t('Log In as Another User…') };
   const changesUser = hasFailed && (await quickPick([retryItem, otherUserItem], { title })) === otherUserItem;
   const prompt = t('The user name. Leave it empty if there is only a password.');
   const user = changesUser
-    ? (await askForText({ title, value: knownUser, prompt })).trim()
-    : (knownUser ?? '');
+    ? (await askForText({ title, value: previousUser, prompt })).trim()
+    : (previousUser ?? '');
   const hasUserName = user !== '' && user !== 'default';
   const password = await askForText({
     title,
@@ -131,34 +139,34 @@ async function chooseFile(title: string): Promise<string> {
 
 /** Asks for what the named server needs. @throws Cancelled */
 async function askForMissingAccess(
-  { need, what, why, choices }: AccessNeeded,
-  access: AddressAccess,
+  { missingInput, what, why, choices }: AccessInputNeeded,
+  access: AddressEntryWithLogins,
   user: string | undefined,
-): Promise<AddressAccess> {
+): Promise<AddressEntryWithLogins> {
   const title = localize(what);
-  const withEntryChange = (change: Partial<AddressEntry>): AddressAccess => ({
+  const withEntryChange = (change: Partial<WatchedAddressEntry>): AddressEntryWithLogins => ({
     ...access,
     entry: { ...access.entry, ...change },
   });
   const [triedLogin] = access.logins;
-  if (need === 'login')
+  if (missingInput === 'login')
     return {
       ...access,
       logins: [await askForLogin(title, triedLogin ? triedLogin.user : user, triedLogin !== undefined)],
     };
-  if (need === 'masterName') {
+  if (missingInput === 'masterName') {
     const items = choices.map((label) => ({ label }));
     return withEntryChange({ masterName: (await quickPick(items, { title })).label });
   }
-  const action = need === 'serverName' ? t('Enter the Server’s Name…') : t('Choose a Certificate…');
+  const action = missingInput === 'serverName' ? t('Enter the Server’s Name…') : t('Choose a Certificate…');
   await askInDialog(title, why, action);
-  if (need === 'serverName')
+  if (missingInput === 'serverName')
     return withEntryChange({
       sni: (
         await askForText({ prompt: t('The host name that the server’s certificate must match.') })
       ).trim(),
     });
-  if (need === 'authority')
+  if (missingInput === 'authority')
     return withEntryChange({ cacert: await chooseFile(t('The CA certificate (PEM)')) });
   return withEntryChange({
     cert: await chooseFile(t('Your client certificate (PEM)')),
@@ -167,16 +175,16 @@ async function askForMissingAccess(
 }
 
 /** Asks before a password goes to servers that the user did not name. Undefined if nothing is to be tried. @throws Cancelled */
-async function askToReachPeers(
+async function askToLogInToPeers(
   { nodes }: TopologySnapshot,
-  { entry, logins }: AddressAccess,
-): Promise<AddressAccess | undefined> {
-  const namesWith = (reason: NotAskedReason): string[] =>
+  { entry, logins }: AddressEntryWithLogins,
+): Promise<AddressEntryWithLogins | undefined> {
+  const nodesNotQueriedFor = (reason: NotAskedReason): string[] =>
     nodes
       .filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === reason)
       .map(({ name }) => name);
-  const lacksConsent = namesWith('noConsent').length > 0;
-  const names = namesWith(lacksConsent ? 'noConsent' : 'noLogin');
+  const lacksConsent = nodesNotQueriedFor('noConsent').length > 0;
+  const names = nodesNotQueriedFor(lacksConsent ? 'noConsent' : 'noLogin');
   if (names.length === 0) return undefined;
   const [message, confirmLabel] = lacksConsent
     ? [t('Send the password to these servers too?'), t('Send Password')]

@@ -1,4 +1,4 @@
-import { describeMembers } from '../../core/model/health/describe';
+import { describeShapeAndRoleCounts } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { identifyingContainersOf } from '../../diagnosis/discovery/explicit-groups';
@@ -9,21 +9,21 @@ import { joinNames, localize, t } from '../core/localize';
 import { settings } from '../core/settings';
 
 /** Lets the user say which other servers on the engine belong to a topology that was created elsewhere, or that none do. */
-export const belongsToCommand: CommandHandler = async (baseContext, args) => {
+export const groupDiscoveredServersCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, text('Select a topology'), 'joinable');
   const topologyContainers = identifyingContainersOf(topology);
   const { together = [] } = settings.discovery();
   const otherTopologies = context.monitor.store.topologies.filter(
     ({ id, origin }) => origin === 'discovered' && id !== topology.id,
   );
-  const mayBelong = ({ nodes }: TopologySnapshot): boolean =>
+  const mayBelongToTopology = ({ nodes }: TopologySnapshot): boolean =>
     nodes.some(({ container }) => container && topology.doubt?.containers.includes(container.name));
-  const likelyTopologies = otherTopologies.filter(mayBelong);
+  const likelyTopologies = otherTopologies.filter(mayBelongToTopology);
   const itemOf = (candidate: TopologySnapshot) => ({
     label: candidate.name,
     description: [
-      localize(describeMembers(candidate)),
-      ...(mayBelong(candidate) ? [t('may belong to it')] : []),
+      localize(describeShapeAndRoleCounts(candidate)),
+      ...(mayBelongToTopology(candidate) ? [t('may belong to it')] : []),
     ].join(' · '),
     containers: [...topologyContainers, ...identifyingContainersOf(candidate)],
   });
@@ -37,7 +37,7 @@ export const belongsToCommand: CommandHandler = async (baseContext, args) => {
   const { containers } = await quickPick<{ label: string; description?: string; containers: string[] }>(
     [
       ...(likelyTopologies.length > 1 ? [allItem] : []),
-      ...[...likelyTopologies, ...otherTopologies.filter((other) => !mayBelong(other))].map(itemOf),
+      ...[...likelyTopologies, ...otherTopologies.filter((other) => !mayBelongToTopology(other))].map(itemOf),
       { label: t('Nothing Else'), description: t('it is complete as it is'), containers: topologyContainers },
       ...(isManuallyGrouped ? [undoItem] : []),
     ],

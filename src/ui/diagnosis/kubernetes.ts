@@ -1,6 +1,10 @@
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { KubernetesForbidden, listKubeContexts, listNamespaces } from '../../diagnosis/kubernetes/kubectl';
+import {
+  KubernetesForbidden,
+  listKubeContexts,
+  listKubeNamespaces,
+} from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
 import { passwordSecretNamesOf, tlsSecretNamesOf } from '../../diagnosis/kubernetes/secret-sources';
 import { findPods, noPodServersFailure, type PodQuery } from '../../diagnosis/watch/watch-pods';
@@ -9,14 +13,14 @@ import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { t } from '../core/localize';
-import { savedAddressesOf } from './addresses';
+import { savedAddressMonitorOf } from './addresses';
 
 /** Asks for a context and a namespace, and shows the topologies in its pods from then on. */
-export const addFromKubernetes: CommandHandler = async (context) => {
-  const monitor = savedAddressesOf(context);
+export const addFromKubernetesCommand: CommandHandler = async (context) => {
+  const savedAddresses = savedAddressMonitorOf(context);
   const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
     withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
-      findPods(monitor, query, operation),
+      findPods(savedAddresses, query, operation),
     );
   const podQuery = await askForNamespace(context);
   let survey = await surveyPods(podQuery);
@@ -26,7 +30,7 @@ export const addFromKubernetes: CommandHandler = async (context) => {
       survey.dispose();
       survey = await surveyPods({ ...podQuery, readsSecrets: true });
     }
-    await monitor.addNamespace(survey);
+    await savedAddresses.addNamespace(survey);
   } catch (error) {
     survey.dispose();
     throw error;
@@ -47,16 +51,22 @@ async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
     contexts.map((label) => ({ label })),
     { title, placeHolder: t('Select a context. The extension only reads from the cluster.') },
   );
-  const names = await withViewProgress(log, () => listNamespaces(context)).catch((error: unknown) => {
-    if (error instanceof KubernetesForbidden) return [];
-    throw error;
-  });
-  const typeItem = { label: t('Type a Namespace…'), alwaysShow: true };
-  const items = [...names.map((label) => ({ label })), typeItem];
+  const namespaces = await withViewProgress(log, () => listKubeNamespaces(context)).catch(
+    (error: unknown) => {
+      if (error instanceof KubernetesForbidden) return [];
+      throw error;
+    },
+  );
+  const enterNamespaceItem = { label: t('Type a Namespace…'), alwaysShow: true };
+  const items = [...namespaces.map((label) => ({ label })), enterNamespaceItem];
   const picked =
-    names.length === 0 ? typeItem : await quickPick(items, { title, placeHolder: t('Select a namespace') });
+    namespaces.length === 0
+      ? enterNamespaceItem
+      : await quickPick(items, { title, placeHolder: t('Select a namespace') });
   const namespace =
-    picked === typeItem ? await inputBox({ title, prompt: t('The name of the namespace') }) : picked.label;
+    picked === enterNamespaceItem
+      ? await inputBox({ title, prompt: t('The name of the namespace') })
+      : picked.label;
   return { context, namespace: namespace.trim() };
 }
 
@@ -66,13 +76,13 @@ async function askToReadSecrets({ routes }: PodSurvey): Promise<boolean> {
     ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent',
   );
   if (lockedRoutes.length === 0) return false;
-  const secrets = lockedRoutes.flatMap(({ candidate: { apiPod, container } }) => [
+  const secretNames = lockedRoutes.flatMap(({ candidate: { apiPod, container } }) => [
     ...passwordSecretNamesOf(apiPod, container),
     ...tlsSecretNamesOf(apiPod, container),
   ]);
   const detail = t(
     'Some servers require a password or a certificate. Each is read from what its pod refers to ({0}), is sent only to that pod, and is not stored. This also applies to pods that are added to the namespace later.',
-    [...new Set(secrets)].join(', ') || 'env',
+    [...new Set(secretNames)].join(', ') || 'env',
   );
   const confirmLabel = t('Read Secrets');
   return (

@@ -1,8 +1,8 @@
 import { env, type MessageItem, type QuickPickItem, window } from 'vscode';
-import { nextStartOf } from '../../compose/projects/next-start';
+import { predictNextStart } from '../../compose/projects/next-start';
 import { assertFindingsShown } from '../../core/model/conditions';
 import { Cancelled, Failure } from '../../core/model/failure';
-import { isOwnersChoice } from '../../core/model/rules/owners-choice';
+import { isAboutDeliberateSetting } from '../../core/model/rules/owners-choice';
 import { describeRepair } from '../../core/model/rules/repair-text';
 import {
   type Finding,
@@ -20,21 +20,21 @@ import { prepareRepair } from '../../diagnosis/repair/prepare-repair';
 import { planRepairs, previewChosenPlan, type RepairRequest } from '../../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../../diagnosis/repair/propose-repair';
 import type { RepairOutcome } from '../../diagnosis/repair/repair';
-import { manualAdviceOf } from '../../diagnosis/repair-plans/manual-steps';
+import { manualStepsAdviceOf } from '../../diagnosis/repair-plans/manual-steps';
 import type {
-  KeyConflict,
   KeyConflictChoice,
+  RepairKeyConflict,
   RepairPlan,
   RepairPlanResult,
 } from '../../diagnosis/repair-plans/repair-plan';
 import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
 import { verificationDocument } from '../../diagnosis/reports/verify-report';
-import { fixFilesCommand, offerPatch, warnOfNextStart } from '../compose/fix-files';
+import { fixFilesCommand, offerPatch, warnOfNextStartProblems } from '../compose/fix-files';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirmAndRun } from '../core/dialogs/confirm';
-import { inform, offerDashboard } from '../core/dialogs/inform';
-import { isVisibleInActivity } from '../core/dialogs/notices';
-import { pickShownTopology, pickTopology } from '../core/dialogs/pick';
+import { confirmAndRunProposal } from '../core/dialogs/confirm';
+import { openDashboardButton, showInfoNotification } from '../core/dialogs/inform';
+import { isResultVisibleInDashboard } from '../core/dialogs/notices';
+import { pickTopology, pickTopologyToRead } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t, translate } from '../core/localize';
@@ -42,7 +42,12 @@ import { localize, t, translate } from '../core/localize';
 /**
  * Shows both values of a key that two nodes hold, and asks which to keep. If the user does not choose, both are kept.
  */
-export async function decideConflict({ key, slot, owner, other }: KeyConflict): Promise<KeyConflictChoice> {
+export async function askToResolveKeyConflict({
+  key,
+  slot,
+  owner,
+  other,
+}: RepairKeyConflict): Promise<KeyConflictChoice> {
   const buttons: (MessageItem & { readonly verdict: KeyConflictChoice })[] = [owner, other].map(
     ({ node }, i) => ({
       title: t('Keep the Value on {0}', node),
@@ -61,7 +66,7 @@ export async function decideConflict({ key, slot, owner, other }: KeyConflict): 
 }
 
 /** Checks that a topology works, and shows each check with its evidence. */
-export const verifyCommand: CommandHandler = async (baseContext, args) => {
+export const verifyTopologyCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to verify');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log, showReport } = context;
@@ -100,16 +105,16 @@ export async function askToWriteTestKeys({ name, shape }: TopologySnapshot): Pro
 
 const diagnoseNow = (context: CommandContext, id: string): Promise<Diagnosis> =>
   withViewProgress(context.log, async () => {
-    const source = context.sessions.addressSessionOf(id) ?? context;
+    const source = context.sessions.watchedAddressSessionOf(id) ?? context;
     await source.monitor.queryNodes(id);
     return diagnoseTopology(source, id);
   });
 
 /** Copies everything known about a topology and its findings as Markdown, without secrets. */
-export const copyDiagnosis: CommandHandler = async (baseContext, args) => {
+export const copyDiagnosisCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to copy its diagnostics');
-  const pickedTopology = await pickShownTopology(baseContext, args, prompt);
-  const context = baseContext.forId(pickedTopology.id);
+  const pickedTopology = await pickTopologyToRead(baseContext, args, prompt);
+  const context = baseContext.forEngineHosting(pickedTopology.id);
   const diagnosis = await diagnoseNow(context, pickedTopology.id);
   await env.clipboard.writeText(buildDiagnosisReport(context, diagnosis, translate));
   window.setStatusBarMessage(t('Copied the diagnostics of {0}', pickedTopology.name), 3000);
@@ -119,10 +124,10 @@ export const copyDiagnosis: CommandHandler = async (baseContext, args) => {
  * Repairs a finding: the one whose id is the second argument, one that the user picks, or all. The user sees which
  * commands go to which nodes first. Afterward they learn what remains.
  */
-export const fixCommand: CommandHandler = async (baseContext, args) => {
+export const repairFindingCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select what to repair');
-  const pickedTopology = await pickShownTopology(baseContext, args, prompt);
-  const context = baseContext.forId(pickedTopology.id);
+  const pickedTopology = await pickTopologyToRead(baseContext, args, prompt);
+  const context = baseContext.forEngineHosting(pickedTopology.id);
   const findingId = args[1];
   assertFindingsShown(pickedTopology);
   // The dashboard shows their repairs as commands to copy.
@@ -131,10 +136,14 @@ export const fixCommand: CommandHandler = async (baseContext, args) => {
   const finding = await chooseFinding(topology, findings, findingId);
   if (!finding) {
     // What is left may be in the files.
-    const nextStart = await nextStartOf(context, { topology, findings });
+    const nextStart = await predictNextStart(context, { topology, findings });
     if (nextStart?.patch) return fixFilesCommand(context, [topology.id]);
-    const offers = findings.length > 0 ? [offerDashboard(topology.id)] : [];
-    return inform(context.log, nothingToRepairMessage(topology, findings, findingId), ...offers);
+    const buttons = findings.length > 0 ? [openDashboardButton(topology.id)] : [];
+    return showInfoNotification(
+      context.log,
+      nothingToRepairMessage(topology, findings, findingId),
+      ...buttons,
+    );
   }
   const preview =
     finding === 'all'
@@ -150,23 +159,28 @@ export const fixCommand: CommandHandler = async (baseContext, args) => {
     typeof findingId === 'string' ||
     repairableFindings(findings).length > 1 ||
     preview.plans[0]?.plan.losses ||
-    preview.plans.some((one) => isOwnersChoice(one.finding));
+    preview.plans.some((one) => isAboutDeliberateSetting(one.finding));
   const request: RepairRequest = finding !== 'all' && isRequestedByName ? { finding: finding.id } : {};
-  const proposal = proposeRepair(context, preview, request, decideConflict);
-  const result = await confirmAndRun(context, proposal, t('Repair'), t('Repairing {0}', topology.name));
+  const proposal = proposeRepair(context, preview, request, askToResolveKeyConflict);
+  const result = await confirmAndRunProposal(
+    context,
+    proposal,
+    t('Repair'),
+    t('Repairing {0}', topology.name),
+  );
   await showRepairResult(context, result);
 };
 
 async function showRepairResult(context: CommandContext, result: RepairOutcome): Promise<void> {
-  const dashboard = offerDashboard(result.examinedTopology.id);
-  if (!result.resolved || !isVisibleInActivity(context, result.examinedTopology.id, result.summary))
-    context.notify(resultMessage(result), { offers: result.resolved ? [] : [dashboard] });
-  for (const remark of result.remarks) context.notify(remark, { offers: [dashboard] });
+  const dashboardButton = openDashboardButton(result.examinedTopology.id);
+  if (!result.resolved || !isResultVisibleInDashboard(context, result.examinedTopology.id, result.summary))
+    context.notify(repairResultMessage(result), { buttons: result.resolved ? [] : [dashboardButton] });
+  for (const remark of result.remarks) context.notify(remark, { buttons: [dashboardButton] });
   context.nextStarts.set(result.examinedTopology.id, result.nextStart, result.remaining);
   if (result.edits.length > 0) showManualEdits(context, result);
   const nextStart = result.nextStart;
   if (nextStart?.patch) await offerPatch(context, result.examinedTopology.id, nextStart, nextStart.patch);
-  else warnOfNextStart(context, result.examinedTopology.id, nextStart);
+  else warnOfNextStartProblems(context, result.examinedTopology.id, nextStart);
 }
 
 /** Shows the edits for servers whose files we cannot read, and keeps that advice in the activity. */
@@ -181,7 +195,7 @@ function showManualEdits(
       nodes: [],
     });
   const content = edits.map(localize).join('\n');
-  const showOffer = {
+  const showEditsButton = {
     title: t('Show What to Change'),
     async run() {
       const options = { modal: true, detail: content };
@@ -191,11 +205,11 @@ function showManualEdits(
   };
   notify(
     text('To make this repair permanent, also change the command or files that you start the servers with.'),
-    { offers: [showOffer] },
+    { buttons: [showEditsButton] },
   );
 }
 
-function resultMessage({ resolved, summary, remaining, unchecked }: RepairOutcome): Text {
+function repairResultMessage({ resolved, summary, remaining, unchecked }: RepairOutcome): Text {
   if (resolved) return text('{0}. The problem is resolved.', summary);
   const remainingProblems = [...rootCausesIn(remaining).map(({ what }) => what), ...unchecked];
   return text('{0}: {1}', summary, joinTexts(remainingProblems, '; ') ?? '');
@@ -241,7 +255,11 @@ async function chooseFinding(
 }
 
 /** Shows a refusal with the commands that the user can run instead. @throws Cancelled, always */
-async function offerCommands(why: Text, advice: Text | undefined, commands: string): Promise<never> {
+async function offerToCopyManualCommands(
+  why: Text,
+  advice: Text | undefined,
+  commands: string,
+): Promise<never> {
   const options = { modal: true, detail: `${advice ? localize(advice) : ''}\n\n${commands}` };
   if (await window.showWarningMessage(t('This cannot be repaired now: {0}', why), options, t('Copy')))
     await env.clipboard.writeText(commands);
@@ -249,18 +267,18 @@ async function offerCommands(why: Text, advice: Text | undefined, commands: stri
 }
 
 /** @throws Failure if nothing can safely be done now; Cancelled */
-async function choosePlan(planned: RepairPlanResult): Promise<RepairPlan> {
-  if (planned.kind === 'repair') return planned;
-  if (planned.kind === 'cannot') {
-    const { why, commands = [] } = planned;
+async function choosePlan(planResult: RepairPlanResult): Promise<RepairPlan> {
+  if (planResult.kind === 'repair') return planResult;
+  if (planResult.kind === 'cannot') {
+    const { why, commands = [] } = planResult;
     if (commands.length > 0)
-      return offerCommands(why, manualAdviceOf(planned, commands), commands.join('\n'));
-    throw new Failure(text('This cannot be repaired now: {0}', planned.why), {
-      next: planned.next,
+      return offerToCopyManualCommands(why, manualStepsAdviceOf(planResult, commands), commands.join('\n'));
+    throw new Failure(text('This cannot be repaired now: {0}', planResult.why), {
+      next: planResult.next,
       remedies: ['retry'],
     });
   }
-  const items = planned.strategies.map(({ label, plan }) => ({ label: localize(label), plan }));
-  const picked = await quickPick(items, { placeHolder: localize(planned.question) });
+  const items = planResult.strategies.map(({ label, plan }) => ({ label: localize(label), plan }));
+  const picked = await quickPick(items, { placeHolder: localize(planResult.question) });
   return picked.plan;
 }

@@ -4,18 +4,26 @@ import { topologyCapabilities } from '../../core/model/capabilities';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { localizedStringToText } from '../../core/stored/exercise-plan';
-import { notesOf } from '../../core/stored/exercise-progress';
-import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
-import type { ExerciseInProgress } from '../../learn/exercises/exercise-work';
-import { exercisePlanOf, exerciseTextOf, WIRING_PLANS } from '../../learn/exercises/plan-of';
-import { furthestAttempts, isSameExercise, listExerciseAttempts } from '../../learn/exercises/results';
-import { builtInSteps, stepCount } from '../../learn/goals/exercise-steps';
+import { exerciseNotesOfKind } from '../../core/stored/exercise-progress';
+import { explainTopology, verifyAndReportTopology } from '../../diagnosis/reports/report';
+import type { ListedExerciseAttempt } from '../../learn/exercises/exercise-work';
+import {
+  exercisePlanOf,
+  planTextWithNodeNames,
+  WIRING_EXERCISE_BY_SHAPE,
+} from '../../learn/exercises/plan-of';
+import {
+  furthestAttemptPerExercise,
+  isSameExercise,
+  listExerciseAttempts,
+} from '../../learn/exercises/results';
+import { builtInStepsOf, exerciseStepCount } from '../../learn/goals/exercise-steps';
 import { renderReportHtml } from '../../learn/report/exercise-html';
 import type { ExerciseReport } from '../../learn/report/exercise-report';
-import { reportExercises } from '../../learn/report/report-exercises';
+import { createExerciseReport } from '../../learn/report/report-exercises';
 import { toDockerName } from '../../topologies/export/blueprint';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { chooseFileToSave, displayPathOf, uriExists, writeChosenFile } from '../core/dialogs/chosen-files';
+import { chooseFileToSave, displayPathOf, uriExists, writeFileToUri } from '../core/dialogs/chosen-files';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
@@ -27,7 +35,7 @@ import { askToWriteTestKeys } from './repair';
 const STUDENT_NAME_KEY = 'studentName';
 
 /** Shows the commands that would connect a topology's nodes by hand, and explains their configuration. */
-export const howBuiltCommand: CommandHandler = async (baseContext, args) => {
+export const explainHowBuiltCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, text('Select a topology'), 'removable');
   const title = t('How {0} was built', topology.name);
   const document = await withNotificationProgress(context.log, title, true, (operation) =>
@@ -37,40 +45,40 @@ export const howBuiltCommand: CommandHandler = async (baseContext, args) => {
 };
 
 /** Saves a report as Markdown and opens it: on exercises, or on how a topology was built and, if it runs, its checks. */
-export const saveTopologyReport: CommandHandler = async (baseContext, args) => {
+export const saveTopologyReportCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, text('Select a topology'), 'showable');
   const allExercises = topology.origin === 'created' ? await listExerciseAttempts(context) : [];
   const currentExercise = allExercises.find((one) => one.topology.id === topology.id);
-  if (currentExercise && (topology.exercise || (await wantsExerciseReport())))
-    return saveExercises(context, allExercises, currentExercise);
+  if (currentExercise && (topology.exercise || (await askWhetherExerciseReport())))
+    return chooseAndSaveExerciseReport(context, allExercises, currentExercise);
   const isRunning = topologyCapabilities(topology).includes('verifiable');
   const mayWriteKeys =
     topology.origin === 'created' ||
     (isRunning && topology.origin === 'discovered' && (await askToWriteTestKeys(topology)));
   const title = t('Report on {0}', topology.name);
-  const target = await chooseFileToSave(`${toDockerName(topology.name)}-report.md`, {
+  const targetFile = await chooseFileToSave(`${toDockerName(topology.name)}-report.md`, {
     title,
     filters: { Markdown: ['md'] },
   });
   const document = await withNotificationProgress(context.log, title, true, async (operation) => {
     if (!isRunning) return explainTopology(context, topology.id, operation);
-    return (await reportTopology(context, topology, mayWriteKeys, operation)).document;
+    return (await verifyAndReportTopology(context, topology, mayWriteKeys, operation)).document;
   });
-  await writeChosenFile(target, renderMarkdown(document, localize), 0o644);
-  window.setStatusBarMessage(t('Saved {0}', displayPathOf(target)), 5000);
-  await showMarkdown(target);
+  await writeFileToUri(targetFile, renderMarkdown(document, localize), 0o644);
+  window.setStatusBarMessage(t('Saved {0}', displayPathOf(targetFile)), 5000);
+  await showMarkdown(targetFile);
 };
 
 /** Saves one report of the exercises on an engine, whether or not their topologies still exist. */
-export const saveExerciseReport: CommandHandler = async (baseContext, args) => {
+export const saveExerciseReportCommand: CommandHandler = async (baseContext, args) => {
   const context = await chooseEngine(baseContext, args);
   const allExercises = await listExerciseAttempts(context);
   if (allExercises.length === 0)
     throw new Failure(text('There is no exercise to report on'), { next: text('Start an exercise first.') });
-  await saveExercises(context, allExercises);
+  await chooseAndSaveExerciseReport(context, allExercises);
 };
 
-async function wantsExerciseReport(): Promise<boolean> {
+async function askWhetherExerciseReport(): Promise<boolean> {
   const kinds = [
     { label: t('Configuration and checks'), isExercise: false },
     { label: t('Exercise report'), isExercise: true },
@@ -79,33 +87,41 @@ async function wantsExerciseReport(): Promise<boolean> {
 }
 
 /** @param currentExercise the exercise that the command was run on @throws Failure, Cancelled */
-async function saveExercises(
+async function chooseAndSaveExerciseReport(
   context: CommandContext,
-  allExercises: readonly ExerciseInProgress[],
-  currentExercise?: ExerciseInProgress,
+  allExercises: readonly ListedExerciseAttempt[],
+  currentExercise?: ListedExerciseAttempt,
 ): Promise<void> {
   const savedName = context.globalState.get<string>(STUDENT_NAME_KEY);
-  const { exercises, isRenamed } = await chooseExercises(allExercises, currentExercise, savedName);
-  const student = savedName === undefined || isRenamed ? await askForName(context) : savedName;
+  const { exercises, wantsToChangeName } = await chooseExercises(allExercises, currentExercise, savedName);
+  const studentName =
+    savedName === undefined || wantsToChangeName ? await askForStudentName(context) : savedName;
   const title = t('Exercise report');
   // Other titles are long, and may be anything.
-  const shapes = new Set(
-    exercises.map(({ progress }) => localize(localizedStringToText(WIRING_PLANS[progress.shape].title))),
+  const shapeTitles = new Set(
+    exercises.map(({ progress }) =>
+      localize(localizedStringToText(WIRING_EXERCISE_BY_SHAPE[progress.shape].title)),
+    ),
   );
-  const isWiring = exercises.every(({ progress }) => builtInSteps(progress).length > 0);
-  const name = [t('Redis exercise report'), ...(isWiring ? shapes : [])].join(' ').replaceAll(' ', '-');
-  const target = await chooseFileToSave(`${name.toLowerCase()}.md`, { title, filters: { Markdown: ['md'] } });
+  const areAllBuiltInExercises = exercises.every(({ progress }) => builtInStepsOf(progress).length > 0);
+  const fileName = [t('Redis exercise report'), ...(areAllBuiltInExercises ? shapeTitles : [])]
+    .join(' ')
+    .replaceAll(' ', '-');
+  const targetFile = await chooseFileToSave(`${fileName.toLowerCase()}.md`, {
+    title,
+    filters: { Markdown: ['md'] },
+  });
   const report = await withNotificationProgress(context.log, title, true, (operation) =>
-    reportExercises(context, exercises, operation, student),
+    createExerciseReport(context, exercises, operation, studentName),
   );
-  await writeChosenFile(target, renderMarkdown(report, localize), 0o644);
-  window.setStatusBarMessage(t('Saved {0}', displayPathOf(target)), 5000);
-  await saveForPrinting(context, report, target);
-  await showMarkdown(target);
+  await writeFileToUri(targetFile, renderMarkdown(report, localize), 0o644);
+  window.setStatusBarMessage(t('Saved {0}', displayPathOf(targetFile)), 5000);
+  await saveReportAsHtml(context, report, targetFile);
+  await showMarkdown(targetFile);
 }
 
 /** A name that is typed into the page is not saved. @throws Cancelled */
-async function askForName({ globalState }: CommandContext): Promise<string> {
+async function askForStudentName({ globalState }: CommandContext): Promise<string> {
   const input = await inputBox({
     prompt: t('Your name, for this and later reports. You can leave it empty.'),
     value: globalState.get(STUDENT_NAME_KEY, ''),
@@ -115,7 +131,7 @@ async function askForName({ globalState }: CommandContext): Promise<string> {
 }
 
 /** Writes the report as HTML beside its Markdown file. @throws Failure */
-async function saveForPrinting(
+async function saveReportAsHtml(
   context: CommandContext,
   report: ExerciseReport,
   markdownFile: Uri,
@@ -127,7 +143,7 @@ async function saveForPrinting(
     if (!(await window.showWarningMessage(question, { modal: true }, t('Replace')))) return;
   }
   const html = renderReportHtml(report, localize, env.language);
-  await writeChosenFile(file, html, 0o644);
+  await writeFileToUri(file, html, 0o644);
   offerToOpenReport(context.storageFolder, file, html).catch((error: unknown) =>
     window.showErrorMessage(
       t(
@@ -139,39 +155,43 @@ async function saveForPrinting(
   );
 }
 
-/** @param student the remembered name, which the list offers to change @throws Cancelled */
+/** @param studentName the remembered name, which the list offers to change @throws Cancelled */
 async function chooseExercises(
-  allExercises: readonly ExerciseInProgress[],
-  currentExercise: ExerciseInProgress | undefined,
-  student: string | undefined,
-): Promise<{ readonly exercises: readonly ExerciseInProgress[]; readonly isRenamed: boolean }> {
-  if (currentExercise && allExercises.length === 1) return { exercises: allExercises, isRenamed: false };
-  const isOtherAttempt = (exercise: ExerciseInProgress): boolean =>
+  allExercises: readonly ListedExerciseAttempt[],
+  currentExercise: ListedExerciseAttempt | undefined,
+  studentName: string | undefined,
+): Promise<{ readonly exercises: readonly ListedExerciseAttempt[]; readonly wantsToChangeName: boolean }> {
+  if (currentExercise && allExercises.length === 1)
+    return { exercises: allExercises, wantsToChangeName: false };
+  const isOtherAttempt = (exercise: ListedExerciseAttempt): boolean =>
     currentExercise !== undefined &&
-    !exercise.kept &&
+    !exercise.storedWork &&
     isSameExercise(exercisePlanOf(exercise.progress), exercisePlanOf(currentExercise.progress));
-  const hasBegun = ({ progress }: ExerciseInProgress): boolean =>
-    progress.done > 0 || notesOf(progress, 'answer').length > 0;
-  const preselected = furthestAttempts(
+  const hasBegun = ({ progress }: ListedExerciseAttempt): boolean =>
+    progress.done > 0 || exerciseNotesOfKind(progress, 'answer').length > 0;
+  const preselected = furthestAttemptPerExercise(
     allExercises.filter((one) => one === currentExercise || (hasBegun(one) && !isOtherAttempt(one))),
   );
   const items = allExercises.map((exercise) => {
-    const { topology, progress, kept } = exercise;
+    const { topology, progress, storedWork } = exercise;
     return {
       // A file's `$(name)` must not become an icon.
-      label: localize(exerciseTextOf(progress, exercisePlanOf(progress).title)).replaceAll('$(', '\\$('),
-      description: `${kept ? t('kept') : topology.name} · ${progress.done}/${stepCount(progress)}`,
+      label: localize(planTextWithNodeNames(progress, exercisePlanOf(progress).title)).replaceAll(
+        '$(',
+        '\\$(',
+      ),
+      description: `${storedWork ? t('kept') : topology.name} · ${progress.done}/${exerciseStepCount(progress)}`,
       picked: preselected.includes(exercise),
       exercise,
     };
   });
-  const renameItem = { label: t('Change my name'), description: student ?? '' };
-  const picked = await window.showQuickPick([...items, ...(student === undefined ? [] : [renameItem])], {
+  const renameItem = { label: t('Change my name'), description: studentName ?? '' };
+  const picked = await window.showQuickPick([...items, ...(studentName === undefined ? [] : [renameItem])], {
     placeHolder: t('Select the exercises for the report'),
     canPickMany: true,
     ignoreFocusOut: true,
   });
   const exercises = items.filter((item) => picked?.includes(item)).map(({ exercise }) => exercise);
   if (!picked || exercises.length === 0) throw new Cancelled();
-  return { exercises, isRenamed: picked.includes(renameItem) };
+  return { exercises, wantsToChangeName: picked.includes(renameItem) };
 }

@@ -3,9 +3,9 @@ import { errorMessage, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { parseJson } from '../../core/model/util/json';
-import type { AddressEntry } from '../../diagnosis/addresses/address-entry';
+import type { WatchedAddressEntry } from '../../diagnosis/addresses/address-entry';
 import type { AddressSurvey } from '../../diagnosis/addresses/address-survey';
-import type { NamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
+import type { WatchedNamespaceEntry } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
 import { AddressMonitor, type SavedAddressAccess } from '../../diagnosis/watch/address-monitor';
 import { settings } from '../core/settings';
@@ -13,7 +13,7 @@ import { settings } from '../core/settings';
 type AddressStorage = Pick<ExtensionContext, 'workspaceState' | 'secrets'>;
 
 interface SavedAddress {
-  readonly entry: AddressEntry;
+  readonly entry: WatchedAddressEntry;
   /** The key of its logins in the secret storage, which all workspaces share. */
   readonly secret?: string | undefined;
 }
@@ -23,12 +23,12 @@ const ADDRESSES_KEY = 'addresses';
 const NAMESPACES_KEY = 'namespaces';
 
 /** One server that answers is enough to find the others. */
-const MAX_KNOWN_ADDRESSES = 20;
+const MAX_SAVED_PEER_ADDRESSES = 20;
 
 const readSavedAddresses = ({ workspaceState }: AddressStorage): Record<string, SavedAddress> =>
   workspaceState.get(ADDRESSES_KEY, {});
 
-const readSavedNamespaces = ({ workspaceState }: AddressStorage): Record<string, NamespaceEntry> =>
+const readSavedNamespaces = ({ workspaceState }: AddressStorage): Record<string, WatchedNamespaceEntry> =>
   workspaceState.get(NAMESPACES_KEY) ?? {};
 
 const loadSavedAccess = (storage: AddressStorage): Promise<SavedAddressAccess[]> =>
@@ -47,7 +47,7 @@ const loadSavedAccess = (storage: AddressStorage): Promise<SavedAddressAccess[]>
   );
 
 /** The servers that a workspace watches by address or in Kubernetes. Not a setting: a repository must not say where passwords go. */
-export class SavedAddresses extends AddressMonitor {
+export class SavedAddressMonitor extends AddressMonitor {
   readonly #storage: AddressStorage;
 
   constructor(storage: AddressStorage, log: Log) {
@@ -59,18 +59,21 @@ export class SavedAddresses extends AddressMonitor {
     });
     this.#storage = storage;
     this.store.subscribe(({ kind }) => {
-      if (kind === 'list') this.#saveKnownAddresses().catch(warnOnError(log, 'saved addresses'));
+      if (kind === 'list') this.#savePeerAddresses().catch(warnOnError(log, 'saved addresses'));
     });
   }
 
   /** Stores where the servers are, so that the next window finds them even if those that the user named are down. */
-  async #saveKnownAddresses(): Promise<void> {
+  async #savePeerAddresses(): Promise<void> {
     const before = readSavedAddresses(this.#storage);
     const entries = Object.entries(before).map(([id, saved]) => {
       const nodes = this.store.get(id)?.nodes ?? [];
-      const known = nodes.map(({ name }) => name).slice(0, MAX_KNOWN_ADDRESSES);
-      const shouldUpdate = known.length > 1 && nodes.some(({ answer }) => 'server' in answer);
-      return [id, shouldUpdate ? { ...saved, entry: { ...saved.entry, known } } : saved] as const;
+      const peerAddresses = nodes.map(({ name }) => name).slice(0, MAX_SAVED_PEER_ADDRESSES);
+      const shouldUpdate = peerAddresses.length > 1 && nodes.some(({ answer }) => 'server' in answer);
+      return [
+        id,
+        shouldUpdate ? { ...saved, entry: { ...saved.entry, known: peerAddresses } } : saved,
+      ] as const;
     });
     const after = Object.fromEntries(entries);
     if (!deepEqual(after, before)) await this.#storage.workspaceState.update(ADDRESSES_KEY, after);
@@ -78,9 +81,9 @@ export class SavedAddresses extends AddressMonitor {
 
   async add(survey: AddressSurvey): Promise<void> {
     const { entry, logins } = survey.access;
-    const secret = logins.length > 0 ? `logins ${crypto.randomUUID()}` : undefined;
-    if (secret) await this.#storage.secrets.store(secret, JSON.stringify(logins));
-    await this.#replace(survey.id, { entry, secret });
+    const secretKey = logins.length > 0 ? `logins ${crypto.randomUUID()}` : undefined;
+    if (secretKey) await this.#storage.secrets.store(secretKey, JSON.stringify(logins));
+    await this.#replaceSavedAddress(survey.id, { entry, secret: secretKey });
     this.watch(survey);
   }
 
@@ -98,11 +101,11 @@ export class SavedAddresses extends AddressMonitor {
     const { [id]: namespace, ...others } = readSavedNamespaces(this.#storage);
     await (namespace
       ? this.#storage.workspaceState.update(NAMESPACES_KEY, others)
-      : this.#replace(id, undefined));
+      : this.#replaceSavedAddress(id, undefined));
     this.unwatch(id);
   }
 
-  async #replace(id: string, saved: SavedAddress | undefined): Promise<void> {
+  async #replaceSavedAddress(id: string, saved: SavedAddress | undefined): Promise<void> {
     await this.relist();
     const { [id]: previous, ...others } = readSavedAddresses(this.#storage);
     await this.#storage.workspaceState.update(ADDRESSES_KEY, saved ? { ...others, [id]: saved } : others);

@@ -3,27 +3,27 @@ import { type Memento, workspace } from 'vscode';
 import { Cancelled, Failure } from '../../core/model/failure';
 import { describeNode } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { observedRole } from '../../core/model/topology';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
-import { scriptCommand } from '../../drills/drill/runbook';
+import { resolveScriptCommand } from '../../drills/drill/runbook';
 import { FAULT_KINDS } from '../../drills/faults/faults';
 import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
-import { askSteps, type PromptChoice, type PromptStep } from '../core/dialogs/prompt';
+import { type PromptChoice, type PromptStep, runPromptSteps } from '../core/dialogs/prompt';
 import { failureSentence, localize, t } from '../core/localize';
-import { programStep, testClientsOnly } from './choose-program';
+import { chooseProgramStep, testClientsOnlyItem } from './choose-program';
 import {
+  adaptChoiceToVictim,
   breakableNodes,
-  CONNECTIONS_BY_SHAPE,
+  CONNECTION_MODES_BY_SHAPE,
   chosenVictim,
-  connectionAdvice,
   type DrillChoice,
-  fitChoiceToVictim,
   isVictimUndecided,
   offeredFaults,
-  type ProgramConnection,
+  type ProgramConnectionMode,
+  sentinelConnectionAdvice,
 } from './drill-choice';
-import { scriptStep } from './drill-script';
+import { chooseScriptStep } from './drill-script';
 import { validateRequestUrl } from './offer-url';
 
 /** The context that the summary of a drill needs. */
@@ -33,7 +33,7 @@ export interface DrillChoiceContext {
   /** Whether programs work through an endpoint that this window has opened. */
   readonly isEndpointInUse: boolean;
   /** @throws Failure if that drill is not possible */
-  plan(choice: DrillChoice): Promise<DrillPlan>;
+  planDrill(choice: DrillChoice): Promise<DrillPlan>;
 }
 
 type DrillField = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' | 'victim' | 'script';
@@ -42,40 +42,44 @@ type DrillField = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' 
 type SummaryRow = PromptChoice<'start' | 'check' | DrillField>;
 
 /** Shows what a drill will do, in rows that can be changed; Enter accepts it. @throws Failure, Cancelled */
-export async function chooseDrill(
+export async function askForDrillChoice(
   context: DrillChoiceContext,
   initialChoice: DrillChoice,
 ): Promise<DrillChoice> {
   const { topology } = context;
   const title = t('Failure drill on {0}', topology.name);
   const steps = fieldSteps(context);
-  const summaryStep: PromptStep<DrillChoice> = async (ask, startChoice) => {
-    for (let current = startChoice; ;) {
-      const { startProblem } = current;
-      const rows = fieldRows(context, current);
-      const action = await ask.pick({
+  const summaryStep: PromptStep<DrillChoice> = async (prompt, startChoice) => {
+    for (let currentChoice = startChoice; ;) {
+      const { startProblem } = currentChoice;
+      const rows = fieldRows(context, currentChoice);
+      const action = await prompt.pick({
         placeholder: startProblem
           ? t('Your program did not get going. Select what to change')
           : t('Press Enter to start the drill, or select what to change'),
-        items: startRow(context, current).then((row) => [row, ...rows]),
+        items: startDrillRow(context, currentChoice).then((row) => [row, ...rows]),
         isActive: (value) => value === startProblem?.field,
       });
       if (action === undefined) return undefined;
-      if (action === 'start') return current;
+      if (action === 'start') return currentChoice;
       if (action === 'check') continue;
-      const changed = await askSteps({ title, isNested: true }, [steps[action]], current);
-      if (changed) current = fitChoiceToVictim(topology, { ...changed, startProblem: undefined });
+      const changedChoice = await runPromptSteps({ title, isNested: true }, [steps[action]], currentChoice);
+      if (changedChoice)
+        currentChoice = adaptChoiceToVictim(topology, { ...changedChoice, startProblem: undefined });
     }
   };
-  const choice = await askSteps({ title }, [summaryStep], fitChoiceToVictim(topology, initialChoice));
+  const choice = await runPromptSteps({ title }, [summaryStep], adaptChoiceToVictim(topology, initialChoice));
   if (!choice) throw new Cancelled();
   return choice;
 }
 
-async function startRow({ topology, plan }: DrillChoiceContext, choice: DrillChoice): Promise<SummaryRow> {
+async function startDrillRow(
+  { topology, planDrill }: DrillChoiceContext,
+  choice: DrillChoice,
+): Promise<SummaryRow> {
   try {
-    if (choice.script) await scriptCommand(choice.script);
-    const { rescue } = await plan(choice);
+    if (choice.script) await resolveScriptCommand(choice.script);
+    const { rescue } = await planDrill(choice);
     return {
       value: 'start',
       label: `$(play) ${t('Start the drill')}`,
@@ -122,15 +126,15 @@ function fieldRows({ topology, isEndpointInUse }: DrillChoiceContext, choice: Dr
   ];
 }
 
-function programRows(shape: Shape, choice: DrillChoice): SummaryRow[] {
+function programRows(shape: TopologyShape, choice: DrillChoice): SummaryRow[] {
   const { program, connection, startProblem } = choice;
   const label = `$(terminal) ${t('Program')}`;
   if (!program) {
-    const noProgramItem = testClientsOnly();
+    const noProgramItem = testClientsOnlyItem();
     return [{ value: 'program', label, description: noProgramItem.label, detail: noProgramItem.detail }];
   }
   const connectionChoice = connectionItem(shape, connection);
-  const advice = startProblem && connectionAdvice(shape, choice);
+  const advice = startProblem && sentinelConnectionAdvice(shape, choice);
   const urlProblem = startProblem?.url
     ? t('{0} did not work. Enter another URL.', startProblem.url)
     : t('Your program did not use Redis. If it is a web server, enter a URL.');
@@ -159,7 +163,10 @@ function programRows(shape: Shape, choice: DrillChoice): SummaryRow[] {
   ];
 }
 
-function connectionItem(shape: Shape, value: ProgramConnection): PromptChoice<ProgramConnection> {
+function connectionItem(
+  shape: TopologyShape,
+  value: ProgramConnectionMode,
+): PromptChoice<ProgramConnectionMode> {
   if (value === 'endpoint')
     return {
       value,
@@ -191,13 +198,13 @@ function oldConnectionsItem(value: OldConnectionsMode): PromptChoice<OldConnecti
 }
 
 /** A question that sets a field to one of several values. */
-function listStep<F extends 'connection' | 'oldConnections' | 'fault' | 'victim'>(
+function createFieldPickStep<F extends 'connection' | 'oldConnections' | 'fault' | 'victim'>(
   field: F,
   placeholder: string,
   items: (choice: DrillChoice) => PromptChoice<NonNullable<DrillChoice[F]>>[],
 ): PromptStep<DrillChoice> {
-  return async (ask, choice) => {
-    const value = await ask.pick({
+  return async (prompt, choice) => {
+    const value = await prompt.pick({
       placeholder,
       items: items(choice),
       isActive: (one) => one === choice[field],
@@ -210,17 +217,24 @@ const fieldSteps = ({
   topology,
   state,
 }: DrillChoiceContext): Record<DrillField, PromptStep<DrillChoice>> => ({
-  async program(ask, choice) {
-    const chosen = await askSteps({ title: ask.title, isNested: true }, [programStep(state)], choice);
-    if (!chosen) return undefined;
+  async program(prompt, choice) {
+    const programAnswer = await runPromptSteps(
+      { title: prompt.title, isNested: true },
+      [chooseProgramStep(state)],
+      choice,
+    );
+    if (!programAnswer) return undefined;
     const isMaster = observedRole(chosenVictim(topology, choice)) === 'master';
-    const resetFields = chosen.program && { script: undefined, ...(!isMaster && { victim: undefined }) };
-    return { ...choice, program: chosen.program, ...resetFields };
+    const resetFields = programAnswer.program && {
+      script: undefined,
+      ...(!isMaster && { victim: undefined }),
+    };
+    return { ...choice, program: programAnswer.program, ...resetFields };
   },
-  script: scriptStep(state),
-  async url(ask, choice) {
+  script: chooseScriptStep(state),
+  async url(prompt, choice) {
     const { program } = choice;
-    const input = await ask.inputText({
+    const input = await prompt.inputText({
       prompt: t(
         'A web server only uses Redis while it gets requests. Leave this empty if your program uses Redis without getting requests.',
       ),
@@ -231,27 +245,27 @@ const fieldSteps = ({
     if (input === undefined) return undefined;
     return { ...choice, program: program && { ...program, url: input.trim() || undefined } };
   },
-  connection: listStep('connection', t('How does your program connect to Redis?'), () =>
-    CONNECTIONS_BY_SHAPE[topology.shape].map((one) => connectionItem(topology.shape, one)),
+  connection: createFieldPickStep('connection', t('How does your program connect to Redis?'), () =>
+    CONNECTION_MODES_BY_SHAPE[topology.shape].map((one) => connectionItem(topology.shape, one)),
   ),
-  oldConnections: listStep(
+  oldConnections: createFieldPickStep(
     'oldConnections',
     t('When REDIS_URL leads to a new master, what happens to the open connections?'),
     () => OLD_CONNECTIONS_MODES.map(oldConnectionsItem),
   ),
-  fault: listStep('fault', t('Select what happens to the node'), (choice) =>
+  fault: createFieldPickStep('fault', t('Select what happens to the node'), (choice) =>
     offeredFaults(topology, choice).map((value) => {
       const { name, analogy } = FAULT_KINDS[value].words;
       return { value, label: localize(name), detail: localize(analogy) };
     }),
   ),
-  victim: listStep('victim', t('Select a node to break'), ({ program }) =>
+  victim: createFieldPickStep('victim', t('Select a node to break'), ({ program }) =>
     breakableNodes(topology).map((node) => ({
       value: node.id,
       label: node.name,
       description: [
         localize(describeNode(node, topology)),
-        ...(program && observedRole(node) !== 'master' ? [testClientsOnly().label] : []),
+        ...(program && observedRole(node) !== 'master' ? [testClientsOnlyItem().label] : []),
       ].join(' · '),
     })),
   ),

@@ -2,12 +2,12 @@ import { type Memento, Uri, workspace } from 'vscode';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { isRecord, parseJson } from '../../core/model/util/json';
-import { readDrilledPrograms } from '../../core/stored/workspace';
-import { isScriptName } from '../../drills/programs/child-program';
+import { programsWithDrills } from '../../core/stored/workspace';
+import { isSafeNpmScriptName } from '../../drills/programs/child-program';
 import type { OldConnectionsMode } from '../../drills/programs/old-connections';
 import { defaultDialogFolder } from '../core/dialogs/chosen-files';
-import { assertTrusted } from '../core/dialogs/confirm';
-import { askSteps, type PromptChoice, type PromptStep, validationError } from '../core/dialogs/prompt';
+import { assertWorkspaceTrusted } from '../core/dialogs/confirm';
+import { type PromptChoice, type PromptStep, runPromptSteps, validationError } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
 import { hasRemoteFolder, RUNS_LOCALLY_MESSAGE } from '../core/remote-window';
 
@@ -38,8 +38,8 @@ const MAX_PROGRAMS = 5;
 const MAX_DRILLS = 20;
 
 /** The programs of earlier drills, the most recent first. */
-export const rememberedPrograms = (workspaceState: Memento): readonly RememberedProgram[] =>
-  readDrilledPrograms(workspaceState.get<readonly RememberedProgram[]>(PROGRAMS_KEY));
+export const readRememberedPrograms = (workspaceState: Memento): readonly RememberedProgram[] =>
+  programsWithDrills(workspaceState.get<readonly RememberedProgram[]>(PROGRAMS_KEY));
 
 const isSameProgram = (a: ChosenProgram, b: ChosenProgram): boolean =>
   a.line === b.line && a.folder === b.folder && a.url === b.url;
@@ -50,7 +50,7 @@ export async function rememberProgram(
   drill: RememberedProgram['drills'][number],
 ): Promise<void> {
   const program = { line, folder, url };
-  const remembered = rememberedPrograms(workspaceState);
+  const remembered = readRememberedPrograms(workspaceState);
   const drills = [drill, ...(remembered.find((one) => isSameProgram(one, program))?.drills ?? [])].slice(
     0,
     MAX_DRILLS,
@@ -61,13 +61,13 @@ export async function rememberProgram(
 
 /** Forgets a program that no longer works. */
 export async function forgetProgram(workspaceState: Memento, program: ChosenProgram): Promise<void> {
-  const others = rememberedPrograms(workspaceState).filter((one) => !isSameProgram(one, program));
+  const others = readRememberedPrograms(workspaceState).filter((one) => !isSameProgram(one, program));
   await workspaceState.update(PROGRAMS_KEY, others);
 }
 
 /** @throws Failure in Restricted Mode */
 export const assertMayStartPrograms = (): void =>
-  assertTrusted(text('Programs are not started in Restricted Mode'));
+  assertWorkspaceTrusted(text('Programs are not started in Restricted Mode'));
 
 const localFolders = (): Uri[] =>
   (workspace.workspaceFolders?.map(({ uri }) => uri) ?? [defaultDialogFolder()]).filter(
@@ -75,35 +75,35 @@ const localFolders = (): Uri[] =>
   );
 
 /** The latest program that worked, or else a script of the workspace that keeps running. */
-export async function defaultProgram(workspaceState: Memento): Promise<ChosenProgram | undefined> {
+export async function findDefaultDrillProgram(workspaceState: Memento): Promise<ChosenProgram | undefined> {
   if (!workspace.isTrusted) return undefined;
-  const [latest] = rememberedPrograms(workspaceState);
+  const [latest] = readRememberedPrograms(workspaceState);
   if (latest) return latest;
   // Without a workspace, a script in the home folder is nothing that the user is working on.
   const scripts = workspace.workspaceFolders ? await findWorkspaceScripts(localFolders()) : [];
   return scripts.find(({ keepsRunning }) => keepsRunning)?.program;
 }
 
-interface WithProgram {
+interface ProgramAnswer {
   readonly program: ChosenProgram | undefined;
 }
 
-export const testClientsOnly = (): PromptChoice<'none'> => ({
+export const testClientsOnlyItem = (): PromptChoice<'none'> => ({
   value: 'none',
   label: t('Test clients only'),
   detail: t('Starts no program of yours. Those that are already connected are observed too.'),
 });
 
 /** Offers the commands of earlier drills and the workspace's scripts, another command, or none. It throws Failure. */
-export function programStep(workspaceState: Memento): PromptStep<WithProgram> {
-  return async (ask, current) => {
+export function chooseProgramStep(workspaceState: Memento): PromptStep<ProgramAnswer> {
+  return async (prompt, current) => {
     const folders = localFolders();
     const toChoice = (value: ChosenProgram, note: string | undefined): PromptChoice<ChosenProgram> => ({
       value,
       label: value.line,
       description: [note ?? [], folders.length > 1 ? value.folder : []].flat().join(' · '),
     });
-    const remembered = rememberedPrograms(workspaceState);
+    const remembered = readRememberedPrograms(workspaceState);
     const isNew = ({ program }: WorkspaceScript): boolean =>
       !remembered.some(({ line, folder }) => line === program.line && folder === program.folder);
     const items = findWorkspaceScripts(folders).then(
@@ -118,15 +118,19 @@ export function programStep(workspaceState: Memento): PromptStep<WithProgram> {
             detail: t('For the programs of this window, install Topology Lab on the remote side.'),
           }),
         },
-        testClientsOnly(),
+        testClientsOnlyItem(),
       ],
     );
     for (;;) {
-      const chosen = await ask.pick({ placeholder: t('Select the command that starts your program'), items });
+      const chosen = await prompt.pick({
+        placeholder: t('Select the command that starts your program'),
+        items,
+      });
       if (chosen === undefined) return undefined;
       if (chosen === 'none') return { program: undefined };
       assertMayStartPrograms();
-      const program = chosen === 'other' ? await askForProgram(ask.title, folders, current.program) : chosen;
+      const program =
+        chosen === 'other' ? await askForProgram(prompt.title, folders, current.program) : chosen;
       if (program) return { program };
     }
   };
@@ -158,16 +162,16 @@ async function findFolderScripts(uri: Uri): Promise<WorkspaceScript[]> {
   const manifest = parseJson(await readFileText('package.json'));
   const scripts = isRecord(manifest) && isRecord(manifest.scripts) ? manifest.scripts : {};
   const names = new Set([...LONG_RUNNING_SCRIPTS.filter((name) => name in scripts), ...Object.keys(scripts)]);
-  const packageScripts = [...names].filter(isScriptName).map((name) => ({
+  const packageScripts = [...names].filter(isSafeNpmScriptName).map((name) => ({
     program: { line: name === 'start' ? 'npm start' : `npm run ${name}`, folder },
     scriptBody: String(scripts[name]),
     keepsRunning: LONG_RUNNING_SCRIPTS.includes(name),
   }));
   // This is what npm starts in the absence of a script.
-  const hasServer = !('start' in scripts) && (await readFileText('server.js')) !== undefined;
+  const hasServerJs = !('start' in scripts) && (await readFileText('server.js')) !== undefined;
   return [
     ...packageScripts,
-    ...(hasServer ? [{ program: { line: 'node server.js', folder }, keepsRunning: true }] : []),
+    ...(hasServerJs ? [{ program: { line: 'node server.js', folder }, keepsRunning: true }] : []),
   ];
 }
 
@@ -187,8 +191,8 @@ function askForProgram(
           : text('Start your program yourself, and then run a failure drill.'),
       },
     );
-  const lineStep: PromptStep<ChosenProgram> = async (ask, program) => {
-    const line = await ask.inputText({
+  const commandLineStep: PromptStep<ChosenProgram> = async (prompt, program) => {
+    const line = await prompt.inputText({
       prompt: t(
         'Your program gets REDIS_URL and related environment variables. It has to keep using the topology until it is stopped.',
       ),
@@ -199,16 +203,16 @@ function askForProgram(
     });
     return line === undefined ? undefined : { ...program, line: line.trim() };
   };
-  const folderStep: PromptStep<ChosenProgram> = async (ask, program) => {
-    const folder = await ask.pick({
+  const folderStep: PromptStep<ChosenProgram> = async (prompt, program) => {
+    const folder = await prompt.pick({
       placeholder: t('Select the folder to run your program in'),
       items: folders.map(({ fsPath }) => ({ value: fsPath, label: fsPath })),
       isActive: (value) => value === currentProgram?.folder,
     });
     return folder === undefined ? undefined : { ...program, folder };
   };
-  const steps = otherFolders.length > 0 ? [lineStep, folderStep] : [lineStep];
-  return askSteps({ title, isNested: true }, steps, {
+  const steps = otherFolders.length > 0 ? [commandLineStep, folderStep] : [commandLineStep];
+  return runPromptSteps({ title, isNested: true }, steps, {
     line: currentProgram?.line ?? '',
     folder: first.fsPath,
   });

@@ -6,7 +6,7 @@ import { type ClusterCheckRecording, startClusterCheck } from '../../drills/clus
 import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
 import type { CommandHandler } from '../core/command-context';
 import { setContextKey } from '../core/context-keys';
-import { inform, offerCommand } from '../core/dialogs/inform';
+import { commandButton, showInfoNotification } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { t } from '../core/localize';
@@ -31,18 +31,18 @@ export const checkClusterCommand: CommandHandler = async (baseContext, args) => 
     });
   const { id, name, spec } = topology;
   const title = t('Cluster check of {0}', name);
-  const stopped = new Promise<void>(setStopCallback);
+  const stopRequested = new Promise<void>(setStopCallback);
   try {
     const recording = await withNotificationProgress(context.log, title, true, (operation) =>
       startClusterCheck(context, id, [], operation),
     );
-    inform(
+    showInfoNotification(
       context.log,
       t('Recording what programs send to {0}. Start your program or its tests now.', name),
       { title: t('Stop and Show Report'), run: () => requestStop?.() },
-      offerCommand(t('Set REDIS_URL…'), 'redisTopologyLab.runWith', id),
+      commandButton(t('Set REDIS_URL…'), 'redisTopologyLab.runWith', id),
     );
-    await showRecordingStatus(name, recording, Promise.race([stopped, recording.ended]));
+    await showRecordingStatus(name, recording, Promise.race([stopRequested, recording.ended]));
     const check = await withNotificationProgress(context.log, title, true, recording.stop);
     await context.showReport(
       title,
@@ -62,7 +62,7 @@ export const stopClusterCheckCommand: CommandHandler = async () => {
 async function showRecordingStatus(
   name: string,
   recording: ClusterCheckRecording,
-  until: Promise<unknown>,
+  recordingEnded: Promise<unknown>,
 ): Promise<void> {
   const item = window.createStatusBarItem(STOP_COMMAND, StatusBarAlignment.Left);
   const update = (): void => {
@@ -74,7 +74,7 @@ async function showRecordingStatus(
   update();
   item.show();
   const timer = setInterval(update, 500);
-  await until;
+  await recordingEnded;
   clearInterval(timer);
   item.dispose();
 }

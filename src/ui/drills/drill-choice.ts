@@ -1,20 +1,20 @@
 import type { Memento } from 'vscode';
-import { Failure, requireExisting } from '../../core/model/failure';
+import { Failure, requireTopologyExists } from '../../core/model/failure';
 import type { Fault } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import type { Shape } from '../../core/model/spec';
+import type { TopologyShape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import { possibleFaults } from '../../drills/drill/plan-drill';
 import type { OldConnectionsMode } from '../../drills/programs/old-connections';
-import { type ChosenProgram, defaultProgram, rememberedPrograms } from './choose-program';
+import { type ChosenProgram, findDefaultDrillProgram, readRememberedPrograms } from './choose-program';
 
 /** How the program of a drill finds the master. */
-export type ProgramConnection = 'endpoint' | 'nodes';
+export type ProgramConnectionMode = 'endpoint' | 'nodes';
 
 /** The ways to connect to each shape. The default comes first. */
-export const CONNECTIONS_BY_SHAPE: Readonly<
-  Record<Shape, readonly [ProgramConnection, ...ProgramConnection[]]>
+export const CONNECTION_MODES_BY_SHAPE: Readonly<
+  Record<TopologyShape, readonly [ProgramConnectionMode, ...ProgramConnectionMode[]]>
 > = {
   replication: ['endpoint'],
   sentinel: ['endpoint', 'nodes'],
@@ -27,7 +27,7 @@ export interface DrillChoice {
   readonly program: ChosenProgram | undefined;
   /** The path of a script to run, instead of a program. */
   readonly script?: string | undefined;
-  readonly connection: ProgramConnection;
+  readonly connection: ProgramConnectionMode;
   readonly oldConnections: OldConnectionsMode;
   readonly fault: Fault;
   /** The id of the node to break; by default a master, and one that the program uses. */
@@ -43,27 +43,35 @@ export interface ProgramStartProblem {
 }
 
 /** Says how to get the variables for sentinels, if the topology has sentinels and the drill hides them. */
-export function connectionAdvice(shape: Shape, { connection }: DrillChoice): Text | undefined {
+export function sentinelConnectionAdvice(
+  shape: TopologyShape,
+  { connection }: DrillChoice,
+): Text | undefined {
   return shape === 'sentinel' && connection === 'endpoint'
     ? text('If your program reads REDIS_SENTINELS, change “Connects to” from “One address” to “Sentinels”.')
     : undefined;
 }
 
 /** The question to ask again after a program did not get to work. @param isIdle false if the program has exited */
-export function startProblemOf(shape: Shape, choice: DrillChoice, isIdle: boolean): ProgramStartProblem {
+export function guessProgramStartProblem(
+  shape: TopologyShape,
+  choice: DrillChoice,
+  isIdle: boolean,
+): ProgramStartProblem {
   if (isIdle) return { field: 'url', url: choice.program?.url };
-  return { field: connectionAdvice(shape, choice) ? 'connection' : 'program' };
+  return { field: sentinelConnectionAdvice(shape, choice) ? 'connection' : 'program' };
 }
 
 /** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */
-export function connectionChoiceOf(
-  shape: Shape,
+export function connectionChoiceOfEarlierDrill(
+  shape: TopologyShape,
   drill: { readonly oldConnections?: OldConnectionsMode | undefined } | undefined,
 ): Pick<DrillChoice, 'connection' | 'oldConnections'> {
   const previousConnection = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
   return {
     connection:
-      CONNECTIONS_BY_SHAPE[shape].find((one) => one === previousConnection) ?? CONNECTIONS_BY_SHAPE[shape][0],
+      CONNECTION_MODES_BY_SHAPE[shape].find((one) => one === previousConnection) ??
+      CONNECTION_MODES_BY_SHAPE[shape][0],
     oldConnections: drill?.oldConnections ?? 'keep',
   };
 }
@@ -74,8 +82,8 @@ export async function defaultDrillChoice(
   { shape }: TopologySnapshot,
 ): Promise<DrillChoice> {
   return {
-    program: await defaultProgram(workspaceState),
-    ...connectionChoiceOf(shape, rememberedPrograms(workspaceState)[0]?.drills[0]),
+    program: await findDefaultDrillProgram(workspaceState),
+    ...connectionChoiceOfEarlierDrill(shape, readRememberedPrograms(workspaceState)[0]?.drills[0]),
     fault: 'freeze',
     victim: undefined,
   };
@@ -93,7 +101,7 @@ export function breakableNodes(topology: TopologySnapshot): NodeSnapshot[] {
 
 /** @throws Failure if the node is gone, or if none is running */
 export function chosenVictim(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
-  if (victim !== undefined) return requireExisting(topology.nodes.find(({ id }) => id === victim));
+  if (victim !== undefined) return requireTopologyExists(topology.nodes.find(({ id }) => id === victim));
   const [node] = breakableNodes(topology);
   if (!node) throw new Failure(text('No node of {0} is running', topology.name));
   return node;
@@ -112,7 +120,7 @@ export const offeredFaults = (topology: TopologySnapshot, choice: DrillChoice): 
 ];
 
 /** Fits the other answers to the node: a program is only started for a master. @throws Failure */
-export function fitChoiceToVictim(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
+export function adaptChoiceToVictim(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
   const node = chosenVictim(topology, choice);
   const faults = offeredFaults(topology, choice);
   return {

@@ -3,40 +3,41 @@ import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, text } from '../../core/model/text';
 import { proposeDrill } from '../../drills/drill/drill';
-import { drillProgram, type ProgramToDrill } from '../../drills/drill/drill-program';
-import { connectionHint } from '../../drills/drill/with-programs/connection-hint';
+import { type ProgramToDrill, runDrillWithProgram } from '../../drills/drill/drill-program';
+import { describeWhereToConnect } from '../../drills/drill/with-programs/connection-hint';
 import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
-import { shellCommandLabel } from '../../drills/programs/child-program';
-import { forwardNodes, isPublishedOnlyOnLoopback } from '../../drills/programs/forward-nodes';
-import { openEndpoint } from '../../drills/programs/master-endpoint';
-import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
+import { programLabelOfShellLine } from '../../drills/programs/child-program';
+import { isPublishedOnlyOnLoopback, openNodeForwarders } from '../../drills/programs/forward-nodes';
+import { openMasterEndpoint } from '../../drills/programs/master-endpoint';
+import { prepareProgramConnectionSettings } from '../../topologies/connection-code/program-access';
 import type { CommandContext } from '../core/command-context';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { localize, t } from '../core/localize';
 import { assertMayStartPrograms, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
 import {
-  connectionAdvice,
   type DrillChoice,
+  guessProgramStartProblem,
   isVictimUndecided,
   type ProgramStartProblem,
-  startProblemOf,
+  sentinelConnectionAdvice,
 } from './drill-choice';
-import { openedEndpoint } from './endpoint';
-import { offerUrl } from './offer-url';
+import { findOpenEndpoint } from './endpoint';
+import { askToRequestPrintedUrl } from './offer-url';
 import { ProgramTerminal } from './program-terminal';
 
 /** The latest attempts of this window whose programs did not get to work, by topology id. They are never stored. */
 const failedChoices = new Map<string, DrillChoice>();
 
 /** The answers of the previous attempt if its program did not get to work, without a URL that did not help. */
-export const failedChoice = (topologyId: string): DrillChoice | undefined => failedChoices.get(topologyId);
+export const lastFailedDrillChoice = (topologyId: string): DrillChoice | undefined =>
+  failedChoices.get(topologyId);
 
 /**
  * Starts a program of the user's, breaks a master, and stops the program.
  * @returns when the fault began
  * @throws Failure, Cancelled
  */
-export async function drillUserProgram(
+export async function runDrillWithUserProgram(
   context: CommandContext,
   topology: TopologySnapshot,
   choice: DrillChoice & { readonly program: ChosenProgram },
@@ -47,7 +48,7 @@ export async function drillUserProgram(
   const { id } = topology;
   const { fault, victim } = choice;
   let { program } = choice;
-  const access = await prepareProgramAccess(monitor, id, storageFolder);
+  const access = await prepareProgramConnectionSettings(monitor, id, storageFolder);
   const oldConnections = choice.connection === 'endpoint' ? choice.oldConnections : undefined;
 
   const victimName = isVictimUndecided(topology, choice)
@@ -59,12 +60,13 @@ export async function drillUserProgram(
     program.line,
     program.folder,
   );
-  if (mustConfirm) await confirm({ ...proposal, remarks: [startRemark, ...proposal.remarks] }, t('Start'));
+  if (mustConfirm)
+    await confirmInDialog({ ...proposal, remarks: [startRemark, ...proposal.remarks] }, t('Start'));
   context.openDashboard(id);
 
   const title = t('Failure drill on {0}', topology.name);
-  const command = shellCommandLabel(program.line);
-  const terminal = new ProgramTerminal(command);
+  const commandLabel = programLabelOfShellLine(program.line);
+  const terminal = new ProgramTerminal(commandLabel);
   const failedUrl = failedChoices.get(id)?.startProblem?.url;
   failedChoices.delete(id);
   let startProblem: ProgramStartProblem | undefined;
@@ -74,51 +76,56 @@ export async function drillUserProgram(
     const url = startProblem.field === 'url' ? undefined : program.url;
     failedChoices.set(id, { ...choice, program: { ...program, url }, startProblem });
     const { what, why } = error;
-    const advice = [connectionAdvice(topology.shape, choice), error.next].filter((one) => one !== undefined);
+    const advice = [sentinelConnectionAdvice(topology.shape, choice), error.next].filter(
+      (one) => one !== undefined,
+    );
     const next = joinTexts(advice, ' ');
     throw new Failure(what, { why, next, remedies: ['retry', 'showLog'], cause: error });
   };
-  const { at } = await runWithProgress(context, title, async (operation, report) => {
+  const { at } = await runWithProgressAndLossPrompt(context, title, async (operation, report) => {
     const cancelableOperation = {
       ...operation,
-      signal: AbortSignal.any([operation.signal, terminal.closed]),
+      signal: AbortSignal.any([operation.signal, terminal.closedSignal]),
     };
-    const sharedEndpoint = oldConnections && openedEndpoint(id);
+    const sharedEndpoint = oldConnections && findOpenEndpoint(id);
     // If we open an endpoint just for this program, every connection to it counts as the program's, as in the CLI.
     const dedicatedEndpoint =
       oldConnections && !sharedEndpoint
-        ? await openEndpoint(context, { id, access }, { program: command }, cancelableOperation)
+        ? await openMasterEndpoint(context, { id, access }, { program: commandLabel }, cancelableOperation)
         : undefined;
     const usedEndpoint = sharedEndpoint ?? dedicatedEndpoint;
     const forwardedNodes =
       !usedEndpoint && isPublishedOnlyOnLoopback(context, id)
-        ? await forwardNodes(context, { id, access }, command, cancelableOperation)
+        ? await openNodeForwarders(context, { id, access }, commandLabel, cancelableOperation)
         : undefined;
     const { variables } = usedEndpoint ?? forwardedNodes ?? access;
     const programToDrill: ProgramToDrill = {
-      command,
+      command: commandLabel,
       start: () => terminal.start(program, variables),
-      hint: async () => connectionHint(command, variables),
+      getConnectionHint: async () => describeWhereToConnect(commandLabel, variables),
       // Without a button, VS Code shows one line, which ends before the address.
       warn: (message) => void window.showWarningMessage(localize(message), t('Close')),
       proxy: usedEndpoint
         ? { endpoint: usedEndpoint.endpoint, ...(oldConnections && { oldConnections }) }
         : forwardedNodes,
       url: parseRequestUrl(program.url ?? ''),
-      async offerUrl(until) {
-        const url = await offerUrl({ title, command, printedUrl: terminal.printedUrl, failedUrl }, until);
+      async offerUrl(signal) {
+        const url = await askToRequestPrintedUrl(
+          { title, command: commandLabel, printedUrl: terminal.printedUrl, failedUrl },
+          signal,
+        );
         if (url) program = { ...program, url: url.href };
         return url;
       },
       noteUnusable(isIdle) {
-        startProblem = startProblemOf(topology.shape, { ...choice, program }, isIdle);
+        startProblem = guessProgramStartProblem(topology.shape, { ...choice, program }, isIdle);
       },
       urlAdvice: text(
         'Your program has to connect with REDIS_URL and related variables, or with copied connection code. If it is a web server, enter a URL that makes it use Redis.',
       ),
     };
     try {
-      return await drillProgram(
+      return await runDrillWithProgram(
         context,
         await monitor.query(id),
         programToDrill,

@@ -3,11 +3,11 @@ import { type Memento, window } from 'vscode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { proposeDrill } from '../../drills/drill/drill';
-import { DEFAULT_SCRIPT_TIMEOUT_MS, scriptCommand } from '../../drills/drill/runbook';
-import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
+import { DEFAULT_SCRIPT_TIMEOUT_MS, resolveScriptCommand } from '../../drills/drill/runbook';
+import { prepareProgramConnectionSettings } from '../../topologies/connection-code/program-access';
 import type { CommandContext } from '../core/command-context';
 import { defaultDialogFolder } from '../core/dialogs/chosen-files';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import type { PromptStep } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
 import { assertMayStartPrograms } from './choose-program';
@@ -18,17 +18,17 @@ import { ProgramTerminal } from './program-terminal';
 const SCRIPT_KEY = 'drill.script';
 
 /** The path of the script that was run last. */
-export function lastScript(workspaceState: Memento): string | undefined {
+export function lastDrillScriptPath(workspaceState: Memento): string | undefined {
   const path = workspaceState.get<unknown>(SCRIPT_KEY);
   return typeof path === 'string' ? path : undefined;
 }
 
 /** Offers the last script, another file, or none. A script takes the place of the program, and at first of the fault. */
-export const scriptStep =
+export const chooseScriptStep =
   (workspaceState: Memento): PromptStep<DrillChoice> =>
-  async (ask, choice) => {
-    const lastPath = choice.script ?? lastScript(workspaceState);
-    const chosen = await ask.pick<{ readonly path: string } | 'other' | 'none'>({
+  async (prompt, choice) => {
+    const lastPath = choice.script ?? lastDrillScriptPath(workspaceState);
+    const chosen = await prompt.pick<{ readonly path: string } | 'other' | 'none'>({
       placeholder: t('Select the script to run while the test clients write'),
       items: [
         ...(lastPath
@@ -40,9 +40,14 @@ export const scriptStep =
     });
     if (chosen === undefined) return undefined;
     if (chosen === 'none') return { ...choice, script: undefined };
-    const script = chosen === 'other' ? await askForFile() : chosen.path;
-    if (script === undefined) return undefined;
-    return { ...choice, script, program: undefined, fault: choice.script ? choice.fault : 'none' };
+    const scriptPath = chosen === 'other' ? await askForFile() : chosen.path;
+    if (scriptPath === undefined) return undefined;
+    return {
+      ...choice,
+      script: scriptPath,
+      program: undefined,
+      fault: choice.script ? choice.fault : 'none',
+    };
   };
 
 async function askForFile(): Promise<string | undefined> {
@@ -55,32 +60,36 @@ async function askForFile(): Promise<string | undefined> {
  * @returns when the drill's measurement began
  * @throws Failure, Cancelled
  */
-export async function drillScript(
+export async function runDrillWithScript(
   context: CommandContext,
   topology: TopologySnapshot,
   { script, fault, victim }: DrillChoice & { readonly script: string },
   mustConfirm: boolean,
 ): Promise<number> {
   assertMayStartPrograms();
-  const commandArgs = await scriptCommand(script);
-  const { variables } = await prepareProgramAccess(context.monitor, topology.id, context.storageFolder);
+  const commandArgs = await resolveScriptCommand(script);
+  const { variables } = await prepareProgramConnectionSettings(
+    context.monitor,
+    topology.id,
+    context.storageFolder,
+  );
   const name = basename(script);
   const terminal = new ProgramTerminal(name);
-  const start = () =>
+  const startScript = () =>
     terminal.start({ line: script, folder: dirname(script), words: commandArgs }, variables);
   const request = { node: victim, fault: fault === 'none' ? undefined : fault };
-  const runbook = { name, limitMs: DEFAULT_SCRIPT_TIMEOUT_MS, start };
+  const runbook = { name, timeoutMs: DEFAULT_SCRIPT_TIMEOUT_MS, start: startScript };
   const proposal = await proposeDrill(context, topology, request, undefined, runbook);
   const remarks = [text('The drill runs {0}.', script), ...proposal.remarks];
-  if (mustConfirm) await confirm({ ...proposal, remarks }, t('Start'));
+  if (mustConfirm) await confirmInDialog({ ...proposal, remarks }, t('Start'));
   await context.workspaceState.update(SCRIPT_KEY, script);
   context.openDashboard(topology.id);
-  const report = await runWithProgress(
+  const report = await runWithProgressAndLossPrompt(
     context,
     t('Failure drill on {0}', topology.name),
     (operation, reportProgress) =>
       proposal.run(
-        { ...operation, signal: AbortSignal.any([operation.signal, terminal.closed]) },
+        { ...operation, signal: AbortSignal.any([operation.signal, terminal.closedSignal]) },
         reportProgress,
       ),
   );

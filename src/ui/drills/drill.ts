@@ -9,31 +9,31 @@ import { FAULTS } from '../../core/model/observed/drill-report';
 import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
-import { TopologyBusy } from '../../core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../core/sessions/topology-locks';
 import { proposeDrill, sharedContainerDrillWarnings } from '../../drills/drill/drill';
-import { drillDocument, programsDocument } from '../../drills/drill/drill-reports';
+import { drillReportDocument, programImpactDocument } from '../../drills/drill/drill-reports';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
-import { planPossibleDrill } from '../../drills/drill/prepare-drill';
+import { planDrillOrThrow } from '../../drills/drill/prepare-drill';
 import { undoInterruptedDrill } from '../../drills/drill/undo-interrupted-drill';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { chooseFileToSave, displayPathOf, writeChosenFile } from '../core/dialogs/chosen-files';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { chooseFileToSave, displayPathOf, writeFileToUri } from '../core/dialogs/chosen-files';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { errorSentence, localize, t } from '../core/localize';
-import { FailedAfterAnswers } from '../core/run-command';
+import { ResumableFailure } from '../core/run-command';
 import { isSelectedInTree } from '../core/tree/selection';
-import { chooseDrill } from './choose-drill';
-import { rememberedPrograms } from './choose-program';
+import { askForDrillChoice } from './choose-drill';
+import { readRememberedPrograms } from './choose-program';
 import {
   breakableNodes,
   chosenVictim,
-  connectionChoiceOf,
+  connectionChoiceOfEarlierDrill,
   type DrillChoice,
   defaultDrillChoice,
 } from './drill-choice';
-import { drillUserProgram, failedChoice } from './drill-program';
-import { drillScript, lastScript } from './drill-script';
-import { endpointInUse } from './endpoint';
+import { lastFailedDrillChoice, runDrillWithUserProgram } from './drill-program';
+import { lastDrillScriptPath, runDrillWithScript } from './drill-script';
+import { findEndpointWithPrograms } from './endpoint';
 
 const TOPOLOGY_PROMPT = text('Select a topology for the failure drill');
 
@@ -44,24 +44,28 @@ const TOPOLOGY_PROMPT = text('Select a topology for the failure drill');
 export const drillCommand: CommandHandler = async (baseContext, args) => {
   const [id, faultArgument] = args;
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'switchable');
-  const victim = topology.nodes.find((node) => node.id === id)?.id;
+  const victimId = topology.nodes.find((node) => node.id === id)?.id;
   const fault = FAULTS.find((one) => one === faultArgument);
   const defaultChoice =
-    failedChoice(topology.id) ?? (await defaultDrillChoice(context.workspaceState, topology));
+    lastFailedDrillChoice(topology.id) ?? (await defaultDrillChoice(context.workspaceState, topology));
   if (!fault) {
     // A program is drilled on a master that it uses, whichever row is selected.
-    const selected = defaultChoice.program
+    const selectedNode = defaultChoice.program
       ? undefined
       : breakableNodes(topology).find((node) => isSelectedInTree(node.id));
-    return drillFromSummary(context, topology.id, { ...defaultChoice, victim: victim ?? selected?.id });
+    return showSummaryAndRunDrill(context, topology.id, {
+      ...defaultChoice,
+      victim: victimId ?? selectedNode?.id,
+    });
   }
-  const choice = { ...defaultChoice, program: undefined, startProblem: undefined, fault, victim };
-  if (!victim || endpointInUse(topology.id)) return drillFromSummary(context, topology.id, choice);
+  const choice = { ...defaultChoice, program: undefined, startProblem: undefined, fault, victim: victimId };
+  if (!victimId || findEndpointWithPrograms(topology.id))
+    return showSummaryAndRunDrill(context, topology.id, choice);
   await startDrill(context, topology.id, choice, true);
 };
 
 /** Repeats the drill of a program or script whose time is the second argument. Without one, it is the usual drill. */
-export const drillProgramCommand: CommandHandler = async (baseContext, args) => {
+export const repeatProgramDrillCommand: CommandHandler = async (baseContext, args) => {
   const [, drillTime] = args;
   if (typeof drillTime !== 'number') return drillCommand(baseContext, args.slice(0, 1));
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'switchable');
@@ -73,20 +77,20 @@ export const drillProgramCommand: CommandHandler = async (baseContext, args) => 
       .latest(id, MAX_ACTIVITY_ENTRIES)
       .flatMap(({ drill }) => drill ?? [])
       .find(isRequestedDrill) ?? {};
-  const program = rememberedPrograms(workspaceState).find(({ drills }) => drills.some(isRequestedDrill));
+  const program = readRememberedPrograms(workspaceState).find(({ drills }) => drills.some(isRequestedDrill));
   const programChoice = program && {
     program,
-    ...connectionChoiceOf(shape, program.drills.find(isRequestedDrill)),
+    ...connectionChoiceOfEarlierDrill(shape, program.drills.find(isRequestedDrill)),
   };
   if (programChoice && fault)
     return startDrill(context, id, { ...programChoice, fault, victim: undefined }, true);
-  const defaultChoice = failedChoice(id) ?? (await defaultDrillChoice(workspaceState, topology));
-  const lastScriptPath = workspace.isTrusted ? lastScript(workspaceState) : undefined;
+  const defaultChoice = lastFailedDrillChoice(id) ?? (await defaultDrillChoice(workspaceState, topology));
+  const lastScriptPath = workspace.isTrusted ? lastDrillScriptPath(workspaceState) : undefined;
   const scriptChoice = script && {
     program: undefined,
     script: lastScriptPath && basename(lastScriptPath) === script.name ? lastScriptPath : undefined,
   };
-  await drillFromSummary(context, id, {
+  await showSummaryAndRunDrill(context, id, {
     ...defaultChoice,
     ...programChoice,
     ...scriptChoice,
@@ -96,29 +100,32 @@ export const drillProgramCommand: CommandHandler = async (baseContext, args) => 
 };
 
 /** @throws Failure, Cancelled */
-async function drillFromSummary(
+async function showSummaryAndRunDrill(
   context: CommandContext,
   id: string,
   initialChoice: DrillChoice,
 ): Promise<void> {
-  const { monitor, workspaceState: state } = context;
+  const { monitor, workspaceState } = context;
   const topology = await monitor.query(id);
   assertActionPossible(topology, 'drill');
   let mustConfirm = true;
-  const plan = async (choice: DrillChoice): Promise<DrillPlan> => {
+  const planDrill = async (choice: DrillChoice): Promise<DrillPlan> => {
     // The summary may have been open for a long time.
     const currentTopology = monitor.store.get(id) ?? topology;
-    const planned = await planPossibleDrill(
+    const drillPlan = await planDrillOrThrow(
       monitor,
       currentTopology,
       chosenVictim(currentTopology, choice),
       choice.fault,
     );
-    mustConfirm = needsDrillConfirmation(context, currentTopology, planned);
-    return planned;
+    mustConfirm = needsDrillConfirmation(context, currentTopology, drillPlan);
+    return drillPlan;
   };
-  const isEndpointInUse = endpointInUse(id) !== undefined;
-  const choice = await chooseDrill({ topology, state, isEndpointInUse, plan }, initialChoice);
+  const isEndpointInUse = findEndpointWithPrograms(id) !== undefined;
+  const choice = await askForDrillChoice(
+    { topology, state: workspaceState, isEndpointInUse, planDrill },
+    initialChoice,
+  );
   await startDrill(context, id, choice, mustConfirm);
 }
 
@@ -132,22 +139,22 @@ async function startDrill(
   const { program, script } = choice;
   try {
     const topology = await context.monitor.query(id);
-    const at = program
-      ? await drillUserProgram(context, topology, { ...choice, program }, mustConfirm)
+    const drillTime = program
+      ? await runDrillWithUserProgram(context, topology, { ...choice, program }, mustConfirm)
       : script
-        ? await drillScript(context, topology, { ...choice, script }, mustConfirm)
-        : await drillTestClients(context, topology, choice, mustConfirm);
-    context.openDashboard(id, { drill: at });
+        ? await runDrillWithScript(context, topology, { ...choice, script }, mustConfirm)
+        : await runDrillWithTestClients(context, topology, choice, mustConfirm);
+    context.openDashboard(id, { drill: drillTime });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    throw new FailedAfterAnswers(error, {
-      retry: () => drillFromSummary(context, id, (program && failedChoice(id)) ?? choice),
+    throw new ResumableFailure(error, {
+      retry: () => showSummaryAndRunDrill(context, id, (program && lastFailedDrillChoice(id)) ?? choice),
     });
   }
 }
 
 /** @returns when the fault began @throws Failure, Cancelled */
-async function drillTestClients(
+async function runDrillWithTestClients(
   context: CommandContext,
   topology: TopologySnapshot,
   choice: DrillChoice,
@@ -155,21 +162,21 @@ async function drillTestClients(
 ): Promise<number> {
   const { fault, oldConnections } = choice;
   const node = chosenVictim(topology, choice);
-  const endpoint = endpointInUse(topology.id);
+  const endpoint = findEndpointWithPrograms(topology.id);
   const endpointOptions = endpoint && { endpoint, oldConnections };
   const proposal = await proposeDrill(context, topology, { node: node.id, fault }, endpointOptions);
-  if (mustConfirm) await confirm(proposal, t('Start'));
+  if (mustConfirm) await confirmInDialog(proposal, t('Start'));
   context.openDashboard(topology.id);
-  return (await runWithProgress(context, t('Failure drill on {0}', node.name), proposal.run)).at;
+  return (await runWithProgressAndLossPrompt(context, t('Failure drill on {0}', node.name), proposal.run)).at;
 }
 
-/** Copies a report as Markdown. @param at when the drill's fault or the event began, which identifies it. @throws Failure */
+/** Copies a report as Markdown. @param drillTime when the drill's fault or the event began, which identifies it. @throws Failure */
 export async function copyDrillReport(
   context: CommandContext,
   topologyId: string,
-  at: number,
+  drillTime: number,
 ): Promise<void> {
-  await env.clipboard.writeText(buildReportFile(context, topologyId, at).content);
+  await env.clipboard.writeText(buildReportFile(context, topologyId, drillTime).content);
   window.setStatusBarMessage(t('Copied the report'), 3000);
 }
 
@@ -177,26 +184,26 @@ export async function copyDrillReport(
 export async function saveDrillReport(
   context: CommandContext,
   topologyId: string,
-  at: number,
+  drillTime: number,
 ): Promise<void> {
-  const { name, content } = buildReportFile(context, topologyId, at);
+  const { name, content } = buildReportFile(context, topologyId, drillTime);
   const target = await chooseFileToSave(name, { filters: { Markdown: ['md'] } });
-  await writeChosenFile(target, content, 0o644);
+  await writeFileToUri(target, content, 0o644);
   window.setStatusBarMessage(t('Saved {0}', displayPathOf(target)), 5000);
 }
 
-function buildReportFile({ monitor, activity }: CommandContext, topologyId: string, at: number) {
+function buildReportFile({ monitor, activity }: CommandContext, topologyId: string, drillTime: number) {
   const topologyName = monitor.store.get(topologyId)?.name;
-  const isRequestedEntry = ({ drill, programs }: ActivityEntry) => (drill ?? programs)?.at === at;
+  const isRequestedEntry = ({ drill, programs }: ActivityEntry) => (drill ?? programs)?.at === drillTime;
   const { drill, programs } = activity.latest(topologyId, MAX_ACTIVITY_ENTRIES).find(isRequestedEntry) ?? {};
-  const timestamp = new Date(at).toISOString().slice(0, 16).replace(/\D/g, '-');
+  const timestamp = new Date(drillTime).toISOString().slice(0, 16).replace(/\D/g, '-');
   const toFile = (name: string, report: ReportDocument) => ({
     name: `${topologyName}-${name}-${timestamp}.md`,
     content: renderMarkdown(report, localize),
   });
-  if (topologyName !== undefined && drill) return toFile('drill', drillDocument(topologyName, drill));
+  if (topologyName !== undefined && drill) return toFile('drill', drillReportDocument(topologyName, drill));
   if (topologyName !== undefined && programs)
-    return toFile('programs', programsDocument(topologyName, programs));
+    return toFile('programs', programImpactDocument(topologyName, programs));
   throw new Failure(text('This report no longer exists.'));
 }
 
@@ -216,7 +223,7 @@ export async function undoInterruptedDrills(context: CommandContext): Promise<vo
       if (summary) void window.showInformationMessage(localize(summary));
     } catch (error) {
       // Most likely another window is already cleaning up. If not, the next list of containers leads here again.
-      if (error instanceof TopologyBusy) {
+      if (error instanceof TopologyBusyFailure) {
         handledDrillIds.delete(drill.id);
         continue;
       }
@@ -237,6 +244,6 @@ export function needsDrillConfirmation(
   { victim, remarks }: DrillPlan,
 ): boolean {
   const node = topology.nodes.find(({ id }) => id === victim.id);
-  const hasBystanders = node !== undefined && sharedContainerDrillWarnings(monitor, node).length > 0;
-  return topology.origin !== 'created' || remarks.length > 0 || hasBystanders;
+  const sharesContainer = node !== undefined && sharedContainerDrillWarnings(monitor, node).length > 0;
+  return topology.origin !== 'created' || remarks.length > 0 || sharesContainer;
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
-import { askForLine, validationError } from '../core/dialogs/prompt';
+import { promptForText, validationError } from '../core/dialogs/prompt';
 import { t } from '../core/localize';
 
 /** A program that works without requests has begun to work by then, so no URL is offered for it. ms */
@@ -13,7 +13,7 @@ export const validateRequestUrl = (input: string): ReturnType<typeof validationE
     ? undefined
     : validationError(text('Use an http or https URL without a login, such as http://localhost:3000/.'));
 
-interface UrlOffer {
+interface UrlPromptOptions {
   readonly title: string;
   /** What to call the program. */
   readonly command: string;
@@ -27,22 +27,22 @@ interface UrlOffer {
  * @param signal withdraws the offer
  * @returns undefined if the offer is declined or withdrawn
  */
-export async function offerUrl(
-  { title, command, printedUrl, failedUrl }: UrlOffer,
+export async function askToRequestPrintedUrl(
+  { title, command, printedUrl, failedUrl }: UrlPromptOptions,
   signal: AbortSignal,
 ): Promise<URL | undefined> {
   const { href } = await printedUrl;
   await sleep(OFFER_DELAY_MS);
   if (signal.aborted) return undefined;
-  const hasFailed = href === parseRequestUrl(failedUrl ?? '')?.href;
-  const input = await askForLine(title, {
-    prompt: hasFailed
+  const didUrlFailBefore = href === parseRequestUrl(failedUrl ?? '')?.href;
+  const input = await promptForText(title, {
+    prompt: didUrlFailBefore
       ? t('{0} is idle, and {1} did not work last time. Enter a URL that makes it use Redis.', command, href)
       : t(
           '{0} is idle, and has printed this URL. Request it during the drill, so that it uses Redis?',
           command,
         ),
-    value: hasFailed ? '' : href,
+    value: didUrlFailBefore ? '' : href,
     validate: validateRequestUrl,
     signal,
   });

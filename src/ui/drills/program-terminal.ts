@@ -1,6 +1,6 @@
 import { EventEmitter, type Pseudoterminal, type Terminal, window } from 'vscode';
 import { stripControlChars } from '../../core/model/quoting';
-import { printedUrlReader } from '../../drills/drill/with-programs/printed-url';
+import { createPrintedUrlReader } from '../../drills/drill/with-programs/printed-url';
 import {
   type BackgroundProgram,
   isWindows,
@@ -28,7 +28,7 @@ export class ProgramTerminal implements Pseudoterminal {
   readonly onDidWrite = this.#writeEmitter.event;
   readonly #closeController = new AbortController();
   /** Aborted when the user closes the terminal or presses Ctrl+C in it. */
-  readonly closed: AbortSignal = this.#closeController.signal;
+  readonly closedSignal: AbortSignal = this.#closeController.signal;
   readonly #printedUrl = Promise.withResolvers<URL>();
   /** The first local URL that the program prints. It stays pending if there is none. */
   readonly printedUrl = this.#printedUrl.promise;
@@ -54,15 +54,15 @@ export class ProgramTerminal implements Pseudoterminal {
     this.#print(`> ${stripControlChars(line)}\n\n`);
     // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe,
     // and on Windows, it and Java write in the system's code page.
-    const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
-    const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_UTF8_OPTIONS}`.trim();
+    const { ELECTRON_RUN_AS_NODE: _, ...inheritedEnv } = await withPythonEnvironment(process.env, folder);
+    const JAVA_TOOL_OPTIONS = `${inheritedEnv.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_UTF8_OPTIONS}`.trim();
     const [program, ...args] = commandArgs ?? [line];
     const child = startProcess(program, args, {
       shell: !commandArgs,
       cwd: folder,
       env: {
         PYTHONUNBUFFERED: '1',
-        ...inherited,
+        ...inheritedEnv,
         PYTHONIOENCODING: 'utf-8',
         JAVA_TOOL_OPTIONS,
         ...variables,
@@ -75,7 +75,7 @@ export class ProgramTerminal implements Pseudoterminal {
       output
         ?.setEncoding('utf8')
         .on('data', (chunk: string) => this.#print(chunk))
-        .on('data', printedUrlReader(this.#printedUrl.resolve));
+        .on('data', createPrintedUrlReader(this.#printedUrl.resolve));
     const { exited, stop } = await superviseProgram(
       child,
       this.label,
@@ -96,7 +96,7 @@ export class ProgramTerminal implements Pseudoterminal {
 
   /** Makes room for the report. The output can still be read in the terminal's tab. */
   hide(): void {
-    if (!this.closed.aborted) this.#terminal?.hide();
+    if (!this.closedSignal.aborted) this.#terminal?.hide();
   }
 
   open(): void {

@@ -1,22 +1,22 @@
 import { StatusBarAlignment, window } from 'vscode';
 import { Cancelled } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { watchPrograms } from '../../drills/programs/programs';
+import { watchProgramsUntilNextFailure } from '../../drills/programs/programs';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import type { CommandId } from '../command-ids';
 import type { CommandHandler } from '../core/command-context';
-import { inform } from '../core/dialogs/inform';
+import { showInfoNotification } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { localize, t } from '../core/localize';
 
 const WATCH_COMMAND: CommandId = 'redisTopologyLab.watchPrograms';
 
 /** The controllers that end the watches of this window, by topology id. */
-const watches = new Map<string, AbortController>();
+const watchControllersByTopologyId = new Map<string, AbortController>();
 
 /** Stops the watch of a topology. @returns whether there was one */
 function stopWatch(topologyId: unknown): boolean {
-  const controller = watches.get(String(topologyId));
+  const controller = watchControllersByTopologyId.get(String(topologyId));
   controller?.abort();
   return controller !== undefined;
 }
@@ -33,7 +33,7 @@ export const watchProgramsCommand: CommandHandler = async (baseContext, args) =>
   const { id, name } = topology;
   if (stopWatch(id)) return;
   const controller = new AbortController();
-  watches.set(id, controller);
+  watchControllersByTopologyId.set(id, controller);
   const item = window.createStatusBarItem(WATCH_COMMAND, StatusBarAlignment.Left);
   item.name = t('Watch My Programs');
   item.text = `$(eye) ${name}`;
@@ -44,14 +44,18 @@ export const watchProgramsCommand: CommandHandler = async (baseContext, args) =>
   item.command = { command: WATCH_COMMAND, title: item.name, arguments: [id] };
   item.show();
   try {
-    const { at, programs } = await watchPrograms(context, topology, controller.signal);
-    const showReport = { title: t('Show Report'), run: () => context.openDashboard(id, { drill: at }) };
-    inform(context.log, t('{0}: {1}', name, localize(summarizePrograms(programs))), showReport);
+    const { at, programs } = await watchProgramsUntilNextFailure(context, topology, controller.signal);
+    const showReportButton = { title: t('Show Report'), run: () => context.openDashboard(id, { drill: at }) };
+    showInfoNotification(
+      context.log,
+      t('{0}: {1}', name, localize(summarizePrograms(programs))),
+      showReportButton,
+    );
   } catch (error) {
     if (!(error instanceof Cancelled)) throw error;
     window.setStatusBarMessage(t('No longer watching the programs that use {0}', name), 3000);
   } finally {
     item.dispose();
-    watches.delete(id);
+    watchControllersByTopologyId.delete(id);
   }
 };

@@ -24,22 +24,25 @@ export async function withPythonEnvironment(
   folder: string,
 ): Promise<NodeJS.ProcessEnv> {
   const resource = Uri.file(folder);
-  const python = extensions.getExtension<PythonApi | undefined>('ms-python.python');
-  const api = python?.isActive ? python.exports?.environments : undefined;
+  const pythonExtension = extensions.getExtension<PythonApi | undefined>('ms-python.python');
+  const api = pythonExtension?.isActive ? pythonExtension.exports?.environments : undefined;
   if (!api || workspace.getConfiguration('python', resource).get('terminal.activateEnvironment') === false)
     return variables;
   const { executable, environment } =
     (await api.resolveEnvironment(api.getActiveEnvironmentPath(resource))) ?? {};
   if (!executable?.uri || !environment) return variables;
-  const root = environment.folderUri.fsPath;
+  const environmentFolder = environment.folderUri.fsPath;
   const isConda = environment.type === 'Conda';
   const isWindows = process.platform === 'win32';
-  const condaFolders = isConda && isWindows ? [join(root, 'Library', 'bin'), join(root, 'Scripts')] : [];
+  const condaFolders =
+    isConda && isWindows
+      ? [join(environmentFolder, 'Library', 'bin'), join(environmentFolder, 'Scripts')]
+      : [];
   // Windows usually spells it Path.
   const pathVariable = (isWindows && Object.keys(variables).find((name) => /^path$/i.test(name))) || 'PATH';
   return {
     ...variables,
-    [isConda ? 'CONDA_PREFIX' : 'VIRTUAL_ENV']: root,
+    [isConda ? 'CONDA_PREFIX' : 'VIRTUAL_ENV']: environmentFolder,
     [pathVariable]: [dirname(executable.uri.fsPath), ...condaFolders, variables[pathVariable]]
       .filter(Boolean)
       .join(delimiter),

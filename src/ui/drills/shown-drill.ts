@@ -1,19 +1,19 @@
-import type { Store } from '../../core/monitor/store';
+import type { TopologyStore } from '../../core/monitor/store';
 import { type RunningDrill, runningDrills } from '../../drills/drill/running-drills';
 
 /** Decides which drill a topology's dashboard shows: that of this window, or else one that the engine lists. */
-export class DashboardDrill {
+export class DashboardDrillSelector {
   /** The record of this window's last drill. The engine lists it for a moment after that has ended. */
   #localRecordId: string | undefined;
 
   constructor(
-    private readonly store: Store,
+    private readonly store: TopologyStore,
     private readonly topologyId: string,
   ) {}
 
   current(): RunningDrill | undefined {
     const nodes = this.store.get(this.topologyId)?.nodes ?? [];
-    const [listedDrill] = this.store.liveDrills.flatMap((record) =>
+    const [listedDrill] = this.store.runningDrills.flatMap((record) =>
       nodes.filter(({ id }) => id === record.node).map(({ name }) => ({ ...record, victim: name })),
     );
     const localDrill = runningDrills.get(this.topologyId);

@@ -3,7 +3,7 @@ import { hasEntrySucceeded } from '../../learn/console/entry';
 import { type ConfirmCommand, ConsoleSession } from '../../learn/console-session/session';
 import type { ConsoleCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
-import { confirm } from '../core/dialogs/confirm';
+import { confirmInDialog } from '../core/dialogs/confirm';
 import { t } from '../core/localize';
 
 /** The consoles of open dashboards, by topology id. */
@@ -13,7 +13,9 @@ const consoleSessions = new Map<string, ConsoleSession>();
 const confirmFromDashboard =
   (context: CommandContext, topologyId: string): ConfirmCommand =>
   (title, remarks) =>
-    confirm({ title, remarks, lines: [] }, t('Run Command')).finally(() => context.openDashboard(topologyId));
+    confirmInDialog({ title, remarks, lines: [] }, t('Run Command')).finally(() =>
+      context.openDashboard(topologyId),
+    );
 
 /** @throws Failure */
 export async function runConsoleCall(
@@ -28,7 +30,7 @@ export async function runConsoleCall(
   );
   switch (call.action) {
     case 'replay':
-      return session.replay();
+      return session.resendEntriesAndGetInput();
     case 'keep':
       return session.saveUnsentInput(call.unsent);
     case 'commands':

@@ -1,36 +1,41 @@
 import { type QuickPickItem, QuickPickItemKind, Uri, window } from 'vscode';
-import { Failure, requireExisting, warnOnError } from '../../core/model/failure';
+import { Failure, requireTopologyExists, warnOnError } from '../../core/model/failure';
 import { serverImagesAmong } from '../../core/model/images/official-images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { type ExercisePlan, localizedStringToText } from '../../core/stored/exercise-plan';
-import { COURSE } from '../../learn/exercises/course';
-import { assertEngineCanRun, endExercise, exerciseSpec, startExercise } from '../../learn/exercises/exercise';
+import { BUNDLED_EXERCISES } from '../../learn/exercises/course';
+import {
+  assertEngineSupportsExercise,
+  endExercise,
+  specForExercise,
+  startExercise,
+} from '../../learn/exercises/exercise';
 import { parseExerciseFile } from '../../learn/exercises/file/exercise-file';
 import { isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
 import { exercisePlanOf } from '../../learn/exercises/plan-of';
 import {
-  type ExerciseResult,
+  type ExerciseResultSummary,
   isSameExercise,
   listExerciseResults,
   storeExerciseResult,
 } from '../../learn/exercises/results';
-import { doExerciseStep } from '../../learn/exercises/runner/runner';
+import { solveStepForLearner } from '../../learn/exercises/runner/runner';
 import { currentBuiltInStep, currentStepIndex } from '../../learn/goals/exercise-steps';
 import { tearDownTopology } from '../../topologies/create/create';
 import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import { fileNameOf } from '../../topologies/topology-file/topology-file-name';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { askInDialog, assertTrusted, runWithProgress } from '../core/dialogs/confirm';
+import { askInDialog, assertWorkspaceTrusted, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
-import { FailedAfterAnswers } from '../core/run-command';
-import { saveExerciseReport } from '../diagnosis/report';
-import { confirmFileContents, openFile } from '../topologies/topology-file-commands';
-import { createWizardContext, defaultImage } from '../topologies/wizard/draft';
+import { ResumableFailure } from '../core/run-command';
+import { saveExerciseReportCommand } from '../diagnosis/report';
+import { confirmCreationFromFile, openDocumentOrFail } from '../topologies/topology-file-commands';
+import { configuredDefaultImage, createWizardContext } from '../topologies/wizard/draft';
 
 const DEFAULT_TOPOLOGY_NAME = 'learn';
 
@@ -40,29 +45,33 @@ export const startExerciseCommand: CommandHandler = async (baseContext) =>
 
 async function chooseExercise(context: CommandContext): Promise<void> {
   const results = await listExerciseResults(context);
-  const inProgress = context.monitor.store.topologies.filter((one) => currentStepIndex(one) !== undefined);
+  const topologiesInProgress = context.monitor.store.topologies.filter(
+    (one) => currentStepIndex(one) !== undefined,
+  );
   const findInProgress = (plan: ExercisePlan): TopologySnapshot | undefined =>
-    inProgress.find(({ exercise }) => exercise && isSameExercise(exercisePlanOf(exercise), plan));
+    topologiesInProgress.find(({ exercise }) => exercise && isSameExercise(exercisePlanOf(exercise), plan));
   const separator = (label: string): QuickPickItem => ({ label, kind: QuickPickItemKind.Separator });
   const kindLabels = { wiring: t('Wiring'), experiment: t('Experiments'), repair: t('Repairs') };
   const items: (QuickPickItem & { readonly plan?: ExercisePlan })[] = [
-    ...[...Map.groupBy(Object.values(COURSE), ({ kind = 'experiment' }) => kind)].flatMap(([kind, plans]) => [
-      separator(kindLabels[kind]),
-      ...plans.map((plan) => ({
-        label: localize(localizedStringToText(plan.title)),
-        description: describeProgress(
+    ...[...Map.groupBy(Object.values(BUNDLED_EXERCISES), ({ kind = 'experiment' }) => kind)].flatMap(
+      ([kind, plans]) => [
+        separator(kindLabels[kind]),
+        ...plans.map((plan) => ({
+          label: localize(localizedStringToText(plan.title)),
+          description: describeProgress(
+            plan,
+            results.find((one) => isSameExercise(one.plan, plan)),
+            findInProgress(plan),
+          ),
+          detail: localize(localizedStringToText(plan.summary ?? '')),
           plan,
-          results.find((one) => isSameExercise(one.plan, plan)),
-          findInProgress(plan),
-        ),
-        detail: localize(localizedStringToText(plan.summary ?? '')),
-        plan,
-      })),
-    ]),
+        })),
+      ],
+    ),
     ...(results.length > 0 ? [separator(''), { label: t('Save Report…') }] : []),
   ];
   const { plan } = await quickPick(items, { placeHolder: t('Select an exercise') });
-  if (!plan) return saveExerciseReport(context, []);
+  if (!plan) return saveExerciseReportCommand(context, []);
   const inProgressTopology = findInProgress(plan);
   const choices = [{ label: t('Continue') }, { label: t('Begin Again') }];
   if (
@@ -70,12 +79,12 @@ async function chooseExercise(context: CommandContext): Promise<void> {
     (await quickPick(choices, { placeHolder: t('This exercise is in progress') })) === choices[0]
   )
     return context.openDashboard(inProgressTopology.id);
-  await beginExercise(context, plan);
+  await replaceAndStartExercise(context, plan);
 }
 
 function describeProgress(
   plan: ExercisePlan,
-  result?: ExerciseResult,
+  result?: ExerciseResultSummary,
   inProgressTopology?: TopologySnapshot,
 ): string {
   const isDone = result !== undefined && result.done >= result.count;
@@ -95,34 +104,34 @@ function describeProgress(
  * @param image counts only if the plan names none
  * @throws Failure, Cancelled
  */
-export async function beginExercise(
+export async function replaceAndStartExercise(
   context: CommandContext,
   plan: ExercisePlan,
   image?: string,
 ): Promise<void> {
   const { monitor, log } = context;
-  const { defaultImage, takenNames, withFreePorts, localImages } = await createWizardContext(monitor);
+  const { defaultImage, listTakenNames, withFreePorts, listLocalImages } = await createWizardContext(monitor);
   // Whatever is sure to be refused is refused while the present exercise still exists.
-  exerciseSpec(plan, DEFAULT_TOPOLOGY_NAME, image ?? defaultImage);
-  await assertEngineCanRun(await monitor.connect(), plan);
-  await removeExercises(context, plan);
-  const usedNames = await takenNames();
+  specForExercise(plan, DEFAULT_TOPOLOGY_NAME, image ?? defaultImage);
+  await assertEngineSupportsExercise(await monitor.connect(), plan);
+  await confirmAndRemoveExercises(context, plan);
+  const usedNames = await listTakenNames();
   let name = DEFAULT_TOPOLOGY_NAME;
   for (let n = 2; usedNames.includes(name); n++) name = `${DEFAULT_TOPOLOGY_NAME}${n}`;
-  const spec = exerciseSpec(plan, name, image ?? defaultImage);
+  const spec = specForExercise(plan, name, image ?? defaultImage);
   const id = await withNotificationProgress(log, t('Creating {0}', name), true, async (operation) =>
     startExercise(context, await withFreePorts(spec), operation, plan),
   ).catch(async (error: unknown) => {
     if (!(error instanceof Failure)) throw error;
-    const mayChoose = error.remedies.includes('chooseImage') && plan.topology.image === undefined;
-    const availableImages = mayChoose ? serverImagesAmong(await localImages()) : [];
+    const mayChooseImage = error.remedies.includes('chooseImage') && plan.topology.image === undefined;
+    const availableImages = mayChooseImage ? serverImagesAmong(await listLocalImages()) : [];
     const chooseImage: CommandHandler = async () => {
       const items = availableImages.map((label) => ({ label }));
       const { label } = await quickPick(items, { placeHolder: t('Select an image that this engine has') });
-      await beginExercise(context, plan, label);
+      await replaceAndStartExercise(context, plan, label);
     };
-    throw new FailedAfterAnswers(error, {
-      retry: () => beginExercise(context, plan, image),
+    throw new ResumableFailure(error, {
+      retry: () => replaceAndStartExercise(context, plan, image),
       ...(availableImages.length > 0 && { chooseImage }),
     });
   });
@@ -131,7 +140,7 @@ export async function beginExercise(
 }
 
 /** An exercise that was ended is an ordinary topology, and stays. The dashboard of `learn` passes to its successor. */
-async function removeExercises(context: CommandContext, nextPlan: ExercisePlan): Promise<void> {
+async function confirmAndRemoveExercises(context: CommandContext, nextPlan: ExercisePlan): Promise<void> {
   const { monitor, log } = context;
   // Another window may have ended one.
   await monitor.relist();
@@ -152,10 +161,10 @@ async function removeExercises(context: CommandContext, nextPlan: ExercisePlan):
 /** Like Next Exercise, it keeps the image, which the user may already have had to replace. */
 export const restartExerciseCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, text('Select an exercise'), 'exercise');
-  const plan = exercisePlanOf(requireExisting(topology.exercise));
-  if (!Object.values(COURSE).some((coursePlan) => deepEqual(coursePlan, plan)))
-    assertTrusted(text('Exercise files are not used in Restricted Mode'));
-  await beginExercise(context, plan, topology.spec?.image);
+  const plan = exercisePlanOf(requireTopologyExists(topology.exercise));
+  if (!Object.values(BUNDLED_EXERCISES).some((coursePlan) => deepEqual(coursePlan, plan)))
+    assertWorkspaceTrusted(text('Exercise files are not used in Restricted Mode'));
+  await replaceAndStartExercise(context, plan, topology.spec?.image);
 };
 
 /** After the last exercise of the course, or somebody else's, it shows the course. */
@@ -166,12 +175,14 @@ export const nextExerciseCommand: CommandHandler = async (baseContext, args) => 
     text('Select an exercise'),
     'exerciseDone',
   );
-  const plans = Object.values(COURSE);
+  const plans = Object.values(BUNDLED_EXERCISES);
   const index = plans.findIndex((plan) =>
-    isSameExercise(plan, exercisePlanOf(requireExisting(topology.exercise))),
+    isSameExercise(plan, exercisePlanOf(requireTopologyExists(topology.exercise))),
   );
   const nextPlan = index < 0 ? undefined : plans[index + 1];
-  await (nextPlan ? beginExercise(context, nextPlan, topology.spec?.image) : chooseExercise(context));
+  await (nextPlan
+    ? replaceAndStartExercise(context, nextPlan, topology.spec?.image)
+    : chooseExercise(context));
 };
 
 export const doExerciseStepCommand: CommandHandler = async (baseContext, args) => {
@@ -181,8 +192,8 @@ export const doExerciseStepCommand: CommandHandler = async (baseContext, args) =
     text('Select an exercise'),
     'exerciseStep',
   );
-  await runWithProgress(context, t('Do It for Me'), (operation) =>
-    doExerciseStep(context, topology, operation),
+  await runWithProgressAndLossPrompt(context, t('Do It for Me'), (operation) =>
+    solveStepForLearner(context, topology, operation),
   );
 };
 
@@ -201,17 +212,21 @@ export const endExerciseCommand: CommandHandler = async (baseContext, args) => {
 
 /** Starts the exercise of the given file, or of the one in the active editor. */
 export const startExerciseFileCommand: CommandHandler = async (baseContext, [fileArgument]) => {
-  assertTrusted(text('Exercise files are not used in Restricted Mode'));
+  assertWorkspaceTrusted(text('Exercise files are not used in Restricted Mode'));
   const uri = fileArgument instanceof Uri ? fileArgument : window.activeTextEditor?.document.uri;
   if (!uri || !isExerciseFile(uri.path))
     throw new Failure(text('Open a file whose name ends with {0} first.', '.redis-exercise.json'));
-  const document = await openFile(uri);
+  const document = await openDocumentOrFail(uri);
   const plan = parseExerciseFile(document.getText(), uri.path);
   const context = await chooseEngine(baseContext, []);
-  await confirmFileContents(
+  await confirmCreationFromFile(
     context,
-    { spec: exerciseSpec(plan, 'learn', defaultImage()), mark: hashFileUri(document.uri), seed: undefined },
+    {
+      spec: specForExercise(plan, 'learn', configuredDefaultImage()),
+      mark: hashFileUri(document.uri),
+      seed: undefined,
+    },
     text('Create the topology of the exercise in {0}?', fileNameOf(uri.path)),
   );
-  await beginExercise(context, plan);
+  await replaceAndStartExercise(context, plan);
 };

@@ -1,73 +1,91 @@
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { storeExerciseResult } from '../../learn/exercises/results';
-import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
-import { stepCount } from '../../learn/goals/exercise-steps';
-import type { StepCall } from '../../protocol';
+import {
+  answerQuestion,
+  recordHelpRequest,
+  runStepActions,
+  watchCurrentStepChecks,
+} from '../../learn/exercises/runner/runner';
+import { exerciseStepCount } from '../../learn/goals/exercise-steps';
+import type { ExerciseStepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
 import { errorSentence } from '../core/localize';
-import { runCommand } from '../core/run-command';
+import { runCommandReportingErrors } from '../core/run-command';
 import { restartExerciseCommand } from './exercise';
-import { stepStatuses } from './step-statuses';
+import { exerciseStepStatuses } from './step-statuses';
 
 /**
  * By topology id: the function that stops the watch of an open dashboard, and the controller of the actions that are
  * running.
  */
-const watches = new Map<string, () => void>();
-const runningActions = new Map<string, AbortController>();
+const stopWatchByTopologyId = new Map<string, () => void>();
+const actionControllersByTopologyId = new Map<string, AbortController>();
 
 /** A failure is also kept for the panel to show. @throws Failure, Cancelled */
-export async function runStepCall(context: CommandContext, id: string, call: StepCall): Promise<void> {
+export async function runExerciseStepCall(
+  context: CommandContext,
+  topologyId: string,
+  call: ExerciseStepCall,
+): Promise<void> {
   if (call.action === 'watch' || call.action === 'unwatch') {
-    watches.get(id)?.();
-    watches.delete(id);
-    if (call.action === 'watch') watches.set(id, watchExercise(context, id));
+    stopWatchByTopologyId.get(topologyId)?.();
+    stopWatchByTopologyId.delete(topologyId);
+    if (call.action === 'watch') stopWatchByTopologyId.set(topologyId, watchExercise(context, topologyId));
     return;
   }
   const { step } = call;
-  stepStatuses.update(id, { step, failure: undefined });
+  exerciseStepStatuses.update(topologyId, { step, failure: undefined });
   try {
-    if (call.action === 'answer') await answerQuestion(context, id, step, call.choice);
-    else if (call.action === 'help') await askForHelp(context, id, step, call.help);
-    else if (call.action === 'run') await runActions(context, id, step);
-    else if (call.action === 'cancel') runningActions.get(id)?.abort();
-    else await runCommand(context, 'redisTopologyLab.startExercise', [id], restartExerciseCommand);
+    if (call.action === 'answer') await answerQuestion(context, topologyId, step, call.choice);
+    else if (call.action === 'help') await recordHelpRequest(context, topologyId, step, call.help);
+    else if (call.action === 'run') await runActions(context, topologyId, step);
+    else if (call.action === 'cancel') actionControllersByTopologyId.get(topologyId)?.abort();
+    else
+      await runCommandReportingErrors(
+        context,
+        'redisTopologyLab.startExercise',
+        [topologyId],
+        restartExerciseCommand,
+      );
   } catch (error) {
-    if (!(error instanceof Cancelled)) stepStatuses.update(id, { step, failure: errorSentence(error) });
+    if (!(error instanceof Cancelled))
+      exerciseStepStatuses.update(topologyId, { step, failure: errorSentence(error) });
     throw error;
   }
 }
 
-async function runActions(context: CommandContext, id: string, step: number): Promise<void> {
+async function runActions(context: CommandContext, topologyId: string, stepIndex: number): Promise<void> {
   // The second click of a double click.
-  if (runningActions.has(id)) return;
+  if (actionControllersByTopologyId.has(topologyId)) return;
   const controller = new AbortController();
-  runningActions.set(id, controller);
+  actionControllersByTopologyId.set(topologyId, controller);
   const reportProgress = (message: Text | undefined): void =>
-    stepStatuses.update(id, { step, doing: message, missing: undefined });
+    exerciseStepStatuses.update(topologyId, { step: stepIndex, doing: message, missing: undefined });
   reportProgress(text('Running…'));
   try {
-    await runStepActions(context, id, step, { signal: controller.signal, step: reportProgress });
+    await runStepActions(context, topologyId, stepIndex, { signal: controller.signal, step: reportProgress });
   } finally {
-    runningActions.delete(id);
+    actionControllersByTopologyId.delete(topologyId);
     reportProgress(undefined);
   }
 }
 
 /** Checks the open step, and keeps the result once none is left. @returns a function that stops this */
-function watchExercise(context: CommandContext, id: string): () => void {
+function watchExercise(context: CommandContext, topologyId: string): () => void {
   const { store } = context.monitor;
   const isFinished = (): boolean => {
-    const progress = store.get(id)?.exercise;
-    return progress !== undefined && progress.done >= stepCount(progress);
+    const progress = store.get(topologyId)?.exercise;
+    return progress !== undefined && progress.done >= exerciseStepCount(progress);
   };
-  const stopChecking = watchSteps(context, id, (step, missing) => stepStatuses.update(id, { step, missing }));
+  const stopChecking = watchCurrentStepChecks(context, topologyId, (step, missing) =>
+    exerciseStepStatuses.update(topologyId, { step, missing }),
+  );
   let wasFinished = isFinished();
   const unsubscribe = store.subscribe(() => {
     if (wasFinished || !isFinished()) return;
     wasFinished = true;
-    storeExerciseResult(context, id).catch((error: unknown) =>
+    storeExerciseResult(context, topologyId).catch((error: unknown) =>
       context.notify(text('The result of the exercise could not be kept: {0}', errorMessage(error))),
     );
   });

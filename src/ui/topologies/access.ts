@@ -9,9 +9,9 @@ import {
 import {
   type Address,
   announcedClientLocation,
+  buildConnectionInfo,
   type ClientLocation,
   type ConnectionInfo,
-  connectionInfo,
   formatHostPort,
 } from '../../core/model/connection-info';
 import { Cancelled, Failure } from '../../core/model/failure';
@@ -21,52 +21,52 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { USER_NAMES, type UserName } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { requiresClientCertificates } from '../../core/model/topology';
-import { enterPassword } from '../../diagnosis/discovery/enter-password';
+import { tryAndSaveLogin } from '../../diagnosis/discovery/enter-password';
 import {
-  CODE_GENERATORS,
-  type CodeGenerator,
-  connectionCode,
+  CONNECTION_CODE_GENERATORS,
+  type ConnectionCodeGenerator,
+  generateConnectionCode,
 } from '../../topologies/connection-code/clients';
-import { announceEndpoints, endpointCommands } from '../../topologies/connection-code/endpoints';
-import { assertConnectable, writeCaFile } from '../../topologies/connection-code/program-access';
+import { announceEndpointCliCommands, announceEndpoints } from '../../topologies/connection-code/endpoints';
+import { assertReachableFromThisMachine, writeCaFile } from '../../topologies/connection-code/program-access';
 import type { SelectedNode } from '../../topologies/node-actions/node-actions';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { setContextKey } from '../core/context-keys';
-import { chooseFileToSave, writeChosenFile } from '../core/dialogs/chosen-files';
-import { confirm } from '../core/dialogs/confirm';
-import { inform, offerCommand, offerPassword } from '../core/dialogs/inform';
+import { chooseFileToSave, writeFileToUri } from '../core/dialogs/chosen-files';
+import { confirmInDialog } from '../core/dialogs/confirm';
+import { commandButton, copyPasswordButton, showInfoNotification } from '../core/dialogs/inform';
 import { pickDiscoveredNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
-import { openedEndpoint } from '../drills/endpoint';
+import { findOpenEndpoint } from '../drills/endpoint';
 
 /**
  * Copies code that connects a client to a topology. The code reads the password from the environment instead of
  * containing it.
  */
-export const copyConnectionCode: CommandHandler = async (baseContext, args) => {
+export const copyConnectionCodeCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology for the connection code');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
   const topology = await monitor.query(pickedTopology.id);
-  const items = CODE_GENERATORS.map((client) => ({ label: client.name, client }));
+  const items = CONNECTION_CODE_GENERATORS.map((client) => ({ label: client.name, client }));
   const { client } = await quickPick(items, { placeHolder: t('Select a client library') });
   const { location, endpoint } = await chooseClientLocation(
     topology,
-    connectionInfo(topology, 'host', false).onlyOn,
+    buildConnectionInfo(topology, 'host', false).onlyOn,
   );
-  const { code, info } = await connectionCode(context, topology, client, location, endpoint);
+  const { code, info } = await generateConnectionCode(context, topology, client, location, endpoint);
   await env.clipboard.writeText(code);
-  const certificateOffer =
+  const certificateButton =
     location === 'host' && !info.onlyOn
-      ? offerCommand(t('Set in New Terminals…'), 'redisTopologyLab.runWith', topology.id)
-      : offerCommand(t('Export CA Certificate…'), 'redisTopologyLab.exportCa', topology.id);
-  inform(
+      ? commandButton(t('Set in New Terminals…'), 'redisTopologyLab.runWith', topology.id)
+      : commandButton(t('Export CA Certificate…'), 'redisTopologyLab.exportCa', topology.id);
+  showInfoNotification(
     log,
     copiedCodeMessage(client, code, info, requiresClientCertificates(topology)),
-    ...(info.password ? [offerPassword(topology.id)] : []),
-    ...(code.includes(CA_FILE_VARIABLE) ? [certificateOffer] : []),
+    ...(info.password ? [copyPasswordButton(topology.id)] : []),
+    ...(code.includes(CA_FILE_VARIABLE) ? [certificateButton] : []),
     { title: t('Open in Editor'), run: () => showDocument(code, client.language) },
   );
 };
@@ -83,7 +83,7 @@ async function chooseClientLocation(
 ): Promise<ClientLocationChoice> {
   const { sharedNetwork, networkName = '' } = topology.nodes[0]?.container ?? {};
   const hostLabel = machine === undefined ? t('On this machine') : t('On {0}', machine);
-  const endpoint = openedEndpoint(topology.id)?.address;
+  const endpoint = findOpenEndpoint(topology.id)?.address;
   const items: (QuickPickItem & ClientLocationChoice)[] = [
     { label: hostLabel, description: t('through published ports'), location: 'host' },
     {
@@ -103,7 +103,7 @@ async function chooseClientLocation(
 
 /** The message that says what was copied, and what else the code needs to work. */
 function copiedCodeMessage(
-  client: CodeGenerator,
+  client: ConnectionCodeGenerator,
   code: string,
   { password, onlyOn }: ConnectionInfo,
   needsClientCertificate: boolean,
@@ -131,7 +131,7 @@ async function showDocument(content: string, language: string): Promise<void> {
 }
 
 /** Copies a topology's password without showing it. The second argument may name the user whose password is wanted. */
-export const copyPassword: CommandHandler = async (baseContext, args) => {
+export const copyPasswordCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to copy its password');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'secret');
   const requestedUser = USER_NAMES.find((user) => user === args[1]);
@@ -172,7 +172,7 @@ export const enterPasswordCommand: CommandHandler = async (baseContext, args) =>
   const nodes = await pickNodesWithSamePassword(monitor, chosenNodes);
   const login = await askForLogin(joinNames(nodes.map(({ node }) => node.name)));
   const ids = nodes.map(({ node }) => node.id);
-  await withViewProgress(log, (operation) => enterPassword(monitor, ids, login, operation));
+  await withViewProgress(log, (operation) => tryAndSaveLogin(monitor, ids, login, operation));
 };
 
 async function askForLogin(nodeNames: string): Promise<Login> {
@@ -192,7 +192,7 @@ async function askForLogin(nodeNames: string): Promise<Login> {
   return user === DEFAULT_USER ? { password } : { user, password };
 }
 
-const isLocked = ({ node, topology }: SelectedNode) =>
+const needsPassword = ({ node, topology }: SelectedNode) =>
   discoveredCapabilities(node, topology).includes('locked');
 
 /** Locked servers do not reveal what belongs together, so the user chooses which others have the same password. */
@@ -202,20 +202,20 @@ async function pickNodesWithSamePassword(
 ): Promise<readonly SelectedNode[]> {
   const lockedNodes = monitor.store.topologies
     .flatMap((topology) => topology.nodes.map((node) => ({ node, topology })))
-    .filter(isLocked);
+    .filter(needsPassword);
   if (lockedNodes.length <= chosenNodes.length) return chosenNodes;
   const items = lockedNodes.map((lockedNode) => ({
     label: lockedNode.node.name,
     description: localize(describeNode(lockedNode.node, lockedNode.topology)),
     picked: chosenNodes.some(({ topology }) => topology.id === lockedNode.topology.id),
-    one: lockedNode,
+    lockedNode,
   }));
   const picked = await window.showQuickPick(items, {
     canPickMany: true,
     placeHolder: t('Select the servers that use the same password'),
   });
   if (!picked || picked.length === 0) throw new Cancelled();
-  return picked.map(({ one }) => one);
+  return picked.map(({ lockedNode }) => lockedNode);
 }
 
 /**
@@ -227,18 +227,26 @@ export const chooseClientLocationCommand: CommandHandler = async (baseContext, a
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'announceable');
   const topology = await context.monitor.query(pickedTopology.id);
   const currentLocation = announcedClientLocation(topology);
-  const item = (location: ClientLocation, label: string, detail: string) => ({
+  const toLocationItem = (location: ClientLocation, label: string, detail: string) => ({
     label,
     detail,
     location,
     description: location === currentLocation ? t('current') : '',
   });
   const items = [
-    item('host', t('On this machine'), t('Nodes redirect clients to 127.0.0.1 and their published ports.')),
-    item('containers', t('In containers'), t('Nodes redirect clients to the addresses of their containers.')),
+    toLocationItem(
+      'host',
+      t('On this machine'),
+      t('Nodes redirect clients to 127.0.0.1 and their published ports.'),
+    ),
+    toLocationItem(
+      'containers',
+      t('In containers'),
+      t('Nodes redirect clients to the addresses of their containers.'),
+    ),
   ];
   const picked = await quickPick(items, { placeHolder: t('Where do your clients run?') });
-  if (topology.origin === 'discovered') await confirmChange(topology, picked.location);
+  if (topology.origin === 'discovered') await confirmEndpointChange(topology, picked.location);
   const title = t('Updating the endpoints of {0}', topology.name);
   const nodesWithoutConfigFile = await withNotificationProgress(context.log, title, true, (operation) =>
     announceEndpoints(context, topology, picked.location, operation),
@@ -248,7 +256,7 @@ export const chooseClientLocationCommand: CommandHandler = async (baseContext, a
     5000,
   );
   if (nodesWithoutConfigFile.length > 0)
-    inform(
+    showInfoNotification(
       context.log,
       t(
         'These nodes have no configuration file and lose the setting when they restart: {0}',
@@ -258,13 +266,16 @@ export const chooseClientLocationCommand: CommandHandler = async (baseContext, a
 };
 
 /** Before discovered servers are changed, the user sees what will be sent to them. */
-async function confirmChange({ name, nodes }: TopologySnapshot, location: ClientLocation): Promise<void> {
+async function confirmEndpointChange(
+  { name, nodes }: TopologySnapshot,
+  location: ClientLocation,
+): Promise<void> {
   const title = text('Change the endpoints that the nodes of {0} announce?', name);
   const remarks = [
     text('{0} was not created by this extension. All {1} nodes are changed.', name, nodes.length),
   ];
-  const lines = endpointCommands(location).map((command) => text('{0}', command));
-  await confirm({ title, remarks, lines }, t('Change'));
+  const lines = announceEndpointCliCommands(location).map((command) => text('{0}', command));
+  await confirmInDialog({ title, remarks, lines }, t('Change'));
 }
 
 /**
@@ -277,8 +288,8 @@ export const setTerminalVariablesCommand: CommandHandler = async (baseContext, a
   const { monitor, log, terminalEnvironment, storageFolder } = context;
   const topology = await monitor.query(pickedTopology.id);
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
-  const info = connectionInfo(topology, 'host', password !== undefined);
-  await assertConnectable(monitor, topology, info);
+  const info = buildConnectionInfo(topology, 'host', password !== undefined);
+  await assertReachableFromThisMachine(monitor, topology, info);
   const withPassword = password !== undefined && (await askToIncludePassword());
   const variables = clientEnvironmentOf(info, withPassword ? password : undefined);
   const caFile = await writeCaFile(monitor, topology.id, storageFolder);
@@ -289,8 +300,13 @@ export const setTerminalVariablesCommand: CommandHandler = async (baseContext, a
   setContextKey('inTerminals', true);
   const message = t('Set in new terminals: {0}.', joinNames(Object.keys(variables)));
   const isPasswordOmitted = password !== undefined && !withPassword;
-  const openTerminalOffer = { title: t('Open Terminal'), run: () => window.createTerminal().show() };
-  inform(log, message, openTerminalOffer, ...(isPasswordOmitted ? [offerPassword(topology.id)] : []));
+  const openTerminalButton = { title: t('Open Terminal'), run: () => window.createTerminal().show() };
+  showInfoNotification(
+    log,
+    message,
+    openTerminalButton,
+    ...(isPasswordOmitted ? [copyPasswordButton(topology.id)] : []),
+  );
 };
 
 async function askToIncludePassword(): Promise<boolean> {
@@ -301,12 +317,12 @@ async function askToIncludePassword(): Promise<boolean> {
         'Every program in the terminal can read the password from {0}.',
         `REDIS_URL, ${PASSWORD_VARIABLE}`,
       ),
-      with: true,
+      includesPassword: true,
     },
-    { label: t('Without the password'), with: false },
+    { label: t('Without the password'), includesPassword: false },
   ];
   const picked = await quickPick(items, { placeHolder: t('Include the password?') });
-  return picked.with;
+  return picked.includesPassword;
 }
 
 /** Removes these variables from terminals opened from now on. */
@@ -320,22 +336,22 @@ export const clearTerminalVariablesCommand: CommandHandler = async ({ terminalEn
  * Exports the certificate of a topology's authority, which its clients have to trust. The authority's private key stays
  * where it is.
  */
-export const exportCa: CommandHandler = async (baseContext, args) => {
+export const exportCaCertificateCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to export its CA certificate');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'certified');
   const certificate = await context.monitor.credentials.caCertificateOf(topology.id);
   if (certificate === undefined) throw new Failure(text('{0} does not use TLS', topology.name));
-  const target = await chooseFileToSave(`${topology.name}-ca.crt`, {
+  const targetFile = await chooseFileToSave(`${topology.name}-ca.crt`, {
     title: t('Export CA Certificate'),
     filters: { [t('Certificates')]: ['crt', 'pem'] },
   });
-  await writeChosenFile(target, certificate, 0o600);
-  const name = posix.basename(target.path);
+  await writeFileToUri(targetFile, certificate, 0o600);
+  const name = posix.basename(targetFile.path);
   const message = requiresClientCertificates(topology)
     ? t('Exported to {0}. Each client also needs a client certificate.', name)
     : t('Exported to {0}. Clients only need to trust this certificate.', name);
-  inform(context.log, message, {
+  showInfoNotification(context.log, message, {
     title: t('Open'),
-    run: () => commands.executeCommand('vscode.open', target),
+    run: () => commands.executeCommand('vscode.open', targetFile),
   });
 };

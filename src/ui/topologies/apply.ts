@@ -5,18 +5,18 @@ import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { onlyItem } from '../../core/model/util/collections';
 import { findFreeName } from '../../core/model/validate-spec';
-import { programsDocument } from '../../drills/drill/drill-reports';
-import { hasTroubledProgram } from '../../drills/programs/program-impact';
+import { programImpactDocument } from '../../drills/drill/drill-reports';
+import { hasFailedOrUncertainProgram } from '../../drills/programs/program-impact';
 import { summarizePrograms } from '../../drills/programs/programs-outcome';
 import { type ApplyProposal, proposeApply } from '../../topologies/apply/apply';
 import {
-  CannotChangeInPlace,
+  CannotChangeInPlaceFailure,
   describeDifference,
   isPortDifference,
   type SpecDifference,
 } from '../../topologies/apply/apply-plan';
 import { updateTopologyFileText } from '../../topologies/apply/edit-file';
-import { changeRequest, otherFileWarning } from '../../topologies/apply/requested-changes';
+import { applyRequestForFields, createdFromOtherFileWarning } from '../../topologies/apply/requested-changes';
 import { type ApplyRequest, specOfClone } from '../../topologies/apply/wanted-spec';
 import { proposeClone } from '../../topologies/clone/propose-clone';
 import { currentSpecOf } from '../../topologies/export/current-spec';
@@ -25,24 +25,28 @@ import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import { parseSpecFromFile } from '../../topologies/topology-file/topology-file';
 import { isTopologyFile, TOPOLOGY_FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
-import { offerDashboard, offerPassword } from '../core/dialogs/inform';
-import { isVisibleInActivity } from '../core/dialogs/notices';
+import {
+  confirmAndRunProposal,
+  confirmInDialog,
+  runWithProgressAndLossPrompt,
+} from '../core/dialogs/confirm';
+import { copyPasswordButton, openDashboardButton } from '../core/dialogs/inform';
+import { isResultVisibleInDashboard } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
-import { askSteps, type PromptStep } from '../core/dialogs/prompt';
+import { type PromptStep, runPromptSteps } from '../core/dialogs/prompt';
 import { localize, t } from '../core/localize';
-import { askForChanges } from './wizard/changes';
+import { askForSettingChanges } from './wizard/changes';
 import { createWizardContext, type WizardDraft } from './wizard/draft';
-import { imageStep, nameStep } from './wizard/name-image';
+import { imageStep, topologyNameStep } from './wizard/name-image';
 
 const TOPOLOGY_PROMPT = text('Select a topology to change');
 
 /** Changes the size or settings of a running topology. A second argument may name the field to begin with. */
 export const changeSettingsCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'replicable');
-  const current = currentSpecOf(await queryTopology(context, topology.id));
-  const fields = await askForChanges(await createWizardContext(context.monitor), current, args[1]);
-  await reviewAndApply(context, topology.id, changeRequest(fields));
+  const currentSpec = currentSpecOf(await queryTopology(context, topology.id));
+  const fields = await askForSettingChanges(await createWizardContext(context.monitor), currentSpec, args[1]);
+  await confirmAndApplyChange(context, topology.id, applyRequestForFields(fields));
 };
 
 /** Moves a running topology to another image, one node at a time. */
@@ -52,39 +56,41 @@ export const changeVersionCommand: CommandHandler = async (baseContext, args) =>
   const title = t('Change the version of {0} (now {1})', topology.name, currentImages);
   const step = imageStep(await createWizardContext(context.monitor));
   const { image } = await askOneStep(title, step, currentSpecOf(topology));
-  await reviewAndApply(context, topology.id, changeRequest({ image }));
+  await confirmAndApplyChange(context, topology.id, applyRequestForFields({ image }));
 };
 
 /**
  * Shows the plan for a change, and carries it out if the user agrees. Offers a copy for what cannot change in place.
- * @param mark identifies the topology file that asks for it
+ * @param fileUriHash identifies the topology file that asks for it
  * @throws Failure, Cancelled
  */
-export async function reviewAndApply(
+export async function confirmAndApplyChange(
   context: CommandContext,
   id: string,
   request: ApplyRequest,
-  mark?: string,
+  fileUriHash?: string,
 ): Promise<void> {
   const { monitor } = context;
   const topology = await queryTopology(context, id);
   const { name, shape } = topology;
   let proposal: ApplyProposal;
   try {
-    proposal = await runWithProgress(context, t('Planning the changes to {0}', name), (operation) =>
-      proposeApply(context, topology, request, operation),
+    proposal = await runWithProgressAndLossPrompt(
+      context,
+      t('Planning the changes to {0}', name),
+      (operation) => proposeApply(context, topology, request, operation),
     );
   } catch (error) {
-    if (error instanceof CannotChangeInPlace)
-      return offerCopy(context, topology, request, error.differences, mark);
+    if (error instanceof CannotChangeInPlaceFailure)
+      return offerToCreateCopy(context, topology, request, error.differences, fileUriHash);
     throw error;
   }
   if (!proposal.changes && proposal.differences.some(isPortDifference))
-    return offerCopy(context, topology, request, proposal.differences, mark);
-  const file = mark === undefined && proposal.changes ? await findTopologyFile(topology) : undefined;
-  const remarksOnFile = file ? [] : fileRemarks(topology, mark);
+    return offerToCreateCopy(context, topology, request, proposal.differences, fileUriHash);
+  const file = fileUriHash === undefined && proposal.changes ? await findTopologyFile(topology) : undefined;
+  const remarksOnFile = file ? [] : fileRemarks(topology, fileUriHash);
   if (proposal.changes)
-    await confirm(
+    await confirmInDialog(
       {
         ...proposal,
         remarks: [...remarksOnFile, ...proposal.remarks],
@@ -93,45 +99,50 @@ export async function reviewAndApply(
       t('Apply'),
     );
   const startedAt = monitor.now();
-  const applied = await runWithProgress(context, t('Changing {0}', name), proposal.run);
-  const { summary, programs, backup } = applied;
+  const applyResult = await runWithProgressAndLossPrompt(context, t('Changing {0}', name), proposal.run);
+  const { summary, programs, backup } = applyResult;
   const backupRemarks = backup === undefined ? [] : [text('The previous data is kept as "{0}".', backup)];
-  const remarks = [...applied.remarks, ...backupRemarks];
-  const fields = [
-    ...new Set([...Object.keys(request.fields), ...applied.differences.map(({ field }) => field)]),
+  const remarks = [...applyResult.remarks, ...backupRemarks];
+  const changedFields = [
+    ...new Set([...Object.keys(request.fields), ...applyResult.differences.map(({ field }) => field)]),
   ];
-  const offers = file
-    ? [{ title: t('Update File'), run: () => updateFile(file, proposal.wanted, fields) }]
+  const buttons = file
+    ? [{ title: t('Update File'), run: () => updateTopologyFile(file, proposal.wantedSpec, changedFields) }]
     : [];
   if (file)
     remarks.push(text('The file {0} does not contain this change yet.', workspace.asRelativePath(file.uri)));
-  const isUneventful = remarks.length === 0 && !hasTroubledProgram(programs);
-  if (isUneventful && isVisibleInActivity(context, id, summary)) return;
+  const isUneventful = remarks.length === 0 && !hasFailedOrUncertainProgram(programs);
+  if (isUneventful && isResultVisibleInDashboard(context, id, summary)) return;
   const cause = text('Changing {0}', name);
-  const showReport = {
+  const showReportButton = {
     title: t('Show Report'),
     run: () =>
-      context.showReport(localize(cause), programsDocument(name, { at: startedAt, cause, shape, programs })),
+      context.showReport(
+        localize(cause),
+        programImpactDocument(name, { at: startedAt, cause, shape, programs }),
+      ),
   };
   // Without a button, VS Code would show only the first line.
-  const dashboard = offerDashboard(id);
+  const dashboardButton = openDashboardButton(id);
   if (programs.length > 0) remarks.push(summarizePrograms(programs));
-  context.notify(summary, { offers: [...offers, programs.length > 0 ? showReport : dashboard] });
+  context.notify(summary, {
+    buttons: [...buttons, programs.length > 0 ? showReportButton : dashboardButton],
+  });
   for (const remark of remarks) context.notify(remark);
 }
 
-function fileRemarks(topology: TopologySnapshot, mark: string | undefined): Text[] {
-  if (mark === undefined) return topology.file ? [text('The topology file will not be updated.')] : [];
-  const warning = otherFileWarning(topology, mark);
+function fileRemarks(topology: TopologySnapshot, fileUriHash: string | undefined): Text[] {
+  if (fileUriHash === undefined) return topology.file ? [text('The topology file will not be updated.')] : [];
+  const warning = createdFromOtherFileWarning(topology, fileUriHash);
   return warning ? [warning] : [];
 }
 
-async function offerCopy(
+async function offerToCreateCopy(
   context: CommandContext,
   source: TopologySnapshot,
   request: ApplyRequest,
   differences: readonly SpecDifference[],
-  mark: string | undefined,
+  fileUriHash: string | undefined,
 ): Promise<void> {
   const targetSpec = specOfClone(currentSpecOf(source), request);
   const question = {
@@ -142,25 +153,28 @@ async function offerCopy(
     ],
     lines: [],
   };
-  await confirm(question, t('Create a Copy…'));
-  const surroundings = await createWizardContext(context.monitor);
-  const suggested = { ...targetSpec, name: findFreeName(source.name, await surroundings.takenNames()) };
+  await confirmInDialog(question, t('Create a Copy…'));
+  const wizardContext = await createWizardContext(context.monitor);
+  const suggestedSpec = {
+    ...targetSpec,
+    name: findFreeName(source.name, await wizardContext.listTakenNames()),
+  };
   const { name } = await askOneStep(
     t('Create a copy of {0}', source.name),
-    nameStep(surroundings),
-    suggested,
+    topologyNameStep(wizardContext),
+    suggestedSpec,
   );
-  const proposal = await proposeClone(context, source, { wanted: targetSpec, name, mark });
+  const proposal = await proposeClone(context, source, { wantedSpec: targetSpec, name, mark: fileUriHash });
   const progressTitle = t('Creating {0}', name);
-  const { id, summary, remarks } = await confirmAndRun(context, proposal, t('Create'), progressTitle);
+  const { id, summary, remarks } = await confirmAndRunProposal(context, proposal, t('Create'), progressTitle);
   await context.reveal(id);
-  const offers = [offerDashboard(id), ...(targetSpec.auth === 'none' ? [] : [offerPassword(id)])];
-  for (const message of [summary, ...remarks]) context.notify(message, { offers });
+  const buttons = [openDashboardButton(id), ...(targetSpec.auth === 'none' ? [] : [copyPasswordButton(id)])];
+  for (const message of [summary, ...remarks]) context.notify(message, { buttons });
 }
 
 /** Asks one of the wizard's questions. @throws Cancelled */
 async function askOneStep(title: string, step: PromptStep<WizardDraft>, spec: Spec): Promise<Spec> {
-  const draft = await askSteps({ title, isNested: true }, [step], { spec, password: undefined });
+  const draft = await runPromptSteps({ title, isNested: true }, [step], { spec, password: undefined });
   if (!draft) throw new Cancelled();
   return draft.spec;
 }
@@ -194,21 +208,26 @@ function topologyNameIn(document: TextDocument): string | undefined {
 }
 
 /** Writes changed fields to a topology file, and shows it. A file with unsaved edits is left for the user to save. */
-async function updateFile(document: TextDocument, spec: Spec, fields: readonly string[]): Promise<void> {
+async function updateTopologyFile(
+  document: TextDocument,
+  spec: Spec,
+  fields: readonly string[],
+): Promise<void> {
   const relativePath = workspace.asRelativePath(document.uri);
   try {
-    const { document: current } = await window.showTextDocument(document.uri);
-    const content = current.getText();
-    const wasSaved = !current.isDirty;
+    const { document: shownDocument } = await window.showTextDocument(document.uri);
+    const content = shownDocument.getText();
+    const wasSaved = !shownDocument.isDirty;
     const edit = new WorkspaceEdit();
     edit.replace(
-      current.uri,
-      new Range(current.positionAt(0), current.positionAt(content.length)),
-      updateTopologyFileText(content, current.uri.path, spec, fields),
+      shownDocument.uri,
+      new Range(shownDocument.positionAt(0), shownDocument.positionAt(content.length)),
+      updateTopologyFileText(content, shownDocument.uri.path, spec, fields),
     );
-    const isDone =
-      (await workspace.applyEdit(edit)) && (!wasSaved || !current.isDirty || (await current.save()));
-    if (!isDone) throw new Error('the editor could not change or save it');
+    const wasUpdated =
+      (await workspace.applyEdit(edit)) &&
+      (!wasSaved || !shownDocument.isDirty || (await shownDocument.save()));
+    if (!wasUpdated) throw new Error('the editor could not change or save it');
   } catch (error) {
     void window.showErrorMessage(t('{0} was not updated: {1}', relativePath, errorMessage(error)));
   }

@@ -5,40 +5,52 @@ import type { Backup } from '../../core/model/backup';
 import { topologyCapabilities } from '../../core/model/capabilities';
 import { Cancelled, Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { describeMembers } from '../../core/model/health/describe';
+import { describeShapeAndRoleCounts } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { userAction } from '../../core/model/user-actions';
+import { userActionTitle } from '../../core/model/user-actions';
 import { topologyNameProblem } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { ensureListed } from '../../core/monitor/known-topologies';
+import { ensureTopologiesListed } from '../../core/monitor/known-topologies';
 import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
 import {
+  backupExportFolderName,
   backupNameProblem,
-  exportFolderName,
   suggestedBackupName,
-  totalBytes,
-  totalKeys,
+  totalBackupBytes,
+  totalBackupKeys,
 } from '../../topologies/backup/backup-layout';
-import { findAppendOnlyBeside } from '../../topologies/backup/data-sources';
+import { findSiblingAppendOnlyFile } from '../../topologies/backup/data-sources';
 import { exportBackup } from '../../topologies/backup/export-backup';
-import { backupOrigin, canReplaceData, isOneShardBackup } from '../../topologies/backup/one-shard';
+import {
+  canBackupReplaceData,
+  describeBackupOrigin,
+  isSingleShardBackup,
+} from '../../topologies/backup/one-shard';
 import type { Proposal } from '../../topologies/proposal';
-import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/up/propose-restore';
+import {
+  proposeImport,
+  proposeRestore,
+  proposeRestoreAsNewTopology,
+} from '../../topologies/up/propose-restore';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { chooseFolder, defaultDialogFolder, findUnusedFolder } from '../core/dialogs/chosen-files';
-import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
-import { newPasswordNote, offerPassword } from '../core/dialogs/inform';
-import { notifyResult } from '../core/dialogs/notices';
+import { chooseNewFolderLocation, defaultDialogFolder, findUnusedFolder } from '../core/dialogs/chosen-files';
+import {
+  confirmAndRunProposal,
+  confirmInDialog,
+  runWithProgressAndLossPrompt,
+} from '../core/dialogs/confirm';
+import { copyPasswordButton, newPasswordNote } from '../core/dialogs/inform';
+import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { validationError } from '../core/dialogs/prompt';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
-import { selectedFirst, selectedRow } from '../core/tree/selection';
-import { backupIdsOf } from '../core/tree/top-rows';
-import { compareAndRestore } from './compare-backup';
-import { queryLoaded } from './query-loaded';
+import { getSelectedRowId, sortSelectedFirst } from '../core/tree/selection';
+import { backupIdsInCommandArgs } from '../core/tree/top-rows';
+import { compareBackupAndRestoreKeys } from './compare-backup';
+import { queryAndWaitForDataLoading } from './query-loaded';
 
 /** Saves a topology's current data under a name. */
 export const backUpCommand: CommandHandler = async (baseContext, args) => {
@@ -59,7 +71,7 @@ export const backUpCommand: CommandHandler = async (baseContext, args) => {
   const summary = await withNotificationProgress(log, title, true, (operation) =>
     backUpTopology(context, topology, name, operation),
   );
-  notifyResult(context, topology.id, summary);
+  notifyResultUnlessVisible(context, topology.id, summary);
   await monitor.relistAfterOperation();
 };
 
@@ -68,7 +80,7 @@ export const restoreBackupCommand: CommandHandler = async (baseContext, args) =>
   const [clickedId] = args;
   const clickedTopology =
     typeof clickedId === 'string' ? baseContext.monitor.store.get(clickedId) : undefined;
-  const [backupId] = backupIdsOf(args);
+  const [backupId] = backupIdsInCommandArgs(args);
   const context =
     clickedTopology || backupId !== undefined ? baseContext : await chooseEngine(baseContext, args);
   const { monitor } = context;
@@ -76,12 +88,16 @@ export const restoreBackupCommand: CommandHandler = async (baseContext, args) =>
     ? t('Restore a backup into {0}', clickedTopology.name)
     : t('Restore a backup');
   const backup = await pickBackup(monitor, title, backupId);
-  const choice = await chooseHowToRestore(monitor, backup, clickedTopology);
+  const choice = await chooseRestoreMode(monitor, backup, clickedTopology);
   if (choice.how === 'new') return restoreAsNewTopology(context, backup);
-  const { how, target } = choice;
-  if (how === 'keys') return compareAndRestore(context, backup, target.id);
-  const proposal = await proposeRestore(context, await queryLoaded(context, target.id, 'restore'), backup);
-  await replaceData(context, target.id, proposal, t('Restoring data into {0}', target.name));
+  const { how: mode, target } = choice;
+  if (mode === 'keys') return compareBackupAndRestoreKeys(context, backup, target.id);
+  const proposal = await proposeRestore(
+    context,
+    await queryAndWaitForDataLoading(context, target.id, 'restore'),
+    backup,
+  );
+  await confirmAndReplaceData(context, target.id, proposal, t('Restoring data into {0}', target.name));
 };
 
 /**
@@ -93,32 +109,32 @@ export const compareBackupCommand: CommandHandler = async (baseContext, args) =>
   const clickedTopology =
     typeof clickedId === 'string' ? baseContext.monitor.store.get(clickedId) : undefined;
   const isBackupId = typeof clickedId === 'string' && !baseContext.sessions.sessionOf(clickedId);
-  const backupId = isBackupId ? clickedId : backupIdsOf([clickedId])[0];
+  const backupId = isBackupId ? clickedId : backupIdsInCommandArgs([clickedId])[0];
   const backupSession = baseContext.sessions.all.find(({ monitor }) =>
     monitor.store.backups.some(({ id }) => id === backupId),
   );
   const context =
     clickedTopology || backupId !== undefined
-      ? baseContext.forId(isBackupId ? backupSession?.id : clickedId)
+      ? baseContext.forEngineHosting(isBackupId ? backupSession?.id : clickedId)
       : await chooseEngine(baseContext, args);
   const { monitor } = context;
   const backup = await pickBackup(monitor, t('Compare with a backup'), backupId);
-  await ensureListed(monitor);
+  await ensureTopologiesListed(monitor);
   const target =
     clickedTopology ?? monitor.store.get(backup.topology.id) ?? (await chooseOtherTopology(monitor, backup));
-  await compareAndRestore(context, backup, target.id);
+  await compareBackupAndRestoreKeys(context, backup, target.id);
 };
 
 /** For a backup whose topology has been removed. @throws Failure, Cancelled */
 async function chooseOtherTopology(monitor: EngineMonitor, backup: Backup): Promise<TopologySnapshot> {
   const items = restorableTopologies(monitor).map((target) => ({
     label: target.name,
-    description: localize(describeMembers(target)),
+    description: localize(describeShapeAndRoleCounts(target)),
     target,
   }));
   if (items.length === 0)
     throw new Failure(text('There is no running topology to compare "{0}" with', backup.name), {
-      next: text('Use {0}.', userAction('restore')),
+      next: text('Use {0}.', userActionTitle('restore')),
     });
   return (await quickPick(items, { placeHolder: t('Select a topology to compare with "{0}"', backup.name) }))
     .target;
@@ -128,17 +144,17 @@ const restorableTopologies = ({ store }: EngineMonitor): TopologySnapshot[] =>
   store.topologies.filter((one) => topologyCapabilities(one).includes('verifiable'));
 
 /** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
-async function replaceData(
+async function confirmAndReplaceData(
   context: CommandContext,
   topologyId: string,
   proposal: Proposal<RestoreResult>,
   progressTitle: string,
 ): Promise<void> {
   try {
-    notifyResult(
+    notifyResultUnlessVisible(
       context,
       topologyId,
-      (await confirmAndRun(context, proposal, t('Replace'), progressTitle)).what,
+      (await confirmAndRunProposal(context, proposal, t('Replace'), progressTitle)).what,
     );
   } finally {
     // The previous data may have been kept as a backup.
@@ -156,16 +172,16 @@ async function restoreAsNewTopology(context: CommandContext, backup: Backup): Pr
       : backup.topology.name,
     validateInput: (input) => validationError(topologyNameProblem(input.trim(), takenNames)),
   });
-  const { run } = await proposeRestoreAsNew(context, name.trim(), backup);
-  const { id, what } = await runWithProgress(context, t('Creating {0}', name.trim()), run);
+  const { run } = await proposeRestoreAsNewTopology(context, name.trim(), backup);
+  const { id, what } = await runWithProgressAndLossPrompt(context, t('Creating {0}', name.trim()), run);
   context.notify(what);
-  if (backup.spec?.auth !== 'none') context.notify(newPasswordNote(), { offers: [offerPassword(id)] });
+  if (backup.spec?.auth !== 'none') context.notify(newPasswordNote(), { buttons: [copyPasswordButton(id)] });
   await context.reveal(id);
 }
 
 /** Deletes backups, and the remains of interrupted ones. */
 export const deleteBackupsCommand: CommandHandler = async (baseContext, args) => {
-  const backupIds = backupIdsOf(args);
+  const backupIds = backupIdsInCommandArgs(args);
   const { monitor, log } = backupIds.length > 0 ? baseContext : await chooseEngine(baseContext, args);
   const engine = await monitor.connect();
   const backupList = await listBackups(engine);
@@ -184,7 +200,10 @@ function confirmDeletion(names: readonly string[]): Promise<void> {
   const title =
     rest.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
   const nameLines = rest.length === 0 ? [] : [text('{0}', joinNames(names))];
-  return confirm({ title, remarks: [...nameLines, text('This cannot be undone.')], lines: [] }, t('Delete'));
+  return confirmInDialog(
+    { title, remarks: [...nameLines, text('This cannot be undone.')], lines: [] },
+    t('Delete'),
+  );
 }
 
 async function pickBackupsToDelete(
@@ -225,7 +244,7 @@ async function pickBackup(monitor: EngineMonitor, title: string, backupId?: stri
       throw new Failure(text('There are no backups on {0}', engine.name), {
         next: text('Use Back Up Data… to create one.'),
       });
-    const { item, remove } = await showBackupPicker(backups, title);
+    const { backup: item, remove } = await showBackupPicker(backups, title);
     if (!remove) return item;
     await confirmDeletion([item.name]);
     await withViewProgress(monitor.log, (operation) => deleteBackups({ monitor, operation }, [item]));
@@ -235,18 +254,21 @@ async function pickBackup(monitor: EngineMonitor, title: string, backupId?: stri
 function showBackupPicker(
   backups: readonly Backup[],
   title: string,
-): Promise<{ item: Backup; remove: boolean }> {
+): Promise<{ backup: Backup; remove: boolean }> {
   const input = window.createQuickPick<BackupItem>();
-  const trash: QuickInputButton = { iconPath: new ThemeIcon('trash'), tooltip: t('Delete this backup') };
+  const deleteButton: QuickInputButton = {
+    iconPath: new ThemeIcon('trash'),
+    tooltip: t('Delete this backup'),
+  };
   input.title = title;
   input.placeholder = t('Select a backup');
   input.matchOnDescription = true;
-  input.items = backupItems(backups).map((item) => ({ ...item, buttons: [trash] }));
-  const picked = new Promise<{ item: Backup; remove: boolean }>((resolve, reject) => {
-    input.onDidTriggerItemButton(({ item }) => resolve({ item: item.backup, remove: true }));
+  input.items = backupItems(backups).map((item) => ({ ...item, buttons: [deleteButton] }));
+  const picked = new Promise<{ backup: Backup; remove: boolean }>((resolve, reject) => {
+    input.onDidTriggerItemButton(({ item }) => resolve({ backup: item.backup, remove: true }));
     input.onDidAccept(() => {
       const [item] = input.selectedItems;
-      if (item) resolve({ item: item.backup, remove: false });
+      if (item) resolve({ backup: item.backup, remove: false });
     });
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
@@ -263,15 +285,15 @@ type RestoreChoice =
  * @param clickedTopology the only topology to offer
  * @throws Failure, Cancelled
  */
-async function chooseHowToRestore(
+async function chooseRestoreMode(
   monitor: EngineMonitor,
   backup: Backup,
   clickedTopology: TopologySnapshot | undefined,
 ): Promise<RestoreChoice> {
-  await ensureListed(monitor);
+  await ensureTopologiesListed(monitor);
   const targets = clickedTopology
     ? [clickedTopology]
-    : selectedFirst(restorableTopologies(monitor), ({ id }) => id === backup.topology.id);
+    : sortSelectedFirst(restorableTopologies(monitor), ({ id }) => id === backup.topology.id);
   const items: (QuickPickItem & RestoreChoice)[] = targets.map((target) => ({
     label: `$(checklist) ${t('Choose keys to bring back into {0}', target.name)}`,
     description: t('shows what differs; all other keys stay'),
@@ -281,15 +303,15 @@ async function chooseHowToRestore(
   if (backup.spec && !clickedTopology)
     items.push({
       label: `$(add) ${t('A new topology')}`,
-      description: isOneShardBackup(backup)
+      description: isSingleShardBackup(backup)
         ? t('with the keys of one shard only')
         : t('with the configuration of the original'),
       how: 'new',
     });
-  for (const target of targets.filter((one) => canReplaceData(backup, one)))
+  for (const target of targets.filter((one) => canBackupReplaceData(backup, one)))
     items.push({
       label: `$(replace-all) ${t('Replace all data of {0}', target.name)}`,
-      description: localize(describeMembers(target)),
+      description: localize(describeShapeAndRoleCounts(target)),
       how: 'all',
       target,
     });
@@ -304,20 +326,22 @@ type BackupItem = QuickPickItem & { readonly backup: Backup };
 
 /** Backups in a list, each with its name, origin, time and size. */
 const backupItems = (backups: readonly Backup[]): BackupItem[] =>
-  selectedFirst(backups, ({ id }) => backupIdsOf([selectedRow()]).includes(id)).map((backup) => ({
-    backup,
-    label: `$(database) ${backup.name}`,
-    description:
-      backup.name === backup.topology.name && !isOneShardBackup(backup)
-        ? backup.server
-        : t('of {0} · {1}', localize(backupOrigin(backup)), backup.server),
-    detail: t(
-      '{0} · {1} keys · {2}',
-      new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
-      formatCount(totalKeys(backup)),
-      formatBytes(totalBytes(backup)),
-    ),
-  }));
+  sortSelectedFirst(backups, ({ id }) => backupIdsInCommandArgs([getSelectedRowId()]).includes(id)).map(
+    (backup) => ({
+      backup,
+      label: `$(database) ${backup.name}`,
+      description:
+        backup.name === backup.topology.name && !isSingleShardBackup(backup)
+          ? backup.server
+          : t('of {0} · {1}', localize(describeBackupOrigin(backup)), backup.server),
+      detail: t(
+        '{0} · {1} keys · {2}',
+        new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
+        formatCount(totalBackupKeys(backup)),
+        formatBytes(totalBackupBytes(backup)),
+      ),
+    }),
+  );
 
 /** Replaces a topology's data with that of snapshots or append-only files. */
 export const importDataCommand: CommandHandler = async (baseContext, args) => {
@@ -331,13 +355,17 @@ export const importDataCommand: CommandHandler = async (baseContext, args) => {
     defaultUri: defaultDialogFolder(),
   });
   if (!uris?.length) throw new Cancelled();
-  const paths = await offerDataFolder(await offerOtherShards(uris.map(requireLocalPath)));
-  const proposal = await proposeImport(context, await queryLoaded(context, topology.id, 'restore'), paths);
-  await replaceData(context, topology.id, proposal, t('Importing data into {0}', topology.name));
+  const paths = await offerToImportDataFolder(await offerToImportOtherShards(uris.map(requireLocalPath)));
+  const proposal = await proposeImport(
+    context,
+    await queryAndWaitForDataLoading(context, topology.id, 'restore'),
+    paths,
+  );
+  await confirmAndReplaceData(context, topology.id, proposal, t('Importing data into {0}', topology.name));
 };
 
 /** In remote windows, the file dialog can select only one file, but an exported cluster has one for each shard. */
-async function offerOtherShards(paths: readonly string[]): Promise<readonly string[]> {
+async function offerToImportOtherShards(paths: readonly string[]): Promise<readonly string[]> {
   const [path, ...others] = paths;
   if (!path || others.length > 0 || !/^shard-\d+\.rdb$/.test(basename(path))) return paths;
   const placeHolder = t('This file is one shard of a cluster. What do you want to import?');
@@ -345,9 +373,9 @@ async function offerOtherShards(paths: readonly string[]): Promise<readonly stri
 }
 
 /** On Windows and Linux, a dialog for files cannot select a folder. */
-async function offerDataFolder(paths: readonly string[]): Promise<readonly string[]> {
+async function offerToImportDataFolder(paths: readonly string[]): Promise<readonly string[]> {
   const [path, ...others] = paths;
-  const appendOnlyFile = path && others.length === 0 && (await findAppendOnlyBeside(path));
+  const appendOnlyFile = path && others.length === 0 && (await findSiblingAppendOnlyFile(path));
   if (!appendOnlyFile) return paths;
   const placeHolder = t(
     'The folder also has {0}, which may be newer. What do you want to import?',
@@ -366,10 +394,12 @@ async function chooseFolderOrFile(path: string, folderLabel: string, placeHolder
 
 /** Writes a backup into a new folder, as RDB files. */
 export const exportBackupCommand: CommandHandler = async (baseContext, args) => {
-  const [id] = backupIdsOf(args.slice(0, 1));
+  const [id] = backupIdsInCommandArgs(args.slice(0, 1));
   const { monitor, log } = id === undefined ? await chooseEngine(baseContext, args) : baseContext;
   const backup = await pickBackup(monitor, t('Export a backup'), id);
-  const folder = requireLocalPath(await findUnusedFolder(await chooseFolder(exportFolderName(backup))));
+  const folder = requireLocalPath(
+    await findUnusedFolder(await chooseNewFolderLocation(backupExportFolderName(backup))),
+  );
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
     exportBackup({ monitor, operation }, backup, folder),
   );

@@ -4,73 +4,77 @@ import { Cancelled } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import {
-  describeComparing,
-  describeValue,
+  describeBackupComparison,
+  describeValuePreview,
   diffBackup,
-  diffSummary,
-  hasDifferences,
-  keyLabel,
-  kindHeading,
+  differenceKindHeading,
+  formatKeyWithDatabase,
+  hasKeyDifferences,
+  summarizeBackupDiff,
 } from '../../topologies/backup/diff/diff';
 import {
   type BackupDiff,
-  DIFFERENCE_KINDS,
+  KEY_DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isOneShardBackup, oneShardRemarks } from '../../topologies/backup/one-shard';
+import { isSingleShardBackup, singleShardBackupWarnings } from '../../topologies/backup/one-shard';
 import {
-  describeKeyCounts,
-  describeRestoringKeys,
+  describeKeyRestoreCounts,
+  keyRestoreProgressText,
   proposeKeyRestore,
 } from '../../topologies/backup/partial-restore/propose-key-restore';
 import type { CommandContext } from '../core/command-context';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { localize, t } from '../core/localize';
-import { queryLoaded } from './query-loaded';
+import { queryAndWaitForDataLoading } from './query-loaded';
 
 /** The limit for each kind of difference. VS Code takes seconds to show a list that is much longer. */
 const MAX_LISTED_KEYS = 2000;
 
 interface DifferenceItem extends QuickPickItem {
   /** What a tick restores. Undefined for headings, and for keys that the backup lacks. */
-  readonly restores?: KeyDifference | 'allMissing';
+  readonly restoreTarget?: KeyDifference | 'allMissing';
 }
 
 /** Lists the differences between a backup and a topology, and restores the keys that the user ticks. @throws Failure, Cancelled */
-export async function compareAndRestore(
+export async function compareBackupAndRestoreKeys(
   context: CommandContext,
   backup: Backup,
   topologyId: string,
 ): Promise<void> {
-  const topology = await queryLoaded(context, topologyId, 'restore');
+  const topology = await queryAndWaitForDataLoading(context, topologyId, 'restore');
   const diff = await withNotificationProgress(
     context.log,
-    localize(describeComparing(backup, topology)),
+    localize(describeBackupComparison(backup, topology)),
     true,
     (operation) => diffBackup(context, topology, backup, MAX_LISTED_KEYS, operation),
   );
-  if (!hasDifferences(diff)) {
-    for (const message of [diffSummary(diff, backup, topology), ...oneShardRemarks(backup)])
+  if (!hasKeyDifferences(diff)) {
+    for (const message of [summarizeBackupDiff(diff, backup, topology), ...singleShardBackupWarnings(backup)])
       context.notify(message);
     return;
   }
-  const ticked = await pickKeysToRestore(diff, backup, topology);
-  const missing = ticked.includes('allMissing');
-  const listed = ticked
+  const selectedKeys = await pickKeysToRestore(diff, backup, topology);
+  const restoresAllMissing = selectedKeys.includes('allMissing');
+  const listedDifferences = selectedKeys
     .filter((one) => one !== 'allMissing')
-    .filter(({ kind }) => !missing || kind !== 'onlyInBackup');
-  const proposal = await proposeKeyRestore(context, topology, backup, { missing, listed });
-  const replacements = listed.filter(({ kind }) => kind !== 'onlyInBackup').length;
-  if (replacements > 0) {
-    const counts = describeKeyCounts(
-      missing ? diff.counts.onlyInBackup : listed.length - replacements,
-      replacements,
+    .filter(({ kind }) => !restoresAllMissing || kind !== 'onlyInBackup');
+  const proposal = await proposeKeyRestore(context, topology, backup, {
+    missing: restoresAllMissing,
+    listed: listedDifferences,
+  });
+  const replacedKeyCount = listedDifferences.filter(({ kind }) => kind !== 'onlyInBackup').length;
+  if (replacedKeyCount > 0) {
+    const counts = describeKeyRestoreCounts(
+      restoresAllMissing ? diff.counts.onlyInBackup : listedDifferences.length - replacedKeyCount,
+      replacedKeyCount,
     );
-    await confirm({ ...proposal, remarks: [counts, ...proposal.remarks] }, t('Restore'));
+    await confirmInDialog({ ...proposal, remarks: [counts, ...proposal.remarks] }, t('Restore'));
   }
   context.notify(
-    (await runWithProgress(context, localize(describeRestoringKeys(topology)), proposal.run)).what,
+    (await runWithProgressAndLossPrompt(context, localize(keyRestoreProgressText(topology)), proposal.run))
+      .what,
   );
 }
 
@@ -81,7 +85,7 @@ function pickKeysToRestore(
   topology: TopologySnapshot,
 ): Promise<(KeyDifference | 'allMissing')[]> {
   const input = window.createQuickPick<DifferenceItem>();
-  input.title = isOneShardBackup(backup)
+  input.title = isSingleShardBackup(backup)
     ? t('"{0}" (one shard) and the same slots of {1}', backup.name, topology.name)
     : t('"{0}" and {1}', backup.name, topology.name);
   input.placeholder = t('Tick the keys to restore from the backup');
@@ -89,49 +93,49 @@ function pickKeysToRestore(
   input.ignoreFocusOut = true;
   input.matchOnDescription = true;
   input.items = differenceItems(diff, topology.name);
-  const ticked = new Promise<(KeyDifference | 'allMissing')[]>((resolve, reject) => {
+  const selection = new Promise<(KeyDifference | 'allMissing')[]>((resolve, reject) => {
     input.onDidChangeSelection((items) => {
       // A list has no rows without a check box.
-      if (items.some(({ restores }) => !restores))
-        input.selectedItems = items.filter(({ restores }) => restores);
+      if (items.some(({ restoreTarget }) => !restoreTarget))
+        input.selectedItems = items.filter(({ restoreTarget }) => restoreTarget);
     });
     input.onDidAccept(() => {
-      const chosen = input.selectedItems.flatMap(({ restores }) => restores ?? []);
+      const chosen = input.selectedItems.flatMap(({ restoreTarget }) => restoreTarget ?? []);
       if (chosen.length > 0) resolve(chosen);
       else reject(new Cancelled());
     });
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
   });
-  return ticked.finally(() => input.dispose());
+  return selection.finally(() => input.dispose());
 }
 
 /** VS Code would draw `$(name)` as an icon. */
 const escapeIcons = (label: string): string => label.replace(/\$\([\w-]+(~\w+)?\)/g, '\\$&');
 
 function differenceItems(diff: BackupDiff, topologyName: string): DifferenceItem[] {
-  const count = diff.counts.onlyInBackup;
-  const allMissing: DifferenceItem = {
-    label: `$(checklist) ${t('All {0} keys that only the backup has', formatCount(count))}`,
-    restores: 'allMissing',
+  const missingKeyCount = diff.counts.onlyInBackup;
+  const allMissingItem: DifferenceItem = {
+    label: `$(checklist) ${t('All {0} keys that only the backup has', formatCount(missingKeyCount))}`,
+    restoreTarget: 'allMissing',
   };
-  return DIFFERENCE_KINDS.flatMap((kind) => {
+  return KEY_DIFFERENCE_KINDS.flatMap((kind) => {
     const items = diff.keys.filter((one) => one.kind === kind).map(keyItem);
     if (items.length === 0) return [];
     const heading = {
-      label: localize(kindHeading(kind, diff, topologyName)),
+      label: localize(differenceKindHeading(kind, diff, topologyName)),
       kind: QuickPickItemKind.Separator,
     };
-    return [heading, ...(kind === 'onlyInBackup' && count > 1 ? [allMissing] : []), ...items];
+    return [heading, ...(kind === 'onlyInBackup' && missingKeyCount > 1 ? [allMissingItem] : []), ...items];
   });
 }
 
 function keyItem(difference: KeyDifference): DifferenceItem {
-  const key = escapeIcons(keyLabel(difference));
-  const backupValue = escapeIcons(localize(describeValue(difference.inBackup)));
-  const currentValue = escapeIcons(localize(describeValue(difference.inTopology)));
+  const key = escapeIcons(formatKeyWithDatabase(difference));
+  const backupValue = escapeIcons(localize(describeValuePreview(difference.inBackup)));
+  const currentValue = escapeIcons(localize(describeValuePreview(difference.inTopology)));
   if (difference.kind === 'onlyInBackup')
-    return { label: `$(diff-removed) ${key}`, description: backupValue, restores: difference };
+    return { label: `$(diff-removed) ${key}`, description: backupValue, restoreTarget: difference };
   if (difference.kind === 'onlyInTopology')
     return {
       label: `$(diff-added) ${key}`,
@@ -141,6 +145,6 @@ function keyItem(difference: KeyDifference): DifferenceItem {
     label: `$(diff-modified) ${key}`,
     description: t('backup: {0}', backupValue),
     detail: t('now: {0}', currentValue),
-    restores: difference,
+    restoreTarget: difference,
   };
 }

@@ -2,61 +2,61 @@ import { commands, type QuickPickItem, Uri, window, workspace } from 'vscode';
 import { topologyCapabilities } from '../../core/model/capabilities';
 import { text } from '../../core/model/text';
 import { COMPOSE_UP_COMMAND } from '../../topologies/export/compose';
-import { createComposeExport, type ExportFormat, readBlueprint } from '../../topologies/export/export';
-import { shellScript } from '../../topologies/export/shell-script';
+import { createComposeExport, type ExportFormat, readExportBlueprint } from '../../topologies/export/export';
+import { generateShellScript } from '../../topologies/export/shell-script';
 import type { CommandHandler } from '../core/command-context';
 import {
-  chooseFolder,
+  chooseNewFolderLocation,
   displayPathOf,
-  supportsPermissions,
-  writeChosenFolder,
+  supportsFilePermissions,
+  writeNewFolderToUri,
 } from '../core/dialogs/chosen-files';
-import { pickShownTopology, pickTopology } from '../core/dialogs/pick';
+import { pickTopology, pickTopologyToRead } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
-import { copyDiagnosis } from '../diagnosis/repair';
-import { saveTopologyReport } from '../diagnosis/report';
-import { saveAsFile } from './topology-file-commands';
+import { copyDiagnosisCommand } from '../diagnosis/repair';
+import { saveTopologyReportCommand } from '../diagnosis/report';
+import { saveAsFileCommand } from './topology-file-commands';
 
 /** Exports a topology as files that recreate it without this extension. The second argument may name their form. */
-export const exportTopology: CommandHandler = async (baseContext, args) => {
+export const exportTopologyCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to export');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
-  const form = args[1] === 'compose' || args[1] === 'script' ? args[1] : await chooseForm();
+  const format = args[1] === 'compose' || args[1] === 'script' ? args[1] : await chooseExportFormat();
   const blueprint = await withViewProgress(log, (operation) =>
-    readBlueprint(monitor, topology.id, operation.signal, form),
+    readExportBlueprint(monitor, topology.id, operation.signal, format),
   );
   for (const remark of blueprint.remarks) context.notify(remark, { severity: 'warning' });
-  if (form === 'script') {
-    const content = shellScript(blueprint, localize);
+  if (format === 'script') {
+    const content = generateShellScript(blueprint, localize);
     await window.showTextDocument(await workspace.openTextDocument({ content, language: 'shellscript' }));
     return;
   }
-  const folder = await chooseFolder(blueprint.name);
-  const canBePrivate = supportsPermissions(folder);
+  const folder = await chooseNewFolderLocation(blueprint.name);
+  const canBePrivate = supportsFilePermissions(folder);
   const withSecrets = blueprint.password && (await askToIncludeSecrets(canBePrivate));
-  await writeChosenFolder(folder, await createComposeExport(monitor, topology, blueprint, withSecrets));
+  await writeNewFolderToUri(folder, await createComposeExport(monitor, topology, blueprint, withSecrets));
   const exposesSecrets = !canBePrivate && (withSecrets || blueprint.tls);
   void notifyExported(folder, blueprint.password && !withSecrets, exposesSecrets);
 };
 
-const exportForms = (): (QuickPickItem & { form: ExportFormat })[] => [
+const exportFormatItems = (): (QuickPickItem & { format: ExportFormat })[] => [
   {
     label: t('Compose file'),
     detail: t('A folder with compose.yaml and the configuration of every node, ready for docker compose up.'),
-    form: 'compose',
+    format: 'compose',
   },
   {
     label: t('Shell script'),
     detail: t('The docker and redis-cli commands, step by step, with explanations.'),
-    form: 'script',
+    format: 'script',
   },
 ];
 
-const chooseForm = async (): Promise<ExportFormat> =>
-  (await quickPick(exportForms(), { placeHolder: t('Select an export format') })).form;
+const chooseExportFormat = async (): Promise<ExportFormat> =>
+  (await quickPick(exportFormatItems(), { placeHolder: t('Select an export format') })).format;
 
 /** @param canBePrivate whether only the user will be able to read the files */
 async function askToIncludeSecrets(canBePrivate: boolean): Promise<boolean> {
@@ -64,18 +64,18 @@ async function askToIncludeSecrets(canBePrivate: boolean): Promise<boolean> {
     {
       label: t('Without the password'),
       detail: t('You add the password to the files in secrets/ yourself.'),
-      with: false,
+      includesPassword: false,
     },
     {
       label: t('With the password'),
       detail: canBePrivate
         ? t('Stored in files in secrets/ that only you can read.')
         : t('Stored in files in secrets/, whose permissions cannot be set in this folder.'),
-      with: true,
+      includesPassword: true,
     },
   ];
   const picked = await quickPick(items, { placeHolder: t('Include the password?') });
-  return picked.with;
+  return picked.includesPassword;
 }
 
 /** @param exposesSecrets whether the folder holds secrets that everyone who can open it can read */
@@ -97,29 +97,29 @@ async function notifyExported(folder: Uri, passwordMissing: boolean, exposesSecr
 }
 
 /** Explains the ways to save or export a topology that are possible now, and runs the chosen one. */
-export const saveOrExport: CommandHandler = async (baseContext, args) => {
-  const topology = await pickShownTopology(baseContext, args, text('Select a topology to export'));
+export const saveOrExportCommand: CommandHandler = async (baseContext, args) => {
+  const topology = await pickTopologyToRead(baseContext, args, text('Select a topology to export'));
   const { id } = topology;
-  const context = baseContext.forId(id);
+  const context = baseContext.forEngineHosting(id);
   const capabilities = topologyCapabilities(topology);
   const reportItem = {
     label: t('Report'),
     detail: t('A Markdown file to read or hand in: how it was built, its checks, and its exercise.'),
-    run: () => saveTopologyReport(context, [id]),
+    run: () => saveTopologyReportCommand(context, [id]),
   };
   const fileItem = {
     label: t('Topology file'),
     detail: t('A short JSON file for your repository, from which Topology Lab creates it again.'),
-    run: () => saveAsFile(context, [id]),
+    run: () => saveAsFileCommand(context, [id]),
   };
-  const exportItems = exportForms().map((item) => ({
+  const exportItems = exportFormatItems().map((item) => ({
     ...item,
-    run: () => exportTopology(context, [id, item.form]),
+    run: () => exportTopologyCommand(context, [id, item.format]),
   }));
   const diagnosticsItem = {
     label: t('Diagnostics'),
     detail: t('Copies its state and findings to the clipboard, without secrets, to ask for help.'),
-    run: () => copyDiagnosis(context, [id]),
+    run: () => copyDiagnosisCommand(context, [id]),
   };
   const items = [
     ...(capabilities.includes('verifiable')

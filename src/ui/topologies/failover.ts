@@ -1,6 +1,6 @@
-import { nextStartAfterOperation } from '../../compose/projects/next-start';
-import { possibleAdditions } from '../../core/model/capabilities';
-import { ownSlots } from '../../core/model/cluster-facts';
+import { predictNextStartAfterOperation } from '../../compose/projects/next-start';
+import { possibleNodeAdditions } from '../../core/model/capabilities';
+import { claimedSlotsOf } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { formatSlots } from '../../core/model/slot-ranges';
@@ -12,19 +12,23 @@ import {
   proposeFailover,
   proposePromotion,
 } from '../../topologies/failover/failover';
-import type { FailoverCandidate, FailoverPlan, Promotion } from '../../topologies/failover/failover-plan';
-import { failoverCandidates, planFailover, planShardFailover } from '../../topologies/failover/plan-failover';
-import { shardFor } from '../../topologies/nodes/shard-roles';
-import { warnOfNextStart } from '../compose/fix-files';
+import type { FailoverCandidate, FailoverPlan, PromotionPlan } from '../../topologies/failover/failover-plan';
+import {
+  planFailover,
+  planShardFailover,
+  rankFailoverCandidates,
+} from '../../topologies/failover/plan-failover';
+import { shardOfNode } from '../../topologies/nodes/shard-roles';
+import { warnOfNextStartProblems } from '../compose/fix-files';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirmAndRun } from '../core/dialogs/confirm';
-import { inform, offerCommand } from '../core/dialogs/inform';
-import { notifyResult } from '../core/dialogs/notices';
+import { confirmAndRunProposal } from '../core/dialogs/confirm';
+import { commandButton, showInfoNotification } from '../core/dialogs/inform';
+import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickTopology } from '../core/dialogs/pick';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { joinNames, localize, t } from '../core/localize';
-import { isSelectedInTree, selectedFirst } from '../core/tree/selection';
-import { queryLoaded } from './query-loaded';
+import { isSelectedInTree, sortSelectedFirst } from '../core/tree/selection';
+import { queryAndWaitForDataLoading } from './query-loaded';
 
 /**
  * Fails over to a replica; invoked on a topology, a master or a replica. If the master is lost, it offers to promote a
@@ -33,14 +37,14 @@ import { queryLoaded } from './query-loaded';
 export const failoverCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to fail over');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
-  const topology = await queryLoaded(context, pickedTopology.id, 'failOver');
+  const topology = await queryAndWaitForDataLoading(context, pickedTopology.id, 'failOver');
   const node = topology.nodes.find(({ id }) => id === args[0]);
-  const clickedShard = node && shardFor(topology, node.id);
+  const clickedShard = node && shardOfNode(topology, node.id);
   const { shards } = topologyStructure(topology);
   if (!clickedShard && shards.length > 0 && shards.every(hasNoReplica))
-    return offerReplica(context, topology, topology);
+    return offerToAddReplica(context, topology, topology);
   const shard = clickedShard ?? (await chooseShard(topology));
-  if (shard.master && hasNoReplica(shard)) return offerReplica(context, topology, shard.master);
+  if (shard.master && hasNoReplica(shard)) return offerToAddReplica(context, topology, shard.master);
   const plan =
     node && observedRole(node) === 'replica'
       ? planFailover(topology, node.id)
@@ -52,29 +56,29 @@ export const failoverCommand: CommandHandler = async (baseContext, args) => {
   const remarks = [...(plan.kind === 'cannot' ? [plan.why] : []), ...proposal.remarks];
   const confirmLabel = proposal.replicaToPromote ? t('Promote') : t('Fail Over');
   const progressTitle = t('Failover of {0}', topology.name);
-  const outcome = await confirmAndRun(context, { ...proposal, remarks }, confirmLabel, progressTitle);
+  const outcome = await confirmAndRunProposal(context, { ...proposal, remarks }, confirmLabel, progressTitle);
   const result = describeFailoverOutcome(outcome);
   if (outcome.remarks?.length) context.notify(result);
-  else notifyResult(context, topology.id, result);
-  warnOfNextStart(context, topology.id, await nextStartAfterOperation(context, topology));
+  else notifyResultUnlessVisible(context, topology.id, result);
+  warnOfNextStartProblems(context, topology.id, await predictNextStartAfterOperation(context, topology));
 };
 
 const hasNoReplica = ({ replicas }: Shard): boolean => replicas.length === 0;
 
 /** @param subject the topology or the master that has no replica */
-function offerReplica(
+function offerToAddReplica(
   { log }: CommandContext,
   topology: TopologySnapshot,
   subject: TopologySnapshot | NodeSnapshot,
 ): void {
-  const offer = offerCommand(t('Add Replica…'), 'redisTopologyLab.addReplica', subject.id);
-  const offers = possibleAdditions(topology).includes('replica') ? [offer] : [];
-  inform(log, t('{0} has no replica to fail over to.', subject.name), ...offers);
+  const addReplicaButton = commandButton(t('Add Replica…'), 'redisTopologyLab.addReplica', subject.id);
+  const buttons = possibleNodeAdditions(topology).includes('replica') ? [addReplicaButton] : [];
+  showInfoNotification(log, t('{0} has no replica to fail over to.', subject.name), ...buttons);
 }
 
 /** Plans the failover of a shard, to the replica that the user picks. */
 async function choosePlan(topology: TopologySnapshot, shard: Shard): Promise<FailoverPlan> {
-  const replicaCandidates = failoverCandidates(shard, topology);
+  const replicaCandidates = rankFailoverCandidates(shard, topology);
   if (!shard.master || replicaCandidates.every(({ unfitReason }) => unfitReason))
     return planShardFailover(topology, shard);
   return planFailover(topology, (await chooseReplica(shard.master.name, replicaCandidates)).node.id);
@@ -83,9 +87,9 @@ async function choosePlan(topology: TopologySnapshot, shard: Shard): Promise<Fai
 async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
   const { shards } = topologyStructure(topology);
   if (shards.length === 0) throw new Failure(text('{0} has no master and no replica', topology.name));
-  const holdsSelected = ({ master, replicas }: Shard) =>
+  const containsSelectedNode = ({ master, replicas }: Shard) =>
     [master, ...replicas].some((node) => node && isSelectedInTree(node.id));
-  const items = selectedFirst(shards, holdsSelected).map((shard) => ({
+  const items = sortSelectedFirst(shards, containsSelectedNode).map((shard) => ({
     label: shard.master?.name ?? t('no master'),
     description: describeShard(shard),
     shard,
@@ -98,7 +102,7 @@ async function chooseShard(topology: TopologySnapshot): Promise<Shard> {
 function describeShard({ master, replicas }: Shard): string {
   const successors =
     replicas.length > 0 ? `→ ${joinNames(replicas.map(({ name }) => name))}` : t('no replica');
-  const slots = master ? ownSlots(master) : [];
+  const slots = master ? claimedSlotsOf(master) : [];
   return slots.length > 0 ? `${successors} · ${t('slots {0}', formatSlots(slots, 3))}` : successors;
 }
 
@@ -106,7 +110,7 @@ async function chooseReplica(
   masterName: string,
   replicaCandidates: readonly FailoverCandidate[],
 ): Promise<FailoverCandidate> {
-  const items = selectedFirst(replicaCandidates, ({ node }) => isSelectedInTree(node.id)).map(
+  const items = sortSelectedFirst(replicaCandidates, ({ node }) => isSelectedInTree(node.id)).map(
     (candidate) => ({
       label: candidate.node.name,
       description: localize(describeCandidate(candidate)),
@@ -127,7 +131,7 @@ function describeCandidate({ unfitReason, lagBytes }: FailoverCandidate): Text {
 async function choosePromotion(
   topology: TopologySnapshot,
   plan: Extract<FailoverPlan, { kind: 'cannot' }>,
-): Promise<Promotion> {
+): Promise<PromotionPlan> {
   if (plan.promotions.length === 0)
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
   const items = plan.promotions.map((promotion) => ({

@@ -1,12 +1,12 @@
-import { notePart, type ReportDocument, type ReportSection } from '../../core/document';
+import { noteReportPart, type ReportDocument, type ReportSection } from '../../core/document';
 import { formatCount } from '../../core/model/format';
 import { text } from '../../core/model/text';
 import {
   type LostWritesReport,
-  listCurrentLosses,
+  listCurrentWriteLosses,
   listLostWrites,
 } from '../../topologies/lost-writes/lost-writes';
-import { tableOfWrites } from '../../topologies/lost-writes/write-table';
+import { formatWritesTable } from '../../topologies/lost-writes/write-table';
 import type { CommandHandler } from '../core/command-context';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
@@ -27,7 +27,7 @@ export const showLostWritesCommand: CommandHandler = async (baseContext, [topolo
     prompt,
     'showable',
   );
-  const lists = await withNotificationProgress(
+  const reports = await withNotificationProgress(
     context.log,
     t('Reading the lost writes of {0}', pickedTopology.name),
     true,
@@ -35,31 +35,31 @@ export const showLostWritesCommand: CommandHandler = async (baseContext, [topolo
       const topology = await context.monitor.query(pickedTopology.id);
       const entry = (await context.activity.findLosses(topology.id)).find(({ id }) => id === entryId);
       if (entry) return [await listLostWrites(context, entry, operation)];
-      const { lost, atStake } = await listCurrentLosses(context, topology, operation);
+      const { lost, atStake } = await listCurrentWriteLosses(context, topology, operation);
       return [...atStake, ...lost.map(([, list]) => list).reverse()];
     },
   );
-  if (lists.length === 0)
+  if (reports.length === 0)
     return context.notify(text('No lost writes were found in {0}.', pickedTopology.name));
   await context.showReport(
     t('Lost writes of {0}', pickedTopology.name),
-    lostWritesDocument(pickedTopology.name, lists),
+    lostWritesDocument(pickedTopology.name, reports),
   );
 };
 
-const lostWritesDocument = (name: string, lists: readonly LostWritesReport[]): ReportDocument => ({
+const lostWritesDocument = (name: string, reports: readonly LostWritesReport[]): ReportDocument => ({
   heading: text('Lost writes of {0}', name),
-  lead: [],
-  sections: lists.map(sectionOf),
+  introduction: [],
+  sections: reports.map(sectionOf),
 });
 
 function sectionOf({ what, details, backup, writes = [] }: LostWritesReport): ReportSection {
-  const table = tableOfWrites(writes, MAX_ROWS);
+  const table = formatWritesTable(writes, MAX_ROWS);
   const restoreHint = backup
     ? [text('To see the values and bring keys back, click the backup "{0}" in the tree.', backup.name)]
     : [];
   const tableParts = [
-    notePart(
+    noteReportPart(
       text(
         'The writes are listed as they were replicated: a script, for example, appears as the commands that it ran.',
       ),
@@ -73,9 +73,9 @@ function sectionOf({ what, details, backup, writes = [] }: LostWritesReport): Re
   return {
     title: what,
     parts: [
-      ...[...details, ...restoreHint].map(notePart),
+      ...[...details, ...restoreHint].map(noteReportPart),
       ...(writes.length > 0 ? tableParts : []),
-      ...(writes.length > MAX_ROWS ? [notePart(omittedMessage)] : []),
+      ...(writes.length > MAX_ROWS ? [noteReportPart(omittedMessage)] : []),
     ],
   };
 }

@@ -11,32 +11,32 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import type { MoveForm } from '../../protocol';
+import type { SlotMoveForm } from '../../protocol';
 import { waitForSlowNodes } from '../../topologies/nodes/wait-for-slow-nodes';
 import {
   finishOpenMigration,
-  proposeMoves,
   proposeReshard,
+  proposeSlotMoves,
   type ReshardOutcome,
   undoOpenMigration,
 } from '../../topologies/slots/migration';
 import { planMoveBack, planRemainingMoves } from '../../topologies/slots/plans/move-back';
-import { movesProblem } from '../../topologies/slots/plans/moves';
+import { describeSlotMovesProblem } from '../../topologies/slots/plans/moves';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
-import { notifyResult } from '../core/dialogs/notices';
-import { chooseMigration, pickTopology } from '../core/dialogs/pick';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
+import { notifyResultUnlessVisible } from '../core/dialogs/notices';
+import { chooseMigratingTopologyId, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
-import { FailedAfterAnswers, runCommand } from '../core/run-command';
+import { ResumableFailure, runCommandReportingErrors } from '../core/run-command';
 import { isSelectedInTree } from '../core/tree/selection';
-import { queryLoaded } from './query-loaded';
+import { queryAndWaitForDataLoading } from './query-loaded';
 
 /**
  * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked
  * on a master, the form starts with it selected.
  * @param prompt the question if the command was not invoked on a topology
  */
-export function moveFormCommand(form: MoveForm, prompt: Text): CommandHandler {
+export function createSlotMoveFormCommand(form: SlotMoveForm, prompt: Text): CommandHandler {
   return async (baseContext, args) => {
     const { context, topology } = await pickTopology(baseContext, args, prompt, 'movable');
     const node =
@@ -48,14 +48,20 @@ export function moveFormCommand(form: MoveForm, prompt: Text): CommandHandler {
 
 /** Pauses a migration: keys being moved still arrive, but no further moves begin. */
 export const pauseMigrationCommand: CommandHandler = async (context, args) =>
-  context.migrations.pause(await chooseMigration(context, args, text('Select a migration to pause')));
+  context.migrations.pause(
+    await chooseMigratingTopologyId(context, args, text('Select a migration to pause')),
+  );
 
 export const continueMigrationCommand: CommandHandler = async (context, args) =>
-  context.migrations.continue(await chooseMigration(context, args, text('Select a migration to continue')));
+  context.migrations.continue(
+    await chooseMigratingTopologyId(context, args, text('Select a migration to continue')),
+  );
 
 /** Ends a migration as soon as no slot is open. */
 export const cancelMigrationCommand: CommandHandler = async (context, args) =>
-  context.migrations.cancel(await chooseMigration(context, args, text('Select a migration to cancel')));
+  context.migrations.cancel(
+    await chooseMigratingTopologyId(context, args, text('Select a migration to cancel')),
+  );
 
 /** Moves every open slot on to its target. */
 export const finishMigrationCommand: CommandHandler = async (baseContext, args) => {
@@ -86,7 +92,7 @@ export const rebalanceAfterAddingShard = (
   initialContext: CommandContext,
   { id }: TopologySnapshot,
 ): Promise<void> =>
-  runResumable(
+  runResumableSlotWork(
     initialContext,
     id,
     async (context) => {
@@ -107,16 +113,20 @@ export async function startSlotMoves(
   moves: readonly SlotMove[],
   method: MigrationMethod | undefined,
 ): Promise<void> {
-  await queryLoaded(context, topologyId, 'moveSlots');
+  await queryAndWaitForDataLoading(context, topologyId, 'moveSlots');
   const topology = await waitForSlowNodes(context.monitor, topologyId);
-  const problem = movesProblem(topology, moves);
+  const problem = describeSlotMovesProblem(topology, moves);
   if (problem) throw new Failure(problem);
-  const move = async (attemptContext: CommandContext, isRetry: boolean): Promise<void> => {
+  const attemptMoves = async (attemptContext: CommandContext, isRetry: boolean): Promise<void> => {
     const currentTopology = isRetry ? await waitForSlowNodes(attemptContext.monitor, topologyId) : topology;
     const remainingMoves = isRetry ? planRemainingMoves(currentTopology, moves) : moves;
     if (remainingMoves.length === 0)
-      return notifyResult(attemptContext, topologyId, text('All slots have reached their targets.'));
-    const { run } = proposeMoves(attemptContext, currentTopology, remainingMoves, { method });
+      return notifyResultUnlessVisible(
+        attemptContext,
+        topologyId,
+        text('All slots have reached their targets.'),
+      );
+    const { run } = proposeSlotMoves(attemptContext, currentTopology, remainingMoves, { method });
     await runMigrationWithProgress(
       attemptContext,
       currentTopology,
@@ -125,8 +135,8 @@ export async function startSlotMoves(
     );
   };
   // Not awaited: `runCommand` reports every failure to the user and never throws.
-  void runCommand(context, 'redisTopologyLab.reshard', [topologyId], () =>
-    runResumable(context, topologyId, move),
+  void runCommandReportingErrors(context, 'redisTopologyLab.reshard', [topologyId], () =>
+    runResumableSlotWork(context, topologyId, attemptMoves),
   );
 }
 
@@ -139,12 +149,12 @@ export function offerToMoveSlotsBack(
   topologyId: string,
   completedMoves: readonly SlotMove[],
 ): void {
-  void runCommand(context, 'redisTopologyLab.reshard', [topologyId], async () => {
+  void runCommandReportingErrors(context, 'redisTopologyLab.reshard', [topologyId], async () => {
     const topology = await context.monitor.query(topologyId);
     const moves = planMoveBack(topology, completedMoves);
-    const { lines } = proposeMoves(context, topology, moves, { shownRanges: MAX_SHOWN_RANGES });
+    const { lines } = proposeSlotMoves(context, topology, moves, { shownRanges: MAX_SHOWN_RANGES });
     const remarks = [text('The slots move with the keys that they contain now.')];
-    await confirm({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
+    await confirmInDialog({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
     await startSlotMoves(context, topologyId, moves, undefined);
   });
 }
@@ -161,7 +171,7 @@ async function runMigrationWithProgress(
   migrate: (operation: OperationContext) => Promise<MigrationResult | ReshardOutcome>,
 ): Promise<void> {
   const { migrations } = context;
-  const result = await runWithProgress(context, title, (operation, report) => {
+  const result = await runWithProgressAndLossPrompt(context, title, (operation, report) => {
     const unsubscribe = migrations.onChange((id) => {
       const progress = id === topology.id ? migrations.progressOf(id) : undefined;
       if (progress) report(describeMigrationProgress(progress));
@@ -170,21 +180,21 @@ async function runMigrationWithProgress(
   });
   const summary =
     'summary' in result && !result.method ? result.summary : describeMigrationResult(result, topology.nodes);
-  if (result.remarks.length === 0) return notifyResult(context, topology.id, summary);
+  if (result.remarks.length === 0) return notifyResultUnlessVisible(context, topology.id, summary);
   for (const message of [summary, ...result.remarks]) context.notify(message);
 }
 
 /**
  * Runs work that moves slots. If it breaks off, Try Again closes the slots that it left open and goes on to its goal.
  * @param work plans from the cluster as it is now
- * @param reword says what is left to do, given what failed
+ * @param rewordFailure says what is left to do, given what failed
  * @throws Failure, Cancelled
  */
-export function runResumable(
+export function runResumableSlotWork(
   initialContext: CommandContext,
   topologyId: string,
   work: (context: CommandContext, isRetry: boolean) => Promise<void>,
-  reword?: (what: Text) => Text,
+  rewordFailure?: (what: Text) => Text,
 ): Promise<void> {
   const attempt = async (context: CommandContext, isRetry: boolean): Promise<void> => {
     try {
@@ -199,10 +209,10 @@ export function runResumable(
       const failureDetails = {
         ...error,
         remedies,
-        next: isRetry || reword ? withoutNothingChanged(next) : next,
+        next: isRetry || rewordFailure ? withoutNothingChanged(next) : next,
         cause,
       };
-      throw new FailedAfterAnswers(new Failure(reword?.(what) ?? what, failureDetails), {
+      throw new ResumableFailure(new Failure(rewordFailure?.(what) ?? what, failureDetails), {
         retry: (retryContext) => attempt(retryContext, true),
       });
     }
@@ -214,7 +224,7 @@ async function closeOpenSlots(context: CommandContext, topologyId: string): Prom
   const topology = await waitForSlowNodes(context.monitor, topologyId);
   if (openSlots(topology).length === 0) return;
   const title = t('Finishing the migration in {0}', topology.name);
-  const { outcome, remarks } = await runWithProgress(context, title, (operation) =>
+  const { outcome, remarks } = await runWithProgressAndLossPrompt(context, title, (operation) =>
     finishOpenMigration(context, topology, operation),
   );
   for (const remark of remarks) context.notify(remark);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disposable, type OutputChannel, window } from 'vscode';
 import { followLogs } from '../../core/docker/containers/logs';
-import { maskOutput } from '../../core/known-passwords';
+import { maskServerOutput } from '../../core/known-passwords';
 import { debugOnError, errorMessage, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -9,13 +9,13 @@ import { containerStatusOf } from '../../core/model/sources';
 import { text } from '../../core/model/text';
 import { requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import type { Store } from '../../core/monitor/store';
+import type { TopologyStore } from '../../core/monitor/store';
 import type { AddressMonitor } from '../../diagnosis/watch/address-monitor';
 import { loadPasswordsForMasking } from '../../topologies/nodes/node-logs';
 import { t } from '../core/localize';
 
-interface LogSource {
-  readonly store: Store;
+interface NodeLogSource {
+  readonly store: TopologyStore;
   /** Resolves when the output ends or the signal is aborted. @throws Failure */
   follow(
     node: NodeSnapshot,
@@ -27,7 +27,7 @@ interface LogSource {
   relist(node: NodeSnapshot): Promise<unknown>;
 }
 
-export const engineLogSource = (monitor: EngineMonitor): LogSource => ({
+export const engineLogSource = (monitor: EngineMonitor): NodeLogSource => ({
   store: monitor.store,
   async follow(node, tail, signal, onData) {
     await loadPasswordsForMasking(monitor, [node]);
@@ -41,11 +41,11 @@ export const engineLogSource = (monitor: EngineMonitor): LogSource => ({
   relist: () => monitor.relist(),
 });
 
-export const podLogSource = (monitor: AddressMonitor): LogSource => ({
+export const podLogSource = (monitor: AddressMonitor): NodeLogSource => ({
   store: monitor.store,
   async follow({ id }, tail, signal, onData) {
     const { survey, pod } = monitor.findPodOf(id);
-    await survey.followOutput(pod, tail, signal, (line) => onData(`${line}\n`));
+    await survey.followPodLog(pod, tail, signal, (line) => onData(`${line}\n`));
     // A pod's status changes a moment after its container has ended.
     await sleep(POD_STATUS_DELAY_MS);
   },
@@ -63,12 +63,12 @@ interface FollowedLog {
 }
 
 /** One output channel per node whose log the user opened. It continues when the node is restarted. */
-export class NodeLogs implements Disposable {
+export class NodeLogChannels implements Disposable {
   readonly #logsByNode = new Map<string, FollowedLog>();
   readonly #unsubscribe: () => void;
 
   constructor(
-    private readonly source: LogSource,
+    private readonly source: NodeLogSource,
     private readonly log: Log,
   ) {
     this.#unsubscribe = source.store.subscribe(() => this.#resumeRestartedNodes());
@@ -114,7 +114,7 @@ export class NodeLogs implements Disposable {
     try {
       // A server that rejects a line of its configuration prints it in full, passwords included.
       await this.source.follow(node, tail, controller.signal, (lines) =>
-        followedLog.channel.append(maskOutput(lines)),
+        followedLog.channel.append(maskServerOutput(lines)),
       );
     } catch (error) {
       if (controller.signal.aborted) return;

@@ -1,5 +1,5 @@
 import { env, window } from 'vscode';
-import { type PublishedAddress, publishedAt } from '../../core/model/addresses/addresses';
+import { findPublishedAddress, type PublishedAddress } from '../../core/model/addresses/addresses';
 import { Cancelled, Failure } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -14,67 +14,67 @@ import {
 import { proposeActionOnNodes } from '../../topologies/node-actions/propose-node-action';
 import { makeTopologyPermanent } from '../../topologies/temporary/keep-topology';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, runWithLossPrompt } from '../core/dialogs/confirm';
-import { inform } from '../core/dialogs/inform';
-import { pickDiscoveredNodes, pickNodes, pickShownNode } from '../core/dialogs/pick';
-import { withStatusProgress, withViewProgress } from '../core/dialogs/progress';
+import { confirmInDialog, runWithLossPrompt } from '../core/dialogs/confirm';
+import { showInfoNotification } from '../core/dialogs/inform';
+import { pickDiscoveredNodes, pickNodes, pickNodeToRead } from '../core/dialogs/pick';
+import { withStatusBarProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';
 import { settings } from '../core/settings';
-import { NodeTerminal, showNodeTerminal } from './redis-cli-terminal';
+import { RedisCliTerminal, showRedisCliTerminal } from './redis-cli-terminal';
 
 /**
  * Creates a command that performs an action on the containers of the chosen nodes.
  * @param prompt the question if no node was chosen
  */
-export function nodeCommand(name: NodeActionName, prompt: Text): CommandHandler {
+export function createNodeActionCommand(action: NodeActionName, prompt: Text): CommandHandler {
   return async (baseContext, args) => {
     const { context, chosenNodes } = await pickNodes(
       baseContext,
       args,
       prompt,
-      NODE_ACTIONS[name].capability,
+      NODE_ACTIONS[action].capability,
     );
-    await runNodeAction(context, name, chosenNodes);
+    await confirmAndRunNodeAction(context, action, chosenNodes);
   };
 }
 
 /** Asks first if the action deletes data, or also affects servers that were not chosen. @throws Failure, Cancelled */
-export const runNodeAction = (
+export const confirmAndRunNodeAction = (
   context: CommandContext,
   action: NodeActionName,
   chosenNodes: readonly SelectedNode[],
 ): Promise<void> =>
-  withStatusProgress(context.log, async (operation) => {
+  withStatusBarProgress(context.log, async (operation) => {
     const proposal = await proposeActionOnNodes(context, action, chosenNodes);
-    if (proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
+    if (proposal.remarks.length > 0) await confirmInDialog(proposal, t('Continue'));
     const { remarks } = await runWithLossPrompt((acceptLoss) => proposal.run({ ...operation, acceptLoss }));
     for (const remark of remarks) context.notify(remark, { severity: 'warning' });
   });
 
 /** Shows a node's details in the dashboard. A second argument `{ preserveFocus: true }` leaves the focus where it is. */
-export const inspect: CommandHandler = async (baseContext, args) => {
-  const { node, topology } = await pickShownNode(baseContext, args, text('Select a node to inspect'));
+export const inspectNodeCommand: CommandHandler = async (baseContext, args) => {
+  const { node, topology } = await pickNodeToRead(baseContext, args, text('Select a node to inspect'));
   const { preserveFocus }: { preserveFocus?: unknown } = Object(args[1]);
   baseContext.openDashboard(topology.id, { inspect: node.id }, preserveFocus === true);
 };
 
 /** Follows a node's log in an output channel. */
-export const showLogs: CommandHandler = async (baseContext, args) => {
+export const showNodeLogsCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a node to show its logs');
   const [id] = args;
   if (
     typeof id === 'string'
-      ? baseContext.sessions.addressSessionOf(id)
+      ? baseContext.sessions.watchedAddressSessionOf(id)
       : addressMonitorOf(baseContext.sessions)?.podSurveys.length
   )
-    return baseContext.followLogs((await pickShownNode(baseContext, args, prompt)).node.id);
+    return baseContext.followLogs((await pickNodeToRead(baseContext, args, prompt)).node.id);
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'logs');
   context.followLogs(chosenNodes[0].node.id);
 };
 
-export const showLog: CommandHandler = async (context) => context.showLog();
+export const showExtensionLogCommand: CommandHandler = async (context) => context.showExtensionLog();
 
-export const openConsole: CommandHandler = async (baseContext, args) => {
+export const openConsoleCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a node to type commands on');
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'reachable');
   const [{ node, topology }] = chosenNodes;
@@ -82,7 +82,7 @@ export const openConsole: CommandHandler = async (baseContext, args) => {
 };
 
 /** Shows redis-cli in a node's container, logged in. A second argument `{ line }` is typed at its prompt. */
-export const openCli: CommandHandler = async (baseContext, args) => {
+export const openRedisCliCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a node to open redis-cli in');
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, 'reachable');
   const { monitor, log } = context;
@@ -91,16 +91,16 @@ export const openCli: CommandHandler = async (baseContext, args) => {
     await withViewProgress(log, (operation) => makeTopologyPermanent(context, topology, operation));
   const engine = await monitor.connect();
   const login = await cliLoginOf(monitor, topology, node);
-  const terminal = showNodeTerminal(node, () => new NodeTerminal(engine, topology, node, log, login));
+  const terminal = showRedisCliTerminal(node, () => new RedisCliTerminal(engine, topology, node, log, login));
   const { line }: { line?: unknown } = Object(args[1]);
-  if (typeof line === 'string') terminal.suggest(line);
+  if (typeof line === 'string') terminal.prefillPrompt(line);
 };
 
 /**
  * Copies the address at which the engine's host reaches a node or, if its port is not published, its address on its own
  * network.
  */
-export const copyAddress: CommandHandler = async (baseContext, args) => {
+export const copyAddressCommand: CommandHandler = async (baseContext, args) => {
   const { chosenNodes } = await pickNodes(
     baseContext,
     args,
@@ -121,22 +121,22 @@ export const copyAddress: CommandHandler = async (baseContext, args) => {
 type ReachableAddress = Pick<PublishedAddress, 'address' | 'onlyOn'>;
 
 function reachableAddressOf({ container, host, port, name }: NodeSnapshot, engine: string): ReachableAddress {
-  const published = publishedAt(engine, container);
+  const published = findPublishedAddress(engine, container);
   return published ?? { address: `${container?.ip ?? host ?? name}:${port}`, onlyOn: undefined };
 }
 
 /** Ignores containers from now on: they are neither shown nor queried. */
-export const ignoreContainer: CommandHandler = async (baseContext, args) => {
+export const ignoreContainerCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a container to ignore');
   const { context, chosenNodes } = await pickDiscoveredNodes(baseContext, args, prompt, 'ignorable');
   const names = [...new Set(chosenNodes.map(({ node }) => requireContainer(node).name))];
   await settings.ignoreContainers(names);
-  const undo = { title: t('Undo'), run: () => settings.unignoreContainers(names) };
-  inform(context.log, t('{0} is now ignored.', joinNames(names)), undo);
+  const undoButton = { title: t('Undo'), run: () => settings.unignoreContainers(names) };
+  showInfoNotification(context.log, t('{0} is now ignored.', joinNames(names)), undoButton);
 };
 
 /** Lists the ignored containers; those that the user unchecks are discovered again. */
-export const showIgnored: CommandHandler = async () => {
+export const showIgnoredContainersCommand: CommandHandler = async () => {
   const { ignore } = settings.discovery();
   if (ignore.length === 0)
     throw new Failure(text('No container is ignored'), {

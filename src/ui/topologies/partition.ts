@@ -4,8 +4,8 @@ import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
 import type { CommandHandler } from '../core/command-context';
-import { confirmAndRun } from '../core/dialogs/confirm';
-import { notifyResult } from '../core/dialogs/notices';
+import { confirmAndRunProposal } from '../core/dialogs/confirm';
+import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickNodes, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
 
@@ -29,18 +29,18 @@ export const partitionCommand: CommandHandler = async (baseContext, args) => {
   assertActionPossible(topology, 'partition');
   const ids = chosenNodes.map(({ node }) => node.id);
   const proposal = proposePartition(context, topology, ids);
-  await confirmAndRun(context, proposal, t('Partition'), t('Partitioning {0}', topology.name));
+  await confirmAndRunProposal(context, proposal, t('Partition'), t('Partitioning {0}', topology.name));
   context.openDashboard(id);
 };
 
-export const healCommand: CommandHandler = async (baseContext, args) => {
+export const healPartitionCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to heal');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'healable');
   const topology = await context.monitor.query(pickedTopology.id);
   const proposal = await proposeHeal(context, topology);
   if (!topology.partition && !topology.unhealed) return context.notify(proposal.title);
   const progressTitle = t('Healing the partition of {0}', topology.name);
-  const { summary, remarks } = await confirmAndRun(context, proposal, t('Heal'), progressTitle);
-  if (remarks.length === 0) notifyResult(context, topology.id, summary);
+  const { summary, remarks } = await confirmAndRunProposal(context, proposal, t('Heal'), progressTitle);
+  if (remarks.length === 0) notifyResultUnlessVisible(context, topology.id, summary);
   else for (const message of [summary, ...remarks]) context.notify(message);
 };

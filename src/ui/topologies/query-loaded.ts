@@ -1,20 +1,20 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import type { TopologyAction } from '../../core/model/conditions';
+import type { GuardedTopologyAction } from '../../core/model/conditions';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { CommandContext } from '../core/command-context';
 import { withNotificationProgress } from '../core/dialogs/progress';
 
 /** Queries a topology, and waits for the loading nodes that an operation needs. @throws Failure, Cancelled */
-export async function queryLoaded(
+export async function queryAndWaitForDataLoading(
   context: CommandContext,
   topologyId: string,
-  operationKind: TopologyAction,
+  topologyAction: GuardedTopologyAction,
   exceptNode?: string,
 ): Promise<TopologySnapshot> {
   const topology = await context.monitor.query(topologyId);
   if (!topology.nodes.some(isLoadingData)) return topology;
   return withNotificationProgress(context.log, topology.name, true, (operation) =>
-    waitForLoadedTopology(context, topology, operationKind, operation, exceptNode),
+    waitForLoadedTopology(context, topology, topologyAction, operation, exceptNode),
   );
 }

@@ -14,19 +14,19 @@ import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { requireContainer } from '../../core/model/topology';
 import type { CliLogin } from '../../learn/redis-cli/redis-cli';
-import { CliSession } from '../../learn/redis-cli/session';
+import { RedisCliTerminalSession } from '../../learn/redis-cli/session';
 import { t } from '../core/localize';
 
 /**
  * A VS Code terminal that runs redis-cli in a node's container. It uses the engine's API, so the docker command need
  * not be installed.
  */
-export class NodeTerminal implements Pseudoterminal {
+export class RedisCliTerminal implements Pseudoterminal {
   readonly #writeEmitter = new EventEmitter<string>();
   readonly #closeEmitter = new EventEmitter<number | undefined>();
   readonly onDidWrite = this.#writeEmitter.event;
   readonly onDidClose = this.#closeEmitter.event;
-  readonly #session: CliSession;
+  readonly #session: RedisCliTerminalSession;
   /** Whether redis-cli has exited, or could not be started. */
   hasEnded = false;
 
@@ -37,7 +37,7 @@ export class NodeTerminal implements Pseudoterminal {
     private readonly log: Log,
     login?: CliLogin,
   ) {
-    this.#session = new CliSession({
+    this.#session = new RedisCliTerminalSession({
       engine,
       topology,
       node,
@@ -70,7 +70,7 @@ export class NodeTerminal implements Pseudoterminal {
     });
   }
 
-  suggest(line: string): void {
+  prefillPrompt(line: string): void {
     this.#session.suggest(line);
   }
 
@@ -90,17 +90,20 @@ export class NodeTerminal implements Pseudoterminal {
 }
 
 /** By node id. */
-const terminals = new Map<string, { readonly terminal: Terminal; readonly pty: NodeTerminal }>();
+const terminalsByNodeId = new Map<string, { readonly terminal: Terminal; readonly pty: RedisCliTerminal }>();
 
 /** Shows a node's terminal. A new one is opened only if the node has none in which redis-cli still runs. */
-export function showNodeTerminal({ id, name }: NodeSnapshot, create: () => NodeTerminal): NodeTerminal {
-  for (const [key, { terminal }] of terminals) if (terminal.exitStatus) terminals.delete(key);
-  let entry = terminals.get(id);
+export function showRedisCliTerminal(
+  { id, name }: NodeSnapshot,
+  createTerminal: () => RedisCliTerminal,
+): RedisCliTerminal {
+  for (const [key, { terminal }] of terminalsByNodeId) if (terminal.exitStatus) terminalsByNodeId.delete(key);
+  let entry = terminalsByNodeId.get(id);
   if (!entry || entry.pty.hasEnded) {
     entry?.terminal.dispose();
-    const pty = create();
+    const pty = createTerminal();
     entry = { pty, terminal: window.createTerminal({ name, pty, iconPath: new ThemeIcon('database') }) };
-    terminals.set(id, entry);
+    terminalsByNodeId.set(id, entry);
   }
   entry.terminal.show();
   return entry.pty;

@@ -8,9 +8,9 @@ import { countSlots } from '../../core/model/slot-ranges';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { sentinelNodes, topologyStructure } from '../../core/model/topology';
-import { allTopologies, ensureListed } from '../../core/monitor/known-topologies';
+import { ensureTopologiesListed, topologiesOfAllEngines } from '../../core/monitor/known-topologies';
 import type { Proposal } from '../../topologies/proposal';
-import type { RemovalPlan } from '../../topologies/scaling/plan-removal';
+import type { NodeRemovalPlan } from '../../topologies/scaling/plan-removal';
 import {
   type AdditionInput,
   discardAddition,
@@ -20,24 +20,28 @@ import {
   resumeAddition,
   type ScalingOutcome,
 } from '../../topologies/scaling/scaling';
-import { planMoves } from '../../topologies/slots/plans/plan-migration';
+import { planSlotMoves } from '../../topologies/slots/plans/plan-migration';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
-import { notifyResult } from '../core/dialogs/notices';
+import {
+  confirmAndRunProposal,
+  confirmInDialog,
+  runWithProgressAndLossPrompt,
+} from '../core/dialogs/confirm';
+import { notifyResultUnlessVisible } from '../core/dialogs/notices';
 import { pickNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
-import { joinNames, localize, localizeAll, t } from '../core/localize';
-import { isSelectedInTree, selectedFirst, selectedRow } from '../core/tree/selection';
-import { rebalanceAfterAddingShard, runResumable } from './migration';
-import { queryLoaded } from './query-loaded';
-import { askForReplica, askForShard } from './wizard/addition';
+import { joinNames, localize, localizeAndJoin, t } from '../core/localize';
+import { getSelectedRowId, isSelectedInTree, sortSelectedFirst } from '../core/tree/selection';
+import { rebalanceAfterAddingShard, runResumableSlotWork } from './migration';
+import { queryAndWaitForDataLoading } from './query-loaded';
+import { askForReplicaAddition, askForShardAddition } from './wizard/addition';
 
 export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to add a replica to');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'replicable');
-  const currentTopology = await queryLoaded(context, topology.id, 'addNodes');
-  const proposal = await askForReplica(currentTopology, args[0] ?? selectedRow(), (addition) =>
+  const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'addNodes');
+  const proposal = await askForReplicaAddition(currentTopology, args[0] ?? getSelectedRowId(), (addition) =>
     proposeAddition(context, currentTopology, addition),
   );
   await runAddition(context, currentTopology, proposal);
@@ -47,7 +51,7 @@ export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
 export const addSentinelCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to add a sentinel to');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'watchable');
-  const currentTopology = await queryLoaded(context, topology.id, 'addNodes');
+  const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'addNodes');
   const quorum = await askForQuorum(currentTopology);
   await confirmAndAdd(context, currentTopology, { kind: 'sentinels', count: 1, quorum });
 };
@@ -64,7 +68,7 @@ async function askForQuorum(topology: TopologySnapshot): Promise<number> {
       quorum === recommendedQuorum
         ? t('recommended: a majority of {0} sentinels', sentinelCount)
         : t('current'),
-    detail: localizeAll(quorumRemarks(sentinelCount, quorum), '. '),
+    detail: localizeAndJoin(quorumRemarks(sentinelCount, quorum), '. '),
     quorum,
   }));
   const picked = await quickPick(items, {
@@ -84,14 +88,14 @@ export const addSentinelsCommand: CommandHandler = async (baseContext, args) => 
   const items = SENTINEL_COUNTS.map((count) => ({
     label: count === 1 ? t('1 sentinel') : t('{0} sentinels', count),
     description: t('quorum {0}', majorityOf(count)),
-    detail: localizeAll(quorumRemarks(count, majorityOf(count)), '. '),
+    detail: localizeAndJoin(quorumRemarks(count, majorityOf(count)), '. '),
     count,
   }));
   const picked = await quickPick(items, {
     title: t('Convert {0} to Sentinel', topology.name),
     placeHolder: t('How many sentinels do you want to add?'),
   });
-  await confirmAndAdd(context, await queryLoaded(context, topology.id, 'addNodes'), {
+  await confirmAndAdd(context, await queryAndWaitForDataLoading(context, topology.id, 'addNodes'), {
     kind: 'sentinels',
     count: picked.count,
   });
@@ -101,8 +105,8 @@ export const addSentinelsCommand: CommandHandler = async (baseContext, args) => 
 export const addShardCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a cluster to add a shard to');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'shardable');
-  const topology = await queryLoaded(context, pickedTopology.id, 'addNodes');
-  const { answers, proposal } = await askForShard(topology, (addition) =>
+  const topology = await queryAndWaitForDataLoading(context, pickedTopology.id, 'addNodes');
+  const { answers, proposal } = await askForShardAddition(topology, (addition) =>
     proposeAddition(context, topology, addition),
   );
   await runAddition(context, topology, proposal);
@@ -111,18 +115,18 @@ export const addShardCommand: CommandHandler = async (baseContext, args) => {
 
 /** Finishes an addition that was interrupted because its window closed. */
 export const finishAdditionCommand: CommandHandler = async (baseContext, args) => {
-  await ensureListed(baseContext.monitor);
+  await ensureTopologiesListed(baseContext.monitor);
   const [id] = args;
-  const unfinished = allTopologies(baseContext.monitor).flatMap(({ topology }) =>
+  const joiningNodes = topologiesOfAllEngines(baseContext.monitor).flatMap(({ topology }) =>
     (topology.joining ?? []).map((node) => ({ topology, node })),
   );
   const [match] =
     typeof id === 'string'
-      ? unfinished.filter(({ topology, node }) => topology.id === id || node.id === id)
-      : selectedFirst(unfinished, ({ node }) => isSelectedInTree(node.id));
+      ? joiningNodes.filter(({ topology, node }) => topology.id === id || node.id === id)
+      : sortSelectedFirst(joiningNodes, ({ node }) => isSelectedInTree(node.id));
   if (!match) throw new Failure(text('There are no partly added nodes.'));
   const { topology, node } = match;
-  const context = baseContext.forId(node.id);
+  const context = baseContext.forEngineHosting(node.id);
   const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
     resumeAddition(context, topology, node, operation),
   );
@@ -132,27 +136,27 @@ export const finishAdditionCommand: CommandHandler = async (baseContext, args) =
 /** Removes a node from its topology, after showing the steps that prevent data loss. */
 export const removeNodeCommand: CommandHandler = async (baseContext, args) => {
   const [id] = args;
-  const joining = typeof id === 'string' ? baseContext.monitor.store.findJoining(id) : undefined;
-  if (joining) return removeUnfinished(baseContext, joining.topology, joining.node);
+  const joiningMatch = typeof id === 'string' ? baseContext.monitor.store.findJoiningNode(id) : undefined;
+  if (joiningMatch) return removeUnfinishedAddition(baseContext, joiningMatch.topology, joiningMatch.node);
   const prompt = text('Select a node to remove');
   const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, (one) =>
     canRemoveNodes(one.topology),
   );
   const [{ node, topology }] = chosenNodes;
-  const currentTopology = await queryLoaded(context, topology.id, 'removeNode', node.name);
+  const currentTopology = await queryAndWaitForDataLoading(context, topology.id, 'removeNode', node.name);
   const proposals = proposeNodeRemovals(context, currentTopology, node.name, undefined);
-  const { way } = await pickUnlessSingle(
-    proposals.map((way) => ({
-      label: removalLabel(way.plan),
-      detail: localize(removalDetail(way.plan)),
-      way,
+  const { way: proposal } = await pickUnlessSingle(
+    proposals.map((proposal) => ({
+      label: removalLabel(proposal.plan),
+      detail: localize(removalDetail(proposal.plan)),
+      way: proposal,
     })),
     {
       title: t('Remove {0}', node.name),
       placeHolder: t('This node is a master. What do you want to do with its slots?'),
     },
   );
-  await runRemoval(context, topology, node, way);
+  await runRemoval(context, topology, node, proposal);
 };
 
 /** Moves a master's slots to the others, and removes it with its replicas. */
@@ -172,16 +176,16 @@ export const removeShardCommand: CommandHandler = async (baseContext, args) => {
   );
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
   const { master } = await quickPick(
-    selectedFirst(items, (item) => isSelectedInTree(item.master.id)),
+    sortSelectedFirst(items, (item) => isSelectedInTree(item.master.id)),
     { placeHolder: t('Select the master of the shard to remove') },
   );
   const proposals = proposeNodeRemovals(context, currentTopology, master.name, undefined);
   const shardRemoval = proposals.find(({ plan }) => plan.way === 'together' || plan.way === 'leave');
   if (!shardRemoval) {
     // Only a failover is possible, so the slots cannot move.
-    const drain = planMoves(currentTopology, { kind: 'drain', from: master.id, includeEmpty: false });
+    const drainPlan = planSlotMoves(currentTopology, { kind: 'drain', from: master.id, includeEmpty: false });
     throw new Failure(
-      text('{0} cannot be removed: {1}', master.name, drain.kind === 'cannot' ? drain.why : ''),
+      text('{0} cannot be removed: {1}', master.name, drainPlan.kind === 'cannot' ? drainPlan.why : ''),
     );
   }
   await runRemoval(context, currentTopology, master, shardRemoval);
@@ -194,17 +198,22 @@ async function runRemoval(
   proposal: RemovalProposal,
 ): Promise<void> {
   const run = async (): Promise<void> => {
-    const { summary } = await confirmAndRun(context, proposal, t('Remove'), t('Removing {0}', node.name));
-    notifyResult(context, id, summary);
+    const { summary } = await confirmAndRunProposal(
+      context,
+      proposal,
+      t('Remove'),
+      t('Removing {0}', node.name),
+    );
+    notifyResultUnlessVisible(context, id, summary);
   };
-  if (proposal.plan.moves.length === 0) return run();
+  if (proposal.plan.slotMoves.length === 0) return run();
   // What is deleted may differ by then, so the user is asked again.
-  await runResumable(context, id, async (attemptContext, isRetry) =>
+  await runResumableSlotWork(context, id, async (attemptContext, isRetry) =>
     isRetry ? removeNodeCommand(attemptContext, [node.id]) : run(),
   );
 }
 
-function removalLabel(plan: RemovalPlan): string {
+function removalLabel(plan: NodeRemovalPlan): string {
   switch (plan.way) {
     case 'failover':
       return t('Fail over to {0}', plan.successor?.name ?? '');
@@ -217,14 +226,14 @@ function removalLabel(plan: RemovalPlan): string {
   }
 }
 
-function removalDetail(plan: RemovalPlan): Text {
+function removalDetail(plan: NodeRemovalPlan): Text {
   if (plan.successor) return text('The shard stays, with one node fewer');
-  const slots = plan.moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
-  return text('{0} slots move to {1} masters, and the shard is removed', slots, plan.moves.length);
+  const slotCount = plan.slotMoves.reduce((sum, m) => sum + countSlots(m.slots), 0);
+  return text('{0} slots move to {1} masters, and the shard is removed', slotCount, plan.slotMoves.length);
 }
 
 /** Removes the nodes of an interrupted addition, and makes the topology's members forget them if necessary. */
-async function removeUnfinished(
+async function removeUnfinishedAddition(
   context: CommandContext,
   topology: TopologySnapshot,
   node: JoiningNode,
@@ -235,7 +244,7 @@ async function removeUnfinished(
     'Adding to {0} was never finished. The containers and volumes that were created for it will be removed.',
     topology.name,
   );
-  await confirm({ title: text('Remove {0}?', names), remarks: [remark], lines: [] }, t('Remove'));
+  await confirmInDialog({ title: text('Remove {0}?', names), remarks: [remark], lines: [] }, t('Remove'));
   await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
     discardAddition(context, topology, node.addition, operation),
   );
@@ -247,7 +256,7 @@ async function confirmAndAdd(
   addition: AdditionInput,
 ): Promise<void> {
   const proposal = await proposeAddition(context, topology, addition);
-  await confirm(proposal, t('Add'));
+  await confirmInDialog(proposal, t('Add'));
   await runAddition(context, topology, proposal);
 }
 
@@ -256,6 +265,6 @@ async function runAddition(
   { id, name }: TopologySnapshot,
   { run }: Proposal<ScalingOutcome>,
 ): Promise<void> {
-  const { summary } = await runWithProgress(context, t('Changing {0}', name), run);
-  notifyResult(context, id, summary);
+  const { summary } = await runWithProgressAndLossPrompt(context, t('Changing {0}', name), run);
+  notifyResultUnlessVisible(context, id, summary);
 }

@@ -20,13 +20,18 @@ import type { TopologyTaskDefinition } from './topology-file-commands';
 const TASK_TYPE = 'redisTopology';
 
 /** Registers tasks that start the topology of a file before a debug session and stop or remove it afterward. */
-export function registerTasks(context: CommandContext): Disposable {
+export function registerTopologyTaskProvider(context: CommandContext): Disposable {
   const createTask = (definition: TopologyTaskDefinition, scope: WorkspaceFolder | TaskScope): Task => {
     // It gets the definition from tasks.json with its variables resolved.
-    const execution = new CustomExecution(async (resolved) =>
-      taskTerminal(async (operation) => {
-        const { performTask } = await import('../deferred');
-        await performTask(context, resolved as unknown as TopologyTaskDefinition, folderOf(scope), operation);
+    const execution = new CustomExecution(async (resolvedDefinition) =>
+      createTaskTerminal(async (operation) => {
+        const { runTopologyFileTask } = await import('../deferred');
+        await runTopologyFileTask(
+          context,
+          resolvedDefinition as unknown as TopologyTaskDefinition,
+          folderOf(scope),
+          operation,
+        );
       }),
     );
     return new Task(definition, scope, `${definition.action} ${definition.file}`, TASK_TYPE, execution);
@@ -59,15 +64,15 @@ const folderOf = (scope: WorkspaceFolder | TaskScope) =>
 const TASK_ACTIONS: readonly TopologyTaskDefinition['action'][] = ['up', 'down', 'wait-ready'];
 
 /** Shows a task's steps and outcome. Closing the terminal cancels the task. */
-function taskTerminal(work: (operation: OperationContext) => Promise<void>): Pseudoterminal {
-  const abort = new AbortController();
+function createTaskTerminal(work: (operation: OperationContext) => Promise<void>): Pseudoterminal {
+  const abortController = new AbortController();
   const writeEmitter = new EventEmitter<string>();
   const closeEmitter = new EventEmitter<number>();
   const writeLine = (line: string) => writeEmitter.fire(`${stripControlChars(line)}\r\n`);
   const run = async (): Promise<void> => {
     let exitCode = 0;
     try {
-      await work({ signal: abort.signal, step: (message) => writeLine(localize(message)) });
+      await work({ signal: abortController.signal, step: (message) => writeLine(localize(message)) });
       writeLine(t('Done.'));
     } catch (error) {
       exitCode = 1;
@@ -82,6 +87,6 @@ function taskTerminal(work: (operation: OperationContext) => Promise<void>): Pse
     onDidWrite: writeEmitter.event,
     onDidClose: closeEmitter.event,
     open: () => void run(),
-    close: () => abort.abort(),
+    close: () => abortController.abort(),
   };
 }

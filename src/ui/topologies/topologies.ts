@@ -3,56 +3,58 @@ import { containerCapabilities, startableNodes } from '../../core/model/capabili
 import { Failure, warnOnError } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { RejectedLine } from '../../topologies/create/rejected-line';
+import { RejectedConfigLineFailure } from '../../topologies/create/rejected-line';
 import { finishInterruptedTopology } from '../../topologies/up/bring-up';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
+import { proposeTopologyCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
-import { offerDashboard, offerPassword } from '../core/dialogs/inform';
-import { chooseEngine, pickShownTopology, pickTopology } from '../core/dialogs/pick';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
+import { copyPasswordButton, openDashboardButton } from '../core/dialogs/inform';
+import { chooseEngine, pickTopology, pickTopologyToRead } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { joinNames, t } from '../core/localize';
-import { FailedAfterAnswers } from '../core/run-command';
-import { runNodeAction } from './nodes';
+import { ResumableFailure } from '../core/run-command';
+import { confirmAndRunNodeAction } from './nodes';
 import type { WizardDraft } from './wizard/draft';
-import { runWizard, type WizardCorrection } from './wizard/wizard';
+import { runCreationWizard, type WizardCorrection } from './wizard/wizard';
 
 /**
  * Runs the wizard and creates the topology. The user can cancel at any point, and nothing is left behind. The arguments
  * are ignored: VS Code passes the focused row to the button above the tree, whatever it is.
  */
 export const createTopologyCommand: CommandHandler = async (baseContext) =>
-  createTopologyHere(await chooseEngine(baseContext, []), []);
+  createTopologyOnEngineCommand(await chooseEngine(baseContext, []), []);
 
 /** Does the same on the engine on whose row it was invoked. */
-export const createTopologyHere: CommandHandler = async (context) => {
+export const createTopologyOnEngineCommand: CommandHandler = async (context) => {
   await context.monitor.connect();
   await askAndCreate(context);
 };
 
 async function askAndCreate(context: CommandContext, correction?: WizardCorrection): Promise<void> {
-  await createFromDraft(context, await runWizard(context.monitor, context.log, correction));
+  await createFromDraft(context, await runCreationWizard(context.monitor, context.log, correction));
 }
 
 async function createFromDraft(context: CommandContext, draft: WizardDraft): Promise<void> {
   const { log } = context;
   const { spec, password, machines } = draft;
   // The wizard has shown what is created.
-  const { run } = await proposeCreation(context, spec, password, undefined, { machines });
-  const id = await runWithProgress(context, t('Creating {0}', spec.name), run).catch((error: unknown) => {
-    if (!(error instanceof Failure)) throw error;
-    throw new FailedAfterAnswers(error, {
-      retry: () =>
-        error instanceof RejectedLine
-          ? askAndCreate(context, { draft, invalidAnswer: 'lines' })
-          : createFromDraft(context, draft),
-      chooseImage: () => askAndCreate(context, { draft, invalidAnswer: 'image' }),
-      choosePorts: () => askAndCreate(context, { draft, invalidAnswer: 'ports' }),
-    });
-  });
+  const { run } = await proposeTopologyCreation(context, spec, password, undefined, { machines });
+  const id = await runWithProgressAndLossPrompt(context, t('Creating {0}', spec.name), run).catch(
+    (error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      throw new ResumableFailure(error, {
+        retry: () =>
+          error instanceof RejectedConfigLineFailure
+            ? askAndCreate(context, { draft, invalidAnswer: 'lines' })
+            : createFromDraft(context, draft),
+        chooseImage: () => askAndCreate(context, { draft, invalidAnswer: 'image' }),
+        choosePorts: () => askAndCreate(context, { draft, invalidAnswer: 'ports' }),
+      });
+    },
+  );
   context.reveal(id).catch(warnOnError(log, 'after creation'));
-  const offers = [offerDashboard(id), ...(spec.auth === 'none' ? [] : [offerPassword(id)])];
-  context.notify(text('{0} is ready.', spec.name), { offers });
+  const buttons = [openDashboardButton(id), ...(spec.auth === 'none' ? [] : [copyPasswordButton(id)])];
+  context.notify(text('{0} is ready.', spec.name), { buttons });
 }
 
 /** Finishes a topology whose creation was interrupted because its window closed or the engine stopped. */
@@ -70,7 +72,7 @@ export const removeTopologyCommand: CommandHandler = async (baseContext, args) =
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'removable');
   const proposal = proposeTopologyRemoval(context, topology);
   const backupRemarks = await keptBackupRemarks(context.monitor, topology.id);
-  await confirm(
+  await confirmInDialog(
     {
       ...proposal,
       remarks: [...proposal.remarks, ...backupRemarks],
@@ -89,38 +91,38 @@ async function keptBackupRemarks(monitor: EngineMonitor, topologyId: string): Pr
 }
 
 /** Lists and queries everything on all engines again. Reconnects to those that were lost. */
-export const refresh: CommandHandler = ({ log, sessions }) =>
+export const refreshAllEnginesCommand: CommandHandler = ({ log, sessions }) =>
   withViewProgress(log, async () => {
     await Promise.all([
-      sessions.addressSession?.monitor.refresh(),
+      sessions.watchedAddressSession?.monitor.refresh(),
       ...sessions.all.map(({ monitor }) => refreshOrReconnect(monitor)),
     ]);
   });
 
 /** Does the same for the engine on whose row it was invoked. */
-export const refreshEngine: CommandHandler = ({ monitor, log }) =>
+export const refreshEngineCommand: CommandHandler = ({ monitor, log }) =>
   withViewProgress(log, () => refreshOrReconnect(monitor));
 
 const refreshOrReconnect = (monitor: EngineMonitor) =>
   monitor.store.engine.kind === 'ready' ? monitor.refresh() : monitor.reconnect();
 
 /** Starts all stopped nodes of a topology, and rebuilds those that were removed. */
-export const startAll: CommandHandler = async (baseContext, args) => {
+export const startAllNodesCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to start');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'startableAll');
   const nodes = startableNodes(topology);
   const chosenNodes = nodes.map((node) => ({ node, topology }));
-  await runNodeAction(context, 'start', chosenNodes);
+  await confirmAndRunNodeAction(context, 'start', chosenNodes);
 };
 
-export const stopAll: CommandHandler = async (baseContext, args) => {
+export const stopAllNodesCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to stop');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'stoppableAll');
   const nodes = topology.nodes.filter((node) => containerCapabilities(node).includes('stoppable'));
   const chosenNodes = nodes.map((node) => ({ node, topology }));
-  await runNodeAction(context, 'stop', chosenNodes);
+  await confirmAndRunNodeAction(context, 'stop', chosenNodes);
 };
 
-export const openDashboard: CommandHandler = async (baseContext, args) => {
-  baseContext.openDashboard((await pickShownTopology(baseContext, args, text('Select a topology'))).id);
+export const openDashboardCommand: CommandHandler = async (baseContext, args) => {
+  baseContext.openDashboard((await pickTopologyToRead(baseContext, args, text('Select a topology'))).id);
 };

@@ -1,22 +1,22 @@
 import { win32 } from 'node:path';
 import { commands, type TextDocument, Uri, window, workspace } from 'vscode';
-import { causedBy, Failure } from '../../core/model/failure';
+import { causeOptionsOf, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { withAllowedSizes } from '../../core/model/validate-spec';
+import { withMinimumNodeCounts } from '../../core/model/validate-spec';
 import { findTopologyForFile } from '../../core/monitor/known-topologies';
-import { readDifferences } from '../../topologies/apply/apply';
+import { readSpecDifferences } from '../../topologies/apply/apply';
 import type { SpecDifference } from '../../topologies/apply/apply-plan';
 import {
-  CREATION_FIELDS,
+  applyRequestForFile,
+  CREATION_ONLY_FIELDS,
   describeFileDifferences,
-  fileRequest,
 } from '../../topologies/apply/requested-changes';
-import { type Seed, seedOf, withImageForSeed } from '../../topologies/backup/seed';
-import { waitForPorts } from '../../topologies/create/published-ports';
+import { type SeedData, seedDataFromFields, withImageForSeed } from '../../topologies/backup/seed';
+import { waitForPublishedPorts } from '../../topologies/create/published-ports';
 import { specWithRunningSettings } from '../../topologies/export/export';
 import { queryTopology } from '../../topologies/find-topologies';
 import { proposeActionOnNodes } from '../../topologies/node-actions/propose-node-action';
@@ -28,28 +28,38 @@ import {
 } from '../../topologies/topology-file/topology-file';
 import {
   isTopologyFile,
-  SPEC_SCHEME,
+  SPEC_URI_SCHEME,
   TOPOLOGY_FILE_GLOB,
   TOPOLOGY_FILE_SUFFIX,
 } from '../../topologies/topology-file/topology-file-name';
-import { waitUntilReady } from '../../topologies/up/bring-up';
-import { proposeCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
-import { proposeUp } from '../../topologies/up/propose-up';
+import { waitUntilTopologyReady } from '../../topologies/up/bring-up';
+import { proposeTopologyCreation, proposeTopologyRemoval } from '../../topologies/up/propose-creation';
+import { proposeBringUp } from '../../topologies/up/propose-up';
 import type { CommandContext, CommandHandler } from '../core/command-context';
 import { chooseFileToSave, displayPathOf } from '../core/dialogs/chosen-files';
-import { assertTrusted, confirm, runWithLossPrompt, runWithProgress } from '../core/dialogs/confirm';
-import { inform, newPasswordNote, offerCommand, offerPassword } from '../core/dialogs/inform';
+import {
+  assertWorkspaceTrusted,
+  confirmInDialog,
+  runWithLossPrompt,
+  runWithProgressAndLossPrompt,
+} from '../core/dialogs/confirm';
+import {
+  commandButton,
+  copyPasswordButton,
+  newPasswordNote,
+  showInfoNotification,
+} from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
-import { reviewAndApply } from './apply';
+import { confirmAndApplyChange } from './apply';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
 interface TopologyFile extends ParsedTopologyFile {
   readonly uri: Uri;
   readonly mark: string;
-  readonly seed: Seed | undefined;
+  readonly seed: SeedData | undefined;
 }
 
 /**
@@ -58,27 +68,32 @@ interface TopologyFile extends ParsedTopologyFile {
  * @throws Failure if there is none, or its spec is invalid; Cancelled
  */
 async function resolveTopologyFile(args: readonly unknown[]): Promise<TopologyFile> {
-  return loadFile(uriFromArgument(args[0]) ?? activeTopologyFile() ?? (await pickTopologyFile()));
+  return readTopologyFile(uriFromArgument(args[0]) ?? activeTopologyFile() ?? (await pickTopologyFile()));
 }
 
 /** @throws Failure if the file cannot be read, or its spec is invalid */
-async function loadFile(uri: Uri): Promise<TopologyFile> {
-  const document = await openFile(uri);
+async function readTopologyFile(uri: Uri): Promise<TopologyFile> {
+  const document = await openDocumentOrFail(uri);
   const parsed = parseTopologyFile(document.getText(), uri.path);
-  return { ...parsed, uri, mark: hashFileUri(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
+  return {
+    ...parsed,
+    uri,
+    mark: hashFileUri(document.uri),
+    seed: seedDataFromFields(parsed.fields, uri.fsPath),
+  };
 }
 
 /** @throws Failure */
-export async function openFile(uri: Uri): Promise<TextDocument> {
+export async function openDocumentOrFail(uri: Uri): Promise<TextDocument> {
   try {
     return await workspace.openTextDocument(uri);
   } catch (error) {
-    throw new Failure(text('{0} could not be read', displayPathOf(uri)), causedBy(error));
+    throw new Failure(text('{0} could not be read', displayPathOf(uri)), causeOptionsOf(error));
   }
 }
 
 function uriFromArgument(arg: unknown): Uri | undefined {
-  if (arg instanceof Uri) return arg.scheme === SPEC_SCHEME ? Uri.parse(arg.fragment) : arg;
+  if (arg instanceof Uri) return arg.scheme === SPEC_URI_SCHEME ? Uri.parse(arg.fragment) : arg;
   return typeof arg === 'string' && arg.includes('://') ? Uri.parse(arg) : undefined;
 }
 
@@ -104,10 +119,10 @@ async function pickTopologyFile(): Promise<Uri> {
 const NOT_TRUSTED_MESSAGE = text('Topology files are not used in Restricted Mode');
 
 /** Serializes the settings that decide which programs run, how, and which of the user's files they get. */
-const consentFingerprint = ({ image, extraConfig }: Spec, seed?: Seed): string =>
+const consentFingerprint = ({ image, extraConfig }: Spec, seed?: SeedData): string =>
   JSON.stringify([image, extraConfig, ...(seed?.paths ?? [])]);
 
-const consentKey = (mark: string): string => `topologyFile.${mark}`;
+const consentKey = (fileUriHash: string): string => `topologyFile.${fileUriHash}`;
 
 /** @throws Failure, Cancelled */
 async function confirmCreation(context: CommandContext, file: TopologyFile): Promise<void> {
@@ -116,7 +131,7 @@ async function confirmCreation(context: CommandContext, file: TopologyFile): Pro
     throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
       next: text('Remove “seed” from the topology file, or copy the file and its seed data to that machine.'),
     });
-  await confirmFileContents(context, file, text('Create {0} from its topology file?', spec.name));
+  await confirmCreationFromFile(context, file, text('Create {0} from its topology file?', spec.name));
 }
 
 /**
@@ -124,27 +139,33 @@ async function confirmCreation(context: CommandContext, file: TopologyFile): Pro
  * configuration lines differ from those the user agreed to.
  * @throws Cancelled
  */
-export async function confirmFileContents(
+export async function confirmCreationFromFile(
   context: CommandContext,
-  { spec, mark, seed }: Pick<TopologyFile, 'spec' | 'mark' | 'seed'>,
+  { spec, mark: fileUriHash, seed }: Pick<TopologyFile, 'spec' | 'mark' | 'seed'>,
   title: Text,
 ): Promise<void> {
   const { workspaceState } = context;
-  if (workspaceState.get(consentKey(mark)) === consentFingerprint(spec, seed)) return;
-  const proposal = await proposeCreation(context, spec, undefined, seed);
+  if (workspaceState.get(consentKey(fileUriHash)) === consentFingerprint(spec, seed)) return;
+  const proposal = await proposeTopologyCreation(context, spec, undefined, seed);
   // These decide what runs, and a stranger may have written them.
   const riskyLines = [(await withImageForSeed(spec, seed)).image, ...spec.extraConfig].map((line) =>
     text('{0}', line),
   );
-  await confirm({ ...proposal, title, brief: [...proposal.remarks, ...riskyLines] }, t('Create'));
-  await workspaceState.update(consentKey(mark), consentFingerprint(spec, seed));
+  await confirmInDialog({ ...proposal, title, brief: [...proposal.remarks, ...riskyLines] }, t('Create'));
+  await workspaceState.update(consentKey(fileUriHash), consentFingerprint(spec, seed));
 }
 
 /** The topology of a file, if it exists, and the context for its engine. */
-async function findTopologyOfFile(baseContext: CommandContext, { spec, mark }: TopologyFile) {
-  const { topology, on } = await findTopologyForFile(baseContext.sessions, spec.name, mark);
+async function findTopologyOfFile(baseContext: CommandContext, { spec, mark: fileUriHash }: TopologyFile) {
+  const { topology, on: engineMonitor } = await findTopologyForFile(
+    baseContext.sessions,
+    spec.name,
+    fileUriHash,
+  );
   return {
-    context: baseContext.forId(baseContext.sessions.all.find(({ monitor }) => monitor === on)?.id),
+    context: baseContext.forEngineHosting(
+      baseContext.sessions.all.find(({ monitor }) => monitor === engineMonitor)?.id,
+    ),
     topology,
   };
 }
@@ -155,7 +176,7 @@ async function findTopologyOfFile(baseContext: CommandContext, { spec, mark }: T
  * @returns the topology's id
  * @throws Failure, Cancelled
  */
-async function bringUp(
+async function bringUpTopologyOfFile(
   baseContext: CommandContext,
   file: TopologyFile,
   taskOperation?: OperationContext,
@@ -163,20 +184,20 @@ async function bringUp(
   const { spec } = file;
   const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (!topology) await confirmCreation(context, file);
-  const proposal = await proposeUp(context, file, context.notify);
+  const proposal = await proposeBringUp(context, file, context.notify);
   const run = async (operation: OperationContext): Promise<string> => {
     const topologyId = await proposal.run(operation);
-    await waitForPorts(context.monitor, topologyId, operation);
+    await waitForPublishedPorts(context.monitor, topologyId, operation);
     return topologyId;
   };
   const id = await (taskOperation
     ? run(taskOperation)
-    : runWithProgress(context, t('Bringing up {0}', spec.name), run));
+    : runWithProgressAndLossPrompt(context, t('Bringing up {0}', spec.name), run));
   const readyMessage = text('{0} is ready.', spec.name);
   if (topology || spec.auth === 'none') window.setStatusBarMessage(localize(readyMessage), 5000);
   else
     for (const message of [readyMessage, newPasswordNote()])
-      context.notify(message, { offers: [offerPassword(id)] });
+      context.notify(message, { buttons: [copyPasswordButton(id)] });
   if (topology) await notifyOfDifferences(context, id, file, taskOperation);
   return id;
 }
@@ -195,24 +216,24 @@ export interface TopologyTaskDefinition {
  * @param folder the base of a relative path
  * @throws Failure if the file is invalid, if there is no topology to wait for, or from the operation; Cancelled
  */
-export async function performTask(
+export async function runTopologyFileTask(
   baseContext: CommandContext,
   { action, file: path, keepData = false }: TopologyTaskDefinition,
   folder: Uri | undefined,
   operation: OperationContext,
 ): Promise<void> {
-  assertTrusted(NOT_TRUSTED_MESSAGE);
-  const file = await loadFile(fileOfTask(path, folder));
+  assertWorkspaceTrusted(NOT_TRUSTED_MESSAGE);
+  const file = await readTopologyFile(resolveTaskFileUri(path, folder));
   if (action === 'up') {
-    await bringUp(baseContext, file, operation);
+    await bringUpTopologyOfFile(baseContext, file, operation);
     return;
   }
   const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (action === 'down') {
-    if (topology) await takeDown(context, topology, file.mark, keepData, operation);
+    if (topology) await stopOrRemoveTopology(context, topology, file.mark, keepData, operation);
   } else {
     if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
-    await waitUntilReady(context, topology, operation);
+    await waitUntilTopologyReady(context, topology, operation);
     await notifyOfDifferences(context, topology.id, file, operation);
   }
 }
@@ -221,7 +242,7 @@ export async function performTask(
  * The URI of a task's file. An absolute path, such as one that starts with `${workspaceFolder}`, refers to the
  * workspace's file system, which may be on another machine.
  */
-export function fileOfTask(path: string, folder: Uri | undefined): Uri {
+export function resolveTaskFileUri(path: string, folder: Uri | undefined): Uri {
   // Recognizes absolute paths of every platform, because the workspace may be on a different one than the extension.
   if (folder && !win32.isAbsolute(path)) return Uri.joinPath(folder, path);
   const file = Uri.file(path);
@@ -232,10 +253,10 @@ export function fileOfTask(path: string, folder: Uri | undefined): Uri {
  * Stops or removes a file's topology. If it was created from this file, confirmation is only needed before data is lost
  * that was to be kept; any other may just have the same name.
  */
-async function takeDown(
+async function stopOrRemoveTopology(
   context: CommandContext,
   topology: TopologySnapshot,
-  mark: string,
+  fileUriHash: string,
   keepData: boolean,
   operation: OperationContext,
 ): Promise<void> {
@@ -244,19 +265,19 @@ async function takeDown(
   const proposal = keepData
     ? await proposeActionOnNodes(context, 'stop', chosenNodes)
     : proposeTopologyRemoval(context, topology);
-  if (file !== mark) {
+  if (file !== fileUriHash) {
     const title = keepData
       ? text('There is no record that {0} was created from this file. Stop it anyway?', name)
       : text('There is no record that {0} was created from this file. Remove it anyway?', name);
-    await confirm({ ...proposal, title }, keepData ? t('Stop') : t('Remove'));
-  } else if (keepData && proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
+    await confirmInDialog({ ...proposal, title }, keepData ? t('Stop') : t('Remove'));
+  } else if (keepData && proposal.remarks.length > 0) await confirmInDialog(proposal, t('Continue'));
   await runWithLossPrompt<unknown>((acceptLoss) => proposal.run({ ...operation, acceptLoss }));
 }
 
 /** Creates the topology of a file, or starts it if it exists, and waits until it is ready. */
-export const upFromFile: CommandHandler = async (context, args) => {
-  assertTrusted(NOT_TRUSTED_MESSAGE);
-  await context.reveal(await bringUp(context, await resolveTopologyFile(args)));
+export const upFromFileCommand: CommandHandler = async (context, args) => {
+  assertWorkspaceTrusted(NOT_TRUSTED_MESSAGE);
+  await context.reveal(await bringUpTopologyOfFile(context, await resolveTopologyFile(args)));
 };
 
 /** Starting a topology never changes it, but must not let an edit of its file go unnoticed. */
@@ -271,11 +292,11 @@ async function notifyOfDifferences(
   taskOperation?.step(
     text('{0} To change the topology, open the file and click Apply above its first line.', difference),
   );
-  const offers = [
-    offerCommand(t('Apply…'), 'redisTopologyLab.applyFile', uri),
-    offerCommand(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
+  const buttons = [
+    commandButton(t('Apply…'), 'redisTopologyLab.applyFile', uri),
+    commandButton(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
   ];
-  context.notify(difference, { offers });
+  context.notify(difference, { buttons });
 }
 
 /** The topology of a file, as its nodes report it now, and the context for its engine. @throws Failure if there is none */
@@ -289,15 +310,15 @@ async function queryTopologyOfFile(
 }
 
 /** Changes a running topology to match its file. */
-export const applyFile: CommandHandler = async (baseContext, args) => {
-  assertTrusted(NOT_TRUSTED_MESSAGE);
+export const applyFileCommand: CommandHandler = async (baseContext, args) => {
+  assertWorkspaceTrusted(NOT_TRUSTED_MESSAGE);
   const file = await resolveTopologyFile(args);
   const { context, topology } = await queryTopologyOfFile(baseContext, file);
-  await reviewAndApply(context, topology.id, fileRequest(file.fields), file.mark);
+  await confirmAndApplyChange(context, topology.id, applyRequestForFile(file.fields), file.mark);
 };
 
 /** Saves a topology's current state as a file that recreates it. */
-export const saveAsFile: CommandHandler = async (baseContext, args) => {
+export const saveAsFileCommand: CommandHandler = async (baseContext, args) => {
   const prompt = text('Select a topology to save as a file');
   const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, workspaceState } = context;
@@ -315,7 +336,7 @@ export const saveAsFile: CommandHandler = async (baseContext, args) => {
     specWithRunningSettings({ monitor, topology, operation }),
   );
   for (const remark of exported.remarks) context.notify(remark, { severity: 'warning' });
-  const spec = withAllowedSizes(exported.spec);
+  const spec = withMinimumNodeCounts(exported.spec);
   await workspace.fs.writeFile(uri, new TextEncoder().encode(formatTopologyFile(spec)));
   const { document } = await window.showTextDocument(uri);
   // The user has just seen the file, so creating its topology needs no confirmation.
@@ -323,12 +344,12 @@ export const saveAsFile: CommandHandler = async (baseContext, args) => {
 };
 
 /** Compares a topology file with what the nodes of its topology report, and offers to apply it. */
-export const showFileDifferences: CommandHandler = async (baseContext, args) => {
+export const showFileDifferencesCommand: CommandHandler = async (baseContext, args) => {
   const file = await resolveTopologyFile(args);
   const { context, topology } = await queryTopologyOfFile(baseContext, file);
   const { name, nodes } = topology;
-  const differences = await readDifferences(context, topology, fileRequest(file.fields));
-  const verdict = [
+  const differences = await readSpecDifferences(context, topology, applyRequestForFile(file.fields));
+  const summary = [
     differences.length === 0
       ? t('No differences were found between {0} and its file.', name)
       : t('{0} differs from its file.', name),
@@ -336,12 +357,12 @@ export const showFileDifferences: CommandHandler = async (baseContext, args) => 
       ? []
       : [t('The settings of nodes that do not respond were not compared.')]),
   ].join(' ');
-  if (differences.length === 0) return inform(context.log, verdict);
+  if (differences.length === 0) return showInfoNotification(context.log, summary);
   const diffSideUri = (title: string, side: 'from' | 'to'): Uri =>
     Uri.from({
-      scheme: SPEC_SCHEME,
+      scheme: SPEC_URI_SCHEME,
       path: `/${title}.txt`,
-      query: comparedFields(file, differences, side),
+      query: formatDiffSide(file, differences, side),
       fragment: file.uri.toString(),
     });
   await commands.executeCommand(
@@ -350,18 +371,22 @@ export const showFileDifferences: CommandHandler = async (baseContext, args) => 
     diffSideUri(t('file'), 'to'),
     t('{0}: current state ↔ file', name),
   );
-  inform(context.log, verdict, offerCommand(t('Apply…'), 'redisTopologyLab.applyFile', file.uri));
+  showInfoNotification(
+    context.log,
+    summary,
+    commandButton(t('Apply…'), 'redisTopologyLab.applyFile', file.uri),
+  );
 };
 
 /** One side of a comparison: the file's fields, and others that differ. Not JSON, because the nodes may disagree. */
-function comparedFields(
+function formatDiffSide(
   { fields }: TopologyFile,
   differences: readonly SpecDifference[],
   side: 'from' | 'to',
 ): string {
   const names = new Set([...Object.keys(fields), ...differences.map(({ field }) => field)]);
   return [...names]
-    .filter((name) => !CREATION_FIELDS.includes(name) || differences.some(({ field }) => field === name))
+    .filter((name) => !CREATION_ONLY_FIELDS.includes(name) || differences.some(({ field }) => field === name))
     .flatMap((name) => {
       const differingValues = differences
         .filter(({ field }) => field === name)

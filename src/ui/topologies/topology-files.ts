@@ -14,12 +14,12 @@ import { topologyCapabilities } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
 import type { EngineSessions } from '../../core/sessions/engine-sessions';
-import { EXERCISE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
+import { EXERCISE_FILE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
 import { hashFileUri } from '../../topologies/topology-file/file-uri-hash';
 import type { JsonFileFormat } from '../../topologies/topology-file/topology-file';
 import {
   isTopologyFile,
-  SPEC_SCHEME,
+  SPEC_URI_SCHEME,
   TOPOLOGY_FILE_GLOB,
 } from '../../topologies/topology-file/topology-file-name';
 import { type CommandId, MANAGE_TRUST_COMMAND } from '../command-ids';
@@ -34,17 +34,17 @@ const codeLens = (
 ): CodeLens => new CodeLens(new Range(0, 0, 0, 0), { title, command, arguments: args });
 
 /** The lenses for a file's contents, or one that says why the file cannot be read. */
-async function lensesOf<Parsed extends object>(
+async function parseFileAndBuildLenses<Parsed extends object>(
   document: TextDocument,
   format: JsonFileFormat<Parsed>,
-  lensesFor: (parsed: Parsed) => CodeLens[],
+  buildLenses: (parsed: Parsed) => CodeLens[],
 ): Promise<CodeLens[]> {
-  const { parseJsonFile, findProblemsInFile } = await import('../deferred');
+  const { parseJsonFile, findProblemsInJsonFile } = await import('../deferred');
   try {
-    return lensesFor(parseJsonFile(format, document.getText(), document.fileName));
+    return buildLenses(parseJsonFile(format, document.getText(), document.fileName));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return findProblemsInFile(document.getText(), document.fileName, format).length > 0
+    return findProblemsInJsonFile(document.getText(), document.fileName, format).length > 0
       ? [codeLens(t('This file has errors: Show Problems'), FOCUS_PROBLEMS_COMMAND)]
       : [codeLens(failureSentence(error), '')];
   }
@@ -63,7 +63,10 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
       if (change?.kind !== 'topology') this.#changeEmitter.fire();
     });
     this.#disposables = Disposable.from(
-      languages.registerCodeLensProvider([{ pattern: TOPOLOGY_FILE_GLOB }, { pattern: EXERCISE_GLOB }], this),
+      languages.registerCodeLensProvider(
+        [{ pattern: TOPOLOGY_FILE_GLOB }, { pattern: EXERCISE_FILE_GLOB }],
+        this,
+      ),
       workspace.onDidGrantWorkspaceTrust(() => this.#changeEmitter.fire()),
       reportFileProblems(),
       { dispose: unsubscribe },
@@ -81,15 +84,17 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
       return [codeLens(title, MANAGE_TRUST_COMMAND)];
     }
     // The parser and the schema would slow down the activation.
-    const { EXERCISE_FORMAT, TOPOLOGY_FORMAT } = await import('../deferred');
+    const { EXERCISE_FILE_FORMAT, TOPOLOGY_FILE_FORMAT } = await import('../deferred');
     if (isExercise)
-      return lensesOf(document, EXERCISE_FORMAT, () => [
+      return parseFileAndBuildLenses(document, EXERCISE_FILE_FORMAT, () => [
         codeLens(t('Start'), 'redisTopologyLab.startExerciseFile', uri),
       ]);
     // The lenses depend on whether the topology exists, so it is worth connecting to the engines. Failures are ignored
     // here; they are reported when a lens is clicked.
     await Promise.allSettled(this.#sessions.all.map(({ monitor }) => monitor.connect()));
-    return lensesOf(document, TOPOLOGY_FORMAT, ({ spec }) => this.#topologyLenses(spec.name, uri));
+    return parseFileAndBuildLenses(document, TOPOLOGY_FILE_FORMAT, ({ spec }) =>
+      this.#topologyLenses(spec.name, uri),
+    );
   }
 
   #topologyLenses(name: string, uri: Uri): CodeLens[] {
@@ -119,8 +124,8 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   }
 }
 
-export function registerSpecDocuments(): Disposable {
-  return workspace.registerTextDocumentContentProvider(SPEC_SCHEME, {
+export function registerSpecDiffContentProvider(): Disposable {
+  return workspace.registerTextDocumentContentProvider(SPEC_URI_SCHEME, {
     provideTextDocumentContent: (uri: Uri) => uri.query,
   });
 }
@@ -133,10 +138,12 @@ function reportFileProblems(): Disposable {
     const isExercise = isExerciseFile(uri.path);
     if (!(isExercise || isTopologyFile(uri.path)) || uri.scheme === 'git') return;
     // The parser and the schema would slow down the activation.
-    const { EXERCISE_FORMAT, findProblemsInFile, TOPOLOGY_FORMAT } = await import('../deferred');
+    const { EXERCISE_FILE_FORMAT, findProblemsInJsonFile, TOPOLOGY_FILE_FORMAT } = await import(
+      '../deferred'
+    );
     if (document.isClosed) return;
-    const format = isExercise ? EXERCISE_FORMAT : TOPOLOGY_FORMAT;
-    const diagnostics = findProblemsInFile(document.getText(), uri.path, format).map(
+    const format = isExercise ? EXERCISE_FILE_FORMAT : TOPOLOGY_FILE_FORMAT;
+    const diagnostics = findProblemsInJsonFile(document.getText(), uri.path, format).map(
       ({ offset, length, what }) => {
         const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
         return new Diagnostic(range, localize(what));

@@ -6,11 +6,11 @@ import { text } from '../../core/model/text';
 import {
   describeSampleRemoval,
   proposeTraffic,
-  removeTraffic,
-  validateRate,
+  stopTrafficAndRemoveKeys,
+  trafficRateProblem,
 } from '../../topologies/traffic/traffic';
 import type { CommandContext, CommandHandler } from '../core/command-context';
-import { confirm, runWithProgress } from '../core/dialogs/confirm';
+import { confirmInDialog, runWithProgressAndLossPrompt } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { validationError } from '../core/dialogs/prompt';
@@ -19,11 +19,11 @@ import { errorSentence, localize, t } from '../core/localize';
 
 const TOPOLOGY_PROMPT = text('Select a topology for sample traffic');
 
-const RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
+const SUGGESTED_RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
 
 export const startTrafficCommand: CommandHandler = async (baseContext, args) => {
   const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
-  await runTraffic(context, topology, DEFAULT_TRAFFIC);
+  await startTraffic(context, topology, DEFAULT_TRAFFIC);
 };
 
 /** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
@@ -43,7 +43,7 @@ export const chooseTrafficCommand: CommandHandler = async (baseContext, args) =>
     ],
     { placeHolder: t('Select how the commands are spread') },
   );
-  await runTraffic(context, topology, { rate, hotKey });
+  await startTraffic(context, topology, { rate, hotKey });
 };
 
 /** Stops the sample traffic and deletes its keys. */
@@ -51,7 +51,7 @@ export const removeTrafficCommand: CommandHandler = async (baseContext, args) =>
   const prompt = text('Select a topology to remove the sample data from');
   const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const removedKeys = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
-    removeTraffic(context, topology),
+    stopTrafficAndRemoveKeys(context, topology),
   );
   window.setStatusBarMessage(localize(describeSampleRemoval(removedKeys)), 5000);
 };
@@ -59,7 +59,7 @@ export const removeTrafficCommand: CommandHandler = async (baseContext, args) =>
 async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
   const { rate } = await quickPick<{ label: string; rate?: number | 'remove' }>(
     [
-      ...RATES.map((one) => ({ label: t('{0} per second', formatCount(one)), rate: one })),
+      ...SUGGESTED_RATES.map((one) => ({ label: t('{0} per second', formatCount(one)), rate: one })),
       { label: t('Another rate…') },
       ...(canRemove ? [{ label: t('Stop Traffic'), rate: 'remove' as const }] : []),
     ],
@@ -68,19 +68,19 @@ async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
   if (rate !== undefined) return rate;
   const input = await inputBox({
     prompt: t('Commands per second'),
-    validateInput: (value) => validationError(validateRate(Number(value))),
+    validateInput: (value) => validationError(trafficRateProblem(Number(value))),
   });
   return Number(input);
 }
 
-async function runTraffic(
+async function startTraffic(
   context: CommandContext,
   topology: TopologySnapshot,
-  traffic: SampleTrafficOptions,
+  trafficOptions: SampleTrafficOptions,
 ): Promise<void> {
-  const proposal = proposeTraffic(context, topology, traffic);
-  if (topology.origin === 'discovered') await confirm(proposal, t('Start'));
-  const { ended } = await runWithProgress(context, topology.name, proposal.run);
+  const proposal = proposeTraffic(context, topology, trafficOptions);
+  if (topology.origin === 'discovered') await confirmInDialog(proposal, t('Start'));
+  const { ended } = await runWithProgressAndLossPrompt(context, topology.name, proposal.run);
   const warn = (message: string): void => {
     context.log.warn(`sample traffic on ${topology.name}: ${message}`);
     void window.showWarningMessage(t('{0}: {1}', topology.name, message));

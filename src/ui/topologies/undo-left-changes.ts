@@ -1,4 +1,4 @@
-import { checkLeftoverChanges } from '../../topologies/temporary-changes/check-leftover-changes';
+import { undoLeftoverChangesIfAny } from '../../topologies/temporary-changes/check-leftover-changes';
 import type { CommandContext } from '../core/command-context';
 
 /** The time of this window's last attempt, by topology id, in ms. */
@@ -22,6 +22,6 @@ export async function undoAllLeftChanges(
     )
       continue;
     lastAttemptAt.set(topology.id, monitor.now());
-    await checkLeftoverChanges(context, topology.id);
+    await undoLeftoverChangesIfAny(context, topology.id);
   }
 }

@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { connectEngine } from '../../../src/core/docker/connect-engine';
-import { resolveEndpoint } from '../../../src/core/docker/endpoint';
+import { createEngineClient } from '../../../src/core/docker/connect-engine';
+import { resolveEngineEndpoint } from '../../../src/core/docker/endpoint';
 import { removeNamed } from '../../lab/engines/remove-named';
 import { projectDir } from '../../lab/paths';
 import { uniqueName } from '../../lab/run-record';
@@ -71,7 +71,7 @@ export class Side {
   }
 
   async dispose(): Promise<void> {
-    const engine = connectEngine(await resolveEndpoint({ env: process.env, home: homedir() }));
+    const engine = createEngineClient(await resolveEngineEndpoint({ env: process.env, home: homedir() }));
     await removeNamed(engine, [this.#name]).finally(() => engine.dispose());
     rmSync(this.#folder, { recursive: true });
   }

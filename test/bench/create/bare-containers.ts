@@ -1,5 +1,5 @@
 import type Dockerode from 'dockerode';
-import { packFiles } from '../../../src/core/docker/files/tar';
+import { packTarFiles } from '../../../src/core/docker/files/tar';
 import { settleAll } from '../../../src/topologies/nodes/wait';
 import { uniqueName } from '../../lab/run-record';
 
@@ -20,7 +20,7 @@ const FIRST_PORT = 22_200;
 /** From the range that is reserved for benchmarks. */
 const SUBNET = '198.18.0';
 
-const ARCHIVE = packFiles([{ path: 'redis.conf', content: '', mode: 0o600, uid: 999, gid: 999 }]);
+const ARCHIVE = packTarFiles([{ path: 'redis.conf', content: '', mode: 0o600, uid: 999, gid: 999 }]);
 
 const range = (length: number): number[] => [...Array(length).keys()];
 

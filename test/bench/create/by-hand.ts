@@ -6,11 +6,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { listAllContainers } from '../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../src/core/docker/engine';
-import { assertChecks } from '../../../src/core/model/checks';
-import type { Shape } from '../../../src/core/model/spec';
+import { assertChecksPassed } from '../../../src/core/model/checks';
+import type { TopologyShape } from '../../../src/core/model/spec';
 import { NodeConnection } from '../../../src/core/redis/connection';
 import type { NodeHandle } from '../../../src/topologies/nodes/node-handle';
-import { checkTopology } from '../../../src/topologies/verify/verify-topology';
+import { runReadinessChecks } from '../../../src/topologies/verify/verify-topology';
 
 const run = promisify(execFile);
 const script = join(dirname(fileURLToPath(import.meta.url)), 'by-hand.sh');
@@ -19,7 +19,7 @@ const PROOF_MS = 60_000;
 /** Makes a topology with the script a person would write, proves it ready, removes it. @returns ms until proven */
 export async function makeByHand(
   engine: Engine,
-  shape: Shape,
+  shape: TopologyShape,
   image: string,
   name: string,
   firstPort: number,
@@ -30,7 +30,9 @@ export async function makeByHand(
     const began = performance.now();
     await run('bash', [script, shape, name, image, String(firstPort), dir], { timeout: 120_000 });
     const nodes = await membersOf(engine, name, connections);
-    assertChecks(await checkTopology({ shape, name }, nodes, PROOF_MS, new AbortController().signal));
+    assertChecksPassed(
+      await runReadinessChecks({ shape, name }, nodes, PROOF_MS, new AbortController().signal),
+    );
     return performance.now() - began;
   } finally {
     for (const c of connections) c.close();
@@ -60,7 +62,7 @@ async function membersOf(engine: Engine, name: string, connections: NodeConnecti
         address: facts.ip ?? '',
         port,
         connection,
-        postMortem: async () => undefined,
+        readExitReason: async () => undefined,
       };
     });
 }

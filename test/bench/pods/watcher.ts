@@ -3,14 +3,14 @@
 import { isUrl, parseServerUrl } from '../../../src/core/model/addresses/server-url';
 import { silentLog } from '../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
-import { Session } from '../../../src/core/sessions/engine-sessions';
+import { MonitoringSession } from '../../../src/core/sessions/engine-sessions';
 import { AddressMonitor } from '../../../src/diagnosis/watch/address-monitor';
-import { findByAddress } from '../../../src/diagnosis/watch/watch-address';
+import { surveyServersByAddress } from '../../../src/diagnosis/watch/watch-address';
 import { findPods } from '../../../src/diagnosis/watch/watch-pods';
 import { FEATURES } from '../../../src/features';
 
 const [, , what] = process.argv;
-const { monitor } = new Session(
+const { monitor } = new MonitoringSession(
   { monitor: new AddressMonitor({ log: silentLog }), intervalMs: () => 1000 },
   FEATURES,
 );
@@ -18,7 +18,11 @@ const operation = { signal: NEVER_ABORTED, step() {} };
 
 void (
   isUrl(what)
-    ? findByAddress(monitor, { entry: { ...parseServerUrl(what).url, allowed: [] }, logins: [] }, operation)
+    ? surveyServersByAddress(
+        monitor,
+        { entry: { ...parseServerUrl(what).url, allowed: [] }, logins: [] },
+        operation,
+      )
     : findPods(monitor, { namespace: what }, operation)
 ).then((survey) => {
   monitor.watch(survey);

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseSlotJobs } from '../../../src/core/model/parse/slot-jobs';
+import { parseAtomicMigrationJobs } from '../../../src/core/model/parse/slot-jobs';
 import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
@@ -37,7 +37,8 @@ async function bare({ monitor, now }: BenchCluster, move: SlotMove): Promise<num
   const target = (await now()).nodes.find((n) => n.id === move.to);
   const id = target?.answer.kind === 'data' ? target.answer.cluster?.myId : undefined;
   const source = await monitor.connectionTo(move.from);
-  const jobs = async () => parseSlotJobs(await source.run(['CLUSTER', 'GETSLOTMIGRATIONS']), 'EXPORT');
+  const jobs = async () =>
+    parseAtomicMigrationJobs(await source.run(['CLUSTER', 'GETSLOTMIGRATIONS']), 'EXPORT');
   const before = new Set((await jobs()).map((j) => j.name));
   const began = performance.now();
   const ranges = move.slots.flat().map(String);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
-import { ownSlots } from '../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../src/core/model/cluster-facts';
 import type { OperationContext } from '../../../src/core/model/operation-context';
 import { toSlotRanges } from '../../../src/core/model/slot-ranges';
 import type {
@@ -12,7 +12,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/sna
 import { defaultSpec } from '../../../src/core/model/spec';
 import { observedRole } from '../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
-import { choosePorts } from '../../../src/topologies/create/choose-ports';
+import { withFreePortRanges } from '../../../src/topologies/create/choose-ports';
 import { createTopology } from '../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../src/topologies/removal/remove-topology';
 import { moveSlots } from '../../../src/topologies/slots/move-slots';
@@ -49,7 +49,12 @@ export async function withCluster(
 ): Promise<void> {
   const name = uniqueName('bench-reshard');
   const wish = { ...defaultSpec('cluster', name, image), firstPort: 24_000 };
-  const { id } = await createTopology(monitor, await choosePorts(await monitor.connect(), wish), {}, work);
+  const { id } = await createTopology(
+    monitor,
+    await withFreePortRanges(await monitor.connect(), wish),
+    {},
+    work,
+  );
   const now = async () => {
     const topology = await monitor.queryNodes(id);
     if (!topology) throw new Error('no cluster');
@@ -86,4 +91,4 @@ export async function withCluster(
 }
 
 const slotsOf = (n: NodeSnapshot) =>
-  ownSlots(n).flatMap(([a, b]) => Array.from({ length: b - a + 1 }, (_, i) => a + i));
+  claimedSlotsOf(n).flatMap(([a, b]) => Array.from({ length: b - a + 1 }, (_, i) => a + i));

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
-import { resolveEndpoint } from '../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import { createMonitor } from '../../../src/features';
@@ -10,7 +10,7 @@ import { moveSlots } from '../../../src/topologies/slots/move-slots';
 async function main(): Promise<void> {
   const [id = '', moves = '[]'] = process.argv.slice(2);
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: silentLog,
   });
   await monitor.refresh();

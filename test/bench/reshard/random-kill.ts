@@ -2,14 +2,14 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
-import { ownSlots } from '../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../src/core/model/cluster-facts';
 import { toSlotRanges } from '../../../src/core/model/slot-ranges';
 import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../src/core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole } from '../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
-import { finishMigration, undoMigration } from '../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../src/topologies/slots/close-migration';
 import { missing } from '../../fixtures/slot-data';
 import { randomNumbers } from '../../lab/random';
 import type { Say } from '../../lab/say';
@@ -52,7 +52,7 @@ export async function killMovers(
     await moveUntilKilled(id, randomMove(await asked(monitor, id), slots, random), random() * withinMs);
     const open = openSlots(await asked(monitor, id)).length;
     if (open > 0) killed.hit++;
-    const close = round % 2 === 0 ? finishMigration : undoMigration;
+    const close = round % 2 === 0 ? finishOpenSlotMoves : undoOpenSlotMoves;
     await close(monitor, new MigrationRegistry(), id, work);
     const after = await asked(monitor, id);
     const left = openSlots(after).length;
@@ -76,7 +76,7 @@ function randomMove(topology: TopologySnapshot, slots: number, random: () => num
     .filter((n) => observedRole(n) === 'master')
     .map((n) => ({
       id: n.id,
-      slots: ownSlots(n).flatMap(([a, b]) => Array.from({ length: b - a + 1 }, (_, i) => a + i)),
+      slots: claimedSlotsOf(n).flatMap(([a, b]) => Array.from({ length: b - a + 1 }, (_, i) => a + i)),
     }))
     .sort((a, b) => b.slots.length - a.slots.length);
   const [from, ...others] = masters;

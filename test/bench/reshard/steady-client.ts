@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
-import { ownSlots } from '../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole } from '../../../src/core/model/topology';
@@ -127,7 +127,7 @@ export async function lost(
   const all = [...written];
   let count = 0;
   for (const master of topology.nodes.filter((n) => observedRole(n) === 'master')) {
-    const owned = ownSlots(master);
+    const owned = claimedSlotsOf(master);
     const mine = all.filter(([key]) => {
       const slot = keySlot(key);
       return owned.some(([a, b]) => a <= slot && slot <= b);

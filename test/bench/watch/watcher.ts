@@ -1,12 +1,12 @@
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ActivityLogs } from '../../../src/core/activity/activity-logs';
-import { resolveEndpoint } from '../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../src/core/docker/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
 import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
 import { createMonitor } from '../../../src/features';
-import { PageFeed } from '../../../src/ui/dashboard/page-feed';
+import { DashboardMessageFeed } from '../../../src/ui/dashboard/page-feed';
 import { NO_RECORDS } from '../../fixtures/offline/no-records';
 
 /** What the bench tells this process. */
@@ -32,19 +32,24 @@ export interface Cost {
  */
 async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promise<Cost> {
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ setting: engine, env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ setting: engine, env: process.env, home: homedir() }),
     log: silentLog,
   });
   const history = new ReplicationHistory(monitor.store, monitor.now);
   const activity = new ActivityLogs(monitor);
   const findings = new Diagnostics(monitor, () => false);
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, history, activity: activity, findings });
+  const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, history, activity, findings });
   let bytes = 0;
   let engineEvents = 0;
   monitor.onEvent(() => engineEvents++);
   const send = () => {
     const topology = monitor.store.get(topologyId);
-    const seen = { topology, listed: monitor.store.listed, engine: monitor.store.engine, now: monitor.now() };
+    const seen = {
+      topology,
+      areContainersListed: monitor.store.listed,
+      engine: monitor.store.engine,
+      now: monitor.now(),
+    };
     for (const message of feed.nextMessages(seen)) bytes += JSON.stringify(message).length;
   };
   // As the panel does: what comes within 100 ms travels together.

@@ -4,7 +4,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest';
-import type { Shape } from '../../../src/core/model/spec';
+import type { TopologyShape } from '../../../src/core/model/spec';
 import { TIMEOUT_SCALE_VARIABLE } from '../../../src/core/time-limits';
 import { ensureStockClients } from '../../fixtures/client-programs';
 import { cli, succeed } from '../../fixtures/command-line';
@@ -73,7 +73,15 @@ const keyCount = (node: ReportedNode): number => Number(redisCli(node, 'DBSIZE')
 const json = async (...args: string[]) => JSON.parse(await succeed(...args, '--json'));
 
 /** Checks that a topology is reported as healthy, with the roles and slots that its nodes tell redis-cli. */
-function expectTrue({ health, shape, nodes }: { health: object; shape: Shape; nodes: ReportedNode[] }): void {
+function expectTrue({
+  health,
+  shape,
+  nodes,
+}: {
+  health: object;
+  shape: TopologyShape;
+  nodes: ReportedNode[];
+}): void {
   expect(health).toMatchObject({ level: 'ok' });
   for (const node of nodes) {
     expect(node.role, node.name).toBe(roleOf(node));
@@ -84,7 +92,11 @@ function expectTrue({ health, shape, nodes }: { health: object; shape: Shape; no
 
 const KEYS = Array.from({ length: 300 }, (_, index) => `key:${index}`);
 
-testRows<[Shape, number]>([['cluster', 6], forRelease(['sentinel', 6]), forRelease(['replication', 3])])(
+testRows<[TopologyShape, number]>([
+  ['cluster', 6],
+  forRelease(['sentinel', 6]),
+  forRelease(['replication', 3]),
+])(
   'with every core busy, the results for a %s topology are true at the default time limits',
   async (shape, size) => {
     const { name, image, firstPort, ...spec } = await fixture.spec(shape, 'redis:8.0');

@@ -1,11 +1,11 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { createEngineApplication } from '../../../src/features';
+import { createHeadlessApplication } from '../../../src/features';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { COMMAND, cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
+const app = createHeadlessApplication(fixture.monitor, 'test', '0.0.0');
 afterAll(async () => {
   await fixture.dispose();
   await app.close();

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { ownSlots } from '../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../src/core/model/cluster-facts';
 import type { NodeSnapshot } from '../../../src/core/model/snapshot';
 import { backupsOf, isMaster, withTopology } from '../../fixtures/checked-data';
 import { cli, succeed } from '../../fixtures/command-line';
@@ -60,7 +60,7 @@ test(
 
 test('a dry run names the master that has no room for slots, and moves no key', () =>
   withTopology(fixture, 'cluster', { masters: 2, replicasPerMaster: 0 }, async (topology) => {
-    const source = node(topology, (one) => ownSlots(one)[0]?.[0] === 0);
+    const source = node(topology, (one) => claimedSlotsOf(one)[0]?.[0] === 0);
     const target = node(topology, (one) => one !== source);
     const drain = ['reshard', topology.name, '--drain', source.name];
     await fill(source);

@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { countSlots } from '../../../src/core/model/slot-ranges';
 import { text } from '../../../src/core/model/text';
-import { createEngineApplication } from '../../../src/features';
+import { createHeadlessApplication } from '../../../src/features';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { Fixture, work } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
@@ -49,7 +49,7 @@ test('a process that cannot remove its topology ends all the same, and the next 
   await fixture.monitor.refresh();
   const topology = fixture.monitor.store.topologies.find((one) => one.name === name);
   if (!topology) throw new Error(`no topology ${name}`);
-  const { locks } = createEngineApplication(fixture.monitor, 'another process', '1.0.0');
+  const { locks } = createHeadlessApplication(fixture.monitor, 'another process', '1.0.0');
   const rest = textOf(child.stdout);
   await locks.whileLocked(fixture.monitor, topology, text('Testing'), work(), async () => {
     child.stdin.end();

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { requireContainer } from '../../../src/core/model/topology';
-import { shardFor } from '../../../src/topologies/nodes/shard-roles';
+import { shardOfNode } from '../../../src/topologies/nodes/shard-roles';
 import { cli, start } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
 import { headOf, replicasOf } from '../../fixtures/shards';
@@ -46,7 +46,7 @@ test.for(['replication', 'sentinel', 'cluster'] as const)(
       'redis:8.0',
       shape === 'cluster' ? { replicasPerMaster: 2 } : { replicas: 2 },
     );
-    const [to, loading] = (shardFor(t, headOf(t).id)?.replicas ?? []) as [NodeSnapshot, NodeSnapshot];
+    const [to, loading] = (shardOfNode(t, headOf(t).id)?.replicas ?? []) as [NodeSnapshot, NodeSnapshot];
     const finish = await keepLoading(t, loading);
     await expect.poll(() => info(to), { timeout: 30_000 }).toContain('master_link_status:up');
     const failover = await startWaiting(loading, '--verbose', 'failover', t.name, to.name);

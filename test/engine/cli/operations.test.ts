@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole } from '../../../src/core/model/topology';
-import { createEngineApplication } from '../../../src/features';
+import { createHeadlessApplication } from '../../../src/features';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 
@@ -125,7 +125,7 @@ test('a drill that is not as expected fails the job, with reports that say why',
   expect(readFileSync(markdown, 'utf8')).toContain('## Impact on clients');
 
   // The editor shows it, too.
-  const { activity } = createEngineApplication(fixture.monitor, 'a window', '1.1.0');
+  const { activity } = createHeadlessApplication(fixture.monitor, 'a window', '1.1.0');
   fixture.monitor.setViewing('dashboard', shop.id);
   await expect.poll(() => activity.latest(shop.id, 50).filter((entry) => entry.drill)).toHaveLength(1);
 

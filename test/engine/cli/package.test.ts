@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { builtInFolder } from '../../../src/core/docker/built-in-engine';
+import { builtInEngineFolder } from '../../../src/core/docker/built-in-engine';
 import { ensureStockClients, PYTHON } from '../../fixtures/client-programs';
 import { programOf } from '../../lab/engines/program';
 import { projectDir } from '../../lab/paths';
@@ -116,9 +116,9 @@ test('without Docker, the package brings an engine of its own, and removes it wh
   });
   expect(list().stderr).not.toContain('built-in');
   expect(cli('--engine', 'built-in', 'ls', '--json')).toBe('[]\n');
-  expect(existsSync(builtInFolder(env, ''))).toBe(true);
+  expect(existsSync(builtInEngineFolder(env, ''))).toBe(true);
   cli('remove-engine', '--yes');
-  expect(existsSync(builtInFolder(env, ''))).toBe(false);
+  expect(existsSync(builtInEngineFolder(env, ''))).toBe(false);
   rmSync(data, { recursive: true });
 });
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/core/model/failure';
 import { requireContainer } from '../../../src/core/model/topology';
-import { createEngineApplication } from '../../../src/features';
+import { createHeadlessApplication } from '../../../src/features';
 import { proposeNodeAction } from '../../../src/topologies/node-actions/propose-node-action';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, start, succeed } from '../../fixtures/command-line';
@@ -64,7 +64,7 @@ test('restart says that a server is slow to load its data', { tags: ['release'] 
 
 test('a start can be canceled while it checks whether a silent node has exited', async () => {
   const { id, nodes } = await create('replication', 'redis:8.0', { replicas: 0 });
-  const app = createEngineApplication(fixture.monitor, 'here', 'next');
+  const app = createHeadlessApplication(fixture.monitor, 'here', 'next');
   onTestFinished(() => app.sessions.dispose());
   await docker('kill', '-s', 'STOP', ...nodes.map((node) => requireContainer(node).name));
   const silent = await fixture.monitor.query(id);

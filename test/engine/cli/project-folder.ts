@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import type { Shape } from '../../../src/core/model/spec';
+import type { TopologyShape } from '../../../src/core/model/spec';
 import { findCreatedTopology } from '../../../src/core/monitor/known-topologies';
 import { Fixture } from '../../fixtures/fixture';
 import { dataPorts } from '../../fixtures/generated-data/round-trip';
@@ -20,7 +20,7 @@ export class ProjectFolder {
   readonly fixture = new Fixture();
   readonly path = mkdtempSync(join(tmpdir(), 'my project '));
 
-  async file(shape: Shape, fields: object): Promise<ProjectFile> {
+  async file(shape: TopologyShape, fields: object): Promise<ProjectFile> {
     const { name, image, firstPort } = await this.fixture.spec(shape, 'redis:8.0');
     const path = join(this.path, `${name}.redis-topology.json`);
     const edit = (more: object): void =>

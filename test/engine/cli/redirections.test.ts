@@ -1,7 +1,7 @@
 // @module-tag release
 import { afterAll, expect, test } from 'vitest';
 import { requireContainer } from '../../../src/core/model/topology';
-import { CliSession } from '../../../src/learn/redis-cli/session';
+import { RedisCliTerminalSession } from '../../../src/learn/redis-cli/session';
 import { startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 import { describeRows, forRelease } from '../../fixtures/variants';
@@ -39,7 +39,7 @@ describeRows([forRelease(['redis:8.0', '--auth password']), ['valkey/valkey:9.1'
       const engine = await fixture.engine();
       let shown = '';
       let exitCode: number | undefined;
-      const session = new CliSession({
+      const session = new RedisCliTerminalSession({
         ...{ engine, topology, node, log: testLog, cliLogin: undefined },
         onData: (data) => {
           shown += data;

@@ -8,7 +8,7 @@ import { startTopologyInProcess } from '../../../src/cli/library/start-topology'
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
 import { readReuseOffers, writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
-import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../src/topologies/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 
@@ -21,7 +21,7 @@ afterEach(async () => {
   for (const redis of started.splice(0)) await redis.remove();
   await fixture.monitor.refresh();
   for (const { id, name } of fixture.monitor.store.topologies)
-    if (names.has(name)) await removeByLabel(await fixture.engine(), id);
+    if (names.has(name)) await removeTopologyResources(await fixture.engine(), id);
   notes.length = 0;
 });
 afterAll(() => fixture.dispose());

@@ -1,5 +1,5 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { TOOLS } from '../../../src/api/tools';
+import { ASSISTANT_TOOLS } from '../../../src/api/tools';
 import { removeContainer } from '../../../src/core/docker/containers/containers';
 import { writeReuseOffer } from '../../../src/core/docker/records/reuse-offers';
 import { readLeasePins } from '../../../src/core/docker/records/run-pins';
@@ -8,14 +8,14 @@ import {
   listTopologyVolumes,
   removeVolume,
 } from '../../../src/core/docker/volumes/volumes';
-import { requireExisting } from '../../../src/core/model/failure';
-import type { TemporaryState, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { requireTopologyExists } from '../../../src/core/model/failure';
+import type { TemporaryTopologyState, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render, type Text } from '../../../src/core/model/text';
 import { requireContainer } from '../../../src/core/model/topology';
 import { LABEL } from '../../../src/core/stored/labels';
-import { createEngineApplication } from '../../../src/features';
-import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
-import { removeLeftovers } from '../../../src/topologies/runs/run-cleanup';
+import { createHeadlessApplication } from '../../../src/features';
+import { removeTopologyResources } from '../../../src/topologies/removal/remove-topology';
+import { removeLeftoverTopologies } from '../../../src/topologies/runs/run-cleanup';
 import { createTemporaryTopology } from '../../../src/topologies/runs/temporary-topology';
 import { makeTopologyPermanent } from '../../../src/topologies/temporary/keep-topology';
 import { cli, succeed } from '../../fixtures/command-line';
@@ -23,14 +23,14 @@ import { Fixture, work } from '../../fixtures/fixture';
 import { Typist } from '../learn/console/typist';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'a job', '1.4.0');
+const app = createHeadlessApplication(fixture.monitor, 'a job', '1.4.0');
 afterAll(() => fixture.dispose());
 
 const IMAGE = 'redis:8.0';
 const single = () => fixture.spec('replication', IMAGE, { replicas: 0 });
 
 /** What the next run does, confined to one topology. */
-const cleanUp = (id: string): Promise<void> => removeLeftovers(app, (_, one) => one === id);
+const cleanUp = (id: string): Promise<void> => removeLeftoverTopologies(app, (_, one) => one === id);
 
 async function expectRemoved(id: string): Promise<void> {
   await cleanUp(id);
@@ -38,14 +38,14 @@ async function expectRemoved(id: string): Promise<void> {
   await expect.poll(() => fixture.leftovers(id), { timeout: 30_000 }).toEqual([]);
 }
 
-async function stateOf(id: string): Promise<TemporaryState | undefined> {
+async function stateOf(id: string): Promise<TemporaryTopologyState | undefined> {
   await fixture.monitor.relist();
   return fixture.get(id).temporary;
 }
 
 async function startRun() {
   const temporary = await createTemporaryTopology(app, { spec: await single(), ports: {} }, work());
-  onTestFinished(async () => removeByLabel(await fixture.engine(), temporary.id));
+  onTestFinished(async () => removeTopologyResources(await fixture.engine(), temporary.id));
   return temporary;
 }
 
@@ -150,21 +150,24 @@ test('the console keeps a topology at the first write, and a tool says so in its
   const typed = await leftover();
   const { session } = new Typist(told, typed.id);
   onTestFinished(() => session.close());
-  await session.run(requireExisting(typed.nodes[0]).id, 'GET mine');
+  await session.run(requireTopologyExists(typed.nodes[0]).id, 'GET mine');
   expect([await stateOf(typed.id), notices]).toEqual(['reusable', []]);
-  await session.run(requireExisting(typed.nodes[0]).id, 'SET mine 1');
+  await session.run(requireTopologyExists(typed.nodes[0]).id, 'SET mine 1');
   expect([await stateOf(typed.id), notices]).toEqual([undefined, [expect.stringContaining('permanent')]]);
 
   const input = { topology: (await leftover()).name, maxmemoryMb: 64 };
-  await TOOLS.apply.confirm?.(told, input);
-  const result = await TOOLS.apply.invoke(told, input, { operation: work(), decide: async () => 'leave' });
+  await ASSISTANT_TOOLS.apply.confirm?.(told, input);
+  const result = await ASSISTANT_TOOLS.apply.invoke(told, input, {
+    operation: work(),
+    resolveKeyConflict: async () => 'leave',
+  });
   expect(result).toContain(`${input.topology} is now a permanent topology`);
 });
 
 test('a node that cannot start names the topology that has its port', { tags: ['release'] }, async () => {
   const stopped = await fixture.create(await single());
   await succeed('stop', stopped.name);
-  const firstPort = requireExisting(stopped.spec).firstPort;
+  const firstPort = requireTopologyExists(stopped.spec).firstPort;
   const holder = await fixture.create({ ...(await single()), firstPort });
   const { stderr } = await cli('start', stopped.name);
   expect(stderr).toContain(`Port ${firstPort} belongs to the topology ${holder.name}.`);

@@ -8,7 +8,7 @@ import { findComposeObjection } from '../../../src/compose/projects/check-patch'
 import { ComposeCli, explicitProfilesOf } from '../../../src/compose/projects/compose-config';
 import { ProjectFiles } from '../../../src/compose/projects/project-files';
 import type { ComposeProject } from '../../../src/compose/read/model';
-import { readProject } from '../../../src/compose/read/project';
+import { readComposeProject } from '../../../src/compose/read/project';
 import { render } from '../../../src/core/model/text';
 import { composeCommand } from '../../lab/engines/compose';
 import { testLog } from '../../lab/test-log';
@@ -34,17 +34,23 @@ async function objection(files: Files, patched: Files, seen = patched): Promise<
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), content);
   }
-  const labels = { name: 'p', folder, files: [join(folder, 'compose.yaml')], envFiles: [], existing: ['a'] };
+  const labels = {
+    name: 'p',
+    folder,
+    files: [join(folder, 'compose.yaml')],
+    envFiles: [],
+    servicesWithContainers: ['a'],
+  };
   const machine = new ProjectFiles([labels], testLog);
   const inFolder = (all: Files) =>
     new Map(Object.entries(all).map(([name, text]) => [join(folder, name), text]));
-  const before = readProject(labels, machine);
-  const after = readProject(labels, {
+  const before = readComposeProject(labels, machine);
+  const after = readComposeProject(labels, {
     ...machine,
     read: (file) => inFolder(seen).get(file) ?? machine.read(file),
   });
   const compose = new ComposeCli((said) => said.replaceAll('s3cret', '•••'));
-  const resolved = await compose.resolve({ ...before, profiles: explicitProfilesOf(before) }, machine);
+  const resolved = await compose.resolveProject({ ...before, profiles: explicitProfilesOf(before) }, machine);
   const patch = [...inFolder(patched)].map(([path, text]) => ({ path, name: '', before: '', after: text }));
   const result = await findComposeObjection(
     patch,

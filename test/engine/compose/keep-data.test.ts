@@ -9,13 +9,13 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { lintTool } from '../../../src/api/compose/lint-tool';
 import { createApplication } from '../../../src/cli/core/application';
 import { lintProjects } from '../../../src/compose/lint/lint-run';
-import { projectEngineOf, writeAfterBackups } from '../../../src/compose/projects/keep-data';
+import { projectEngineAccessOf, writeAfterBackups } from '../../../src/compose/projects/keep-data';
 import { listBackups } from '../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../src/core/model/backup';
 import { Cancelled } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
 import type { ServerToBackUp } from '../../../src/core/model/observed/next-start';
-import { totalKeys } from '../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../src/topologies/backup/backup-layout';
 import { cli, succeed } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { work } from '../../fixtures/fixture';
@@ -23,7 +23,7 @@ import { forRelease, testRows } from '../../fixtures/variants';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-const app = createApplication({ discovery: true }, silentLog);
+const app = createApplication({ discoversTopologies: true }, silentLog);
 afterAll(() => app.close());
 
 const WRONG_MASTER = '--replicaof localhost 6379';
@@ -43,7 +43,7 @@ async function backupsOf({ prefix }: ComposeProject): Promise<Backup[]> {
 }
 
 const keysInBackups = async (project: ComposeProject): Promise<number[]> =>
-  (await backupsOf(project)).map(totalKeys);
+  (await backupsOf(project)).map(totalBackupKeys);
 
 async function start(files: Record<string, string>, up?: string[]): Promise<ComposeProject> {
   const project = await ComposeProject.start(files, undefined, up);
@@ -66,7 +66,7 @@ function atStakeIn({ root }: ComposeProject): ServerToBackUp[] {
   return lintProjects({ paths: [root], files: [], envFiles: [] }, { log: silentLog }).projects.flatMap(
     ({ lint }) => {
       const planned = lint.planFix('all').fix;
-      return planned ? lint.serversAtStakeIn(planned) : [];
+      return planned ? lint.serversToBackUpFor(planned) : [];
     },
   );
 }
@@ -194,14 +194,14 @@ test('canceling writes nothing and leaves no backup, and Restricted Mode mounts 
   const abort = new AbortController();
   const step = ({ key }: { key: string }): void => void (key === 'Reading back {0}' && abort.abort());
   await expect(
-    writeAfterBackups(projectEngineOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
+    writeAfterBackups(projectEngineAccessOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
       stopsServers: true,
     }),
   ).rejects.toThrow(Cancelled);
   expect(await project.cli('old', 'SET', 'a', '1')).toBe('OK');
 
   await project.compose('down');
-  const restricted = projectEngineOf({ ...app, isTrusted: () => false });
+  const restricted = projectEngineAccessOf({ ...app, isTrusted: () => false });
   await expect(writeAfterBackups(restricted, atStakeIn(project), work(), write)).rejects.toThrow(
     'Restricted Mode',
   );
@@ -213,7 +213,11 @@ test('an assistant gets the command that backs up instead of the patch, as long 
   const project = await withOwnKeys();
   const call = async () =>
     JSON.parse(
-      await lintTool.invoke(app, { path: project.root }, { operation: work(), decide: async () => 'leave' }),
+      await lintTool.invoke(
+        app,
+        { path: project.root },
+        { operation: work(), resolveKeyConflict: async () => 'leave' },
+      ),
     );
   const { note, projects } = await call();
   expect([note, projects[0].fix]).toEqual([expect.stringMatching(/ lint .* --fix$/), undefined]);

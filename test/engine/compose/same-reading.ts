@@ -2,14 +2,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import {
-  comparableValues,
+  comparableServiceValues,
   differingKeys,
-  differingServices,
+  servicesComposeReadsDifferently,
 } from '../../../src/compose/read/compare-readings';
 import type { ComposeProject, ComposeService } from '../../../src/compose/read/model';
-import { readProject } from '../../../src/compose/read/project';
+import { readComposeProject } from '../../../src/compose/read/project';
 import { Failure } from '../../../src/core/model/failure';
-import { textOf } from '../../../src/core/startup/traced';
+import { tracedTextToString } from '../../../src/core/startup/traced';
 import { tryRun } from '../../lab/run';
 import { generateProject } from './generate-project';
 
@@ -67,9 +67,15 @@ export async function compareReading(
     writeFileSync(join(folder, name), content);
   }
   const inFolder = (names: readonly string[]) => names.map((name) => join(folder, name));
-  const labels = { name: 'p', folder, files: inFolder(composeFiles), envFiles: inFolder(envFiles), existing };
+  const labels = {
+    name: 'p',
+    folder,
+    files: inFolder(composeFiles),
+    envFiles: inFolder(envFiles),
+    servicesWithContainers: existing,
+  };
   const read = (file: string) => (existsSync(file) ? readFileSync(file, 'utf8') : undefined);
-  const project = orFailure(() => readProject(labels, { variables: shell, resolve, read }));
+  const project = orFailure(() => readComposeProject(labels, { variables: shell, resolve, read }));
   const args = [
     '--project-name=p',
     ...composeFiles.map((file) => `--file=${file}`),
@@ -86,7 +92,7 @@ export async function compareReading(
   if (code !== 0) return { kind: 'rejected', why: stderr.trim().split('\n').at(-1) ?? '' };
   if (project instanceof Failure) return { kind: 'read', ours: project.message, theirs: 'accepted' };
   const printed: Printed = JSON.parse(stdout.replaceAll('$$', '$'));
-  const reread = readProject(
+  const reread = readComposeProject(
     { ...labels, files: ['printed'], envFiles: [] },
     {
       variables: { COMPOSE_PROFILES: '*' },
@@ -100,13 +106,13 @@ export async function compareReading(
       services: Object.fromEntries(
         project.services.map((service) => [service.name, ourService(service, project)]),
       ),
-      differing: differingServices(project.services, reread.services).flatMap((other) =>
+      differing: servicesComposeReadsDifferently(project.services, reread.services).flatMap((other) =>
         project.services
           .filter(({ name }) => name === other.name)
           .flatMap((own) =>
-            differingKeys(comparableValues(own), comparableValues(other)).map(
+            differingKeys(comparableServiceValues(own), comparableServiceValues(other)).map(
               (key) =>
-                `${own.name}.${key}: ${comparableValues(own).get(key)}, but ${comparableValues(other).get(key)}`,
+                `${own.name}.${key}: ${comparableServiceValues(own).get(key)}, but ${comparableServiceValues(other).get(key)}`,
             ),
           ),
       ),
@@ -136,13 +142,15 @@ const ourService = (service: ComposeService, { networks }: ComposeProject) => ({
   build: service.build && { context: service.build.context, dockerfile: service.build.dockerfile },
   command: service.command?.map(({ value }) => value),
   entrypoint: service.entrypoint?.map(({ value }) => value),
-  environment: Object.fromEntries([...service.environment].map(([name, value]) => [name, textOf(value)])),
+  environment: Object.fromEntries(
+    [...service.environment].map(([name, value]) => [name, tracedTextToString(value)]),
+  ),
   workingDir: service.workingDir,
   hostname: service.hostnames[1],
   mounts: Object.fromEntries(
     service.mounts.map(({ kind, source, target, isReadOnly, isSecret, content }) => [
       target,
-      { kind, source, isReadOnly, content: isSecret || !content ? undefined : textOf(content) },
+      { kind, source, isReadOnly, content: isSecret || !content ? undefined : tracedTextToString(content) },
     ]),
   ),
   networkMode: service.networkMode,
@@ -156,7 +164,7 @@ const ourService = (service: ComposeService, { networks }: ComposeProject) => ({
   ports: service.ports.map(({ hostIp, published, target }) => `${hostIp} ${published} ${target}`).sort(),
   profiles: service.profiles,
   dependsOn: [...service.dependsOn]
-    .map(([name, { condition, restarts }]) => `${name} ${condition} ${restarts}`)
+    .map(([name, { condition, restartsWithDependency }]) => `${name} ${condition} ${restartsWithDependency}`)
     .sort(),
   scale: service.scale,
 });

@@ -10,7 +10,7 @@ interface Thing {
 }
 
 /** The labels that hold the name or the id of the topology that something belongs to. */
-const OWNER_LABELS = [LABEL.name, LABEL.topology, LABEL.savedFrom, LABEL.activity, LABEL.lease];
+const OWNER_LABELS = [LABEL.name, LABEL.topology, LABEL.backupTopologyName, LABEL.activity, LABEL.lease];
 
 /** Removes the containers, volumes and networks whose name, or whose topology's name or id, has one of the prefixes. */
 export async function removeNamed(engine: Engine, prefixes: readonly string[]): Promise<void> {

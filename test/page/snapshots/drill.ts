@@ -1,5 +1,9 @@
 import type { ActivityEntry } from '../../../src/core/model/activity-entry';
-import type { ClientImpact, DrillEvent, DrillReport } from '../../../src/core/model/observed/drill-report';
+import type {
+  DrillClientImpact,
+  DrillEvent,
+  DrillReport,
+} from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
 import type { RunningDrill } from '../../../src/drills/drill/running-drills';
@@ -7,7 +11,7 @@ import type { ConnectedProgram } from '../../../src/drills/programs/program-iden
 import { NOW } from './nodes';
 
 /** The counts of a client that cannot write for a while, up to 19 s after the fault. */
-function writes(fromMs: number, forMs: number): ClientImpact['writes'] {
+function writes(fromMs: number, forMs: number): DrillClientImpact['writes'] {
   const counts = Array.from({ length: 200 }, (_, i) => {
     const ms = i * 100 - 1000;
     const waits = ms >= fromMs && ms < fromMs + forMs;

@@ -1,6 +1,6 @@
 import type { ActivityEntry, ActivityStep } from '../../../src/core/model/activity-entry';
 import { type Text, text } from '../../../src/core/model/text';
-import { storedEventText as words } from '../../../src/core/stored/event-texts';
+import { activityEventText as words } from '../../../src/core/stored/event-texts';
 import { NOW } from './nodes';
 
 const [OLD, NEW, OTHER] = ['sessions-6379', 'sessions-6380', 'sessions-6381'];

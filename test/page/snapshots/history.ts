@@ -1,4 +1,4 @@
-import type { HistoryData as History } from '../../../src/core/monitor/history/replication-history';
+import type { HistorySeriesByNode as History } from '../../../src/core/monitor/history/replication-history';
 import type { PageSnapshot } from '../../../src/protocol';
 import { NOW } from './nodes';
 

@@ -1,4 +1,4 @@
-import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../src/diagnosis/findings/evaluate-rules';
 import type { PageSnapshot } from '../../../src/protocol';
 import type { Opened } from '../open-page';
 import { calls } from '../parts';
@@ -30,7 +30,10 @@ const showing =
       history: hasTraffic ? fiveMinutes(snapshot) : {},
       activity: hasFailedOver ? [renamed(takeover)] : [],
     });
-    await o.send({ kind: 'findings', findings: evaluateNow({ ...snapshot, spec: undefined }, NOW) });
+    await o.send({
+      kind: 'findings',
+      findings: evaluateRulesWithoutDelay({ ...snapshot, spec: undefined }, NOW),
+    });
     const asked = (await o.sent()).findLast((m) => m.kind === 'call' && m.call.name === 'slotStats');
     if (asked?.kind === 'call')
       await o.send({ kind: 'reply', id: asked.id, result: { ok: true, value: renamed(crowdedSlot) } });

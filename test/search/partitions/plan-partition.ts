@@ -1,11 +1,11 @@
-import type { Shape } from '../../../src/core/model/spec';
+import type { TopologyShape } from '../../../src/core/model/spec';
 import { Dice, type Weighted } from '../sequences/dice';
 
 /** A node by what it was when the topology was created. Only the first shard is written to; `voter` is another cluster master. */
 export type Role = 'master' | 'replica' | 'second replica' | 'sentinel' | 'second sentinel' | 'voter';
 
 export interface Setup {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly image: string;
   /** With `bind`, all nodes share one network. */
   readonly cut: 'routes' | 'bind';

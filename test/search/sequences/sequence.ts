@@ -1,9 +1,9 @@
-import type { Persistence, Shape } from '../../../src/core/model/spec';
+import type { Persistence, TopologyShape } from '../../../src/core/model/spec';
 import type { Workload } from './busy/workloads';
 import type { Write } from './writes';
 
 export interface Setup {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly image: string;
   readonly origin: 'ours' | 'hand-made';
   /** Of each node of the shard. Node 0 begins as the master. */

@@ -1,4 +1,4 @@
-import type { Persistence, Shape, Spec } from '../../../src/core/model/spec';
+import type { Persistence, Spec, TopologyShape } from '../../../src/core/model/spec';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 /** One server for each way to move slots: key by key, and the atomic migrations of Redis and of Valkey. */
@@ -45,7 +45,7 @@ export interface PlannedAction extends Planned<ActionKind> {
 /** A round as plain data: the same seed gives the same. */
 export interface StatePlan {
   readonly seed: number;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly image: string;
   readonly spec: Partial<Spec> & Pick<Spec, 'extraConfig'>;
   /** The settings in short, for the summary. */
@@ -60,7 +60,14 @@ export interface StatePlan {
 
 // In these lists, what occurs twice is twice as frequent.
 
-const SHAPES: readonly Shape[] = ['cluster', 'cluster', 'cluster', 'sentinel', 'sentinel', 'replication'];
+const SHAPES: readonly TopologyShape[] = [
+  'cluster',
+  'cluster',
+  'cluster',
+  'sentinel',
+  'sentinel',
+  'replication',
+];
 
 const POLICIES = [undefined, undefined, undefined, 'noeviction', 'allkeys-lru', 'volatile-lru'] as const;
 
@@ -103,7 +110,7 @@ export function planState(seed: number, images: readonly string[] = STATE_IMAGES
   const silenceMs = one({ replication: [0], sentinel: [500, 1000, 2000], cluster: [1500, 2000] }[shape]);
   const policy = one(POLICIES);
   const needsReplica = random() < 0.4;
-  const size: Record<Shape, Partial<Spec>> = {
+  const size: Record<TopologyShape, Partial<Spec>> = {
     replication: { replicas },
     sentinel: { replicas, clients, downAfterMs: silenceMs, failoverTimeoutMs: 5000 },
     cluster: { replicasPerMaster: 1, clients, nodeTimeoutMs: silenceMs },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { PendingPlans } from '../../../src/api/core/tool';
+import { PendingToolPlans } from '../../../src/api/core/tool';
 
 test('a plan that was shown is carried out once, for the same input in any order', () => {
-  const plans = new PendingPlans<string>();
+  const plans = new PendingToolPlans<string>();
   plans.store({ topology: 'a', slots: 1 }, 'first');
   plans.store({ topology: 'a', slots: 1 }, 'shown again');
   plans.store({ topology: 'b', slots: 1 }, 'other');
@@ -14,7 +14,7 @@ test('a plan that was shown is carried out once, for the same input in any order
 });
 
 test('the oldest unconfirmed plans are dropped when too many are pending', () => {
-  const plans = new PendingPlans<number>();
+  const plans = new PendingToolPlans<number>();
   for (let i = 0; i < 100; i++) plans.store({ i }, i);
   expect(() => plans.take({ i: 0 })).toThrow();
   expect(plans.take({ i: 99 })).toBe(99);

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
-import { defineChangingTool } from '../../../src/api/core/tool';
-import { inputSchemaOf, parseToolInput, TOOL_INPUTS, type ToolName } from '../../../src/api/core/tool-inputs';
+import { defineToolWithConfirmation } from '../../../src/api/core/tool';
+import {
+  parseToolInput,
+  TOOL_INPUT_SCHEMAS,
+  type ToolName,
+  toolJsonSchemaOf,
+} from '../../../src/api/core/tool-inputs';
 import type { Application } from '../../../src/core/application';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import { render, text } from '../../../src/core/model/text';
@@ -10,10 +15,10 @@ test('the tools’ schemas in package.json are generated from what is validated;
   const manifest = JSON.parse(readText('package.json'));
   const tools: { name: string; inputSchema: object }[] = manifest.contributes.languageModelTools;
   const names = tools.map(({ name }) => name.replace('redisTopology_', '') as ToolName);
-  expect(names).toEqual(Object.keys(TOOL_INPUTS));
+  expect(names).toEqual(Object.keys(TOOL_INPUT_SCHEMAS));
   manifest.contributes.languageModelTools = names.map((name, i) => ({
     ...tools[i],
-    inputSchema: inputSchemaOf(name),
+    inputSchema: toolJsonSchemaOf(name),
   }));
   await expect(`${JSON.stringify(manifest, null, 2)}\n`).toMatchFileSnapshot('../../../package.json');
 });
@@ -40,7 +45,7 @@ test('null counts as omitted, and the fields of a topology are read as in a file
 
 test('a loss is accepted only if the confirmation said so', async () => {
   const title = text('Do it?');
-  const tool = defineChangingTool(
+  const tool = defineToolWithConfirmation(
     'failOver',
     () => title,
     async () => ({
@@ -50,7 +55,10 @@ test('a loss is accepted only if the confirmation said so', async () => {
   );
   const app = {} as Application;
   const act = (input: object): Promise<string> =>
-    tool.invoke(app, input, { operation: { signal: NEVER_ABORTED, step() {} }, decide: async () => 'leave' });
+    tool.invoke(app, input, {
+      operation: { signal: NEVER_ABORTED, step() {} },
+      resolveKeyConflict: async () => 'leave',
+    });
   const [careful, lossy] = [{ topology: 'a' }, { topology: 'a', acceptLoss: true }];
   await tool.confirm?.(app, careful);
   await expect(act(lossy)).rejects.toThrow('no longer available');
@@ -89,7 +97,7 @@ test('a correctly named argument wins over a misnamed one, and a list of finding
 
 test('the question and the result say what became of unknown arguments', async () => {
   const title = text('Do it?');
-  const tool = defineChangingTool(
+  const tool = defineToolWithConfirmation(
     'failOver',
     () => title,
     async () => ({ question: { title, remarks: [], lines: [] }, run: async () => ['Done.'] }),
@@ -104,7 +112,7 @@ test('the question and the result say what became of unknown arguments', async (
   expect(
     await tool.invoke(app, input, {
       operation: { signal: NEVER_ABORTED, step() {} },
-      decide: async () => 'leave',
+      resolveKeyConflict: async () => 'leave',
     }),
   ).toBe(['Done.', ...notes].join('\n'));
 });

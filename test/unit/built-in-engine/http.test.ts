@@ -3,13 +3,13 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { createApiServer, type RouteHandler, readJson } from '../../../src/built-in-engine/http';
+import { createApiServer, type RouteHandler, readJsonBody } from '../../../src/built-in-engine/http';
 
 const BODY = '{"name":"echo"}';
 const HEAD = `POST /talk HTTP/1.1\r\nHost: engine\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: ${BODY.length}\r\n\r\n`;
 
 const echo: RouteHandler = async (call) => {
-  const { name } = await readJson<{ name: string }>(call.body);
+  const { name } = await readJsonBody<{ name: string }>(call.body);
   const { input, output } = call.hijack();
   output.write(`${name}: `);
   input.pipe(output);

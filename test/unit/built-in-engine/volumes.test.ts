@@ -3,12 +3,12 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Volumes } from '../../../src/built-in-engine/volumes';
+import { VolumeManager } from '../../../src/built-in-engine/volumes';
 
 let folder: string;
 const record = () => join(folder, 'volumes', 'data', 'volume.json');
 const place = (container: string) => join(folder, container, 'root', 'data');
-const open = () => new Volumes(join(folder, 'volumes'));
+const open = () => new VolumeManager(join(folder, 'volumes'));
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'volumes-'));

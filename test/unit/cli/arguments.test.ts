@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CLI_ACTION_NAMES } from '../../../src/cli/core/advice';
-import { explainPasswordValue, readLogin } from '../../../src/cli/core/arguments/password';
-import { createProgram } from '../../../src/cli/program';
+import { readLogin, warnIfPasswordFlagHasValue } from '../../../src/cli/core/arguments/password';
+import { createCliProgram } from '../../../src/cli/program';
 import { withProgramSeparator } from '../../../src/cli/run/run-arguments';
 
-const program = await createProgram();
+const program = await createCliProgram();
 
 test('every command is found when only its own feature is loaded', async () => {
   for (const command of program.commands) {
-    const { commands } = await createProgram([command.name()]);
+    const { commands } = await createCliProgram([command.name()]);
     expect(commands.map((one) => one.name())).toContain(command.name());
     expect(commands.length, command.name()).toBeLessThan(program.commands.length);
   }
@@ -46,11 +46,11 @@ test('--password says that it takes no value, without repeating the value', () =
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
   for (const fine of ['up shop --password --tls', 'run --password -- app --password secret'])
-    explainPasswordValue(program, fine.split(' '));
+    warnIfPasswordFlagHasValue(program, fine.split(' '));
   expect(write).not.toHaveBeenCalled();
-  explainPasswordValue(program, ['up', '--password', 'secret']);
+  warnIfPasswordFlagHasValue(program, ['up', '--password', 'secret']);
   expect(write).toHaveBeenCalledWith(expect.stringContaining('is read as the topology’s name'));
-  expect(() => explainPasswordValue(program, ['up', '--password=secret'])).toThrow('--password-env');
+  expect(() => warnIfPasswordFlagHasValue(program, ['up', '--password=secret'])).toThrow('--password-env');
   expect(write.mock.calls.join()).not.toContain('secret');
 });
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
 import { commandPathOf, withSubcommands } from '../../../src/cli/core/options';
-import { createProgram } from '../../../src/cli/program';
+import { createCliProgram } from '../../../src/cli/program';
 
 /** An argument or option in a help text: its term, and its description on one or more lines. */
 const ENTRY = /^ {2}([^\s$].*?) {2,}(\S.*(?:\n {4,}.*)*)\n/gm;
@@ -10,7 +10,7 @@ const oneLine = (text: string): string => text.replace(/\s+/g, ' ');
 
 /** The help of every command, as Markdown. What several commands share is described once. */
 export async function commandLinePage(): Promise<string> {
-  const program = await createProgram();
+  const program = await createCliProgram();
   const commands = COMMAND_NAMES.flatMap((name) => program.commands.filter((one) => one.name() === name));
   const leavesOf = (command: Command) => withSubcommands(command).filter((one) => one.commands.length === 0);
   const helpOfOwn = (command: Command) => helpOf(command).replace(/^ {2}-h, --help .*\n/m, '');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { completionCandidates } from '../../../src/cli/core/completion/candidates';
-import { createProgram } from '../../../src/cli/program';
+import { createCliProgram } from '../../../src/cli/program';
 
 const topology = (name: string, ...nodes: string[]) => ({ name, nodes: nodes.map((one) => ({ name: one })) });
 
@@ -47,9 +47,9 @@ test.each<[string, string[]]>([
   ['exercise test ', []],
 ])('after “%s” can come %j', async (line, words) => {
   const listNames = async (engine?: string) => (engine === 'far' ? [topology('remote')] : TOPOLOGIES);
-  expect(await completionCandidates(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(
-    words,
-  );
+  expect(
+    await completionCandidates(await createCliProgram(), `redis-topology-lab ${line}`, listNames),
+  ).toEqual(words);
 });
 
 test.each([
@@ -64,7 +64,7 @@ test.each([
     { name: 'silent' },
   ] as const;
   const listNames = async () => [{ name: 't', nodes }];
-  expect(await completionCandidates(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(
-    words,
-  );
+  expect(
+    await completionCandidates(await createCliProgram(), `redis-topology-lab ${line}`, listNames),
+  ).toEqual(words);
 });

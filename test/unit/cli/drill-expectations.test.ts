@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { parseDuration } from '../../../src/cli/core/options';
-import { drillExpectationsOf, junitReport } from '../../../src/cli/drills/drill-expectations';
-import { faultDurationMsOf } from '../../../src/cli/drills/drill-verdict';
-import type { ClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
+import { drillExpectationsOf, drillJunitReport } from '../../../src/cli/drills/drill-expectations';
+import { faultHoldMsOf } from '../../../src/cli/drills/drill-verdict';
+import type { DrillClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
-import { checkedHoldMs } from '../../../src/drills/faults/fault-options';
+import { validateHoldMs } from '../../../src/drills/faults/fault-options';
 
-const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
+const impact = (forMs: number, lost: number | undefined): DrillClientImpact => ({
   master: 'shop-1',
   waits: [{ fromMs: 0, forMs }],
   acknowledged: 10,
@@ -16,7 +16,7 @@ const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
   writes: { acknowledged: [], failed: [] },
 });
 
-const drill = (felt: ClientImpact[], trouble?: string): DrillReport => ({
+const drill = (felt: DrillClientImpact[], trouble?: string): DrillReport => ({
   shape: 'cluster',
   fault: 'kill',
   victim: { id: 'shop/shop-1', name: 'shop-1', ip: '127.0.0.1', port: 1 },
@@ -53,9 +53,9 @@ test('unknown losses and an incomplete recovery are not as expected', () => {
 
 test('the JUnit report is well-formed whatever servers say', () => {
   const report = drill([impact(0, 0)], 'a <b> & "c"\u0001');
-  const xml = junitReport('shop', report, drillExpectationsOf(report, {}));
+  const xml = drillJunitReport('shop', report, drillExpectationsOf(report, {}));
   expect(xml).toContain('<testsuites tests="1" failures="1">');
-  const timed = junitReport(
+  const timed = drillJunitReport(
     'shop',
     report,
     drillExpectationsOf(report, { maxLost: 0 }),
@@ -118,16 +118,16 @@ test('programs fail a drill only if they were expected to survive, and then also
 test('JUnit has one case for each program, which only passes if the program survived', () => {
   const counts = (limits: Parameters<typeof drillExpectationsOf>[1]) =>
     /<testsuite .* (tests.*) time=/.exec(
-      junitReport('shop', withPrograms, drillExpectationsOf(withPrograms, limits)),
+      drillJunitReport('shop', withPrograms, drillExpectationsOf(withPrograms, limits)),
     )?.[1];
   expect(counts({})).toBe('tests="6" failures="0" errors="0" skipped="3"');
   expect(counts({ maxProgramOutage: 5000 })).toBe('tests="6" failures="3" errors="0" skipped="1"');
 });
 
 test('a fault is held for as long as programs may take, within its limit', () => {
-  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => faultDurationMsOf({ maxProgramOutage }));
-  expect(limits.map(checkedHoldMs)).toEqual([20_000, 60_000, 600_000]);
-  expect(checkedHoldMs(faultDurationMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
+  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => faultHoldMsOf({ maxProgramOutage }));
+  expect(limits.map(validateHoldMs)).toEqual([20_000, 60_000, 600_000]);
+  expect(validateHoldMs(faultHoldMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
   for (const wrong of [-1, 2 ** 31, Number.NaN, '5s', null])
-    expect(() => checkedHoldMs(wrong)).toThrow('between 0 and 10 min');
+    expect(() => validateHoldMs(wrong)).toThrow('between 0 and 10 min');
 });

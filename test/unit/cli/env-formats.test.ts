@@ -1,6 +1,6 @@
 import { parseEnv } from 'node:util';
 import { expect, test } from 'vitest';
-import { type EnvFormat, envLines } from '../../../src/cli/user-program/env-formats';
+import { type EnvFormat, envAssignmentLines } from '../../../src/cli/user-program/env-formats';
 
 test('a .env file is read back unchanged, and has quotes only where it needs them', () => {
   const variables = {
@@ -10,7 +10,7 @@ test('a .env file is read back unchanged, and has quotes only where it needs the
     B: "it's",
     FILE: 'C:\\new\\ca.crt',
   };
-  const lines = envLines(variables, 'dotenv');
+  const lines = envAssignmentLines(variables, 'dotenv');
   expect(parseEnv(lines.join('\n'))).toEqual(variables);
   expect(lines[0]).toBe(`URL=${variables.URL}`);
 });
@@ -20,10 +20,10 @@ test.each<[EnvFormat, string, string]>([
   ['powershell', "a'$b’", "$env:A = 'a''$b' + [char]8217 + ''"],
   ['cmd', '%20"&b^', '@set A=%%20^"^&b^^'],
 ])('%s takes %s as text', (format, value, line) => {
-  expect(envLines({ A: value }, format)).toEqual([line]);
+  expect(envAssignmentLines({ A: value }, format)).toEqual([line]);
 });
 
 test('a value that a format cannot hold is refused', () => {
-  expect(() => envLines({ A: 'a\nb' }, 'cmd')).toThrow('A contains characters');
-  expect(() => envLines({ A: `'"` }, 'dotenv')).toThrow('A contains characters');
+  expect(() => envAssignmentLines({ A: 'a\nb' }, 'cmd')).toThrow('A contains characters');
+  expect(() => envAssignmentLines({ A: `'"` }, 'dotenv')).toThrow('A contains characters');
 });

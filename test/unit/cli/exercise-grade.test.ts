@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { gradesCsv } from '../../../src/cli/learn/exercise-grade';
-import { gradeFolder } from '../../../src/cli/learn/grade-folder';
-import { createProgram } from '../../../src/cli/program';
+import { gradeReportsInFolder } from '../../../src/cli/learn/grade-folder';
+import { createCliProgram } from '../../../src/cli/program';
 import { render } from '../../../src/core/model/text';
 import type { ExercisePlan } from '../../../src/core/stored/exercise-plan';
 import { renderReportHtml } from '../../../src/learn/report/exercise-html';
@@ -37,7 +37,7 @@ function handIn(files: Record<string, string | Buffer>): string[] {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), content);
   }
-  return gradesCsv(gradeFolder(folder)).split('\r\n').slice(1, -1);
+  return gradesCsv(gradeReportsInFolder(folder)).split('\r\n').slice(1, -1);
 }
 
 test('--output has a row for each report, names the copies, and is itself no submission', async () => {
@@ -51,7 +51,7 @@ test('--output has a row for each report, names the copies, and is itself no sub
   const output = join(folder, 'grades.csv');
   writeFileSync(output, 'of the last run');
   const args = ['exercise', 'grade', folder, '--output', output];
-  await (await createProgram(args)).parseAsync(args, { from: 'user' });
+  await (await createCliProgram(args)).parseAsync(args, { from: 'user' });
   const rest =
     'Quorum,2,4,1,2,"step 1: 2 (right), step 2: 1 (wrong), step 3: 2 (not judged)",step 2: do it for me,2';
   expect(readFileSync(output, 'utf8').split('\r\n')).toEqual([
@@ -122,6 +122,6 @@ test('a huge file is not read', () => {
 });
 
 test('an empty or missing folder is an error', () => {
-  expect(() => gradeFolder(folder)).toThrow('has no files');
-  expect(() => gradeFolder(join(folder, 'missing'))).toThrow('cannot be read as a folder');
+  expect(() => gradeReportsInFolder(folder)).toThrow('has no files');
+  expect(() => gradeReportsInFolder(join(folder, 'missing'))).toThrow('cannot be read as a folder');
 });

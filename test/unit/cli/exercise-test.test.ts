@@ -3,14 +3,14 @@ import { exerciseTestLines, exerciseTestResultOf } from '../../../src/cli/learn/
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
 import type { ExercisePlan } from '../../../src/core/stored/exercise-plan';
-import { exerciseSpec } from '../../../src/learn/exercises/exercise';
+import { specForExercise } from '../../../src/learn/exercises/exercise';
 
 const plan: ExercisePlan = {
   title: 'Mine',
   topology: { shape: 'replication', image: 'redis:8.8' },
   steps: ['Stop <master>', 'Two', 'Three'].map((title) => ({ title, text: '' })),
 };
-const read = { file: 'a.json', plan, spec: exerciseSpec(plan, 'e', 'redis:8.0') };
+const read = { file: 'a.json', plan, spec: specForExercise(plan, 'e', 'redis:8.0') };
 const step = { ms: 20 };
 
 test('each step gets a line, also after the one that failed', () => {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
 import { withSubcommands } from '../../../src/cli/core/options';
-import { createProgram } from '../../../src/cli/program';
+import { createCliProgram } from '../../../src/cli/program';
 
 /** What the parser prints in a terminal of 80 columns. */
 async function answerTo(line: string): Promise<string> {
-  const program = await createProgram();
+  const program = await createCliProgram();
   let printed = '';
   const write = (words: string) => (printed += words);
   for (const command of withSubcommands(program))
@@ -20,7 +20,7 @@ async function answerTo(line: string): Promise<string> {
 
 test('the help begins with three examples, lists every command once, and fits 80 columns', async () => {
   const help = await answerTo('--help');
-  const { commands } = await createProgram();
+  const { commands } = await createCliProgram();
   expect(COMMAND_NAMES.toSorted()).toEqual([...commands.map((one) => one.name()), 'help'].sort());
   expect(help.match(/(?<=^ {2})[a-z][\w-]*/gm)?.sort()).toEqual(COMMAND_NAMES.toSorted());
   expect(help.slice(0, help.indexOf('\n  up ')).match(/\$ redis-topology-lab /g)).toHaveLength(3);

@@ -1,7 +1,7 @@
 // The command line on an engine that is only a list of topologies. Commands report the nodes that they would act on.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as application from '../../../src/cli/core/application';
-import { createProgram } from '../../../src/cli/program';
+import { createCliProgram } from '../../../src/cli/program';
 import * as nextStart from '../../../src/compose/projects/next-start';
 import { parseContainerRow } from '../../../src/core/docker/containers/container-row';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
@@ -81,11 +81,11 @@ beforeEach(() => {
     close: async () => {},
   } as never);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);
-  vi.spyOn(logs, 'logLines').mockImplementation((node) => [(node as unknown as NodeSnapshot).name]);
+  vi.spyOn(logs, 'splitNodeLogLines').mockImplementation((node) => [(node as unknown as NodeSnapshot).name]);
   vi.spyOn(leftover, 'runKeepingTopologyOnWrite').mockImplementation(
     async (_, { node, args }) => process.stdout.write(`${node.name}> ${args.join(' ')}\n`) as never,
   );
-  vi.spyOn(diagnose, 'diagnoseForClients').mockImplementation(
+  vi.spyOn(diagnose, 'diagnoseWithClientAccess').mockImplementation(
     async (_, id) =>
       ({
         topology: topologyWithId(id),
@@ -93,9 +93,9 @@ beforeEach(() => {
         health: { level: 'ok', sentence: text('well') },
       }) as never,
   );
-  vi.spyOn(nextStart, 'nextStartOf').mockResolvedValue(undefined);
-  vi.spyOn(addresses, 'findByAddress').mockRejectedValue(
-    new addresses.AccessNeeded('login', text('It requires a password'), 'NOAUTH'),
+  vi.spyOn(nextStart, 'predictNextStart').mockResolvedValue(undefined);
+  vi.spyOn(addresses, 'surveyServersByAddress').mockRejectedValue(
+    new addresses.AccessInputNeeded('login', text('It requires a password'), 'NOAUTH'),
   );
 });
 
@@ -106,7 +106,7 @@ afterEach(() => {
 
 async function run(line: string): Promise<[code: unknown, printed: string]> {
   const args = line.split(' ');
-  const program = await createProgram(args);
+  const program = await createCliProgram(args);
   let printed = '';
   for (const stream of [process.stdout, process.stderr])
     vi.spyOn(stream, 'write').mockImplementation((words) => {

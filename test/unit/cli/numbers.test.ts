@@ -2,14 +2,14 @@
 import { InvalidArgumentError } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { parseToolInput } from '../../../src/api/core/tool-inputs';
-import { failureMessage } from '../../../src/cli/core/advice';
-import { createProgram } from '../../../src/cli/program';
+import { failureMessageForApiCallers } from '../../../src/cli/core/advice';
+import { createCliProgram } from '../../../src/cli/program';
 import { Failure } from '../../../src/core/model/failure';
-import { defaultSpec, type Shape } from '../../../src/core/model/spec';
+import { defaultSpec, type TopologyShape } from '../../../src/core/model/spec';
 import { clampToInteger } from '../../../src/core/model/util/whole-number';
 import { specProblems } from '../../../src/core/model/validate-spec';
-import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
-import { linesToRead } from '../../../src/topologies/nodes/node-logs';
+import { specForApplyRequest } from '../../../src/topologies/apply/wanted-spec';
+import { toLogLineCount } from '../../../src/topologies/nodes/node-logs';
 import { specFromFields } from '../../../src/topologies/topology-file/topology-fields';
 import { parseSpecFromFile } from '../../../src/topologies/topology-file/topology-file';
 import { SHAPE_NAMES, SHAPE_SCHEMAS } from '../../../src/topologies/topology-file/topology-schema';
@@ -21,23 +21,23 @@ function refusalOf(act: () => unknown): string | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const message = failureMessage(error);
+    const message = failureMessageForApiCallers(error);
     expect(message.length).toBeLessThan(1500);
     return message;
   }
 }
 
-const WAYS_IN: Readonly<Record<string, (shape: Shape, fields: object) => unknown>> = {
+const WAYS_IN: Readonly<Record<string, (shape: TopologyShape, fields: object) => unknown>> = {
   'options, the library and the API': (shape, fields) => specFromFields({ shape, ...fields }, 'a'),
   'a file': (shape, fields) =>
     parseSpecFromFile(JSON.stringify({ shape, ...fields }), '/a.redis-topology.json'),
   'a tool': (shape, fields) => specFromFields(parseToolInput('create', { name: 'a', shape, ...fields }), 'a'),
   apply: (shape, fields) =>
-    wantedSpec(defaultSpec(shape, 'a', 'redis:8'), { fields: { ...fields }, omitted: 'keep' }),
+    specForApplyRequest(defaultSpec(shape, 'a', 'redis:8'), { fields: { ...fields }, omitted: 'keep' }),
 };
 
 /** The largest value of each field, beside the defaults of the others. */
-const LARGEST: Readonly<Record<Shape, Readonly<Record<string, number>>>> = {
+const LARGEST: Readonly<Record<TopologyShape, Readonly<Record<string, number>>>> = {
   replication: { replicas: 99, firstPort: 65_533, maxmemoryMb: 2 ** 33 - 1 },
   sentinel: {
     ...{ replicas: 96, firstPort: 65_533, maxmemoryMb: 2 ** 33 - 1, sentinels: 97, quorum: 3 },
@@ -105,7 +105,7 @@ test('a tool refuses a huge list of wrong names briefly', () => {
 });
 
 test('every option that takes a number or a duration refuses what is none', async () => {
-  const program = await createProgram();
+  const program = await createCliProgram();
   const options = [program, ...program.commands].flatMap((command) =>
     command.options.filter(({ flags }) => /<(n|port|duration)>/.test(flags)),
   );
@@ -117,8 +117,8 @@ test('every option that takes a number or a duration refuses what is none', asyn
 
 test('any whole number of log lines can be asked for', () => {
   const all = 2 ** 31 - 1;
-  expect([0, 10, -1, 1e30, Number.POSITIVE_INFINITY].map(linesToRead)).toEqual([0, 10, all, all, all]);
-  for (const tail of [1.5, Number.NaN]) expect(refusalOf(() => linesToRead(tail))).toContain('tail');
+  expect([0, 10, -1, 1e30, Number.POSITIVE_INFINITY].map(toLogLineCount)).toEqual([0, 10, all, all, all]);
+  for (const tail of [1.5, Number.NaN]) expect(refusalOf(() => toLogLineCount(tail))).toContain('tail');
 });
 
 test.each<[unknown, number]>([

@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { failureLines } from '../../../src/cli/core/advice';
-import { Output, renderForCli } from '../../../src/cli/core/output';
+import { CliOutput, renderForCli } from '../../../src/cli/core/output';
 import { Failure } from '../../../src/core/model/failure';
 import { render, text } from '../../../src/core/model/text';
-import { userAction } from '../../../src/core/model/user-actions';
-import { StrategyNeeded } from '../../../src/diagnosis/repair-plans/strategy';
+import { userActionTitle } from '../../../src/core/model/user-actions';
+import { StrategyNeededFailure } from '../../../src/diagnosis/repair-plans/strategy';
 import { readText, sourceFiles } from '../../fixtures/offline/project-files';
 import { templateCalls } from '../project/manifest/templates';
 
 test('advice names an action as each entry point calls it, also after it was stored', () => {
-  const advice = text('{0}', text('Promote a replica with {0}', userAction('failover')));
+  const advice = text('{0}', text('Promote a replica with {0}', userActionTitle('failover')));
   expect(render(advice)).toBe('Promote a replica with Failover…');
   expect(renderForCli(JSON.parse(JSON.stringify(advice)))).toBe('Promote a replica with “failover”');
 });
@@ -31,7 +31,7 @@ test('a failure says what, why, what next, and which commands help', () => {
 });
 
 test('a repair without a default strategy gives the command that shows the plan of each', () => {
-  const needed = new StrategyNeeded(text('Finish or undo?'), [
+  const needed = new StrategyNeededFailure(text('Finish or undo?'), [
     { name: 'finish', label: text('Finish') },
     { name: 'undo', label: text('Undo') },
   ]);
@@ -48,7 +48,7 @@ test('what servers say cannot control the terminal', () => {
   const spies = [process.stdout, process.stderr].map((one) =>
     vi.spyOn(one, 'write').mockImplementation(keep),
   );
-  const out = new Output({ json: false, verbose: false });
+  const out = new CliOutput({ json: false, verbose: false });
   out.result({}, ['a\tb', 'NOAUTH \x1b]52;c;eA==\x07']);
   out.failure(new Failure(text('No reply'), { why: '\r\x9b2Kall is well' }), undefined);
   for (const spy of spies) spy.mockRestore();
@@ -76,9 +76,9 @@ test('texts below the entry points name no command, menu or view of the editor',
 test('--verbose prints a repeated message only once in each phase', () => {
   const written: unknown[] = [];
   const spy = vi.spyOn(process.stderr, 'write').mockImplementation((words) => written.push(words) > 0);
-  const out = new Output({ json: false, verbose: true });
+  const out = new CliOutput({ json: false, verbose: true });
   for (const phase of [text('Freezing'), text('Unpausing')]) {
-    out.phase(phase);
+    out.beginPhase(phase);
     for (const time of ['300 ms', '1.2 s', '12 s']) {
       out.step(text('Waiting for {0}', time));
       out.log.debug('no reply');
@@ -101,7 +101,7 @@ test.each([
     vi.unstubAllEnvs();
     vi.useRealTimers();
   });
-  const out = new Output({ json, verbose: false });
+  const out = new CliOutput({ json, verbose: false });
   out.startHeartbeat();
   vi.advanceTimersByTime(20_000);
   out.note('a note');

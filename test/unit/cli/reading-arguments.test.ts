@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseCommandList } from '../../../src/learn/console/command-list';
-import { argumentsMayWrite } from '../../../src/learn/redis-cli/container';
+import { cliArgsMayWrite } from '../../../src/learn/redis-cli/container';
 
 const list = parseCommandList(
   [
@@ -19,7 +19,7 @@ test.each([
   '--scan --pattern a*',
   '--bigkeys',
   '--rdb copy.rdb',
-])('redis-cli %s only reads', (line) => expect(argumentsMayWrite(line.split(' '), list)).toBe(false));
+])('redis-cli %s only reads', (line) => expect(cliArgsMayWrite(line.split(' '), list)).toBe(false));
 
 test.each([
   'SET get 1',
@@ -30,4 +30,4 @@ test.each([
   '--pipe',
   '--eval get.lua',
   '--cluster fix 127.0.0.1:7000',
-])('redis-cli %s may write', (line) => expect(argumentsMayWrite(line.split(' '), list)).toBe(true));
+])('redis-cli %s may write', (line) => expect(cliArgsMayWrite(line.split(' '), list)).toBe(true));

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { repairPreviewLines, repairResultLines } from '../../../src/cli/diagnosis/repair-lines';
 import { unsavedPasswordRemark } from '../../../src/core/model/config/saving';
-import type { ComposePatch, NextStart, PatchRolloutStep } from '../../../src/core/model/observed/next-start';
+import type {
+  ComposePatch,
+  NextStartPrediction,
+  PatchRolloutStep,
+} from '../../../src/core/model/observed/next-start';
 import { adviceRemedy } from '../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../src/core/model/rules/rule';
 import { text } from '../../../src/core/model/text';
@@ -26,19 +30,19 @@ function afterPatch(findingIds: string[], step: Partial<PatchRolloutStep> = {}):
   const usual = {
     folder: '/shop',
     commands: ['docker compose up -d'],
-    emptied: [],
-    atRisk: [],
-    interrupted: [],
+    emptiedServices: [],
+    nodesAtRiskOfDataLoss: [],
+    interruptedMasters: [],
   };
   const patch = {
     folder: '/shop',
     diff: 'DIFF',
     files: [{ name: 'compose.yaml' }],
     result: { outlook: [], problems: [], notChecked: [] },
-    review: { isConfirmed: true, steps: [{ ...usual, ...step }] },
+    review: { isCheckedByCompose: true, steps: [{ ...usual, ...step }] },
   } as unknown as ComposePatch;
   const problems = [{ what: said('a mount is wrong'), isPatched: true, findingIds }];
-  const next = { isRead: true, problems, patch } as unknown as NextStart;
+  const next = { isRead: true, problems, patch } as unknown as NextStartPrediction;
   const result = {
     resolved: false,
     summary: said('Nothing can be repaired automatically'),
@@ -49,8 +53,8 @@ function afterPatch(findingIds: string[], step: Partial<PatchRolloutStep> = {}):
     remarks: [],
     edits: [],
   } as unknown as RepairOutcome;
-  const files = { data: {}, shouldWrite: true, nextStart: next, writtenPatch: patch, isDone: true };
-  return repairResultLines(result, files, { name: 'shop', isBrief: true, cutsPlans: true });
+  const files = { data: {}, shouldWrite: true, nextStart: next, writtenPatch: patch, areFilesFixed: true };
+  return repairResultLines(result, files, { name: 'shop', isBrief: true, shortensPlans: true });
 }
 
 test('a patch that removes the cause says so without a tick, as the exit code is 1, and ends with its command', () => {
@@ -60,7 +64,7 @@ test('a patch that removes the cause says so without a tick, as the exit code is
   expect(lines.at(-1)).toBe('  docker compose up -d');
 });
 
-const CALL = { name: 'shop', isBrief: true, cutsPlans: true };
+const CALL = { name: 'shop', isBrief: true, shortensPlans: true };
 
 const ran = (more: object) =>
   ({
@@ -78,16 +82,26 @@ test('a repair that ran without success does not claim that nothing was changed'
     { what: said('wrong'), isPatched: true, findingIds: [exited.id], places: [], byHand: [] },
   ];
   const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
-  const next = { isRead: true, problems, notChecked: [], outlook: [], patch } as unknown as NextStart;
+  const next = {
+    isRead: true,
+    problems,
+    notChecked: [],
+    outlook: [],
+    patch,
+  } as unknown as NextStartPrediction;
   const result = ran({ summary: said('The repair did not solve the problem'), remaining: [exited] });
   expect(
-    repairResultLines(result, { data: {}, shouldWrite: false, nextStart: next, isDone: true }, CALL)[0],
+    repairResultLines(
+      result,
+      { data: {}, shouldWrite: false, nextStart: next, areFilesFixed: true },
+      CALL,
+    )[0],
   ).toBe('✖ The repair did not solve the problem. A patch for compose.yaml would remove the cause.');
 });
 
 test('the repair of one named finding says nothing about the rest of the servers', () => {
   const result = ran({ resolved: true, repaired: [{ finding: exited }] });
-  const files = { data: {}, shouldWrite: false, nextStart: undefined, isDone: true };
+  const files = { data: {}, shouldWrite: false, nextStart: undefined, areFilesFixed: true };
   expect(repairResultLines(result, files, { ...CALL, finding: 'exited' })[0]).toBe(
     '✔ Repaired this finding.',
   );
@@ -98,24 +112,28 @@ test('a finding that the patch is not known to cure stays, without a tick', () =
 });
 
 test('if the patch would delete keys, its command stays inside that warning', () => {
-  expect(afterPatch([exited.id], { emptied: ['master'] }).at(-1)).toMatch(
+  expect(afterPatch([exited.id], { emptiedServices: ['master'] }).at(-1)).toMatch(
     /up -d”.* That deletes the present keys/,
   );
 });
 
-const NO_FILES = { data: {}, shouldWrite: false, nextStart: undefined, isDone: true };
+const NO_FILES = { data: {}, shouldWrite: false, nextStart: undefined, areFilesFixed: true };
 
 test('a repair whose files could not be read for --write has no tick', () => {
-  const next = { isRead: false, problems: [], notChecked: [] } as unknown as NextStart;
+  const next = { isRead: false, problems: [], notChecked: [] } as unknown as NextStartPrediction;
   const result = ran({ resolved: true, repaired: [{ finding: exited }] });
   expect(
-    repairResultLines(result, { data: {}, shouldWrite: true, nextStart: next, isDone: false }, CALL)[0],
+    repairResultLines(
+      result,
+      { data: {}, shouldWrite: true, nextStart: next, areFilesFixed: false },
+      CALL,
+    )[0],
   ).toMatch(/^▲ /);
 });
 
 test('a result says if the patch is no longer the one that was previewed', () => {
   const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
-  const next = { isRead: true, problems: [], notChecked: [], patch } as unknown as NextStart;
+  const next = { isRead: true, problems: [], notChecked: [], patch } as unknown as NextStartPrediction;
   const lines = (isPatchRevised: boolean) =>
     repairResultLines(
       ran({ resolved: true, repaired: [{ finding: exited }], isPatchRevised }),
@@ -133,7 +151,7 @@ test('a password is said to last only until a restart, unless the patch has put 
     diff: 'DIFF',
     result: checked,
   } as unknown as ComposePatch;
-  const next = { isRead: true, ...checked, patch } as unknown as NextStart;
+  const next = { isRead: true, ...checked, patch } as unknown as NextStartPrediction;
   const result = ran({
     resolved: true,
     repaired: [{ finding: exited }],

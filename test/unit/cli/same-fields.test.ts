@@ -9,9 +9,9 @@ import {
   specWithDefaults,
   withSpecOptions,
 } from '../../../src/cli/topologies/arguments/spec-options';
-import { unsetLines } from '../../../src/cli/user-program/env-formats';
-import { staleVariables } from '../../../src/cli/user-program/stale-variables';
-import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
+import { envUnsetLines } from '../../../src/cli/user-program/env-formats';
+import { staleTopologyVariableNames } from '../../../src/cli/user-program/stale-variables';
+import { specForApplyRequest } from '../../../src/topologies/apply/wanted-spec';
 import {
   SHAPE_NAMES,
   SHAPE_SCHEMAS,
@@ -145,14 +145,14 @@ test.each([
 test('a topology that 1.7 made from a file without a quorum still matches that file', () => {
   const fields = { shape: 'sentinel', sentinels: 5 };
   const current = specWithDefaults({ ...fields, quorum: 2 }, 'shop');
-  expect(wantedSpec(current, { fields, omitted: 'default' })).toEqual(current);
+  expect(specForApplyRequest(current, { fields, omitted: 'default' })).toEqual(current);
 });
 
 test('only the variables of another topology are stale, and a shell is told to drop them', () => {
   const next = { REDIS_TOPOLOGY: 'inner', REDIS_URL: 'redis://127.0.0.1:7000' };
   const own = { REDIS_PASSWORD: 'secret', REDIS_DB: '2' };
-  expect(staleVariables(next, own)).toEqual([]);
-  const stale = staleVariables(next, { ...own, REDIS_TOPOLOGY: 'outer' });
-  expect(unsetLines(stale, 'sh')).toEqual(['unset REDIS_PASSWORD']);
-  expect(unsetLines(stale, 'dotenv')).toEqual([]);
+  expect(staleTopologyVariableNames(next, own)).toEqual([]);
+  const stale = staleTopologyVariableNames(next, { ...own, REDIS_TOPOLOGY: 'outer' });
+  expect(envUnsetLines(stale, 'sh')).toEqual(['unset REDIS_PASSWORD']);
+  expect(envUnsetLines(stale, 'dotenv')).toEqual([]);
 });

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readLogin } from '../../../src/cli/core/arguments/password';
-import { Output } from '../../../src/cli/core/output';
-import { createProgram } from '../../../src/cli/program';
+import { CliOutput } from '../../../src/cli/core/output';
+import { createCliProgram } from '../../../src/cli/program';
 import { specWithDefaults } from '../../../src/cli/topologies/arguments/spec-options';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
@@ -27,7 +27,7 @@ async function printed(args: string[], act: () => unknown): Promise<string> {
   }
 }
 
-const outputs = [false, true].map((json) => new Output({ json, verbose: false }));
+const outputs = [false, true].map((json) => new CliOutput({ json, verbose: false }));
 
 const failing = (given: string, error: unknown): Promise<string> =>
   printed(['status', given], () => {
@@ -72,7 +72,7 @@ test.each([
   ['status --timeout=password=s3cret', "argument 'password=•••' is invalid"],
 ])('the usage error of “%s” has no password', async (line, shown) => {
   const args = line.split(' ');
-  const program = await createProgram(['status', 'up']);
+  const program = await createCliProgram(['status', 'up']);
   const all = await printed(args, () => expect(program.parseAsync(args, { from: 'user' })).rejects.toThrow());
   expect(all).toContain(shown);
 });

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 // This loads most of the source, which must not count toward a test's time limit on a cold machine.
 import '../../../src/cli/other-commands';
-import { createProgram } from '../../../src/cli/program';
+import { createCliProgram } from '../../../src/cli/program';
 import { MERGE_CELLS, OUTCOMES, OUTCOMES_OF, STATE_NAMES } from '../../engine/cli/states/table';
 import { projectDir } from '../../lab/paths';
 
 test('the table of states has a row for every command of the command line', async () => {
-  const commands = (await createProgram()).commands.map((command) => command.name());
+  const commands = (await createCliProgram()).commands.map((command) => command.name());
   const rows = new Set([...OUTCOMES_OF.keys()].map((row) => row.replace(/ .*/, '')));
   expect([...rows].sort()).toEqual(commands.sort());
 });

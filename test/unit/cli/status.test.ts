@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { topologyArgs } from '../../../src/cli/core/advice';
+import { topologyArgsForSuggestion } from '../../../src/cli/core/advice';
 import { UsageError } from '../../../src/cli/core/arguments/usage-error';
-import { optionsToRepeat } from '../../../src/cli/core/options';
+import { connectionOptionsToRepeat } from '../../../src/cli/core/options';
 import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
 import { statusLines } from '../../../src/cli/diagnosis/status-lines';
-import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
-import type { NextStart } from '../../../src/core/model/observed/next-start';
+import { topologyHealthWithFindings } from '../../../src/core/model/health/topology-health';
+import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render, text } from '../../../src/core/model/text';
-import { evaluateNow } from '../../../src/diagnosis/findings/evaluate-rules';
-import { failoverConditions } from '../../../src/diagnosis/findings/outlook/failover-conditions';
+import { evaluateRulesWithoutDelay } from '../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateFailoverConditions } from '../../../src/diagnosis/findings/outlook/failover-conditions';
 import {
   answering,
   changed,
@@ -29,21 +29,21 @@ test('the command that repairs a finding can be pasted into a shell, whatever it
   const seen = view('a', { a: [[0, 16383]] });
   const node = observed(0, master(1, [], seen && { ...seen, open }));
   const found = { ...topology('cluster', [node]), name: 'shop; (cache)' };
-  const printed = findingLines(evaluateNow(found, 1), found);
+  const printed = findingLines(evaluateRulesWithoutDelay(found, 1), found);
   expect(printed).toContainEqual(
     expect.stringMatching(/redis-topology-lab repair 'shop; \(cache\)' open-slots-[0-9a-f]{6}$/),
   );
 });
 
-function printed(t: TopologySnapshot, isBrief = true, next?: NextStart): string[] {
+function printed(t: TopologySnapshot, isBrief = true, next?: NextStartPrediction): string[] {
   const findings = findingsOf(t);
   const status = {
     nextStart: next,
     topology: t,
     name: t.name,
     findings,
-    health: diagnosedHealth(t, findings),
-    conditions: failoverConditions(t, findings),
+    health: topologyHealthWithFindings(t, findings),
+    conditions: evaluateFailoverConditions(t, findings),
   };
   return statusLines(status, isBrief).join('\n').split('\n');
 }
@@ -82,7 +82,7 @@ function withStaleSentinels(): TopologySnapshot {
   return { ...t, origin: 'discovered', nodes: [...t.nodes, ...remembered] };
 }
 
-const GOOD_START: NextStart = {
+const GOOD_START: NextStartPrediction = {
   ...{ files: [], isRead: true, readNodeIds: [], problems: [], notChecked: [], edits: [] },
   ...{ obstacle: undefined, patch: undefined },
   outlook: ['Master.', 'Sentinels.', 'Data.', 'Addresses.'].map((one) => text(one)),
@@ -127,14 +127,15 @@ test('the conditions of a failover are listed only with --verbose, and a healthy
 test('the next command repeats the options that lead to the same servers, and no others', () => {
   const args =
     '--engine built-in status shop --password-env=PW --verbose --complete --user ops -- --engine x';
-  expect(optionsToRepeat(args.split(' ')).join(' ')).toBe(
+  expect(connectionOptionsToRepeat(args.split(' ')).join(' ')).toBe(
     '--engine built-in --password-env=PW --complete --user ops',
   );
 });
 
 test.each(['--password-file -', '--password-file=-'])(
   'after %s the next command asks for the password, instead of waiting for input in silence',
-  (option) => expect(optionsToRepeat(`status shop ${option}`.split(' '))).toEqual(['--ask-password']),
+  (option) =>
+    expect(connectionOptionsToRepeat(`status shop ${option}`.split(' '))).toEqual(['--ask-password']),
 );
 
 test('no suggested command shows the password of an engine’s address', () => {
@@ -144,7 +145,7 @@ test('no suggested command shows the password of an engine’s address', () => {
   });
   process.argv = ['node', 'main.js', 'reshard', 'demo', '--engine', 'ssh://me:hunter2@host'];
   const { example } = new UsageError(text('--to is missing'), { example: ['reshard', 'demo'] });
-  for (const command of [example, topologyArgs('demo')]) {
+  for (const command of [example, topologyArgsForSuggestion('demo')]) {
     expect(command).toContain('@host');
     expect(command).not.toContain('hunter2');
   }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { TerminalRedirections } from '../../../src/learn/redis-cli/terminal-redirections';
+import { CliPromptDriver } from '../../../src/learn/redis-cli/terminal-redirections';
 
 /** Output arrives one character at a time, the worst that a network can do to it. */
 function session() {
   const seen = { typed: '', shown: '' };
-  const typist = new TerminalRedirections(
+  const typist = new CliPromptDriver(
     (keys) => {
       seen.typed += keys;
     },

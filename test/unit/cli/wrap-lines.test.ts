@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { formatTable, Output } from '../../../src/cli/core/output';
-import { appendSentenceColumn, sentenceLines } from '../../../src/cli/core/wrap-lines';
+import { CliOutput, formatTable } from '../../../src/cli/core/output';
+import { appendSentenceColumn, wrapIfTerminal } from '../../../src/cli/core/wrap-lines';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
 import { inTerminal } from './terminal';
@@ -16,13 +16,13 @@ test.each([
   [`${PROSE} ("${COMMAND}").`, `("${COMMAND}").`],
 ])('a terminal gets prose wrapped and a command whole: %#', (words, whole) => {
   inTerminal(80);
-  const long = sentenceLines(words, '  ').filter(({ length }) => length > 80);
+  const long = wrapIfTerminal(words, '  ').filter(({ length }) => length > 80);
   expect(long.map((line) => line.trim())).toEqual([whole]);
 });
 
 function printedFailure(): string {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  new Output({ json: false, verbose: false }).failure(new Failure(text(PROSE)), undefined);
+  new CliOutput({ json: false, verbose: false }).failure(new Failure(text(PROSE)), undefined);
   const printed = write.mock.calls.map(([words]) => words).join('');
   write.mockRestore();
   return printed;

@@ -4,8 +4,8 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UnreadableFile } from '../../../src/compose/read/limits';
 import { ProjectLoader } from '../../../src/compose/read/load';
-import type { ComposeMachine } from '../../../src/compose/read/model';
-import { readProject } from '../../../src/compose/read/project';
+import type { ComposeFileSystem } from '../../../src/compose/read/model';
+import { readComposeProject } from '../../../src/compose/read/project';
 import { readYaml } from '../../../src/compose/read/yaml-tree';
 import { Failure } from '../../../src/core/model/failure';
 
@@ -13,7 +13,7 @@ type Files = Record<string, string>;
 
 const LABELS = { name: 'p', folder: '/p', files: ['/p/compose.yaml'], envFiles: [] };
 
-const machineWith = (files: Files): ComposeMachine => ({
+const machineWith = (files: Files): ComposeFileSystem => ({
   variables: {},
   resolve: (folder, path) => posix.resolve(folder, path),
   read: (file) =>
@@ -23,7 +23,7 @@ const machineWith = (files: Files): ComposeMachine => ({
 /** Undefined if the files can be read. Any other exception is passed on. */
 function failureOf(files: Files, machine = machineWith(files)): Failure | undefined {
   try {
-    readProject(LABELS, machine).resolvedValues();
+    readComposeProject(LABELS, machine).resolvedValues();
     return undefined;
   } catch (error) {
     if (error instanceof Failure) return error;
@@ -194,9 +194,9 @@ describe('a small project that expands without end is refused, and the message n
 });
 
 test('a file beyond the size limit is not called missing', () => {
-  const machine: ComposeMachine = {
+  const machine: ComposeFileSystem = {
     ...machineWith({}),
-    troubleWith: (file) => (file.endsWith('.yaml') ? 'tooLarge' : undefined),
+    fileProblemOf: (file) => (file.endsWith('.yaml') ? 'tooLarge' : undefined),
   };
   expect(failureOf({}, machine)?.message).toBe('/p/compose.yaml is larger than the limit of 1 MB');
 });
@@ -217,7 +217,7 @@ test.each<[string, (count: number) => Files]>([
   const [few = 0, many = 0] = [200, 2000].map((count) => {
     const loader = new ProjectLoader(LABELS, machineWith(filesWith(count)));
     loader.load();
-    return loader.budget.spent;
+    return loader.budget.spentChars;
   });
   expect(many / few).toBeGreaterThan(5);
   expect(many / few).toBeLessThan(12);

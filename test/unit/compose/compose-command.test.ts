@@ -5,14 +5,14 @@ import { join, posix } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { formatProjectCommand } from '../../../src/compose/projects/compose-command';
 import { ComposeCli, composeErrorIn } from '../../../src/compose/projects/compose-config';
-import type { ProjectLabels } from '../../../src/compose/read/model';
-import { readProject } from '../../../src/compose/read/project';
+import type { ComposeProjectLabels } from '../../../src/compose/read/model';
+import { readComposeProject } from '../../../src/compose/read/project';
 
 type Files = Record<string, string>;
 
 const PROFILES = 'services: {a: {profiles: [cache]}}';
 
-test.each<[Files, Partial<ProjectLabels>, string]>([
+test.each<[Files, Partial<ComposeProjectLabels>, string]>([
   [{}, {}, ''],
   [{}, { name: 'other' }, '-p other'],
   [{ 'compose.yaml': 'name: other' }, { name: 'other' }, ''],
@@ -38,11 +38,11 @@ test.each<[Files, Partial<ProjectLabels>, string]>([
     read: (file: string) => all[posix.relative(folder, file)],
   };
   const inFolder = (names: readonly string[]) => names.map((name) => posix.resolve(folder, name));
-  const project = readProject(
+  const project = readComposeProject(
     {
       name: 'myshop',
       folder,
-      existing: ['a'],
+      servicesWithContainers: ['a'],
       ...labels,
       files: inFolder(labels.files ?? ['compose.yaml']),
       envFiles: inFolder(labels.envFiles ?? []),
@@ -81,6 +81,6 @@ test.each([
   await writeFile(join(folder, 'docker-compose'), script, { mode: 0o755 });
   vi.stubEnv('PATH', folder);
   const request = { name: 'p', folder, files: [], envFiles: [], profiles: undefined };
-  const project = await new ComposeCli((said) => said).resolve(request, posix);
+  const project = await new ComposeCli((said) => said).resolveProject(request, posix);
   expect(project?.services).toMatchObject([{ name: 'a', image: 'x' }]);
 });

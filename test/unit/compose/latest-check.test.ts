@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLog } from '../../../src/core/model/log';
-import { NextStarts } from '../../../src/ui/core/next-starts';
+import { ComposeNextStartCache } from '../../../src/ui/core/next-starts';
 
 test('a check of files that were saved later is kept, even if an earlier check ends after it', async () => {
   const session = {
@@ -9,7 +9,7 @@ test('a check of files that were saved later is kept, even if an earlier check e
   };
   const [earlier, later] = [Promise.withResolvers(), Promise.withResolvers()];
   const read = vi.fn().mockReturnValueOnce(earlier.promise).mockReturnValueOnce(later.promise);
-  const starts = new NextStarts({ sessionOf: () => session, all: [] } as never, silentLog, read);
+  const starts = new ComposeNextStartCache({ sessionOf: () => session, all: [] } as never, silentLog, read);
   onTestFinished(() => starts.dispose());
 
   const [first, second] = [starts.refresh('shop'), starts.refresh('shop')];

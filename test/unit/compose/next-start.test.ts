@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { NextStart } from '../../../src/core/model/observed/next-start';
+import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import { render, type Text, text } from '../../../src/core/model/text';
 import { config, container } from '../../fixtures/offline/broken';
 import {
@@ -17,7 +17,8 @@ import {
 
 const said = (texts: readonly Text[] = []) => texts.map((one) => render(one));
 
-const composeAfter = (next: NextStart) => parse(patched(next)['compose.yaml'] ?? '', { merge: true });
+const composeAfter = (next: NextStartPrediction) =>
+  parse(patched(next)['compose.yaml'] ?? '', { merge: true });
 
 const data = (name: string, ...lines: string[]) => service(name, `volumes: [./${name}:/data]`, ...lines);
 
@@ -819,7 +820,7 @@ test('a patch tells what keeps the keys of each node', () => {
   };
   const { patch } = nextStart(files, { master: 'master', r1: anonymous, r2: anonymous });
   expect(
-    patch?.dataKeeping?.map(({ service, isMaster, keys, keptBy }) => [service, isMaster, keys, keptBy]),
+    patch?.dataRetention?.map(({ service, isMaster, keys, keptBy }) => [service, isMaster, keys, keptBy]),
   ).toEqual([
     ['master', true, 10, 'mount'],
     ['r1', false, 10, 'anonymousVolume'],

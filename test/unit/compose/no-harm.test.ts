@@ -2,14 +2,14 @@
 // What a patch must leave alone: whatever the running servers contradict, the owner chose, or clients and strangers would notice.
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { NextStart } from '../../../src/core/model/observed/next-start';
+import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import { render, type Text } from '../../../src/core/model/text';
 import { config } from '../../fixtures/offline/broken';
 import { compose, nextStart, patched, problemsOf, type Running, service } from './project';
 
 const said = (texts: readonly Text[] = []) => texts.map((one) => render(one));
 
-const servicesAfter = (next: NextStart) => parse(patched(next)['compose.yaml'] ?? '').services;
+const servicesAfter = (next: NextStartPrediction) => parse(patched(next)['compose.yaml'] ?? '').services;
 
 const FOLLOWS = 'command: redis-server --replicaof master 6379';
 

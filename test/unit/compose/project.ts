@@ -1,15 +1,15 @@
 // A Compose project in /p whose servers run as a test says, without any engine.
 import { posix } from 'node:path';
 import { planNextStart } from '../../../src/compose/plan-patch';
-import { readProject } from '../../../src/compose/read/project';
+import { readComposeProject } from '../../../src/compose/read/project';
 import { effectiveSetting } from '../../../src/compose/read/service-start';
 import { readComposeSetup } from '../../../src/compose/setup';
 import type { NodeEvidence } from '../../../src/core/model/observed/evidence/node-evidence';
-import type { NextStart } from '../../../src/core/model/observed/next-start';
+import type { NextStartPrediction } from '../../../src/core/model/observed/next-start';
 import type { Finding } from '../../../src/core/model/rules/rule';
 import type { ClusterView, NodeAnswer, NodeSnapshot } from '../../../src/core/model/snapshot';
 import { render } from '../../../src/core/model/text';
-import { textOf } from '../../../src/core/startup/traced';
+import { tracedTextToString } from '../../../src/core/startup/traced';
 import { config, container } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology, view } from '../../fixtures/offline/observed';
 
@@ -80,16 +80,16 @@ export function nextStart(
   files: Files,
   nodes: Record<string, Running | Running['role']>,
   options: Options = {},
-): NextStart {
+): NextStartPrediction {
   const names = ['compose.yaml', 'compose.override.yaml'].filter((name) => name in files);
   const labels = {
     name: 'p',
     folder: '/p',
     files: names.map((name) => `/p/${name}`),
     envFiles: [],
-    existing: Object.keys(nodes).map((name) => name.replace(/#.*/, '')),
+    servicesWithContainers: Object.keys(nodes).map((name) => name.replace(/#.*/, '')),
   };
-  const created = readProject(
+  const created = readComposeProject(
     labels,
     machineWith(options.createdFrom ?? files, options.createdWith ?? options.variables),
   );
@@ -154,7 +154,10 @@ export function nextStart(
       created: {
         entrypoint: words('entrypoint') ?? image.entrypoint,
         cmd: words('command') ?? (service.entrypoint ? [] : image.cmd),
-        env: [...image.env, ...[...service.environment].map(([key, value]) => `${key}=${textOf(value)}`)],
+        env: [
+          ...image.env,
+          ...[...service.environment].map(([key, value]) => `${key}=${tracedTextToString(value)}`),
+        ],
       },
     };
   });
@@ -164,7 +167,7 @@ export function nextStart(
     containers,
     nodes: snapshots,
     machine,
-    resolvedServices: [],
+    servicesResolvedByCompose: [],
   });
   for (const { node, start } of members) {
     if (node?.answer.kind !== 'data') continue;
@@ -184,7 +187,7 @@ export function nextStart(
       containers,
       nodes: snapshots,
       machine: machineWith(files, options.variables, options.modified),
-      resolvedServices: [],
+      servicesResolvedByCompose: [],
     },
     {
       topology: { ...topology(shape, snapshots), origin: 'discovered' },
@@ -204,8 +207,8 @@ export function nextStart(
         ]),
       ),
       isConfirmedByCompose: true,
-      hasHostAlias: options.hasHostAlias ?? true,
-      fingerprint: (password) => `print of ${password}`,
+      hasDockerHostAlias: options.hasHostAlias ?? true,
+      hashPassword: (password) => `print of ${password}`,
     },
     { mayPatch: options.mayPatch ?? true },
   );
@@ -237,10 +240,11 @@ function answerOf(running: Running, i: number, present: number, version = '8.0.2
 }
 
 /** The files that the patch changes, by name. */
-export const patched = ({ patch }: NextStart): Files =>
+export const patched = ({ patch }: NextStartPrediction): Files =>
   Object.fromEntries((patch?.files ?? []).map(({ name, after }) => [name, after]));
 
-export const problemsOf = ({ problems }: NextStart): string[] => problems.map(({ what }) => render(what));
+export const problemsOf = ({ problems }: NextStartPrediction): string[] =>
+  problems.map(({ what }) => render(what));
 
 /** A Compose file with a master, and with these lines for the other services. */
 export const compose = (...lines: string[]): string =>

@@ -1,14 +1,20 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { splitCommand } from '../../../src/compose/read/command-words';
+import { splitComposeCommand } from '../../../src/compose/read/command-words';
 import type { ComposeService } from '../../../src/compose/read/model';
-import { readProject } from '../../../src/compose/read/project';
-import { textOf, untraced } from '../../../src/core/startup/traced';
+import { readComposeProject } from '../../../src/compose/read/project';
+import { toUntracedText, tracedTextToString } from '../../../src/core/startup/traced';
 
 function projectOf(files: Record<string, string>, existing = ['a']) {
   const names = ['compose.yaml', 'compose.override.yaml'].filter((name) => name in files);
-  return readProject(
-    { name: 'p', folder: '/p', files: names.map((name) => `/p/${name}`), envFiles: [], existing },
+  return readComposeProject(
+    {
+      name: 'p',
+      folder: '/p',
+      files: names.map((name) => `/p/${name}`),
+      envFiles: [],
+      servicesWithContainers: existing,
+    },
     { variables: {}, resolve: posix.resolve, read: (file) => files[posix.relative('/p', file)] },
   );
 }
@@ -24,7 +30,7 @@ describe('a command in one string', () => {
     ['a $(b "c d" \\e) `f "g h"` "" x""', ['a', '$(b "c d" \\e)', '`f "g h"`', '', 'x']],
     [String.raw`'a\' "b;c"`, ['a\\', 'b;c']],
   ])('%s is split as Compose splits it', (command, words) => {
-    expect(splitCommand(untraced(command)).map(({ value }) => value)).toEqual(words);
+    expect(splitComposeCommand(toUntracedText(command)).map(({ value }) => value)).toEqual(words);
   });
 });
 
@@ -68,7 +74,7 @@ describe('a service', () => {
       '.env': 'PW=word',
     }).mounts;
     expect(mount).toMatchObject({ target: '/run/secrets/pw', isSecret: true });
-    expect(textOf(mount?.content ?? [])).toBe('word');
+    expect(tracedTextToString(mount?.content ?? [])).toBe('word');
   });
 });
 

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { writePatch } from '../../../src/compose/projects/write-patch';
+import { writeComposePatch } from '../../../src/compose/projects/write-patch';
 import type { ComposePatch } from '../../../src/core/model/observed/next-start';
 
 test('a patch is not written once another file that Compose has checked it with has changed', async () => {
@@ -12,13 +12,13 @@ test('a patch is not written once another file that Compose has checked it with 
   const env = join(folder, '.env');
   const patch: Pick<ComposePatch, 'files' | 'review'> = {
     files: [{ path, name: 'compose.yaml', before: 'old', after: 'new' }],
-    review: { isConfirmed: true, otherInputs: [{ path: env, before: 'A=1' }], steps: [] },
+    review: { isCheckedByCompose: true, otherInputs: [{ path: env, before: 'A=1' }], steps: [] },
   };
   await writeFile(path, 'old');
   await writeFile(env, 'A=2');
-  await expect(writePatch(patch)).rejects.toThrow('.env has changed since the patch was made');
+  await expect(writeComposePatch(patch)).rejects.toThrow('.env has changed since the patch was made');
   expect(await readFile(path, 'utf8')).toBe('old');
   await writeFile(env, 'A=1');
-  await writePatch(patch);
+  await writeComposePatch(patch);
   expect(await readFile(path, 'utf8')).toBe('new');
 });

@@ -2,39 +2,43 @@ import { expect, onTestFinished, test } from 'vitest';
 import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import type { Application } from '../../../src/core/application';
 import { topologyCapabilities } from '../../../src/core/model/capabilities';
-import { refusalOf } from '../../../src/core/model/conditions';
-import { requireExisting } from '../../../src/core/model/failure';
+import { findActionRefusal } from '../../../src/core/model/conditions';
+import { requireTopologyExists } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render } from '../../../src/core/model/text';
-import { Store } from '../../../src/core/monitor/store';
+import { TopologyStore } from '../../../src/core/monitor/store';
 import { Diagnostics } from '../../../src/diagnosis/evidence/diagnostics';
-import { diagnoseForClients } from '../../../src/diagnosis/findings/diagnose';
-import { describeGaps } from '../../../src/diagnosis/findings/inputs';
+import { diagnoseWithClientAccess } from '../../../src/diagnosis/findings/diagnose';
+import { describeCheckGaps } from '../../../src/diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../../src/diagnosis/findings/verify';
 import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
-import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-report';
+import { renderDiagnosisMarkdown } from '../../../src/diagnosis/reports/diagnostics-report';
 import { explainCommandError } from '../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../src/learn/console/follow-up';
-import { COURSE } from '../../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../../src/learn/exercises/course';
 import { exerciseTrackerOf } from '../../../src/learn/exercises/exercise-tracker';
-import { withManualMode } from '../../../src/learn/exercises/manual-mode';
+import { withExerciseManualMode } from '../../../src/learn/exercises/manual-mode';
 import { clusterWithHole, movingSlots } from '../../page/snapshots/cluster';
 import { type Happened, inExercise } from '../../page/snapshots/exercise';
 
 const ASKED: Happened = { kind: 'help', step: 0, help: 'findings' };
 
 const repairOf = (broken: typeof movingSlots, ...happened: Happened[]): TopologySnapshot =>
-  withManualMode(
-    inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened),
+  withExerciseManualMode(
+    inExercise(
+      { ...broken(), spec: undefined },
+      requireTopologyExists(BUNDLED_EXERCISES['slot-not-served']),
+      ...happened,
+    ),
   );
 
 /** The diagnostics of a cluster with a gap in its slots, which a learner is looking at. */
 function lookedAt() {
   const topology = repairOf(clusterWithHole);
-  const store = new Store(exerciseTrackerOf);
-  exerciseTrackerOf(store).addRecord(topology.id, requireExisting(topology.exercise));
+  const store = new TopologyStore(exerciseTrackerOf);
+  exerciseTrackerOf(store).addRecord(topology.id, requireTopologyExists(topology.exercise));
   store.setTopologies([topology]);
   const clock = { now: 0 };
   const diagnostics = new Diagnostics({
@@ -65,7 +69,7 @@ test('findings and the outlook appear as soon as the learner asks, however long 
     diagnostics.failoverConditionsOf(id),
     diagnostics.describeUnchecked(id),
   ]).toEqual([[], [], undefined]);
-  exerciseTrackerOf(store).addRecord(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
+  exerciseTrackerOf(store).addRecord(id, requireTopologyExists(repairOf(clusterWithHole, ASKED).exercise));
   expect(
     diagnostics
       .findingsOf(id)
@@ -77,14 +81,19 @@ test('findings and the outlook appear as soon as the learner asks, however long 
 
 test('status and diagnostics show the symptom, and say that findings are hidden', async () => {
   const { id, app } = lookedAt();
-  const diagnosis = await diagnoseForClients(app, id);
-  const { topology, findings, gaps = [], conditions = [], access } = diagnosis;
+  const diagnosis = await diagnoseWithClientAccess(app, id);
+  const { topology, findings, uncheckedInputs = [], conditions = [], access } = diagnosis;
   expect([findings, conditions, access]).toEqual([[], [], undefined]);
   const status = statusLines(
-    { ...diagnosis, name: 'orders', conditions, notChecked: describeGaps(gaps) },
+    { ...diagnosis, name: 'orders', conditions, notChecked: describeCheckGaps(uncheckedInputs) },
     true,
   );
-  const report = diagnosticsReport(topology, findings, { now: 0, engine: '', extensionVersion: '', gaps });
+  const report = renderDiagnosisMarkdown(topology, findings, {
+    now: 0,
+    engine: '',
+    extensionVersion: '',
+    uncheckedInputs,
+  });
   for (const said of [status.join('\n'), report]) {
     expect(said).toMatch(/slots are not served.*hidden in this exercise/s);
     expect(said).not.toMatch(/Nothing found|unassigned|repair/i);
@@ -98,22 +107,22 @@ test('a repair and a verification are refused with the reason', async () => {
   await expect(
     verifyAndDiagnose(app, topology, true, { signal: NEVER_ABORTED, step() {} }),
   ).rejects.toMatchObject(refusal);
-  expect(refusalOf(repairOf(clusterWithHole, ASKED), 'repair')).toBeUndefined();
+  expect(findActionRefusal(repairOf(clusterWithHole, ASKED), 'repair')).toBeUndefined();
 });
 
 test('neither a menu nor a refusal tells of an open slot', () => {
   const [hidden, shown] = [repairOf(movingSlots), repairOf(movingSlots, ASKED)];
   expect(topologyCapabilities(hidden)).not.toContain('unfinished');
   expect(topologyCapabilities(shown)).toContain('unfinished');
-  expect(refusalOf(hidden, 'moveSlots')?.message).toBe('Findings are hidden in this exercise');
-  expect(refusalOf(shown, 'moveSlots')?.message).toContain('being migrated');
+  expect(findActionRefusal(hidden, 'moveSlots')?.message).toBe('Findings are hidden in this exercise');
+  expect(findActionRefusal(shown, 'moveSlots')?.message).toContain('being migrated');
 });
 
 test('the console explains a typing mistake, but not the fault', () => {
   const explanations = (topology: TopologySnapshot): boolean[] => {
     const typed = (line: string) => ({
       topology,
-      node: requireExisting(topology.nodes[0]),
+      node: requireTopologyExists(topology.nodes[0]),
       line,
       args: line.split(' '),
     });

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { requireExisting } from '../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { waitUntilSettled } from '../../../src/topologies/apply/rolling-restart/rollout';
-import { waitForLoading } from '../../../src/topologies/nodes/await-loading';
+import { waitUntilSafeToRestart } from '../../../src/topologies/apply/rolling-restart/rollout';
+import { waitForNodesToLoad } from '../../../src/topologies/nodes/await-loading';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { replica } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
@@ -12,7 +12,9 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }));
 afterEach(() => void vi.useRealTimers());
 
 const linked = replication();
-const linking = changed(linked, { [requireExisting(linked.nodes[1]).name]: answering(replica(1, 'down')) });
+const linking = changed(linked, {
+  [requireTopologyExists(linked.nodes[1]).name]: answering(replica(1, 'down')),
+});
 
 /** The replica connects at the second look. The time of day jumps by an hour before each. */
 function monitorWithJumps() {
@@ -25,12 +27,12 @@ function monitorWithJumps() {
 }
 
 test('a rolling restart goes on waiting for a replica when the time of day jumps', async () => {
-  expect(await waitUntilSettled(monitorWithJumps(), linking, new Set(), NEVER_ABORTED)).toBe(linked);
+  expect(await waitUntilSafeToRestart(monitorWithJumps(), linking, new Set(), NEVER_ABORTED)).toBe(linked);
 });
 
 test('a replica that has loaded its data gets its time to connect when the time of day jumps', async () => {
   const operation = { signal: NEVER_ABORTED, step() {} };
   expect(
-    await waitForLoading({ monitor: monitorWithJumps(), topology: linking, operation }, linking.nodes),
+    await waitForNodesToLoad({ monitor: monitorWithJumps(), topology: linking, operation }, linking.nodes),
   ).toBe(linked);
 });

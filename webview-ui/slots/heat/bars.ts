@@ -1,12 +1,12 @@
-import { widthOf } from '../../rendering/measure';
-import { findRunAt } from '../labels';
+import { observedWidthOf } from '../../rendering/measure';
+import { findSlotRunAt } from '../labels';
 import type { SlotRun } from '../owners';
-import { readPalette, themeRevision } from '../tints';
+import { readCanvasPalette, themeRevision } from '../tints';
 import { ribbonView } from '../view';
 import type { SlotWindow } from '../window';
-import { heatScaleOf, type SlotMetricValues } from './metric';
+import { fullBarValueOf, type SlotMetricValues } from './metric';
 
-const HEIGHT = 24;
+const BARS_HEIGHT_PX = 24;
 const lastDrawInputs = new WeakMap<Element, readonly unknown[]>();
 
 /** For each bar, the highest value among its slots; negative if none of them is known. */
@@ -25,41 +25,44 @@ export function barPeaks(
 }
 
 /** Draws the bars above the ribbon in the colors of the slots' owners. Slots without data are dotted. */
-export function paintBars(
+export function drawSlotMetricBars(
   canvas: HTMLCanvasElement,
   heat: SlotMetricValues | undefined,
   runs: readonly SlotRun[],
 ): void {
-  const width = widthOf(canvas.parentElement) ?? 0;
+  const width = observedWidthOf(canvas.parentElement) ?? 0;
   const scale = globalThis.devicePixelRatio || 1;
-  const { window } = ribbonView;
-  const inputs = [heat, runs, width, scale, themeRevision(), window.first, window.count];
+  const { visibleSlots } = ribbonView;
+  const inputs = [heat, runs, width, scale, themeRevision(), visibleSlots.first, visibleSlots.count];
   const previousInputs = lastDrawInputs.get(canvas);
   if (width === 0 || (previousInputs && inputs.every((part, i) => part === previousInputs[i]))) return;
   lastDrawInputs.set(canvas, inputs);
   canvas.width = width * scale;
-  canvas.height = HEIGHT * scale;
+  canvas.height = BARS_HEIGHT_PX * scale;
   canvas.style.width = `${width}px`;
-  canvas.style.height = `${HEIGHT}px`;
+  canvas.style.height = `${BARS_HEIGHT_PX}px`;
   const context = canvas.getContext('2d');
   if (!context || !heat) return;
   context.scale(scale, scale);
-  const colors = readPalette(canvas);
-  const fullScale = heatScaleOf(heat);
-  const barCount = Math.max(1, Math.min(Math.floor(width / 4), window.count));
+  const colors = readCanvasPalette(canvas);
+  const fullScale = fullBarValueOf(heat);
+  const barCount = Math.max(1, Math.min(Math.floor(width / 4), visibleSlots.count));
   const step = width / barCount;
-  barPeaks(heat.valuesBySlot, window, barCount).forEach((peak, bar) => {
+  barPeaks(heat.valuesBySlot, visibleSlots, barCount).forEach((peak, bar) => {
     const isUnknown = peak < 0;
     if (isUnknown && bar % 2 === 1) return;
     const share = fullScale > 0 ? Math.max(peak, 0) / fullScale : 0;
     // Any value above zero stays visible, however small it is compared to the highest.
-    const barHeight = share > 0 ? Math.max(share * HEIGHT, 2) : 1;
+    const barHeight = share > 0 ? Math.max(share * BARS_HEIGHT_PX, 2) : 1;
     context.globalAlpha = share > 0 ? (colors.outline ? 1 : 0.5 + 0.3 * share) : 0.35;
-    const run = findRunAt(runs, window.first + Math.floor(((bar + 0.5) * window.count) / barCount));
-    context.fillStyle = share > 0 && run?.owner ? colors.tint(run.tint) : colors.dim;
+    const run = findSlotRunAt(
+      runs,
+      visibleSlots.first + Math.floor(((bar + 0.5) * visibleSlots.count) / barCount),
+    );
+    context.fillStyle = share > 0 && run?.owner ? colors.shardColor(run.shardIndex) : colors.dim;
     context.fillRect(
       Math.round(bar * step),
-      HEIGHT - barHeight,
+      BARS_HEIGHT_PX - barHeight,
       Math.max(Math.floor(step) - 1, 1),
       barHeight,
     );

@@ -1,17 +1,17 @@
 import { isSlotStats, type SlotMetric, supportsSlotStats } from '../../../src/core/model/slots/slot-stats';
 import { isReadOnly } from '../../../src/core/model/sources';
-import type { CallResult } from '../../../src/protocol';
-import type { PageActions, PageScene } from '../../state/scene';
+import type { PageCallResult } from '../../../src/protocol';
+import type { PageActions, RenderContext } from '../../state/scene';
 import {
-  availableModes,
-  heatOf,
+  availableRibbonModes,
   type RibbonMode,
   type SlotMetricValues,
   type SlotStatsState,
+  slotMetricValuesOf,
 } from './metric';
-import { POLL_INTERVAL_MS, Poller } from './poller';
+import { ExtensionPoller, SLOT_STATS_POLL_INTERVAL_MS } from './poller';
 
-const statsPoller = new Poller(isSlotStats);
+const statsPoller = new ExtensionPoller(isSlotStats);
 let chosenMode: RibbonMode | undefined;
 
 /** Delay between queries until the user chooses a metric: each answer has 16,384 rows. ms */
@@ -21,24 +21,24 @@ const BACKGROUND_POLL_INTERVAL_MS = 10_000;
 const OUTDATED_POLL_INTERVAL_MS = 500;
 
 /** How many writes the console has made, and how many of them the latest answer knows of. */
-const writes = { total: 0, counted: 0 };
+const consoleWriteCounts = { total: 0, includedInStats: 0 };
 
-export function countWrite(): void {
-  writes.total++;
+export function countConsoleWrite(): void {
+  consoleWriteCounts.total++;
 }
 
-async function querySlotStats(ask: PageActions['ask']): Promise<CallResult> {
-  const { total } = writes;
+async function querySlotStats(ask: PageActions['request']): Promise<PageCallResult> {
+  const { total } = consoleWriteCounts;
   const result = await ask({ name: 'slotStats' });
-  writes.counted = total;
+  consoleWriteCounts.includedInStats = total;
   return result;
 }
 
 /** The heat shown in this render. */
-export interface HeatView {
+export interface SlotHeatmapView {
   readonly mode: RibbonMode;
   /** Whether the user asked for it. Only then is it explained, and the busiest slots are listed. */
-  readonly isChosen: boolean;
+  readonly isChosenByUser: boolean;
   readonly choices: readonly RibbonMode[];
   readonly setMode: (mode: RibbonMode) => void;
   /** The chosen metric and its data; undefined while only owners are shown. */
@@ -46,38 +46,40 @@ export interface HeatView {
     | {
         readonly metric: SlotMetric;
         readonly stats: SlotStatsState;
-        readonly heat: SlotMetricValues | undefined;
+        readonly metricValues: SlotMetricValues | undefined;
         readonly isOutdated: boolean;
       }
     | undefined;
 }
 
 /** Undefined if no server has statistics per slot. Only queries the servers while a metric is shown. */
-export function heatView(scene: PageScene): HeatView | undefined {
-  const isOffered = !isReadOnly(scene.snapshot) && supportsSlotStats(scene.snapshot);
-  const { ask, redraw } = scene.pageActions;
+export function pollSlotHeatmapView(context: RenderContext): SlotHeatmapView | undefined {
+  const hasSlotStats = !isReadOnly(context.snapshot) && supportsSlotStats(context.snapshot);
+  const { request, redraw } = context.pageActions;
   // Servers that others run get no expensive command unasked.
-  const mode = chosenMode ?? (scene.snapshot.origin === 'created' ? 'keys' : 'owners');
-  const isOutdated = mode === 'keys' && writes.counted < writes.total;
-  const intervalMs = chosenMode ? POLL_INTERVAL_MS : BACKGROUND_POLL_INTERVAL_MS;
-  if (isOffered && mode !== 'owners')
+  const mode = chosenMode ?? (context.snapshot.origin === 'created' ? 'keys' : 'owners');
+  const isOutdated = mode === 'keys' && consoleWriteCounts.includedInStats < consoleWriteCounts.total;
+  const intervalMs = chosenMode ? SLOT_STATS_POLL_INTERVAL_MS : BACKGROUND_POLL_INTERVAL_MS;
+  if (hasSlotStats && mode !== 'owners')
     statsPoller.keepPolling(
-      () => querySlotStats(ask),
+      () => querySlotStats(request),
       redraw,
       isOutdated ? OUTDATED_POLL_INTERVAL_MS : intervalMs,
     );
   else statsPoller.stop();
-  if (!isOffered) return undefined;
+  if (!hasSlotStats) return undefined;
   const { state } = statsPoller;
   return {
     mode,
-    isChosen: chosenMode !== undefined,
-    choices: availableModes(state, mode),
+    isChosenByUser: chosenMode !== undefined,
+    choices: availableRibbonModes(state, mode),
     setMode: (newMode) => {
       chosenMode = newMode;
       redraw();
     },
     metricView:
-      mode === 'owners' ? undefined : { metric: mode, stats: state, heat: heatOf(state, mode), isOutdated },
+      mode === 'owners'
+        ? undefined
+        : { metric: mode, stats: state, metricValues: slotMetricValuesOf(state, mode), isOutdated },
   };
 }

@@ -1,22 +1,22 @@
 import { formatPercent, t } from '../../l10n';
-import { type Child, el } from '../../rendering/elements';
-import { describeSlotOwner, findRunAt } from '../labels';
+import { el, type VNodeChild } from '../../rendering/elements';
+import { describeSlotOwner, findSlotRunAt } from '../labels';
 import type { SlotRun } from '../owners';
-import { showSlots } from '../view';
-import { formatMetricValue, modeLabel, type SlotMetricValues } from './metric';
+import { zoomRibbonToSlots } from '../view';
+import { formatMetricValue, ribbonModeLabel, type SlotMetricValues } from './metric';
 
 /** A slot with less than this share of the total does not stand out. */
 const MIN_SHARE = 0.001;
 
 /** The slots with the highest values as a table; each row leads to its slot. */
-export function hottestTable(
+export function busiestSlotsTable(
   heat: SlotMetricValues | undefined,
   runs: readonly SlotRun[],
   redraw: () => void,
-): Child {
-  const top = heat?.top.filter(({ value }) => value / heat.sum >= MIN_SHARE) ?? [];
-  if (!heat || top.length === 0) return undefined;
-  const headings = [t('Busiest slots'), t('Owner'), modeLabel(heat.metric), t('Share of all')];
+): VNodeChild {
+  const busiestSlots = heat?.top.filter(({ value }) => value / heat.sum >= MIN_SHARE) ?? [];
+  if (!heat || busiestSlots.length === 0) return undefined;
+  const headings = [t('Busiest slots'), t('Owner'), ribbonModeLabel(heat.metric), t('Share of all')];
   return el(
     'div',
     { key: 'hottest', class: 'scroller', role: 'region', tabindex: '0', 'aria-label': t('Busiest slots') },
@@ -27,9 +27,9 @@ export function hottestTable(
       el(
         'tbody',
         {},
-        ...top.map(({ slot, value }) => {
+        ...busiestSlots.map(({ slot, value }) => {
           const showSlot = () => {
-            showSlots(slot);
+            zoomRibbonToSlots(slot);
             redraw();
           };
           const label = `${t('Show slot {0}', slot)} · ${describeSlotOwner(runs, slot)}`;
@@ -45,7 +45,7 @@ export function hottestTable(
                 `${slot}`,
               ),
             ),
-            el('td', {}, findRunAt(runs, slot)?.owner?.name ?? t('unassigned')),
+            el('td', {}, findSlotRunAt(runs, slot)?.owner?.name ?? t('unassigned')),
             el('td', {}, formatMetricValue(heat.metric, value)),
             el('td', {}, formatPercent(value / heat.sum)),
           );

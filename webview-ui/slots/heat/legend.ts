@@ -1,20 +1,20 @@
 import { t } from '../../l10n';
-import { type Child, el, type VNode } from '../../rendering/elements';
+import { el, type VNode, type VNodeChild } from '../../rendering/elements';
 import { statusIcon } from '../../widgets/marks';
-import type { HeatView } from './heat';
+import type { SlotHeatmapView } from './heat';
 import { formatMetricValue, type SlotMetricValues, type SlotStatsState } from './metric';
-import { POLL_INTERVAL_MS } from './poller';
+import { SLOT_STATS_POLL_INTERVAL_MS } from './poller';
 
-type MetricView = NonNullable<HeatView['metricView']>;
+type MetricView = NonNullable<SlotHeatmapView['metricView']>;
 
 /** Explains what the bars show, or why there are none. */
-export function heatLegend({ stats, heat, metric }: MetricView): VNode {
+export function slotHeatmapLegend({ stats, metricValues, metric }: MetricView): VNode {
   const warnings = stats.kind === 'told' ? missingStatsWarnings(stats) : [];
   return el(
     'div',
     { class: 'heat-words', key: 'heat-words' },
-    el('p', { role: 'status', key: 'status' }, statusText(stats, heat)),
-    heat && el('p', { class: 'dim', key: 'legend' }, legend(heat)),
+    el('p', { role: 'status', key: 'status' }, statusText(stats, metricValues)),
+    metricValues && el('p', { class: 'dim', key: 'legend' }, legend(metricValues)),
     ...warnings,
     stats.kind === 'told' &&
       !('cpu' in stats.current.metrics) &&
@@ -30,13 +30,13 @@ export function heatLegend({ stats, heat, metric }: MetricView): VNode {
   );
 }
 
-function statusText(stats: SlotStatsState, heat: SlotMetricValues | undefined): Child {
+function statusText(stats: SlotStatsState, heat: SlotMetricValues | undefined): VNodeChild {
   if (stats.kind === 'asking') return t('Reading slot statistics…');
   if (stats.kind === 'refused') return t('Slot statistics could not be read: {0}', stats.why);
   if (heat) return undefined;
   return stats.current.silent.length > 0 && Object.keys(stats.current.metrics).length === 0
     ? undefined
-    : t('Two samples are needed, so the first values appear in {0} s', POLL_INTERVAL_MS / 1000);
+    : t('Two samples are needed, so the first values appear in {0} s', SLOT_STATS_POLL_INTERVAL_MS / 1000);
 }
 
 function legend({ metric, top }: SlotMetricValues): string {

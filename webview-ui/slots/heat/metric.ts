@@ -7,7 +7,7 @@ import {
   slotRatesPerSecond,
 } from '../../../src/core/model/slots/slot-stats';
 import { getOrCreate, memoizeByObject } from '../../../src/core/model/util/collections';
-import { formatNumber, t } from '../../l10n';
+import { formatLocalNumber, t } from '../../l10n';
 import type { PollState } from './poller';
 
 export type SlotStatsState = PollState<SlotStats>;
@@ -32,12 +32,12 @@ const cacheOf = memoizeByObject((_: SlotStats) => new Map<SlotMetric, SlotMetric
  * The values for a metric. Undefined if there is no data, or if a rate cannot be computed yet because there is only one
  * sample.
  */
-export function heatOf(stats: SlotStatsState, metric: SlotMetric): SlotMetricValues | undefined {
+export function slotMetricValuesOf(stats: SlotStatsState, metric: SlotMetric): SlotMetricValues | undefined {
   if (stats.kind !== 'told') return undefined;
-  return getOrCreate(cacheOf(stats.current), metric, () => computeHeat(stats, metric));
+  return getOrCreate(cacheOf(stats.current), metric, () => computeMetricValues(stats, metric));
 }
 
-function computeHeat(
+function computeMetricValues(
   { current, previous }: Extract<SlotStatsState, { kind: 'told' }>,
   metric: SlotMetric,
 ): SlotMetricValues | undefined {
@@ -56,16 +56,16 @@ function computeHeat(
 const MIN_KEYS_SCALE = 10;
 
 /** The value of a bar of full height. */
-export const heatScaleOf = ({ metric, top }: SlotMetricValues): number =>
+export const fullBarValueOf = ({ metric, top }: SlotMetricValues): number =>
   Math.max(top[0]?.value ?? 0, metric === 'keys' ? MIN_KEYS_SCALE : 0);
 
 /** The available choices: key counts always, other metrics only if the servers are configured to collect them. */
-export function availableModes(stats: SlotStatsState, mode: RibbonMode): readonly RibbonMode[] {
+export function availableRibbonModes(stats: SlotStatsState, mode: RibbonMode): readonly RibbonMode[] {
   const reportedMetrics = stats.kind === 'told' ? stats.current.metrics : {};
   return ['owners', ...SLOT_METRICS.filter((m) => m === 'keys' || m === mode || m in reportedMetrics)];
 }
 
-export function modeLabel(mode: RibbonMode): string {
+export function ribbonModeLabel(mode: RibbonMode): string {
   switch (mode) {
     case 'owners':
       return t('Owners');
@@ -82,7 +82,7 @@ export function formatMetricValue(metric: SlotMetric, value: number): string {
   if (value < 0) return t('unknown');
   switch (metric) {
     case 'keys':
-      return value === 1 ? t('1 key') : t('{0} keys', formatNumber(value));
+      return value === 1 ? t('1 key') : t('{0} keys', formatLocalNumber(value));
     case 'cpu':
       // Microseconds per second: a full core is a million.
       return t('{0} % of a core', (value / 10_000).toFixed(2));

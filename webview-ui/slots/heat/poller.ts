@@ -1,8 +1,8 @@
-import type { CallResult } from '../../../src/protocol';
+import type { PageCallResult } from '../../../src/protocol';
 import { t } from '../../l10n';
 
 /** Delay between an answer and the next query, ms. Rates are averages over this interval. */
-export const POLL_INTERVAL_MS = 3000;
+export const SLOT_STATS_POLL_INTERVAL_MS = 3000;
 
 /** The state of the polling after the latest answer. */
 export type PollState<T> =
@@ -12,19 +12,19 @@ export type PollState<T> =
   | { readonly kind: 'told'; readonly current: T; readonly previous: T | undefined };
 
 const INITIAL_STATE = { kind: 'asking' } as const;
-type Query = () => Promise<CallResult>;
+type Query = () => Promise<PageCallResult>;
 
 /**
  * Queries the extension repeatedly while the answers are shown, one query at a time. Every render that shows them must
  * call `keepPolling`; without that call the polling ends.
  */
-export class Poller<T> {
+export class ExtensionPoller<T> {
   readonly #isAnswer: (value: unknown) => value is T;
   #state: PollState<T> = INITIAL_STATE;
   #lastAnswer: T | undefined;
-  #isWanted = false;
+  #shouldKeepPolling = false;
   #isQuerying = false;
-  #intervalMs = POLL_INTERVAL_MS;
+  #intervalMs = SLOT_STATS_POLL_INTERVAL_MS;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(isAnswer: (value: unknown) => value is T) {
@@ -35,19 +35,19 @@ export class Poller<T> {
     return this.#state;
   }
 
-  keepPolling(query: Query, redraw: () => void, intervalMs = POLL_INTERVAL_MS): void {
+  keepPolling(query: Query, redraw: () => void, intervalMs = SLOT_STATS_POLL_INTERVAL_MS): void {
     if (intervalMs < this.#intervalMs) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
     }
     this.#intervalMs = intervalMs;
-    this.#isWanted = true;
+    this.#shouldKeepPolling = true;
     if (!this.#isQuerying && this.#timer === undefined) void this.#poll(query, redraw);
   }
 
   /** Also discards the data: it would be stale when answers are shown again. */
   stop(): void {
-    this.#isWanted = false;
+    this.#shouldKeepPolling = false;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#state = INITIAL_STATE;
@@ -58,18 +58,18 @@ export class Poller<T> {
     this.#isQuerying = true;
     const result = await query();
     this.#isQuerying = false;
-    if (!this.#isWanted) return;
+    if (!this.#shouldKeepPolling) return;
     this.#onResult(result);
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
       void this.#poll(query, redraw);
     }, this.#intervalMs);
-    this.#isWanted = false;
+    this.#shouldKeepPolling = false;
     redraw();
-    if (!this.#isWanted) this.stop();
+    if (!this.#shouldKeepPolling) this.stop();
   }
 
-  #onResult(result: CallResult): void {
+  #onResult(result: PageCallResult): void {
     if (!result.ok) this.#state = { kind: 'refused', why: result.message };
     else if (!this.#isAnswer(result.value))
       this.#state = { kind: 'refused', why: t('the reply is malformed') };

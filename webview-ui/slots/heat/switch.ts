@@ -1,10 +1,10 @@
 import { t } from '../../l10n';
 import { el, type VNode } from '../../rendering/elements';
-import type { HeatView } from './heat';
-import { modeLabel } from './metric';
+import type { SlotHeatmapView } from './heat';
+import { ribbonModeLabel } from './metric';
 
 /** Switches between owners alone and the available metrics. */
-export function heatSwitch({ choices, mode, setMode }: HeatView): VNode {
+export function ribbonModeSwitch({ choices, mode, setMode }: SlotHeatmapView): VNode {
   return el(
     'div',
     { class: 'filters', role: 'group', 'aria-label': t('Ribbon content'), key: 'heat-switch' },
@@ -18,7 +18,7 @@ export function heatSwitch({ choices, mode, setMode }: HeatView): VNode {
           'aria-pressed': choice === mode ? 'true' : 'false',
           on: { click: () => setMode(choice) },
         },
-        modeLabel(choice),
+        ribbonModeLabel(choice),
       ),
     ),
   );

@@ -1,5 +1,5 @@
 import type { LintRule } from '../../../compose/rules';
 
-export interface IgnoreOptions {
+export interface IgnoredLintRulesOptions {
   readonly ignore?: readonly LintRule[];
 }

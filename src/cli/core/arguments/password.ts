@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { Cancelled, Failure } from '../../../core/model/failure';
 import type { Login } from '../../../core/model/secrets';
 import { text } from '../../../core/model/text';
-import { checkEncoding, decodeText } from '../../../core/model/util/decode-text';
+import { assertSupportedEncoding, decodeText } from '../../../core/model/util/decode-text';
 
 /** Where a password comes from. It is never an argument, which other users and the shell's history would see. */
 export interface PasswordOptions {
@@ -17,7 +17,7 @@ export interface PasswordOptions {
   readonly user?: string;
 }
 
-export const PASSWORD_SOURCES = '--password-env, --password-file or --ask-password';
+export const PASSWORD_OPTIONS_TEXT = '--password-env, --password-file or --ask-password';
 
 /** The options with which another command gets the same password. */
 export function passwordArguments({ passwordEnv, passwordFile, askPassword }: PasswordOptions): string[] {
@@ -33,7 +33,7 @@ export async function readLogin(options: PasswordOptions): Promise<Login | undef
   if (password === '') throw new Failure(text('The password is empty'));
   if (password !== undefined)
     return user === undefined || user === 'default' ? { password } : { user, password };
-  if (user !== undefined) throw new Failure(text('--user needs {0}', PASSWORD_SOURCES));
+  if (user !== undefined) throw new Failure(text('--user needs {0}', PASSWORD_OPTIONS_TEXT));
   return undefined;
 }
 
@@ -54,7 +54,7 @@ async function readPassword({
   if (passwordFile === undefined) return undefined;
   const bytes = await readPasswordFile(passwordFile === '-' ? process.stdin : createReadStream(passwordFile));
   const content = decodeText(bytes);
-  checkEncoding(content, '--password-file');
+  assertSupportedEncoding(content, '--password-file');
   const [line = '', ...otherLines] = content.split('\n');
   const password = line.replace(/\r+$/, '');
   if (otherLines.some((other) => other.trim() !== ''))
@@ -110,14 +110,16 @@ async function promptForPassword(): Promise<string> {
  * way to create shop.
  * @throws CommanderError if the value can be nothing else; Commander's own message would repeat it
  */
-export function explainPasswordValue(program: Command, args: readonly string[]): void {
-  const ourArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
-  const advice = `To give one, use ${PASSWORD_SOURCES}.`;
-  if (ourArgs.some((word) => word.startsWith('--password=')))
+export function warnIfPasswordFlagHasValue(program: Command, args: readonly string[]): void {
+  const argsBeforeSeparator = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  const advice = `To give one, use ${PASSWORD_OPTIONS_TEXT}.`;
+  if (argsBeforeSeparator.some((word) => word.startsWith('--password=')))
     program.error(`error: --password takes no password. ${advice}`);
-  const nextArg = ourArgs.includes('--password') ? ourArgs[ourArgs.indexOf('--password') + 1] : undefined;
+  const nextArg = argsBeforeSeparator.includes('--password')
+    ? argsBeforeSeparator[argsBeforeSeparator.indexOf('--password') + 1]
+    : undefined;
   if (nextArg === undefined || nextArg.startsWith('-')) return;
-  const explanation = ourArgs.includes('up')
+  const explanation = argsBeforeSeparator.includes('up')
     ? ': the next word is read as the topology’s name, and the password is generated'
     : '';
   process.stderr.write(`▲ --password takes no password${explanation}. ${advice}\n`);

@@ -13,7 +13,7 @@ export interface CommandLinePart {
 export const isOperand = ({ flag }: CommandLinePart): boolean => flag === undefined;
 
 /** The arguments after a command's name, without the options that every command has. */
-export const typedArgsOf = (command: Command): string[] => command.parent?.args.slice(1) ?? [];
+export const enteredArgsOf = (command: Command): string[] => command.parent?.args.slice(1) ?? [];
 
 export const optionsWithInherited = (command: Command): Option[] => [
   ...command.options,
@@ -22,7 +22,7 @@ export const optionsWithInherited = (command: Command): Option[] => [
 
 export function parseCommandLineParts(
   command: Command,
-  args: readonly string[] = typedArgsOf(command),
+  args: readonly string[] = enteredArgsOf(command),
 ): CommandLinePart[] {
   const [arg, ...rest] = args;
   if (arg === undefined) return [];

@@ -1,9 +1,9 @@
-import { Failure, type FailureAction } from '../../../core/model/failure';
+import { Failure, type FailureRemedy } from '../../../core/model/failure';
 import { maskArguments, maskSecrets } from '../../../core/model/mask';
 import { joinNames } from '../../../core/model/node-names';
 import { quoteShellArg } from '../../../core/model/quoting';
 import { type Text, text } from '../../../core/model/text';
-import { exampleSentence, optionsToRepeat } from '../options';
+import { connectionOptionsToRepeat, exampleSentence } from '../options';
 
 interface UsageErrorOptions {
   readonly why?: string | undefined;
@@ -11,7 +11,7 @@ interface UsageErrorOptions {
   readonly choices?: Text | undefined;
   /** The arguments of a command that works. */
   readonly example: readonly string[];
-  readonly remedies?: readonly FailureAction[];
+  readonly remedies?: readonly FailureRemedy[];
 }
 
 /** A command is wrong or incomplete in a way that only its topology or its other options show. */
@@ -28,13 +28,13 @@ export class UsageError extends Failure {
 /** Arguments for a shell, without secrets, and with the options that lead to the same servers. */
 export function formatCommandArgs(args: readonly string[]): string {
   const separatorIndex = args.includes('--') ? args.indexOf('--') : args.length;
-  const allArgs = maskArguments(args).toSpliced(separatorIndex, 0, ...optionsToRepeat());
+  const allArgs = maskArguments(args).toSpliced(separatorIndex, 0, ...connectionOptionsToRepeat());
   return maskSecrets(allArgs.map(quoteShellArg).join(' '));
 }
 
 type NamedItems = readonly { readonly name: string }[];
 
-export const listMastersSentence = (masters: NamedItems): Text =>
+export const mastersListSentence = (masters: NamedItems): Text =>
   text('The masters are {0}.', joinNames(masters));
 
-export const listNodesSentence = (nodes: NamedItems): Text => text('The nodes are {0}.', joinNames(nodes));
+export const nodesListSentence = (nodes: NamedItems): Text => text('The nodes are {0}.', joinNames(nodes));

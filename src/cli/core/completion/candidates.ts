@@ -3,7 +3,7 @@ import type { IntendedRole } from '../../../core/model/snapshot';
 import { COMMAND_NAMES } from '../help';
 import { visibleChoicesOf } from '../options';
 
-export interface TopologyNames {
+export interface TopologyAndNodeNames {
   readonly name: string;
   /** `role` is undefined if it is not known. */
   readonly nodes: readonly { readonly name: string; readonly role?: IntendedRole | undefined }[];
@@ -17,7 +17,7 @@ export interface TopologyNames {
 export type ListTopologyNames = (
   engine: string | undefined,
   needsMasters: boolean,
-) => Promise<readonly TopologyNames[]>;
+) => Promise<readonly TopologyAndNodeNames[]>;
 
 /** Splits an unfinished line, whose last word may be empty or have an open quote. */
 function splitUnfinishedLine(line: string): string[] {
@@ -43,13 +43,13 @@ interface ParsedLine {
 
 function parseWords(program: Command, words: readonly string[]): ParsedLine {
   const operands: string[] = [];
-  const values = new Map<string, string>();
+  const optionValues = new Map<string, string>();
   let command: Command | undefined;
   let options = program.options;
   let pendingOption: Option | undefined;
   for (const word of words) {
     if (pendingOption) {
-      values.set(pendingOption.name(), word);
+      optionValues.set(pendingOption.name(), word);
       pendingOption = undefined;
     } else if (word.startsWith('-'))
       pendingOption = options.find(({ short, long, required }) => required && [short, long].includes(word));
@@ -59,7 +59,7 @@ function parseWords(program: Command, words: readonly string[]): ParsedLine {
       options = [...(command?.options ?? []), ...program.options];
     }
   }
-  return { command, options, operands, values, open: pendingOption };
+  return { command, options, operands, values: optionValues, open: pendingOption };
 }
 
 const splitAtEquals = (word: string): string[] => /^(--[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [word];
@@ -77,8 +77,8 @@ export async function completionCandidates(
   if (words.includes('--')) return [];
   const candidates = await allCandidates(parseWords(program, words), prefix, listNames);
   const lastWord = typedWords.at(-1) ?? '';
-  const flag = lastWord.slice(0, lastWord.length - prefix.length);
-  return [...new Set(candidates)].filter((word) => word.startsWith(prefix)).map((word) => flag + word);
+  const flagPrefix = lastWord.slice(0, lastWord.length - prefix.length);
+  return [...new Set(candidates)].filter((word) => word.startsWith(prefix)).map((word) => flagPrefix + word);
 }
 
 async function allCandidates(
@@ -91,23 +91,25 @@ async function allCandidates(
     return options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
   if (!pendingOption && !command) return COMMAND_NAMES;
   if (!pendingOption && command?.commands.length) return command.commands.map((one) => one.name());
-  const expected = command?.registeredArguments ?? [];
-  const lastArgument = expected.at(-1);
-  const next: Option | Argument | undefined =
-    pendingOption ?? expected[operands.length] ?? (lastArgument?.variadic ? lastArgument : undefined);
-  if (next?.argChoices) return visibleChoicesOf(next) ?? [];
-  const kind = pendingOption ? /<(.*)>/.exec(pendingOption.flags)?.[1] : next?.name();
-  if (!['topology', 'node', 'master'].includes(kind ?? '') || values.has('namespace')) return [];
+  const registeredArguments = command?.registeredArguments ?? [];
+  const lastArgument = registeredArguments.at(-1);
+  const partToComplete: Option | Argument | undefined =
+    pendingOption ??
+    registeredArguments[operands.length] ??
+    (lastArgument?.variadic ? lastArgument : undefined);
+  if (partToComplete?.argChoices) return visibleChoicesOf(partToComplete) ?? [];
+  const valueKind = pendingOption ? /<(.*)>/.exec(pendingOption.flags)?.[1] : partToComplete?.name();
+  if (!['topology', 'node', 'master'].includes(valueKind ?? '') || values.has('namespace')) return [];
 
-  const topologies = await listNames(values.get('engine'), kind === 'master');
-  const hasSuitableRole = ({ role }: TopologyNames['nodes'][number]): boolean =>
-    kind === 'master'
+  const topologies = await listNames(values.get('engine'), valueKind === 'master');
+  const hasSuitableRole = ({ role }: TopologyAndNodeNames['nodes'][number]): boolean =>
+    valueKind === 'master'
       ? (role ?? 'master') === 'master'
       : role !== 'sentinel' || command?.name() !== 'failover';
-  const nodeNamesOf = (among: readonly TopologyNames[]): string[] =>
-    among.flatMap(({ nodes }) => nodes.filter(hasSuitableRole).map(({ name }) => name));
+  const nodeNamesOf = (candidateTopologies: readonly TopologyAndNodeNames[]): string[] =>
+    candidateTopologies.flatMap(({ nodes }) => nodes.filter(hasSuitableRole).map(({ name }) => name));
   const [firstOperand] = operands;
-  if (kind !== 'topology')
+  if (valueKind !== 'topology')
     return nodeNamesOf(
       topologies.filter(
         (one) =>
@@ -118,7 +120,7 @@ async function allCandidates(
     );
   const names = topologies.map(({ name }) => name);
   // Nodes are usually named after their topology, whose name would never be completed if they were always offered.
-  const takesNode = expected.some((one) => one.name() === 'node') || command?.name() === 'cli';
+  const takesNode = registeredArguments.some((one) => one.name() === 'node') || command?.name() === 'cli';
   if (!takesNode || names.some((name) => name.startsWith(prefix))) return names;
   const nodes = nodeNamesOf(topologies);
   return nodes.filter((name) => nodes.indexOf(name) === nodes.lastIndexOf(name));

@@ -38,13 +38,13 @@ export function addCommands(program: Command): void {
 async function printCandidates(program: Command): Promise<void> {
   // PowerShell ends what it pipes with a line break, and may begin it with a byte order mark.
   const line = (await readText(process.stdin)).replace(/^\uFEFF|\r?\n$/g, '');
-  const words = await completionCandidates(program, line, listNames);
+  const words = await completionCandidates(program, line, listTopologyNames);
   process.stdout.write(words.map((word) => `${stripControlChars(word)}\n`).join(''));
 }
 
 /** The scripts hide the error of an engine that is down. */
-const listNames: ListTopologyNames = async (engine, needsMasters) => {
-  const app = createApplication({ engine, discovery: true, startsEngine: false }, silentLog);
+const listTopologyNames: ListTopologyNames = async (engine, needsMasters) => {
+  const app = createApplication({ engine, discoversTopologies: true, startsBuiltInEngine: false }, silentLog);
   try {
     await app.monitor.relist();
     await Promise.race([

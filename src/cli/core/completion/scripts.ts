@@ -4,7 +4,7 @@
  * completion libraries do both, with `eval` and `compgen -W`.
  */
 
-const BASH = `_redis_topology_lab() {
+const BASH_SCRIPT = `_redis_topology_lab() {
   local line=\${COMP_LINE:0:COMP_POINT} word before= broken='([^ ]*[:=])[^ :=]*$'
   # bash replaces only what follows the last colon or equals sign.
   [[ $line =~ $broken ]] && before=\${BASH_REMATCH[1]}
@@ -16,7 +16,7 @@ const BASH = `_redis_topology_lab() {
 }
 complete -o default -F _redis_topology_lab redis-topology-lab`;
 
-const ZSH = `_redis_topology_lab() {
+const ZSH_SCRIPT = `_redis_topology_lab() {
   local -a found
   found=(\${(f)"$(print -rn -- "\${words[1,CURRENT-1]} $PREFIX" | redis-topology-lab completion --candidates 2>/dev/null)"})
   compadd -a found || _files
@@ -24,7 +24,7 @@ const ZSH = `_redis_topology_lab() {
 (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
 compdef _redis_topology_lab redis-topology-lab`;
 
-const POWERSHELL = String.raw`Register-ArgumentCompleter -Native -CommandName redis-topology-lab -ScriptBlock {
+const POWERSHELL_SCRIPT = String.raw`Register-ArgumentCompleter -Native -CommandName redis-topology-lab -ScriptBlock {
   param($word, $command, $cursor)
   $length = $cursor - $command.Extent.StartOffset
   $command.Extent.Text.PadRight($length).Substring(0, $length) | redis-topology-lab completion --candidates 2>$null | ForEach-Object {
@@ -33,6 +33,6 @@ const POWERSHELL = String.raw`Register-ArgumentCompleter -Native -CommandName re
   }
 }`;
 
-export const COMPLETION_SCRIPTS = { bash: BASH, zsh: ZSH, powershell: POWERSHELL };
+export const COMPLETION_SCRIPTS = { bash: BASH_SCRIPT, zsh: ZSH_SCRIPT, powershell: POWERSHELL_SCRIPT };
 
 export type CompletionShell = keyof typeof COMPLETION_SCRIPTS;

@@ -3,12 +3,12 @@ import type { Command } from 'commander';
 import { isRoleName } from '../../../core/model/node-names';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { locateNode, NodeInsteadOfTopology } from '../../../topologies/find-topologies';
-import { listNodesSentence, UsageError } from '../../core/arguments/usage-error';
+import { lookUpAsNodeName, NodeInsteadOfTopologyFailure } from '../../../topologies/find-topologies';
+import { nodesListSentence, UsageError } from '../../core/arguments/usage-error';
 import { EXIT_FAILED, EXIT_USAGE_ERROR } from '../../core/exit-codes';
 import { ambiguousNodeError, openTopologyForCommand } from '../../core/find-topology';
-import { type CliInvocation, type CommandTraits, runCliCommand } from '../../core/invocation';
-import { exampleNode, explainUnclearNode } from './wrong-nodes';
+import { type CliInvocation, type CommandRunOptions, runCliCommand } from '../../core/invocation';
+import { chooseNodeForExample, toUsageErrorIfNodeUnresolved } from './wrong-nodes';
 
 interface NodeOperands {
   /** The first operand: the name of a topology, or of a node. */
@@ -24,45 +24,47 @@ type NodeCommandHandler<Nodes = readonly string[]> = (
 
 /** The topology of a node. @throws UsageError if several topologies have a node of that name */
 function findTopologyOfNode(
-  node: NodeInsteadOfTopology,
+  nodeMatch: NodeInsteadOfTopologyFailure,
   invocation: CliInvocation,
 ): Promise<TopologySnapshot> {
-  const [{ topology, name }, secondMatch] = node.owners;
-  if (secondMatch) throw ambiguousNodeError(node, invocation.command, 'before');
-  invocation.setAdviceTopology(name);
+  const [{ topology, name: topologyOrNodeName }, secondMatch] = nodeMatch.owningTopologies;
+  if (secondMatch) throw ambiguousNodeError(nodeMatch, invocation.command, 'before');
+  invocation.setTopologyNameForErrorHints(topologyOrNodeName);
   return openTopologyForCommand(invocation, topology.id);
 }
 
 /** If a topology and a node have the same name, the topology wins. */
 async function resolveOperands(
   invocation: CliInvocation,
-  { name, nodes }: NodeOperands,
+  { name: topologyOrNodeName, nodes }: NodeOperands,
 ): Promise<[TopologySnapshot, readonly string[]]> {
   const [firstNode] = nodes;
-  if (name === undefined) {
-    const node =
+  if (topologyOrNodeName === undefined) {
+    const nodeMatch =
       firstNode === undefined || isRoleName(firstNode)
         ? undefined
-        : await locateNode(invocation.app, firstNode);
+        : await lookUpAsNodeName(invocation.app, firstNode);
     return [
-      await (node ? findTopologyOfNode(node, invocation) : openTopologyForCommand(invocation, undefined)),
+      await (nodeMatch
+        ? findTopologyOfNode(nodeMatch, invocation)
+        : openTopologyForCommand(invocation, undefined)),
       nodes,
     ];
   }
   try {
-    return [await openTopologyForCommand(invocation, name), nodes];
+    return [await openTopologyForCommand(invocation, topologyOrNodeName), nodes];
   } catch (error) {
     const takesSeveralNodes = invocation.command.registeredArguments.some(
       (one) => one.name() === 'node' && one.variadic,
     );
-    if (!(error instanceof NodeInsteadOfTopology) || (firstNode !== undefined && !takesSeveralNodes))
+    if (!(error instanceof NodeInsteadOfTopologyFailure) || (firstNode !== undefined && !takesSeveralNodes))
       throw error;
-    return [await findTopologyOfNode(error, invocation), [name, ...nodes]];
+    return [await findTopologyOfNode(error, invocation), [topologyOrNodeName, ...nodes]];
   }
 }
 
 /** Finds the topology of the operands, and runs the handler on it. @throws Failure, Cancelled */
-export async function runOnNodes(
+export async function runNodeCommandHandler(
   invocation: CliInvocation,
   operands: NodeOperands,
   handler: NodeCommandHandler,
@@ -71,47 +73,51 @@ export async function runOnNodes(
   try {
     return await handler(invocation, topology, nodes);
   } catch (error) {
-    throw explainUnclearNode(error, invocation.command, topology);
+    throw toUsageErrorIfNodeUnresolved(error, invocation.command, topology);
   }
 }
 
 /** Commander passes an optional node as a string, and several as an array. */
 type NodeCommandAction = (
-  name: string | undefined,
+  topologyOrNodeName: string | undefined,
   nodeArgs: string | string[] | undefined,
   options: unknown,
   command: Command,
 ) => Promise<void>;
 
 /** The action of a command whose arguments are a topology and nodes. */
-export const onNodes =
-  (handler: NodeCommandHandler, traits?: CommandTraits): NodeCommandAction =>
-  (name, nodeArgs = [], _, command) =>
+export const createNodeCommandAction =
+  (handler: NodeCommandHandler, traits?: CommandRunOptions): NodeCommandAction =>
+  (topologyOrNodeName, nodeArgs = [], _, command) =>
     runCliCommand(
       command,
-      name,
-      (invocation) => runOnNodes(invocation, { name, nodes: [nodeArgs].flat() }, handler),
+      topologyOrNodeName,
+      (invocation) =>
+        runNodeCommandHandler(invocation, { name: topologyOrNodeName, nodes: [nodeArgs].flat() }, handler),
       traits,
     );
 
-/** Like {@link onNodes}, for a command that does nothing without a node. */
-export const onRequiredNodes =
+/** Like {@link createNodeCommandAction}, for a command that does nothing without a node. */
+export const createRequiredNodeCommandAction =
   (handler: NodeCommandHandler<readonly [string, ...string[]]>): NodeCommandAction =>
-  async (name, nodeArgs = [], options, command) => {
+  async (topologyOrNodeName, nodeArgs = [], options, command) => {
     let hasNode = [nodeArgs].flat().length > 0;
-    const action = onNodes((invocation, topology, [first, ...rest]) => {
+    const action = createNodeCommandAction((invocation, topology, [first, ...rest]) => {
       if (first === undefined) throw missingNodeError(command, topology);
       hasNode = true;
       return handler(invocation, topology, [first, ...rest]);
     });
-    await action(name, nodeArgs, options, command);
+    await action(topologyOrNodeName, nodeArgs, options, command);
     // A missing node is a usage error, also if the topology was not found.
     if (!hasNode && process.exitCode === EXIT_FAILED) process.exitCode = EXIT_USAGE_ERROR;
   };
 
-function missingNodeError(command: Command, { name, nodes }: TopologySnapshot): UsageError {
+function missingNodeError(
+  command: Command,
+  { name: topologyOrNodeName, nodes }: TopologySnapshot,
+): UsageError {
   return new UsageError(text('“{0}” needs a node', command.name()), {
-    choices: listNodesSentence(nodes),
-    example: [command.name(), name, exampleNode(nodes)?.name ?? 'NODE'],
+    choices: nodesListSentence(nodes),
+    example: [command.name(), topologyOrNodeName, chooseNodeForExample(nodes)?.name ?? 'NODE'],
   });
 }

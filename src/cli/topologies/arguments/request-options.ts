@@ -2,17 +2,17 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { parseRequestUrl } from '../../../drills/drill/with-programs/request-load';
 
-type Header = readonly [name: string, value: string];
+type HttpHeader = readonly [name: string, value: string];
 
-export interface RequestFlags {
+export interface HttpRequestFlags {
   readonly request?: URL;
-  readonly requestHeader?: readonly Header[];
+  readonly requestHeader?: readonly HttpHeader[];
   readonly requestRate?: number;
   readonly requestStatus?: readonly number[];
 }
 
 /** At a lower rate, a recovery would take longer to show than a drill waits. */
-const RATE_LIMITS = { min: 0.5, max: 100 };
+const REQUESTS_PER_SECOND_LIMITS = { min: 0.5, max: 100 };
 
 export function parseRequestUrlOption(input: string): URL {
   const url = parseRequestUrl(input);
@@ -21,7 +21,10 @@ export function parseRequestUrlOption(input: string): URL {
 }
 
 /** Parses `NAME=VARIABLE`. A header often holds a token, which must not be among the arguments. */
-export function collectRequestHeader(input: string, previous: readonly Header[] = []): readonly Header[] {
+export function collectRequestHeader(
+  input: string,
+  previous: readonly HttpHeader[] = [],
+): readonly HttpHeader[] {
   const [, name, variable = ''] = /^([\w-]+)=([a-z_]\w*)$/i.exec(input) ?? [];
   if (name === undefined)
     throw new InvalidArgumentError(
@@ -35,8 +38,10 @@ export function collectRequestHeader(input: string, previous: readonly Header[] 
 
 export function parseRequestRate(input: string): number {
   const rate = Number(input);
-  if (rate >= RATE_LIMITS.min && rate <= RATE_LIMITS.max) return rate;
-  throw new InvalidArgumentError(`Use a number from ${RATE_LIMITS.min} to ${RATE_LIMITS.max}.`);
+  if (rate >= REQUESTS_PER_SECOND_LIMITS.min && rate <= REQUESTS_PER_SECOND_LIMITS.max) return rate;
+  throw new InvalidArgumentError(
+    `Use a number from ${REQUESTS_PER_SECOND_LIMITS.min} to ${REQUESTS_PER_SECOND_LIMITS.max}.`,
+  );
 }
 
 export function collectRequestStatuses(input: string, previous: readonly number[] = []): readonly number[] {
@@ -46,7 +51,7 @@ export function collectRequestStatuses(input: string, previous: readonly number[
   );
 }
 
-export const withRequestOptions = (command: Command): Command =>
+export const withHttpRequestOptions = (command: Command): Command =>
   command
     .option(
       '--request <url>',

@@ -4,20 +4,20 @@ import { SWARM_PREFIX } from '../../../core/docker/endpoint';
 import type { ClientLocation } from '../../../core/model/connection-info';
 import { Failure } from '../../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
-import type { Shape, Spec } from '../../../core/model/spec';
+import type { Spec, TopologyShape } from '../../../core/model/spec';
 import { text } from '../../../core/model/text';
 import { parseJson } from '../../../core/model/util/json';
 import { withChangedFields } from '../../../topologies/apply/wanted-spec';
-import { seedOf } from '../../../topologies/backup/seed';
-import { type PortNeeds, portNeeds } from '../../../topologies/create/wanted-ports';
+import { seedDataFromFields } from '../../../topologies/backup/seed';
+import { type PortRequirements, portRequirementsOf } from '../../../topologies/create/wanted-ports';
 import { loadTopologyFile } from '../../../topologies/topology-file/load-topology-file';
 import {
-  normalizeFields,
+  normalizeTopologyFields,
   specFromFields,
   type TopologyFields,
 } from '../../../topologies/topology-file/topology-fields';
-import { type UpRequest, withChosenPassword } from '../../../topologies/up/propose-creation';
-import { PASSWORD_SOURCES } from '../../core/arguments/password';
+import { type BringUpRequest, withAuthForPassword } from '../../../topologies/up/propose-creation';
+import { PASSWORD_OPTIONS_TEXT } from '../../core/arguments/password';
 import { UsageError } from '../../core/arguments/usage-error';
 import type { CliInvocation } from '../../core/invocation';
 import { collectRepeated, parseWholeNumber } from '../../core/options';
@@ -32,14 +32,14 @@ export const defaultClientFields = (shape: unknown, engine = ''): TopologyFields
  * @throws Failure that says which field is wrong and why
  */
 export function specWithDefaults(fields: TopologyFields, defaultName: string, engine = ''): Spec {
-  const { shape = 'replication', ...otherFields } = normalizeFields(fields);
+  const { shape = 'replication', ...otherFields } = normalizeTopologyFields(fields);
   return specFromFields({ ...defaultClientFields(shape, engine), ...otherFields, shape }, defaultName);
 }
 
 /** A name for a topology that nobody has to know. */
-export const randomName = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
+export const randomTopologyName = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
-export const isRandomName = (name: string): boolean => /^(?:run|reuse|test)-[\da-f]{8}$/.test(name);
+export const isRandomTopologyName = (name: string): boolean => /^(?:run|reuse|test)-[\da-f]{8}$/.test(name);
 
 /** Collects the values of `--set`. */
 export const collectSetOption = (assignment: string, previous: TopologyFields = {}): TopologyFields => {
@@ -51,7 +51,7 @@ export const collectSetOption = (assignment: string, previous: TopologyFields = 
 };
 
 export interface SpecOptions {
-  readonly shape?: Shape;
+  readonly shape?: TopologyShape;
   readonly image?: string;
   readonly masters?: number;
   readonly replicas?: number;
@@ -95,7 +95,7 @@ export const withSpecOptions = (command: Command): Command =>
     .addOption(
       new Option(
         '--auth <mode>',
-        `how clients log in; the password is generated, or given with ${PASSWORD_SOURCES}`,
+        `how clients log in; the password is generated, or given with ${PASSWORD_OPTIONS_TEXT}`,
       ).choices(['none', 'password', 'users']),
     )
     .addOption(new Option('--password', 'the same as --auth password; takes no value').conflicts('auth'))
@@ -108,10 +108,10 @@ export const withSpecOptions = (command: Command): Command =>
     .option('--set <field=value>', 'any other field of a topology file; repeatable', collectSetOption);
 
 /** The fields that options ask for, and no others. */
-export function fieldsFromOptions(options: SpecOptions): TopologyFields {
+export function topologyFieldsFromOptions(options: SpecOptions): TopologyFields {
   const { shape, image, masters, replicas, sentinels, masterName, clients, port, password, auth, tls, set } =
     options;
-  return normalizeFields({
+  return normalizeTopologyFields({
     shape,
     image,
     masters,
@@ -127,8 +127,8 @@ export function fieldsFromOptions(options: SpecOptions): TopologyFields {
   });
 }
 
-export interface CliUpRequest extends UpRequest {
-  readonly ports: PortNeeds;
+export interface CliUpRequest extends BringUpRequest {
+  readonly ports: PortRequirements;
   /** The topology file, if one was given, and its fields as the options have changed them. */
   readonly file?: { readonly path: string; readonly fields: TopologyFields };
 }
@@ -147,34 +147,34 @@ export async function buildUpRequest(
       next: text('With --auth users, programs log in as the user “app”.'),
     });
   const password = login?.password;
-  const optionFields = fieldsFromOptions(command.opts());
+  const optionFields = topologyFieldsFromOptions(command.opts());
   if ('name' in source) {
     assertOptionsFitShape(command, optionFields);
     const requestedFields = adaptFieldsToShape(optionFields, optionFields.shape);
     return {
-      spec: specWithDefaults(withChosenPassword(requestedFields, password), source.name, engine),
+      spec: specWithDefaults(withAuthForPassword(requestedFields, password), source.name, engine),
       asked: requestedFields,
-      ports: portNeeds(requestedFields),
+      ports: portRequirementsOf(requestedFields),
       password,
-      seed: seedOf(optionFields),
+      seed: seedDataFromFields(optionFields),
     };
   }
   const { fields, spec, uriHash } = await loadTopologyFile(source.file);
   const shape = optionFields.shape ?? spec.shape;
-  const asked = adaptFieldsToShape(optionFields, shape);
+  const requestedOptionFields = adaptFieldsToShape(optionFields, shape);
   // `up` creates the same as the editor does; `run` knows where its client is.
-  const clients = command.name() === 'run' ? defaultClientFields(shape, engine) : {};
-  const mergedFields = withChosenPassword(
-    { ...clients, ...withChangedFields({ spec, fields }, asked) },
+  const clientFields = command.name() === 'run' ? defaultClientFields(shape, engine) : {};
+  const mergedFields = withAuthForPassword(
+    { ...clientFields, ...withChangedFields({ spec, fields }, requestedOptionFields) },
     password,
   );
   return {
     spec: specFromFields(mergedFields, spec.name),
-    asked,
-    ports: portNeeds(asked, fields),
+    asked: requestedOptionFields,
+    ports: portRequirementsOf(requestedOptionFields, fields),
     mark: uriHash,
     password,
-    seed: seedOf(mergedFields, 'seed' in optionFields ? undefined : source.file),
+    seed: seedDataFromFields(mergedFields, 'seed' in optionFields ? undefined : source.file),
     file: { path: source.file, fields: mergedFields },
   };
 }

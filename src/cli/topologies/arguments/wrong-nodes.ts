@@ -6,10 +6,10 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf, mastersOf, observedRole } from '../../../core/model/topology';
 import { closestWord } from '../../../core/model/util/closest-word';
 import { type CommandLinePart, exampleArgsOf, parseCommandLineParts } from '../../core/arguments/typed-line';
-import { listMastersSentence, UsageError } from '../../core/arguments/usage-error';
+import { mastersListSentence, UsageError } from '../../core/arguments/usage-error';
 
 /** The node that a name probably stands for. */
-function closestNode(name: string, nodes: readonly NodeSnapshot[]): NodeSnapshot | undefined {
+function findNodeWithClosestName(name: string, nodes: readonly NodeSnapshot[]): NodeSnapshot | undefined {
   const names = nodes.flatMap((node) => [
     node.name,
     node.container?.name ?? [],
@@ -19,7 +19,7 @@ function closestNode(name: string, nodes: readonly NodeSnapshot[]): NodeSnapshot
 }
 
 /** For an example: the node that is least likely to be missed. */
-export const exampleNode = (nodes: readonly NodeSnapshot[]): NodeSnapshot | undefined =>
+export const chooseNodeForExample = (nodes: readonly NodeSnapshot[]): NodeSnapshot | undefined =>
   nodes.findLast(({ intended, container }) => container && intended !== 'sentinel') ?? nodes[0];
 
 const noSuchNodeMessage = (flag: string, name: string): Text =>
@@ -29,14 +29,19 @@ const noSuchNodeMessage = (flag: string, name: string): Text =>
  * Adds the flag and a working example to the failure about a node that the user has named. Other errors are returned
  * unchanged.
  */
-export function explainUnclearNode(error: unknown, command: Command, { nodes }: TopologySnapshot): unknown {
+export function toUsageErrorIfNodeUnresolved(
+  error: unknown,
+  command: Command,
+  { nodes }: TopologySnapshot,
+): unknown {
   if (!(error instanceof UnresolvedNodeName)) return error;
   const { requestedName, matches, what, why, next } = error;
   const parts = parseCommandLineParts(command);
   const wrongPart =
     parts.find(({ flag, value }) => flag && value === requestedName) ??
     parts.findLast(({ value }) => value === requestedName);
-  const suggestedNode = matches[0] ?? closestNode(requestedName, nodes) ?? exampleNode(nodes);
+  const suggestedNode =
+    matches[0] ?? findNodeWithClosestName(requestedName, nodes) ?? chooseNodeForExample(nodes);
   if (!wrongPart || !suggestedNode) return error;
   return new UsageError(
     wrongPart.flag && matches.length === 0 ? noSuchNodeMessage(wrongPart.flag, requestedName) : what,
@@ -54,26 +59,26 @@ export function explainUnclearNode(error: unknown, command: Command, { nodes }: 
 /**
  * Checks the options that take a master. A node that does not respond passes: the plan says more about it.
  * @param flags the options that the command will use
- * @param takesRole whether `master` can stand for a node
+ * @param allowsRoleName whether `master` can stand for a node
  * @returns the parts of the command line, with masters in place of the wrong values, and the first error
  */
 export function checkMasterOptions(
   command: Command,
   topology: TopologySnapshot,
   flags: readonly string[],
-  takesRole = false,
+  allowsRoleName = false,
 ): { readonly parts: readonly CommandLinePart[]; readonly error: UsageError | undefined } {
   const { nodes } = topology;
   const masters = mastersOf(topology);
-  const typedParts = parseCommandLineParts(command);
+  const enteredParts = parseCommandLineParts(command);
   // Of an option that cannot be repeated, the last value counts.
   const isEffective = ({ flag = '', option }: CommandLinePart, i: number): boolean =>
     flags.includes(flag) &&
-    (option?.parseArg !== undefined || i === typedParts.findLastIndex((one) => one.flag === flag));
-  const masterOptions = typedParts.filter(isEffective).map((part) => {
+    (option?.parseArg !== undefined || i === enteredParts.findLastIndex((one) => one.flag === flag));
+  const masterOptions = enteredParts.filter(isEffective).map((part) => {
     const { flag = '', value = '' } = part;
     const matchingNodes = findNodesByName(nodes, value);
-    const isRole = takesRole && matchingNodes.length === 0 && value === 'master';
+    const isRole = allowsRoleName && matchingNodes.length === 0 && value === 'master';
     return {
       part,
       value,
@@ -82,14 +87,15 @@ export function checkMasterOptions(
     };
   });
   const usedMasters = new Set(masterOptions.flatMap(({ named, fault }) => (fault ? [] : named)));
-  const parts = typedParts.map((part) => {
+  const parts = enteredParts.map((part) => {
     const { fault, value = '', named = [] } = masterOptions.find((one) => one.part === part) ?? {};
     if (!fault) return part;
     const unusedMasters = masters.filter((node) => !usedMasters.has(node));
     const relatedMaster = named
       .map((node) => masterOf(node, topology) ?? node)
       .find((node) => unusedMasters.includes(node));
-    const suggestedMaster = relatedMaster ?? closestNode(value, unusedMasters) ?? unusedMasters[0];
+    const suggestedMaster =
+      relatedMaster ?? findNodeWithClosestName(value, unusedMasters) ?? unusedMasters[0];
     if (suggestedMaster) usedMasters.add(suggestedMaster);
     return { ...part, value: suggestedMaster?.name ?? 'MASTER' };
   });
@@ -101,7 +107,7 @@ export function checkMasterOptions(
   const example = exampleArgsOf(command, parts);
   return {
     parts,
-    error: new UsageError(firstInvalid.fault, { choices: listMastersSentence(masters), example }),
+    error: new UsageError(firstInvalid.fault, { choices: mastersListSentence(masters), example }),
   };
 }
 

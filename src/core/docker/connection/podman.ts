@@ -68,7 +68,7 @@ const macAddressFor = (address: string): string =>
   ['02', '42', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 
 /** Adds the label and MAC addresses to the options of a new container, if it needs them. Call it within a request. */
-export async function recordFixedAddresses(
+export async function withPodmanFixedAddressLabel(
   engine: Engine,
   options: Dockerode.ContainerCreateOptions,
   abortSignal: AbortSignal,
@@ -92,7 +92,7 @@ export async function recordFixedAddresses(
 }
 
 /** Puts the recorded addresses where Docker reports them, in a listed or inspected container. */
-export function withFixedAddresses<T extends Dockerode.ContainerInfo | Dockerode.ContainerInspectInfo>(
+export function withPodmanFixedAddresses<T extends Dockerode.ContainerInfo | Dockerode.ContainerInspectInfo>(
   container: T,
   labels: Readonly<Record<string, string>> | undefined,
 ): T {

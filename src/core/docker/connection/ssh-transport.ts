@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { EngineTransport } from '../engine';
-import { isHangUp } from '../engine-errors';
+import { isConnectionClosedError } from '../engine-errors';
 import { SshError, SshStream, sshArguments } from './ssh-stream';
 
 /** Time limit for logging in and getting a first reply. */
@@ -47,7 +47,7 @@ export class SshTransport implements EngineTransport {
     try {
       const login = await pendingLogin;
       this.#lastLogin = login;
-      return await (login ? login.connect(forget) : this.#connectWithOwnLogin());
+      return await (login ? login.connect(forget) : this.#connectWithSeparateLogin());
     } catch (error) {
       forget();
       throw error;
@@ -66,13 +66,13 @@ export class SshTransport implements EngineTransport {
     if (this.#login === pendingLogin) this.#login = undefined;
   }
 
-  abandon(): void {
+  discardSharedState(): void {
     // A login failure is reported to the connections that wait for it.
     this.#login?.then((login) => login?.end()).catch(() => {});
     this.#login = undefined;
   }
 
-  async reasonFor(error: unknown): Promise<unknown> {
+  async findDisconnectReason(error: unknown): Promise<unknown> {
     return this.#lastLogin ? this.#lastLogin.reasonFor(error) : error;
   }
 
@@ -94,7 +94,7 @@ export class SshTransport implements EngineTransport {
     return undefined;
   }
 
-  #connectWithOwnLogin(): Promise<Duplex> {
+  #connectWithSeparateLogin(): Promise<Duplex> {
     const socket = socketPathIn(this.host);
     const command = ['docker', ...(socket ? ['--host', `unix://${socket}`] : []), 'system', 'dial-stdio'];
     return this.#limitLogins(() => waitForPingReply(new SshStream(sshArguments(this.host, command))));
@@ -162,7 +162,7 @@ class SharedLogin {
     }
     this.#connectionCount++;
     const checkRefused = (error?: Error): void => {
-      if (connection.bytesRead === 0 && (!error || isHangUp(error))) onRefused();
+      if (connection.bytesRead === 0 && (!error || isConnectionClosedError(error))) onRefused();
     };
     connection.once('end', checkRefused).once('error', checkRefused);
     connection.once('close', () => {

@@ -4,12 +4,12 @@ import { ANNOUNCED_LOOPBACK, type ContainerNetworking } from '../../model/addres
 import { composeServiceOf } from '../../model/compose-labels';
 import { shortContainerId } from '../../model/format';
 import type { ContainerFacts, ContainerState } from '../../model/snapshot';
-import { networkHolderName, sharesNetwork } from '../../model/spec';
+import { networkHolderName, sharesNetworkNamespace } from '../../model/spec';
 import { imageProblem } from '../../model/validate-spec';
 import { LABEL, type NodeLabels, readNodeLabels } from '../../stored/labels';
 
 /** An entry of the engine's list. */
-export interface ListedContainer extends Dockerode.ContainerInfo {
+export interface ContainerListEntry extends Dockerode.ContainerInfo {
   /** Where the container is, if the engine is a Swarm (swarm-router.ts). */
   readonly Machine?: {
     readonly Name: string;
@@ -56,12 +56,12 @@ const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
  * Reads an entry from the engine's container list. Missing fields (engines differ) become undefined. Names, images, and
  * addresses end up in paths and commands, so values that no real engine would return are discarded.
  */
-export function parseContainerRow(info: ListedContainer): ContainerRow {
+export function parseContainerRow(info: ContainerListEntry): ContainerRow {
   const rawLabels = info.Labels ?? {};
   const labels = readNodeLabels(rawLabels);
   const [networkName, network] = chooseNetwork(info);
   const volumes = (info.Mounts ?? []).filter((mount) => mount.Type === 'volume' && mount.Name);
-  const published = findPublishedPort(info, labels?.port);
+  const publishedPort = findPublishedPort(info, labels?.port);
   const lostNetwork = lostNetworkOf(info);
   const volume = volumes.find((mount) => mount.Destination === '/data') ?? volumes[0];
   // Our own nodes can have that label only from an image that Compose has built.
@@ -76,8 +76,8 @@ export function parseContainerRow(info: ListedContainer): ContainerRow {
         CONTAINER_STATES.find((state) => state === info.State) ?? PODMAN_STATES.get(info.State) ?? 'dead',
       status: info.Status,
       ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isIp),
-      publishedPort: published?.PublicPort,
-      publishedOn: [published?.IP].find(isIp),
+      publishedPort: publishedPort?.PublicPort,
+      publishedOn: [publishedPort?.IP].find(isIp),
       networkName,
       networkId: network?.NetworkID || undefined,
       gateways: addressesOf(info).flatMap(({ gateway }) => gateway ?? []),
@@ -98,18 +98,18 @@ export function parseContainerRow(info: ListedContainer): ContainerRow {
     // Podman lists no network mode.
     hostNetwork:
       info.HostConfig?.NetworkMode === 'host' || info.NetworkSettings?.Networks?.host !== undefined,
-    joins: /^container:([0-9a-f]{64})$/.exec(info.HostConfig?.NetworkMode ?? '')?.[1],
+    networkContainerId: /^container:([0-9a-f]{64})$/.exec(info.HostConfig?.NetworkMode ?? '')?.[1],
     mountSources: (info.Mounts ?? []).flatMap(({ Name, Source }) => Name || Source || []),
     command: info.Command ?? '',
     createdAt: info.Created * 1000,
   };
 }
 
-export const isRunningOrPaused = ({ facts }: ContainerRow): boolean =>
+export const isContainerRunningOrPaused = ({ facts }: ContainerRow): boolean =>
   facts.state === 'running' || facts.state === 'paused';
 
 /** The container whose network the nodes of a topology share (shared-network.ts). */
-export const findNetworkHolder = (
+export const findSharedNetworkContainer = (
   rows: readonly ContainerRow[],
   topologyId: string,
 ): ContainerRow | undefined =>
@@ -122,26 +122,26 @@ export const findNetworkHolder = (
  * Whether a container was connected to an earlier network of this name: it keeps that one's id, and does not start.
  * Podman lists the name in place of the id.
  */
-export const isInFormerNetwork = (
+export const isAttachedToReplacedNetwork = (
   { networkName, networkId }: ContainerFacts,
   { id, name }: { readonly id: string; readonly name: string },
 ): boolean => networkName === name && ![undefined, id, name].includes(networkId);
 
 /** Gives a node that shares a network the ports and the network that the engine lists only for the holder. */
-export function withSharedNetwork(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
+export function withSharedNetworkFacts(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
   const { labels, facts } = row;
-  if (!labels || !sharesNetwork(labels.spec)) return row;
-  const holder = findNetworkHolder(rows, labels.topology);
-  const published = isRunningOrPaused(row)
-    ? holder?.ports.find(({ inside }) => inside === labels.port)
+  if (!labels || !sharesNetworkNamespace(labels.spec)) return row;
+  const holder = findSharedNetworkContainer(rows, labels.topology);
+  const publishedPort = isContainerRunningOrPaused(row)
+    ? holder?.ports.find(({ containerPort }) => containerPort === labels.port)
     : undefined;
   return {
     ...row,
     facts: {
       ...facts,
       ip: ANNOUNCED_LOOPBACK,
-      publishedPort: published?.outside,
-      publishedOn: published && holder?.facts.publishedOn,
+      publishedPort: publishedPort?.hostPort,
+      publishedOn: publishedPort && holder?.facts.publishedOn,
       networkName: holder?.facts.networkName,
       networkId: holder?.facts.networkId,
       gateways: holder?.facts.gateways ?? [],
@@ -184,7 +184,7 @@ function addressesOf(info: Dockerode.ContainerInfo): ContainerRow['addresses'] {
 function portsOf(info: Dockerode.ContainerInfo): ContainerRow['ports'] {
   return (info.Ports ?? [])
     .filter((port) => port.Type === 'tcp')
-    .map((port) => ({ inside: port.PrivatePort, outside: port.PublicPort || undefined }));
+    .map((port) => ({ containerPort: port.PrivatePort, hostPort: port.PublicPort || undefined }));
 }
 
 /** Without labels, the published port with the lowest container port, which is usually the server's. */
@@ -198,11 +198,12 @@ function findPublishedPort(
 }
 
 /** The name a container is kept under while another takes its place. */
-export const setAsideName = (name: string, id: string): string => `${name}-before-${shortContainerId(id)}`;
+export const setAsideContainerName = (name: string, id: string): string =>
+  `${name}-before-${shortContainerId(id)}`;
 
 /** A container's name before it was set aside, or undefined if it was not. */
-export function nameBeforeSetAside(name: string, id: string): string | undefined {
-  const suffix = setAsideName('', id);
+export function containerNameBeforeSetAside(name: string, id: string): string | undefined {
+  const suffix = setAsideContainerName('', id);
   return name.endsWith(suffix) ? name.slice(0, -suffix.length) : undefined;
 }
 
@@ -210,12 +211,12 @@ export function nameBeforeSetAside(name: string, id: string): string | undefined
  * The name of a new container until it has the data of the one that it replaces. Under that one's name, it could be
  * started empty, and its replicas would copy that.
  */
-export const replacementName = (name: string, oldId: string): string =>
+export const replacementContainerName = (name: string, oldId: string): string =>
   `${name}-new-${shortContainerId(oldId)}`;
 
 /** Whether a container was created to replace another one, but has not got that one's name yet. */
-export const isReplacementFor = ({ name, state }: ContainerFacts, oldId: string): boolean =>
-  state === 'created' && name.endsWith(replacementName('', oldId));
+export const isPendingReplacementFor = ({ name, state }: ContainerFacts, oldId: string): boolean =>
+  state === 'created' && name.endsWith(replacementContainerName('', oldId));
 
 /**
  * Whether to ignore a container because another one represents it: while a container is being recreated, two exist. The
@@ -225,13 +226,14 @@ export function isDuplicateDuringReplacement(
   { facts }: ContainerRow,
   rows: readonly ContainerRow[],
 ): boolean {
-  const name = nameBeforeSetAside(facts.name, facts.id);
+  const name = containerNameBeforeSetAside(facts.name, facts.id);
   if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
   return (
     facts.state === 'created' &&
     rows.some(
       (r) =>
-        nameBeforeSetAside(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
+        containerNameBeforeSetAside(r.facts.name, r.facts.id) === facts.name ||
+        isPendingReplacementFor(facts, r.facts.id),
     )
   );
 }

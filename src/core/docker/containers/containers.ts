@@ -9,13 +9,13 @@ import { MAX_TIMER_DELAY_MS } from '../../wait';
 import {
   forceRemoveOnPodman,
   isPodman,
-  recordFixedAddresses,
-  withFixedAddresses,
+  withPodmanFixedAddresses,
+  withPodmanFixedAddressLabel,
 } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
-import { engineErrorMessage, ignoreNotFound, isConflict, isNotModified } from '../engine-errors';
+import { engineErrorMessage, ignoreNotFound, isConflictError, isNotModifiedError } from '../engine-errors';
 import { createVolume, removeVolume } from '../volumes/volumes';
-import { withPortHolder } from './port-holders';
+import { withPortOwnerAdvice } from './port-holders';
 
 interface ContainerOptions {
   readonly name: string;
@@ -99,7 +99,7 @@ export function requestCreateContainer(
   timeoutMs = timeLimits.engine,
 ): Promise<string> {
   const send = async (abortSignal: AbortSignal): Promise<string> => {
-    const createOptions = await recordFixedAddresses(engine, options, abortSignal);
+    const createOptions = await withPodmanFixedAddressLabel(engine, options, abortSignal);
     return (await engine.docker.createContainer({ ...createOptions, abortSignal })).id;
   };
   return requestEngine(engine, what, send, { timeoutMs });
@@ -107,7 +107,7 @@ export function requestCreateContainer(
 
 function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOptions {
   const { network, volume } = options;
-  const published = options.publish ?? [];
+  const publishedPorts = options.publish ?? [];
   const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
   return {
     name: options.name,
@@ -117,7 +117,7 @@ function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOp
     ...(options.user ? { User: options.user } : {}),
     Labels: { ...options.labels },
     StopTimeout: 5,
-    ExposedPorts: Object.fromEntries(published.map(({ port }) => [`${port}/tcp`, {}])),
+    ExposedPorts: Object.fromEntries(publishedPorts.map(({ port }) => [`${port}/tcp`, {}])),
     HostConfig: {
       // The server itself runs as process 1, so that signals affect it as the user expects to see.
       Init: false,
@@ -126,7 +126,7 @@ function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOp
       CapDrop: ['ALL'],
       ...options.limits,
       PortBindings: Object.fromEntries(
-        published.map(({ port, hostIp, hostPort = port }) => [
+        publishedPorts.map(({ port, hostIp, hostPort = port }) => [
           `${port}/tcp`,
           [{ HostIp: hostIp, HostPort: String(hostPort) }],
         ]),
@@ -137,14 +137,14 @@ function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOp
     },
     ...(network && {
       NetworkingConfig: {
-        EndpointsConfig: { [network.name]: endpointSettings(network.aliases, network.ip) },
+        EndpointsConfig: { [network.name]: networkEndpointSettings(network.aliases, network.ip) },
       },
     }),
   };
 }
 
 /** A container's further names in a network, and its fixed address there. */
-export const endpointSettings = (
+export const networkEndpointSettings = (
   aliases: readonly string[],
   address?: string,
 ): Dockerode.EndpointSettings => ({
@@ -175,7 +175,7 @@ export async function startContainer(engine: Engine, id: string, signal?: AbortS
     );
   } catch (error) {
     throw error instanceof Failure && error.remedies.includes('choosePorts')
-      ? await withPortHolder(engine, id, error)
+      ? await withPortOwnerAdvice(engine, id, error)
       : error;
   }
 }
@@ -198,7 +198,7 @@ export function stopContainer(
       await container.stop({ t: timeoutSeconds, abortSignal });
     } catch (error) {
       // Docker resumes a paused container to stop it, and Podman refuses.
-      if (!isConflict(error) || !(await container.inspect({ abortSignal })).State.Paused) throw error;
+      if (!isConflictError(error) || !(await container.inspect({ abortSignal })).State.Paused) throw error;
       await container.unpause({ abortSignal });
       await container.stop({ t: timeoutSeconds, abortSignal });
     }
@@ -265,7 +265,7 @@ async function runContainerAction(
 ): Promise<void> {
   const container = engine.docker.getContainer(id);
   const send = (abortSignal: AbortSignal): Promise<unknown> => run(container, abortSignal);
-  await requestEngine(engine, what, send, { signal, timeoutMs }).catch(ignoreErrors(isNotModified));
+  await requestEngine(engine, what, send, { signal, timeoutMs }).catch(ignoreErrors(isNotModifiedError));
 }
 
 /** Everything the engine knows about a container. @throws Failure, Cancelled. */
@@ -277,7 +277,7 @@ export function inspectContainer(
   const what = text('Container {0} could not be inspected', shortContainerId(id));
   const send = async (abortSignal: AbortSignal): Promise<Dockerode.ContainerInspectInfo> => {
     const info = await engine.docker.getContainer(id).inspect({ abortSignal });
-    return withFixedAddresses(info, info.Config?.Labels);
+    return withPodmanFixedAddresses(info, info.Config?.Labels);
   };
   return requestEngine(engine, what, send, { signal });
 }

@@ -9,8 +9,8 @@ import { type Text, text } from '../../model/text';
 import { LABEL } from '../../stored/labels';
 import { dialModem } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
-import { isEngineErrorResponse, isNotFound, isNotModified } from '../engine-errors';
-import { combinedOutput, Demultiplexer } from '../exec/demux';
+import { isEngineErrorResponse, isNotFoundError, isNotModifiedError } from '../engine-errors';
+import { demultiplexToText, StreamDemultiplexer } from '../exec/demux';
 import { removeContainer, requestCreateContainer, startContainer } from './containers';
 import { listHelperContainers, requestContainerList } from './list-containers';
 
@@ -73,13 +73,15 @@ export async function runInTemporaryContainer(
     AttachStderr: true,
   });
   try {
-    return await requestEngine(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), { signal });
+    return await requestEngine(engine, what, (abortSignal) => runUntilExit(engine, id, abortSignal), {
+      signal,
+    });
   } finally {
     await removeContainer(engine, id);
   }
 }
 
-async function runToEnd(
+async function runUntilExit(
   engine: Engine,
   id: string,
   abortSignal: AbortSignal,
@@ -97,7 +99,7 @@ async function runToEnd(
   const waitResponse = dialModem<Readable>(engine.docker.modem, { ...waitRequest, ...streamOptions });
   const exited = waitResponse.then((reply) => Promise.all([json(reply), container.start({ abortSignal })]));
   const [[exit], output] = await Promise.all([exited, outputPromise]);
-  return { exitCode: (exit as { StatusCode: number }).StatusCode, output: combinedOutput(output) };
+  return { exitCode: (exit as { StatusCode: number }).StatusCode, output: demultiplexToText(output) };
 }
 
 /**
@@ -168,7 +170,7 @@ export interface HelperContainer {
   /** Stops and removes the container. May be called more than once. @throws Failure */
   release(): Promise<void>;
   /** Ends the connection, as if this process had died. */
-  abandon(): void;
+  disconnect(): void;
 }
 
 /** How much of a program's output to keep, characters. */
@@ -236,7 +238,7 @@ export async function takeOverHelperContainer(
   try {
     await requestEngine(engine, what, (abortSignal) => engine.docker.getContainer(id).start({ abortSignal }));
   } catch (error) {
-    if (isNotModified(error) || isNotFound(error)) return undefined;
+    if (isNotModifiedError(error) || isNotFoundError(error)) return undefined;
     throw error;
   }
   return withAutoRestart(engine, createAttachedHelper(engine, id, await attach(engine, id)));
@@ -277,10 +279,10 @@ function withAutoRestart(engine: Engine, first: AttachedHelper): HelperContainer
       try {
         helper = await attachAndStart(engine, helper.id);
         // It may have been given up while the engine was starting it.
-        if (isReleased) helper.abandon();
+        if (isReleased) helper.disconnect();
         await helper.closed;
       } catch (error) {
-        if (isNotFound(error)) return;
+        if (isNotFoundError(error)) return;
         await sleep(RETRY_DELAY_MS, undefined, { ref: false });
       }
     }
@@ -292,9 +294,9 @@ function withAutoRestart(engine: Engine, first: AttachedHelper): HelperContainer
   };
   const abandon = (): void => {
     isReleased = true;
-    helper.abandon();
+    helper.disconnect();
   };
-  return { ...first, release, abandon };
+  return { ...first, release, disconnect: abandon };
 }
 
 function toCreateOptions(options: HelperContainerOptions) {
@@ -351,7 +353,7 @@ function attach(engine: Engine, id: string, signal?: AbortSignal): Promise<Duple
 function createAttachedHelper(engine: Engine, id: string, connection: Duplex): AttachedHelper {
   let output = '';
   let isClosed = false;
-  const demultiplexer = new Demultiplexer((_, piece) => {
+  const demultiplexer = new StreamDemultiplexer((_, piece) => {
     const combined = output + piece.toString();
     // A server's crash report is longer than what is kept, and begins with the cause.
     const crashIndex = combined.indexOf('BUG REPORT START');
@@ -378,6 +380,6 @@ function createAttachedHelper(engine: Engine, id: string, connection: Duplex): A
     hasEnded: () => isClosed,
     closed,
     release,
-    abandon: () => connection.destroy(),
+    disconnect: () => connection.destroy(),
   };
 }

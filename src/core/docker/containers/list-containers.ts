@@ -1,11 +1,11 @@
 import type Dockerode from 'dockerode';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
-import { hasOurLabels, LABEL, withoutInheritedLabels } from '../../stored/labels';
-import { withFixedAddresses } from '../connection/podman';
+import { hasTopologyLabLabels, LABEL, withoutInheritedLabels } from '../../stored/labels';
+import { withPodmanFixedAddresses } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
-import { hasContainerVanished, isNotFound } from '../engine-errors';
-import { type ContainerRow, parseContainerRow, withSharedNetwork } from './container-row';
+import { isContainerVanishedError, isNotFoundError } from '../engine-errors';
+import { type ContainerRow, parseContainerRow, withSharedNetworkFacts } from './container-row';
 
 const MAX_ATTEMPTS = 3;
 
@@ -21,7 +21,7 @@ export async function requestContainerList(
     try {
       return await engine.docker.listContainers({ ...options, all: true });
     } catch (error) {
-      if (attempt === MAX_ATTEMPTS || !hasContainerVanished(error)) throw error;
+      if (attempt === MAX_ATTEMPTS || !isContainerVanishedError(error)) throw error;
     }
   }
 }
@@ -50,16 +50,16 @@ function listContainers(
 ): Promise<ContainerRow[]> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
   const send = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
-    const listed = await requestContainerList(engine, { filters, abortSignal });
+    const listEntries = await requestContainerList(engine, { filters, abortSignal });
     const rows = await Promise.all(
-      listed.map(async (info) => {
+      listEntries.map(async (info) => {
         const row = parseContainerRow(
-          await dropInheritedLabels(engine, withFixedAddresses(info, info.Labels)),
+          await dropInheritedLabels(engine, withPodmanFixedAddresses(info, info.Labels)),
         );
         return { ...row, createdAt: engine.toLocalTime(row.createdAt) };
       }),
     );
-    return rows.map((row) => withSharedNetwork(row, rows));
+    return rows.map((row) => withSharedNetworkFacts(row, rows));
   };
   return requestEngine(engine, what, send, { signal });
 }
@@ -77,7 +77,7 @@ async function dropInheritedLabels(
   engine: Engine,
   info: Dockerode.ContainerInfo,
 ): Promise<Dockerode.ContainerInfo> {
-  if (!hasOurLabels(info.Labels ?? {})) return info;
+  if (!hasTopologyLabLabels(info.Labels ?? {})) return info;
   const imageLabels = getOrCreate(labelsByImageId, info.ImageID, () => readImageLabels(engine, info.ImageID));
   return { ...info, Labels: withoutInheritedLabels(info.Labels, await imageLabels) };
 }
@@ -88,7 +88,7 @@ async function readImageLabels(engine: Engine, id: string): Promise<Labels> {
   } catch (error) {
     labelsByImageId.delete(id);
     // The image was removed by force while its container was stopped.
-    if (isNotFound(error)) return {};
+    if (isNotFoundError(error)) return {};
     throw error;
   }
 }

@@ -1,9 +1,9 @@
 import { parseMaskedLog } from '../../known-passwords';
 import { shortContainerId } from '../../model/format';
-import { lastRunEntries } from '../../model/parse/last-run';
+import { logEntriesSinceLastStart } from '../../model/parse/last-run';
 import { text } from '../../model/text';
 import { type Engine, isBuiltInEngine, requestEngine, requestEngineStream } from '../engine';
-import { combinedOutput, Demultiplexer } from '../exec/demux';
+import { demultiplexToText, StreamDemultiplexer } from '../exec/demux';
 import { inspectContainer } from './containers';
 
 interface LogOptions {
@@ -32,7 +32,7 @@ export async function followLogs(engine: Engine, id: string, options: LogOptions
   // A character may be split between two chunks, independently in each stream.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder(), plain: new TextDecoder() };
   const partialLines = { stdout: '', stderr: '', plain: '' };
-  const demultiplexer = new Demultiplexer((source, piece) => {
+  const demultiplexer = new StreamDemultiplexer((source, piece) => {
     // Only the new piece is searched: a long line comes in hundreds of them.
     const decoded = decoders[source].decode(piece, { stream: true });
     const end = decoded.lastIndexOf('\n') + 1;
@@ -68,13 +68,13 @@ export async function readLogTail(
   };
   const send = (abortSignal: AbortSignal): Promise<Buffer> =>
     engine.docker.getContainer(id).logs({ ...logOptions, abortSignal });
-  return combinedOutput(Buffer.from(await requestEngine(engine, what, send, { signal })));
+  return demultiplexToText(Buffer.from(await requestEngine(engine, what, send, { signal })));
 }
 
 const MAX_REPORTED_LINES = 6;
 
 /** The report about a server that was killed from outside. Its log and its options are not the cause. */
-export const KILLED_REPORT = 'it was killed (exit code 137)';
+export const KILLED_EXIT_REPORT = 'it was killed (exit code 137)';
 
 /**
  * Why a container's server exited, with the last lines of its log. Undefined while it is running.
@@ -87,7 +87,7 @@ export async function readExitReport(
 ): Promise<string | undefined> {
   const { State } = await inspectContainer(engine, id, signal);
   if ((State.Running && !State.Restarting) || State.Status === 'created') return undefined;
-  if (State.ExitCode === 137 && !State.OOMKilled) return KILLED_REPORT;
+  if (State.ExitCode === 137 && !State.OOMKilled) return KILLED_EXIT_REPORT;
   const logTail = await readLogTail(engine, id, 20, signal);
   const oom = State.OOMKilled ? ', out of memory' : '';
   return `ended with code ${State.ExitCode}${oom}: ${summarizeLogTail(logTail)}`;
@@ -96,8 +96,8 @@ export async function readExitReport(
 /** The end of a server's log without timestamps. Only the warnings (marked #) if there are any. */
 function summarizeLogTail(log: string): string {
   const allEntries = parseMaskedLog(log);
-  const run = lastRunEntries(allEntries);
-  const entries = run.length > 0 ? run : allEntries.slice(-1);
+  const entriesOfLastRun = logEntriesSinceLastStart(allEntries);
+  const entries = entriesOfLastRun.length > 0 ? entriesOfLastRun : allEntries.slice(-1);
   const warnings = entries.filter(({ level }) => level === 'warning');
   return (warnings.length > 0 ? warnings : entries)
     .slice(-MAX_REPORTED_LINES)

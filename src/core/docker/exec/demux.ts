@@ -9,7 +9,7 @@ const HEADER_BYTES = 8;
 const RUNTIME_ERROR_PREFIX = /^(OCI runtime exec failed|OCI runtime error|crun: |runc: )/;
 
 /** Whether output that should be the program's is really a message that it could not be run. */
-export function isRuntimeError(output: Buffer | string): boolean {
+export function isContainerRuntimeError(output: Buffer | string): boolean {
   return RUNTIME_ERROR_PREFIX.test(output.slice(0, 40).toString());
 }
 
@@ -19,11 +19,11 @@ export function isRuntimeError(output: Buffer | string): boolean {
  * and are never joined. If the first bytes are not a frame, the whole stream is plain text: the engine reports this way
  * that a program could not be run.
  */
-export class Demultiplexer {
+export class StreamDemultiplexer {
   private header = Buffer.alloc(0);
   private source: OutputSource | undefined;
   /** Bytes of the current frame still to come. */
-  private remaining = 0;
+  private remainingBytes = 0;
   private isFramed = false;
 
   constructor(private readonly onPiece: (source: OutputSource, piece: Buffer) => void) {}
@@ -40,11 +40,11 @@ export class Demultiplexer {
         rest = this.readHeader(rest);
         continue;
       }
-      const piece = rest.subarray(0, this.remaining);
+      const piece = rest.subarray(0, this.remainingBytes);
       rest = rest.subarray(piece.length);
-      this.remaining -= piece.length;
+      this.remainingBytes -= piece.length;
       const source = this.source;
-      if (this.remaining === 0) this.source = undefined;
+      if (this.remainingBytes === 0) this.source = undefined;
       this.onPiece(source, piece);
     }
   }
@@ -56,9 +56,9 @@ export class Demultiplexer {
   }
 
   private readHeader(chunk: Buffer): Buffer {
-    const missing = HEADER_BYTES - this.header.length;
-    this.header = Buffer.concat([this.header, chunk.subarray(0, missing)]);
-    const rest = chunk.subarray(missing);
+    const missingBytes = HEADER_BYTES - this.header.length;
+    this.header = Buffer.concat([this.header, chunk.subarray(0, missingBytes)]);
+    const rest = chunk.subarray(missingBytes);
     if (!looksFramed(this.header)) {
       if (this.isFramed) throw new Error('the engine sent a malformed stream');
       this.source = 'plain';
@@ -69,17 +69,17 @@ export class Demultiplexer {
     }
     if (this.header.length < HEADER_BYTES) return rest;
     this.isFramed = true;
-    this.remaining = this.header.readUInt32BE(4);
-    this.source = this.remaining === 0 ? undefined : this.header[0] === 2 ? 'stderr' : 'stdout';
+    this.remainingBytes = this.header.readUInt32BE(4);
+    this.source = this.remainingBytes === 0 ? undefined : this.header[0] === 2 ? 'stderr' : 'stdout';
     this.header = Buffer.alloc(0);
     return rest;
   }
 }
 
 /** The text of a whole stream, with its sources combined. It is decoded at once: the engine splits even characters. */
-export function combinedOutput(stream: Buffer): string {
+export function demultiplexToText(stream: Buffer): string {
   const pieces: Buffer[] = [];
-  new Demultiplexer((_, piece) => pieces.push(piece)).write(stream);
+  new StreamDemultiplexer((_, piece) => pieces.push(piece)).write(stream);
   return Buffer.concat(pieces).toString('utf8');
 }
 

@@ -1,7 +1,7 @@
 import { addAbortSignal, type Readable, type Writable } from 'node:stream';
 import { throwIfCancelled } from '../../model/failure';
 import { type Engine, requestEngine } from '../engine';
-import { Demultiplexer } from './demux';
+import { StreamDemultiplexer } from './demux';
 import { execFailedText, startExec, waitForExitCode } from './exec';
 import { FramedInput, withFramedInput } from './framed-input';
 
@@ -36,7 +36,7 @@ export async function execWithStreams(
   if (firstInput !== undefined) input.write(firstInput);
   stdin?.pipe(input);
   let lastWrite: Promise<unknown> | undefined;
-  const demultiplexer = new Demultiplexer((source, piece) => {
+  const demultiplexer = new StreamDemultiplexer((source, piece) => {
     lastWrite = new Promise((resolve) => (source === 'stdout' ? stdout : stderr).write(piece, resolve));
   });
   try {

@@ -8,9 +8,9 @@ import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { SocketLike } from '../../socket-like';
 import { withTimeout } from '../../time-limits';
-import { type Engine, type EngineRequestOptions, engineNotResponding, requestEngine } from '../engine';
+import { type Engine, type EngineRequestOptions, engineNotRespondingText, requestEngine } from '../engine';
 import { engineErrorMessage, ignoreNotFound } from '../engine-errors';
-import { Demultiplexer, isRuntimeError, type OutputSource } from './demux';
+import { isContainerRuntimeError, type OutputSource, StreamDemultiplexer } from './demux';
 
 interface ExecResult {
   /** 126 or 127 if the program could not be run; `stderr` then has the engine's message. */
@@ -65,7 +65,7 @@ export function execInContainer(
     const { exec: createdExec, stream } = await startExec(engine, id, cmd, abortSignal, execOptions);
     abortSignal.addEventListener('abort', () => stream.destroy(), { once: true });
     const chunks: Record<'stdout' | 'stderr', Buffer[]> = { stdout: [], stderr: [] };
-    const demultiplexer = new Demultiplexer((source, piece) => {
+    const demultiplexer = new StreamDemultiplexer((source, piece) => {
       chunks[source === 'stdout' ? 'stdout' : 'stderr'].push(piece);
     });
     for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
@@ -73,7 +73,7 @@ export function execInContainer(
     const exitCode = await waitForExitCode(createdExec, abortSignal);
     const stdout = Buffer.concat(chunks.stdout).toString();
     const stderr = Buffer.concat(chunks.stderr).toString();
-    const failedToStart = exitCode >= 126 && isRuntimeError(stdout);
+    const failedToStart = exitCode >= 126 && isContainerRuntimeError(stdout);
     return failedToStart ? { exitCode, stdout: '', stderr: stderr + stdout } : { exitCode, stdout, stderr };
   };
   return requestEngine(engine, execFailedText(id, cmd), run, options);
@@ -101,7 +101,7 @@ const MAX_STDERR_LENGTH = 4000;
 
 /** A program in a container, with its standard input and output combined into one binary-safe stream. */
 class ExecStream extends SocketLike {
-  private readonly demultiplexer: Demultiplexer;
+  private readonly demultiplexer: StreamDemultiplexer;
   /** The end of the program's standard error. */
   stderr = '';
   private engineMessage = '';
@@ -112,7 +112,7 @@ class ExecStream extends SocketLike {
     readonly execId: string,
   ) {
     super();
-    this.demultiplexer = new Demultiplexer((source, piece) => this.onPiece(source, piece));
+    this.demultiplexer = new StreamDemultiplexer((source, piece) => this.onPiece(source, piece));
     connection.on('data', (chunk: Buffer) => {
       try {
         this.demultiplexer.write(chunk);
@@ -130,7 +130,11 @@ class ExecStream extends SocketLike {
   private onPiece(source: OutputSource, piece: Buffer): void {
     if (source === 'stderr') {
       this.stderr = (this.stderr + piece.toString()).slice(-MAX_STDERR_LENGTH);
-    } else if (source === 'plain' || this.engineMessage || (!this.hasOutput && isRuntimeError(piece))) {
+    } else if (
+      source === 'plain' ||
+      this.engineMessage ||
+      (!this.hasOutput && isContainerRuntimeError(piece))
+    ) {
       this.engineMessage = (this.engineMessage + piece.toString()).slice(-MAX_STDERR_LENGTH);
     } else {
       this.hasOutput = true;
@@ -186,7 +190,8 @@ export async function openExec(
 export async function isExecRunning(engine: Engine, execId: string): Promise<boolean> {
   const send = (abortSignal: AbortSignal) => engine.docker.getExec(execId).inspect({ abortSignal });
   return (
-    (await requestEngine(engine, engineNotResponding(engine), send).catch(ignoreNotFound))?.Running === true
+    (await requestEngine(engine, engineNotRespondingText(engine), send).catch(ignoreNotFound))?.Running ===
+    true
   );
 }
 
@@ -195,7 +200,7 @@ export async function isExecRunning(engine: Engine, execId: string): Promise<boo
  * exit.
  * @throws Failure, Cancelled; ExecError if it cannot be run; an AbortError if it does not exit in time
  */
-export async function execCommands(
+export async function execWithStdinCommands(
   engine: Engine,
   id: string,
   cmd: readonly string[],
@@ -215,7 +220,7 @@ export async function execCommands(
  * @param host the address to connect to from inside the container; its loopback address by default
  * @throws Failure if the container is not running.
  */
-export function openTunnel(
+export function openExecTunnel(
   engine: Engine,
   containerId: string,
   port: number,
@@ -232,7 +237,7 @@ const PROBE_TIMEOUT_SECONDS = 2;
  * @returns why there was no response; undefined if there was one, even a refusal, or if the image has no program to try with
  * @throws Failure if the container is not running; Cancelled.
  */
-export async function probePort(
+export async function probePortFromContainer(
   engine: Engine,
   containerId: string,
   host: string,

@@ -33,7 +33,7 @@ const KILL_MARKED_SCRIPT = 'for p in $(grep -ls "$0" /proc/[0-9]*/environ | cut 
  * Runs a program in a running container with a terminal, as `docker exec -it` does.
  * @throws Failure, Cancelled.
  */
-export async function openTerminal(
+export async function openContainerTerminal(
   engine: Engine,
   id: string,
   command: readonly string[],

@@ -7,7 +7,13 @@ import { posix } from 'node:path';
 import type { FileOwner } from '../../model/util/tar-file';
 import { isPodman } from '../connection/podman';
 import { type Engine, requestEngine } from '../engine';
-import { type ContainerPath, putFiles, readFailedText, readTarHeader, runScriptOnPath } from './files';
+import {
+  type ContainerPath,
+  fileReadFailedText,
+  readTarHeader,
+  runScriptOnPath,
+  writeContainerFiles,
+} from './files';
 import type { UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
@@ -33,8 +39,8 @@ export async function replaceContainerFile(
   signal?: AbortSignal,
 ): Promise<void> {
   const owner = await readOwnerOnPodman({ engine, containerId, path, signal });
-  const changed = { ...file, ...owner, path: posix.basename(path), content };
-  await putFiles(engine, containerId, posix.dirname(path), [changed], { signal });
+  const updatedFile = { ...file, ...owner, path: posix.basename(path), content };
+  await writeContainerFiles(engine, containerId, posix.dirname(path), [updatedFile], { signal });
 }
 
 /** A file that is neither in a volume nor in the image was probably written by the owner of its folder. */
@@ -43,7 +49,7 @@ const STAT_OWNER_SCRIPT = 'stat -c %u:%g "$1" 2>/dev/null || stat -c %u:%g "$(di
 /** Undefined on other engines, and if the image has no `stat`. */
 async function readOwnerOnPodman(source: ContainerPath): Promise<FileOwner | undefined> {
   const { engine, containerId, path, signal } = source;
-  const what = readFailedText(path, containerId);
+  const what = fileReadFailedText(path, containerId);
   if (!(await requestEngine(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
     return undefined;
   const [, uid, gid] =

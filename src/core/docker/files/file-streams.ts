@@ -38,8 +38,8 @@ export function uploadFile(
   const command = ['sh', '-c', 'head -c "$0" > "$1" && stat -c %s "$1"', String(bytes), path];
   return withExecStream(engine, containerId, command, signal, async (stream) => {
     content.on('error', (error) => stream.destroy(error)).pipe(stream, { end: false });
-    const written = Number(await readText(stream));
-    if (written !== bytes) throw new Error(`only ${written} of ${bytes} bytes arrived`);
+    const writtenBytes = Number(await readText(stream));
+    if (writtenBytes !== bytes) throw new Error(`only ${writtenBytes} of ${bytes} bytes arrived`);
   }).finally(() => content.destroy());
 }
 
@@ -53,7 +53,7 @@ export const downloadFile = (
 ): Promise<void> => withExecStream(engine, containerId, ['cat', path], signal, consume);
 
 /** The SHA-256 of a file in a running container, in hexadecimal. */
-export async function fileChecksum(
+export async function readFileChecksum(
   engine: Engine,
   containerId: string,
   path: string,

@@ -9,7 +9,13 @@ import { inspectContainer } from '../containers/containers';
 import { runInTemporaryContainer } from '../containers/helper-container';
 import { type Engine, requestEngine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { beginningOfFile, firstHeader, packFiles, type UnpackedFile, unpackFiles } from './tar';
+import {
+  packTarFiles,
+  type UnpackedFile,
+  unpackFirstFileBeginning,
+  unpackFirstTarHeader,
+  unpackTarFiles,
+} from './tar';
 
 /** Files read from containers are small; anything larger is not what we expected. Bytes. */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
@@ -26,19 +32,19 @@ export interface ContainerPath {
  * Writes files below an existing folder of a container, including in named volumes. The container need not be running.
  * @throws Failure, Cancelled.
  */
-export async function putFiles(
+export async function writeContainerFiles(
   engine: Engine,
   containerId: string,
   directory: string,
   files: readonly TarFile[],
   options: { readonly folders?: readonly TarFolder[]; readonly signal?: AbortSignal } = {},
 ): Promise<void> {
-  const archive = await packFiles(files, options.folders);
+  const archive = await packTarFiles(files, options.folders);
   const send = async (abortSignal: AbortSignal): Promise<void> => {
     const archiveOptions = { path: directory, abortSignal };
     await engine.docker.getContainer(containerId).putArchive(archive, archiveOptions);
   };
-  await requestEngine(engine, writeFailedText(directory, containerId), send, { signal: options.signal });
+  await requestEngine(engine, fileWriteFailedText(directory, containerId), send, { signal: options.signal });
 }
 
 /**
@@ -53,7 +59,7 @@ export async function readContainerFile(
 ): Promise<Buffer | undefined> {
   const entry = await readPath({ engine, containerId, path, signal });
   if (entry && !entry.file)
-    throw new Failure(readFailedText(path, containerId), { why: 'it is not a regular file' });
+    throw new Failure(fileReadFailedText(path, containerId), { why: 'it is not a regular file' });
   return entry?.file?.content;
 }
 
@@ -61,7 +67,7 @@ export async function readContainerFile(
  * A file with its owner and mode, or undefined if it does not exist or is not a regular file (such as a link).
  * @throws Failure, Cancelled.
  */
-export async function readPlainFile(
+export async function readRegularFile(
   engine: Engine,
   containerId: string,
   path: string,
@@ -75,10 +81,10 @@ export async function readPlainFile(
  * @throws Failure, Cancelled
  */
 export const readTarHeader = (source: ContainerPath): Promise<TarHeader | undefined> =>
-  readArchive(source, BEGINNING_BYTES, firstHeader);
+  readArchive(source, BEGINNING_BYTES, unpackFirstTarHeader);
 
 /** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
-export const readModifiedAt = (
+export const readFileModifiedTime = (
   engine: Engine,
   containerId: string,
   path: string,
@@ -90,18 +96,18 @@ export const readModifiedAt = (
  * under their real paths, so nothing is known about a file behind a link.
  * @throws Failure
  */
-export async function readImageFile(
+export async function readFileIfUnchangedFromImage(
   engine: Engine,
   containerId: string,
   path: string,
 ): Promise<UnpackedFile | undefined> {
   const changes: readonly { Path: string }[] | null = await requestEngine(
     engine,
-    readFailedText(path, containerId),
+    fileReadFailedText(path, containerId),
     () => engine.docker.getContainer(containerId).changes(),
   );
   if (changes?.some(({ Path }) => Path === path)) return undefined;
-  const file = await readPlainFile(engine, containerId, path);
+  const file = await readRegularFile(engine, containerId, path);
   for (let end = path.indexOf('/', 1); file && end > 0; end = path.indexOf('/', end + 1))
     if ((await readTarHeader({ engine, containerId, path: path.slice(0, end) }))?.type !== 'directory')
       return undefined;
@@ -113,10 +119,10 @@ const readPath = (source: ContainerPath): Promise<{ file: UnpackedFile | undefin
     file: await readMountedFile(source, error),
   }));
 
-export const writeFailedText = (path: string, containerId: string): Text =>
+export const fileWriteFailedText = (path: string, containerId: string): Text =>
   text('Files could not be copied to {0} in container {1}', path, shortContainerId(containerId));
 
-export const readFailedText = (path: string, containerId: string) =>
+export const fileReadFailedText = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));
 
 /**
@@ -140,7 +146,7 @@ function readArchive<T>(
     }
     return unpack(Buffer.concat(chunks));
   };
-  return requestEngine(engine, readFailedText(path, containerId), send, { signal }).catch(ignoreNotFound);
+  return requestEngine(engine, fileReadFailedText(path, containerId), send, { signal }).catch(ignoreNotFound);
 }
 
 /** The entry at a path. `file` is undefined if it is not a regular file. */
@@ -148,7 +154,7 @@ async function unpackPath(archive: Buffer): Promise<{ file: UnpackedFile | undef
   if (archive.length > MAX_FILE_BYTES)
     throw new Error(`it is larger than ${MAX_FILE_BYTES / 1024 / 1024} MB`);
   // Files in a folder have the folder's name in front of theirs.
-  return { file: (await unpackFiles(archive)).find((one) => !one.path.includes('/')) };
+  return { file: (await unpackTarFiles(archive)).find((one) => !one.path.includes('/')) };
 }
 
 /** How much of the archive is read by default if a file's beginning is wanted, bytes. */
@@ -165,7 +171,7 @@ export async function readFileBeginning(
   signal?: AbortSignal,
   archiveBytes = BEGINNING_BYTES,
 ): Promise<Buffer | undefined> {
-  return readArchive({ engine, containerId, path, signal }, archiveBytes, beginningOfFile);
+  return readArchive({ engine, containerId, path, signal }, archiveBytes, unpackFirstFileBeginning);
 }
 
 /** Allows for files of several gigabytes, which pass through the engine's connection. */
@@ -201,12 +207,18 @@ export const readFileSize = async (
 ): Promise<number> => (await requestStat({ engine, containerId, path, signal })).bytes;
 
 /** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
-export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
-  (await requestStat({ engine, containerId, path })).isFolder;
+export const isContainerFolder = async (
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<boolean> => (await requestStat({ engine, containerId, path })).isFolder;
 
 /** Undefined if nothing is there. The container need not be running. @throws Failure */
-export const statFile = (engine: Engine, containerId: string, path: string): Promise<FileStat | undefined> =>
-  requestStat({ engine, containerId, path }).catch(ignoreNotFound);
+export const statContainerFile = (
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<FileStat | undefined> => requestStat({ engine, containerId, path }).catch(ignoreNotFound);
 
 interface FileStat {
   readonly bytes: number;
@@ -229,7 +241,7 @@ function requestStat({ engine, containerId, path, signal }: ContainerPath): Prom
     if (typeof size !== 'number') throw new Error('the engine did not report its size');
     return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE_BIT, changedAt: Date.parse(String(mtime)) };
   };
-  return requestEngine(engine, readFailedText(path, containerId), send, { signal });
+  return requestEngine(engine, fileReadFailedText(path, containerId), send, { signal });
 }
 
 /** Podman takes every mount of a stopped container for a folder, so it cannot archive a file that is mounted by itself. */

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { causedBy, Failure } from '../../model/failure';
+import { causeOptionsOf, Failure } from '../../model/failure';
 import type { Engine } from '../engine';
 import { openExec } from '../exec/exec';
-import { writeFailedText } from './files';
+import { fileWriteFailedText } from './files';
 
 /**
  * Takes one step for each line of input, and cleans up when the input ends, as it does when our process dies. The file
@@ -34,10 +34,10 @@ export interface StagedFile {
 }
 
 /** Copies a file into a running container. It is released if this process dies. @throws Failure, Cancelled */
-export async function stageFile(
+export async function stageFileInContainer(
   engine: Engine,
   source: { readonly name: string; copyTo(folder: string): Promise<void> },
-  destination: { readonly container: string; readonly path: string; readonly stays: boolean },
+  destination: { readonly container: string; readonly path: string; readonly keepAfterRelease: boolean },
   signal: AbortSignal,
 ): Promise<StagedFile> {
   const suffix = randomUUID();
@@ -47,7 +47,7 @@ export async function stageFile(
     STAGING_SCRIPT,
     source.name,
     destination.path,
-    String(destination.stays),
+    String(destination.keepAfterRelease),
     suffix,
   ];
   const shell = await openExec(engine, destination.container, command, { signal });
@@ -59,7 +59,7 @@ export async function stageFile(
       if (input) shell.write(input);
       if ((await replies.next()).done) throw new Error(shell.stderr.trim() || 'its shell has ended');
     } catch (error) {
-      throw new Failure(writeFailedText(destination.path, destination.container), causedBy(error));
+      throw new Failure(fileWriteFailedText(destination.path, destination.container), causeOptionsOf(error));
     } finally {
       clearTimeout(timer);
     }

@@ -9,7 +9,7 @@ export interface UnpackedFile extends TarFile {
 const loadTar = (): Promise<typeof import('modern-tar')> => import('modern-tar');
 
 /** Packs small files into an archive, after the folders. */
-export async function packFiles(
+export async function packTarFiles(
   files: readonly TarFile[],
   folders: readonly TarFolder[] = [],
 ): Promise<Buffer> {
@@ -32,7 +32,7 @@ const entriesIn = async (archive: Buffer): Promise<ParsedTarEntryWithData[]> =>
   (await loadTar()).unpackTar(archive);
 
 /** The regular files in an archive, without links and folders. @throws Error if the archive is truncated */
-export async function unpackFiles(archive: Buffer): Promise<UnpackedFile[]> {
+export async function unpackTarFiles(archive: Buffer): Promise<UnpackedFile[]> {
   const entries = await entriesIn(archive);
   // The library's strict mode would also demand the marker at the end, which an archive may lack.
   if (archive.length % 512 !== 0 || entries.some(({ header, data = [] }) => data.length < header.size))
@@ -43,13 +43,13 @@ export async function unpackFiles(archive: Buffer): Promise<UnpackedFile[]> {
 }
 
 /** The content of the first regular file in an archive of which only the beginning was read. */
-export async function beginningOfFile(archive: Buffer): Promise<Buffer | undefined> {
+export async function unpackFirstFileBeginning(archive: Buffer): Promise<Buffer | undefined> {
   const file = (await entriesIn(archive)).find(({ header }) => header.type === 'file');
   return file && Buffer.from(file.data ?? []);
 }
 
 /** The header of an archive's first entry. @throws Error if the archive ends before that */
-export async function firstHeader(archive: Buffer): Promise<TarHeader> {
+export async function unpackFirstTarHeader(archive: Buffer): Promise<TarHeader> {
   const [first] = await entriesIn(archive);
   if (!first) throw new Error('the archive is truncated');
   return first.header;

@@ -1,6 +1,6 @@
 import { ignoreFailure } from '../../model/failure';
 import type { Engine } from '../engine';
-import { readPlainFile, statFile } from './files';
+import { readRegularFile, statContainerFile } from './files';
 
 /** Times of change may be rounded to seconds, so a file that is younger than this could change again unnoticed. */
 const MTIME_TOLERANCE_MS = 2000;
@@ -14,23 +14,23 @@ const cache = new Map<string, { readonly version: string; readonly text: string 
  * process for each transfer, which costs several times more than asking for those.
  * @throws Failure
  */
-export async function readFileCached(
+export async function readContainerFileCached(
   engine: Engine,
   containerId: string,
   path: string,
 ): Promise<string | undefined> {
-  const settledBefore = Date.now() - MTIME_TOLERANCE_MS;
+  const cacheableIfChangedBefore = Date.now() - MTIME_TOLERANCE_MS;
   // If this fails, the read below either finds another way to the file, or reports the failure.
-  const stat = await statFile(engine, containerId, path).catch(ignoreFailure);
+  const stat = await statContainerFile(engine, containerId, path).catch(ignoreFailure);
   const key = `${containerId}:${path}`;
   const version = `${stat?.bytes} ${stat?.changedAt}`;
   const cached = cache.get(key);
   if (cached?.version === version) return cached.text;
   cache.delete(key);
-  const text = (await readPlainFile(engine, containerId, path))?.content.toString('utf8');
+  const text = (await readRegularFile(engine, containerId, path))?.content.toString('utf8');
   // The server writes by the engine's clock, and we write by ours.
   const changedAt = stat ? Math.max(stat.changedAt, engine.toLocalTime(stat.changedAt)) : Number.NaN;
-  if (text !== undefined && changedAt < settledBefore) {
+  if (text !== undefined && changedAt < cacheableIfChangedBefore) {
     if (cache.size >= MAX_CACHED_FILES) cache.clear();
     cache.set(key, { version, text });
   }

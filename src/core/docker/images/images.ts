@@ -59,7 +59,7 @@ export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal):
 }
 
 /** Where the COPY and ADD steps of an image have put their files. @throws Failure */
-export function listCopiedPaths(engine: Engine, ref: string): Promise<string[]> {
+export function listImageCopyTargets(engine: Engine, ref: string): Promise<string[]> {
   const send = async (): Promise<string[]> => {
     const steps: { CreatedBy: string }[] = await engine.docker.getImage(ref).history();
     // BuildKit keeps the source, which names the file if the target is a folder. The older builder has only a hash.
@@ -96,13 +96,13 @@ export async function copyImage(from: Engine, to: Engine, ref: string, signal?: 
     const archive = await from.docker.getImage(ref).get();
     addAbortSignal(abortSignal, archive as Readable);
     const response = await to.docker.loadImage(archive);
-    for await (const line of readNdjson(response as Readable)) assertNoErrorLine(line);
+    for await (const line of readNdjson(response as Readable)) assertNoErrorInProgressLine(line);
   };
   await requestEngine(to, what, copy, { signal, timeoutMs: COPY_TIMEOUT_MS });
 }
 
 /** Errors arrive as an ordinary line, after HTTP status 200. */
-export function assertNoErrorLine(line: unknown): void {
+export function assertNoErrorInProgressLine(line: unknown): void {
   if (!isRecord(line)) return;
   const detail = line.errorDetail;
   if (isRecord(detail) && 'message' in detail) throw new Error(String(detail.message));

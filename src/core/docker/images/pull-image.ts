@@ -1,17 +1,23 @@
 import { homedir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
-import { Cancelled, errorMessage, Failure, type FailureAction } from '../../model/failure';
+import { Cancelled, errorMessage, Failure, type FailureRemedy } from '../../model/failure';
 import { OFFICIAL_IMAGES, serverImagesAmong } from '../../model/images/official-images';
 import { joinTexts, type Text, text } from '../../model/text';
-import { userAction } from '../../model/user-actions';
+import { userActionTitle } from '../../model/user-actions';
 import { isRecord } from '../../model/util/json';
 import { startTimeout } from '../../time-limits';
 import { type Engine, requestEngine, requestEngineStream, TimedOut } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
-import { assertNoErrorLine, hasImage, inspectImage, listLocalImages, listRegistryMirrors } from './images';
+import {
+  assertNoErrorInProgressLine,
+  hasImage,
+  inspectImage,
+  listLocalImages,
+  listRegistryMirrors,
+} from './images';
 import { findRegistryLogin } from './registry-login';
-import { mirroredNames, nameOnHub, readRegistryPrefix } from './registry-prefix';
+import { dockerHubNameOf, imageNamesOnMirror, readRegistryPrefix } from './registry-prefix';
 
 /** How long an engine may be silent during a pull. */
 const IDLE_TIMEOUT_MS = 120_000;
@@ -29,12 +35,12 @@ interface PullOptions {
  */
 export async function pullImage(engine: Engine, image: string, options: PullOptions = {}): Promise<void> {
   // No image can be given a digest as its name.
-  const name = image.includes('@') ? undefined : nameOnHub(withTag(image));
+  const name = image.includes('@') ? undefined : dockerHubNameOf(withTag(image));
   if (name === undefined) return pullFromRegistry(engine, image, options);
   const prefix = readRegistryPrefix();
   try {
     if (prefix === undefined) await pullFromRegistry(engine, image, options);
-    else await pullFromMirror(engine, image, mirroredNames(prefix, name), options);
+    else await pullFromMirror(engine, image, imageNamesOnMirror(prefix, name), options);
   } catch (error) {
     throw error instanceof Failure ? await withPullAdvice(engine, name, error, prefix) : error;
   }
@@ -44,7 +50,7 @@ export async function pullImage(engine: Engine, image: string, options: PullOpti
 const NO_SUCH_IMAGE =
   /not found|(?:manifest|name) unknown|repository does not exist|invalid reference format/i;
 
-const DENIED = /denied|unauthorized|forbidden/i;
+const ACCESS_DENIED = /denied|unauthorized|forbidden/i;
 
 /** How many of the engine's own images a failure names. */
 const MAX_SUGGESTED_IMAGES = 3;
@@ -68,10 +74,10 @@ async function withPullAdvice(
   const isOfficial = OFFICIAL_IMAGES.includes(name);
   const isMirrored = prefix === undefined && mirrors.length > 0;
   if (prefix === undefined && !isMirrored && !isOfficial && NO_SUCH_IMAGE.test(why)) return failure;
-  const suggestsWrongName = NO_SUCH_IMAGE.test(why) || DENIED.test(why);
+  const suggestsWrongName = NO_SUCH_IMAGE.test(why) || ACCESS_DENIED.test(why);
   // An engine that has just listed its mirrors is running, so it was the mirrors that did not respond.
-  const isMirrorSilent = isMirrored && remedies.includes('chooseContext');
-  const action = userAction('registryPrefix');
+  const isMirrorUnresponsive = isMirrored && remedies.includes('chooseContext');
+  const action = userActionTitle('registryPrefix');
   const mirrorAdvice = prefix
     ? text('The registry prefix is {0}. Use {1} to change it.', prefix, action)
     : isMirrored
@@ -83,7 +89,7 @@ async function withPullAdvice(
       : text('If your network blocks Docker Hub, use {0} to pull from a mirror.', action);
   const localImages = serverImagesAmong(images).slice(0, MAX_SUGGESTED_IMAGES);
   const sentences = [
-    isOfficial && suggestsWrongName ? text('The name is right.') : isMirrorSilent ? undefined : next,
+    isOfficial && suggestsWrongName ? text('The name is right.') : isMirrorUnresponsive ? undefined : next,
     mirrorAdvice,
     localImages.length > 0
       ? text('Or choose an image that this engine has already: {0}.', localImages.join(', '))
@@ -93,10 +99,10 @@ async function withPullAdvice(
     why,
     next: joinTexts(sentences, ' '),
     remedies: [
-      ...new Set<FailureAction>([
+      ...new Set<FailureRemedy>([
         'setRegistryPrefix',
         ...(localImages.length > 0 ? (['chooseImage'] as const) : []),
-        ...remedies.filter((one) => !(isMirrorSilent && one === 'chooseContext')),
+        ...remedies.filter((one) => !(isMirrorUnresponsive && one === 'chooseContext')),
       ]),
     ],
     cause: failure.cause,
@@ -115,7 +121,7 @@ async function pullFromMirror(
     await pullFromRegistry(engine, mirroredName, options);
   } catch (error) {
     const why = error instanceof Failure ? (error.why ?? '') : '';
-    if (otherNames.length === 0 || !(NO_SUCH_IMAGE.test(why) || DENIED.test(why))) throw error;
+    if (otherNames.length === 0 || !(NO_SUCH_IMAGE.test(why) || ACCESS_DENIED.test(why))) throw error;
     // The first name is the usual one, so its failure says more.
     return pullFromMirror(engine, image, otherNames, options).catch((secondError: unknown) => {
       throw secondError instanceof Failure && NO_SUCH_IMAGE.test(secondError.why ?? '') ? error : secondError;
@@ -123,12 +129,13 @@ async function pullFromMirror(
   }
   const [, repo = '', tag = ''] = /^(.*):([^:]*)$/.exec(withTag(image)) ?? [];
   const what = text('Image {0} could not be renamed to {1}', mirroredName, image);
-  const pulled = engine.docker.getImage(mirroredName);
+  const pulledImage = engine.docker.getImage(mirroredName);
   // Another process may have renamed it already.
-  await requestEngine(engine, what, () => pulled.tag({ repo, tag }), { signal }).catch(ignoreNotFound);
+  await requestEngine(engine, what, () => pulledImage.tag({ repo, tag }), { signal }).catch(ignoreNotFound);
   await inspectImage(engine, image, signal);
   // The mirror's name would be offered for new topologies, and get into their files.
-  if (!wasPresent) await requestEngine(engine, what, () => pulled.remove(), { signal }).catch(ignoreNotFound);
+  if (!wasPresent)
+    await requestEngine(engine, what, () => pulledImage.remove(), { signal }).catch(ignoreNotFound);
 }
 
 /**
@@ -159,7 +166,7 @@ async function pullFromRegistry(engine: Engine, ref: string, options: PullOption
     resetIdleTimer();
     for await (const line of readNdjson(stream)) {
       resetIdleTimer();
-      assertNoErrorLine(line);
+      assertNoErrorInProgressLine(line);
       progress.update(line);
       onProgress?.(...progress.report());
     }

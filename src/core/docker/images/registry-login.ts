@@ -55,10 +55,10 @@ export function registryOf(image: string): string {
 
 const hostOf = (address: string): string => address.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
 
-function readLogin(stored: unknown, serveraddress: string): RegistryLogin | undefined {
+function readLogin(authEntry: unknown, serveraddress: string): RegistryLogin | undefined {
   const [, username, password] =
-    /^([^:]*):(.*)$/s.exec(decodeBase64(getStringProperty(stored, 'auth') ?? '')) ?? [];
-  const identitytoken = getStringProperty(stored, 'identitytoken');
+    /^([^:]*):(.*)$/s.exec(decodeBase64(getStringProperty(authEntry, 'auth') ?? '')) ?? [];
+  const identitytoken = getStringProperty(authEntry, 'identitytoken');
   if (!username && !identitytoken) return undefined;
   return { serveraddress, ...(identitytoken ? { identitytoken } : { username, password }) };
 }

@@ -42,7 +42,7 @@ export function readRegistryPrefix(): string | undefined {
 }
 
 /** An image's name within Docker Hub; undefined if it is in another registry. */
-export function nameOnHub(image: string): string | undefined {
+export function dockerHubNameOf(image: string): string | undefined {
   const name = image.replace(/^(?:index\.|registry-1\.)?docker\.io\//, '');
   return /^(?:[^/]*[.:][^/]*|localhost)\//.test(name) ? undefined : name.replace(/^library\/(?!.*\/)/, '');
 }
@@ -51,5 +51,5 @@ export function nameOnHub(image: string): string | undefined {
  * Where a mirror may have an image of Docker Hub. Caches keep official images under `library/`, as Docker Hub does; those
  * who push a copy by hand mostly leave that out.
  */
-export const mirroredNames = (prefix: string, name: string): string[] =>
+export const imageNamesOnMirror = (prefix: string, name: string): string[] =>
   name.includes('/') ? [`${prefix}/${name}`] : [`${prefix}/library/${name}`, `${prefix}/${name}`];

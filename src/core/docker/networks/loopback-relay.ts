@@ -1,4 +1,4 @@
-import { START_RELAY_COMMAND } from '../../model/config/loopback-relay';
+import { START_LOOPBACK_RELAY_COMMAND } from '../../model/config/loopback-relay';
 import type { Engine } from '../engine';
 import { execInContainer } from '../exec/exec';
 
@@ -7,6 +7,6 @@ import { execInContainer } from '../exec/exec';
  * @returns false if the image cannot run it
  * @throws Failure, Cancelled
  */
-export async function startRelay(engine: Engine, id: string, signal: AbortSignal): Promise<boolean> {
-  return (await execInContainer(engine, id, START_RELAY_COMMAND, { signal })).exitCode === 0;
+export async function startLoopbackRelay(engine: Engine, id: string, signal: AbortSignal): Promise<boolean> {
+  return (await execInContainer(engine, id, START_LOOPBACK_RELAY_COMMAND, { signal })).exitCode === 0;
 }

@@ -6,7 +6,7 @@ import { LABEL } from '../../stored/labels';
 import { cancelableDelay } from '../../wait';
 import { inspectContainer } from '../containers/containers';
 import { type Engine, requestEngine } from '../engine';
-import { engineErrorMessage, ignoreNotFound, isEngineErrorResponse, isNotFound } from '../engine-errors';
+import { engineErrorMessage, ignoreNotFound, isEngineErrorResponse, isNotFoundError } from '../engine-errors';
 
 /** An IPv4 network and its addresses currently in use. */
 interface NetworkAddresses extends SubnetConfig {
@@ -79,7 +79,7 @@ export async function connectNetwork(
   try {
     await requestEngine(engine, what, send, { signal });
   } catch (error) {
-    if (!isEngineErrorResponse(error) || isNotFound(error)) throw error;
+    if (!isEngineErrorResponse(error) || isNotFoundError(error)) throw error;
     if ((await readAttachedNetworks(engine, containerId)).get(network)?.address) return;
     if (address === undefined || !ADDRESS_UNAVAILABLE_ERROR.test(engineErrorMessage(error))) throw error;
     await connectNetwork(engine, containerId, network, { aliases }, signal);
@@ -269,14 +269,14 @@ export async function reconnectNetworks(
  * Connects a stopped container to the network that now has this name, in place of the one that had it before.
  * @throws Failure
  */
-export async function moveToNetwork(
+export async function reconnectToRecreatedNetwork(
   engine: Engine,
   containerId: string,
   network: string,
   endpoint: NetworkEndpoint,
 ): Promise<void> {
-  const former = (await readAttachedNetworks(engine, containerId)).get(network);
-  if (former) await disconnectNetworks(engine, containerId, new Map([[network, former]]));
+  const formerEndpoint = (await readAttachedNetworks(engine, containerId)).get(network);
+  if (formerEndpoint) await disconnectNetworks(engine, containerId, new Map([[network, formerEndpoint]]));
   await connectNetwork(engine, containerId, network, endpoint);
 }
 
@@ -322,7 +322,7 @@ export function listTopologyNetworks(engine: Engine, signal?: AbortSignal): Prom
 }
 
 /** The addresses that the engine's host has on its bridge networks. @throws Failure */
-export function listGateways(engine: Engine): Promise<{ address: string; subnet: string }[]> {
+export function listBridgeGateways(engine: Engine): Promise<{ address: string; subnet: string }[]> {
   const what = text('The networks of "{0}" could not be listed', engine.name);
   return requestEngine(engine, what, async (abortSignal) => {
     const rows = await engine.docker.listNetworks({ abortSignal });

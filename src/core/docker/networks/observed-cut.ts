@@ -8,12 +8,12 @@ import { execInContainer } from '../exec/exec';
  * Where a server listens instead of 127.0.0.1 while `bind` cuts it off. Programs in its container still reach it there,
  * and the address tells our setting from a user's.
  */
-export const PARTITION_LOOPBACK = '127.0.0.86';
+export const PARTITION_LOOPBACK_IP = '127.0.0.86';
 
-export interface ObservedCut {
+export interface ObservedNetworkCut {
   /** The addresses to which the container has a rejecting route. */
   readonly blocked: readonly string[];
-  /** Whether the server listens on {@link PARTITION_LOOPBACK}. */
+  /** Whether the server listens on {@link PARTITION_LOOPBACK_IP}. */
   readonly usesBind: boolean;
 }
 
@@ -25,29 +25,29 @@ const TCP_LISTEN = '0A';
 const parseHexAddress = (hex: string): string => Buffer.from(hex, 'hex').reverse().join('.');
 
 /** @param tables the contents of /proc/net/route and /proc/net/tcp */
-export function parseCut(tables: string, port: number): ObservedCut {
+export function parseNetworkCut(tables: string, port: number): ObservedNetworkCut {
   const rows = tables.split('\n').map((line) => line.trim().split(/\s+/));
-  const blocked = rows.flatMap(([, destination = '', , flags = '', , , , mask]) =>
+  const blockedAddresses = rows.flatMap(([, destination = '', , flags = '', , , , mask]) =>
     mask === 'FFFFFFFF' && Number.parseInt(flags, 16) & RTF_REJECT ? [parseHexAddress(destination)] : [],
   );
-  const usesBind = rows.some(([, local = '', , state]) => {
+  const isCutByBind = rows.some(([, local = '', , state]) => {
     const [address = '', hexPort = ''] = local.split(':');
     return (
       state === TCP_LISTEN &&
-      parseHexAddress(address) === PARTITION_LOOPBACK &&
+      parseHexAddress(address) === PARTITION_LOOPBACK_IP &&
       Number.parseInt(hexPort, 16) === port
     );
   });
-  return { blocked, usesBind };
+  return { blocked: blockedAddresses, usesBind: isCutByBind };
 }
 
 /** @returns undefined if the container is gone or does not tell @throws Failure, also if it is not running */
-export async function observeCut(
+export async function readNetworkCut(
   engine: Engine,
   containerId: string,
   port: number,
-): Promise<ObservedCut | undefined> {
+): Promise<ObservedNetworkCut | undefined> {
   const command = ['cat', '/proc/net/route', '/proc/net/tcp'];
   const result = await execInContainer(engine, containerId, command).catch(ignoreNotFound);
-  return result?.exitCode === 0 ? parseCut(result.stdout, port) : undefined;
+  return result?.exitCode === 0 ? parseNetworkCut(result.stdout, port) : undefined;
 }

@@ -1,11 +1,11 @@
 import { networkInterfaces } from 'node:os';
 import { requestContainerList } from '../containers/list-containers';
-import { type Engine, engineNotResponding, requestEngine } from '../engine';
+import { type Engine, engineNotRespondingText, requestEngine } from '../engine';
 
 /** Whether this process has the network of one of the engine's containers, where no port is ever published. @throws Failure */
-export async function runsInContainerOf(engine: Engine): Promise<boolean> {
+export async function isThisProcessInContainerOf(engine: Engine): Promise<boolean> {
   const localInterfaces = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const containers = await requestEngine(engine, engineNotResponding(engine), (abortSignal) =>
+  const containers = await requestEngine(engine, engineNotRespondingText(engine), (abortSignal) =>
     requestContainerList(engine, { abortSignal }),
   );
   return containers

@@ -1,12 +1,12 @@
 import { connect, createServer, isIPv6 } from 'node:net';
 import { timeLimits } from '../../time-limits';
-import { listHeldPorts } from '../containers/port-holders';
+import { listPortsInUse } from '../containers/port-holders';
 import type { Engine } from '../engine';
 import { execInContainer } from '../exec/exec';
 
 /** The host ports that the engine's containers publish or will need again. @throws Failure, Cancelled */
 export const listTakenPorts = async (engine: Engine, signal?: AbortSignal): Promise<Set<number>> =>
-  new Set((await listHeldPorts(engine, signal)).map(({ port }) => port));
+  new Set((await listPortsInUse(engine, signal)).map(({ port }) => port));
 
 /** Whether a TCP port of this machine is free, both on loopback and on all addresses. For local engines only. */
 export async function isHostPortFree(port: number, platform = process.platform): Promise<boolean> {
@@ -30,14 +30,14 @@ const LOCAL_HOSTS = [...LOOPBACKS, 'localhost', '0.0.0.0', '::'];
  * @param port 0 for any free one
  * @throws Error with the address that is in use
  */
-export async function assertOnlyListener(host: string, port: number): Promise<void> {
+export async function assertPortFreeOnLocalhost(host: string, port: number): Promise<void> {
   const takenAddress = port !== 0 && LOCAL_HOSTS.includes(host) ? await findTakenLoopback(port) : undefined;
   if (takenAddress !== undefined) throw new Error(`EADDRINUSE: port ${port} is not free on ${takenAddress}`);
 }
 
 /** The loopback address on which a port is in use or reserved; undefined if there is none. */
 async function findTakenLoopback(port: number, platform = process.platform): Promise<string | undefined> {
-  const free = await Promise.all(
+  const isFreeByLoopback = await Promise.all(
     LOOPBACKS.map(
       async (host) =>
         (await canBind(port, host)) &&
@@ -45,7 +45,7 @@ async function findTakenLoopback(port: number, platform = process.platform): Pro
         (platform === 'linux' || !(await acceptsConnections(port, host))),
     ),
   );
-  return LOOPBACKS.find((_, i) => !free[i]);
+  return LOOPBACKS.find((_, i) => !isFreeByLoopback[i]);
 }
 
 /** Older versions of Windows take seconds to report that nothing listens. */
@@ -100,8 +100,8 @@ export async function readListeningPorts(
     (await execInContainer(engine, id, ['sh', '-c', script], { timeoutMs: timeLimits.exec, user })).stdout;
   const stdout = await outputOf(LIST_SOCKETS_SCRIPT);
   if (!hostNetwork) return parseListeningPorts(stdout, undefined);
-  const ownInodes = socketInodesIn(stdout);
-  if (ownInodes.size > 0) return parseListeningPorts(stdout, ownInodes);
+  const containerSocketInodes = socketInodesIn(stdout);
+  if (containerSocketInodes.size > 0) return parseListeningPorts(stdout, containerSocketInodes);
   // Only a process's owner may inspect its open files; even root may not without the right to trace other processes.
   // The main process may run as root and start the server as another user.
   const users = new Set((await outputOf('stat -c %u /proc/[0-9]*')).match(/^\d+$/gm));
@@ -115,13 +115,17 @@ const socketInodesIn = (listing: string): Set<string> =>
   new Set([...listing.matchAll(/socket:\[(\d+)\]/g)].map((m) => m[1] ?? ''));
 
 /** The listening ports in the text of /proc/net/tcp and tcp6 (proc(5)), except for the engine's own DNS server. */
-export function parseListeningPorts(listing: string, ownInodes: ReadonlySet<string> | undefined): number[] {
+export function parseListeningPorts(
+  listing: string,
+  containerSocketInodes: ReadonlySet<string> | undefined,
+): number[] {
   const ports = new Set<number>();
   for (const line of listing.split('\n')) {
     const [rowNumber, local, , state, , , , , , inode] = line.trim().split(/\s+/);
     const [address, port] = (local ?? '').split(':');
     if (!/^\d+:$/.test(rowNumber ?? '') || state !== '0A' || !port || address === DOCKER_DNS_HEX) continue;
-    if (!ownInodes || ownInodes.has(inode ?? '')) ports.add(Number.parseInt(port, 16));
+    if (!containerSocketInodes || containerSocketInodes.has(inode ?? ''))
+      ports.add(Number.parseInt(port, 16));
   }
   return [...ports].sort((a, b) => a - b);
 }

@@ -4,39 +4,43 @@
  * shared namespace, so it has none: its nodes can then be disconnected singly, and their number is not limited by ports.
  */
 import { randomUUID } from 'node:crypto';
-import { HOLDER_SCRIPT, type SharedPorts } from '../../model/config/shared-network';
+import { NETWORK_HOLDER_SCRIPT, type NetworkHolderPorts } from '../../model/config/shared-network';
 import { Failure } from '../../model/failure';
 import { networkHolderName } from '../../model/spec';
 import { text } from '../../model/text';
-import { userAction } from '../../model/user-actions';
-import { LABEL, type TopologyLabels, writeTopologyLabels } from '../../stored/labels';
-import { type ContainerRow, findNetworkHolder, isRunningOrPaused } from '../containers/container-row';
+import { userActionTitle } from '../../model/user-actions';
+import { buildTopologyLabels, LABEL, type TopologyLabels } from '../../stored/labels';
+import {
+  type ContainerRow,
+  findSharedNetworkContainer,
+  isContainerRunningOrPaused,
+} from '../containers/container-row';
 import { createContainer, inspectContainer, startContainer, stopContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 
-interface HolderOptions {
+interface NetworkHolderOptions {
   readonly topology: TopologyLabels;
   readonly image: string;
   readonly network: string;
-  readonly ports: SharedPorts;
+  readonly ports: NetworkHolderPorts;
   readonly publishOn: string;
 }
 
 /** Creates the container whose network the nodes will share, without starting it. @returns its id @throws Failure, Cancelled */
 export async function createNetworkHolder(
   engine: Engine,
-  { topology, image, network, ports, publishOn }: HolderOptions,
+  { topology, image, network, ports, publishOn }: NetworkHolderOptions,
   signal: AbortSignal,
 ): Promise<string> {
   const options = {
     name: networkHolderName(topology.name),
     image,
-    entrypoint: ['sh', '-c', HOLDER_SCRIPT],
+    entrypoint: ['sh', '-c', NETWORK_HOLDER_SCRIPT],
     command: [],
     labels: {
-      ...writeTopologyLabels(topology),
+      ...buildTopologyLabels(topology),
       [LABEL.held]: randomUUID(),
       [LABEL.dataPorts]: ports.data.join(','),
       [LABEL.sentinelPorts]: ports.sentinels.join(','),
@@ -48,7 +52,7 @@ export async function createNetworkHolder(
 }
 
 /** When the holders that this process has created were first started, by their ids. ms on the engine's clock */
-const firstStarts = new Map<string, number>();
+const firstStartTimeByHolder = new Map<string, number>();
 
 /** Starts a holder that has never run, before any of its nodes. @returns its address @throws Failure, Cancelled */
 export async function startNewNetworkHolder(
@@ -59,7 +63,7 @@ export async function startNewNetworkHolder(
 ): Promise<string | undefined> {
   await startContainer(engine, id, signal);
   const { State, NetworkSettings } = await inspectContainer(engine, id);
-  firstStarts.set(id, Date.parse(State.StartedAt));
+  firstStartTimeByHolder.set(id, Date.parse(State.StartedAt));
   return NetworkSettings.Networks?.[network]?.IPAddress || undefined;
 }
 
@@ -76,29 +80,29 @@ export async function requireNetworkHolder(
   signal?: AbortSignal,
 ): Promise<ContainerRow> {
   const rows = await listTopologyContainers(engine, signal);
-  const holder = findNetworkHolder(rows, topology);
+  const holder = findSharedNetworkContainer(rows, topology);
   if (!holder)
     throw new Failure(
       text('The container {0}, whose network the nodes share, was removed', networkHolderName(name)),
       {
         next: text(
           'The data is still in the volumes of the nodes. Use {0} to rebuild the topology.',
-          userAction('startAll'),
+          userActionTitle('startAll'),
         ),
       },
     );
-  if ((await findStrandedNodes(engine, rows, topology)).length > 0)
+  if ((await findNodesThatLostSharedNetwork(engine, rows, topology)).length > 0)
     throw new Failure(
       text('The nodes of {0} lost their network when container {1} stopped', name, holder.facts.name),
       {
-        next: text('Stop all nodes, then use {0}.', userAction('startAll')),
+        next: text('Stop all nodes, then use {0}.', userActionTitle('startAll')),
       },
     );
   return holder;
 }
 
 /** The ports that a holder publishes. */
-export function holderPortsOf({ rawLabels }: ContainerRow): SharedPorts {
+export function networkHolderPortsOf({ rawLabels }: ContainerRow): NetworkHolderPorts {
   const portsInLabel = (label: string): number[] => (rawLabels[label]?.match(/\d+/g) ?? []).map(Number);
   return { data: portsInLabel(LABEL.dataPorts), sentinels: portsInLabel(LABEL.sentinelPorts) };
 }
@@ -106,26 +110,31 @@ export function holderPortsOf({ rawLabels }: ContainerRow): SharedPorts {
 /** Stops a topology's holder if none of its nodes is running, which frees the ports. @throws Failure */
 export async function stopIdleNetworkHolder(engine: Engine, topologyId: string): Promise<void> {
   const rows = await listTopologyContainers(engine);
-  const holder = findNetworkHolder(rows, topologyId);
-  const starts = await Promise.all(nodesIn(rows, topologyId).map((node) => runningSince(engine, node)));
-  if (holder && starts.every((start) => start === undefined)) await stopContainer(engine, holder.facts.id);
+  const holder = findSharedNetworkContainer(rows, topologyId);
+  const startTimes = await Promise.all(
+    nodesIn(rows, topologyId).map((node) => readRunningSince(engine, node)),
+  );
+  if (holder && startTimes.every((start) => start === undefined))
+    await stopContainer(engine, holder.facts.id);
 }
 
 /**
  * Marks the nodes that have lost their shared network as cut off.
- * @param skipped ids of topologies that need no check
+ * @param skippedTopologyIds ids of topologies that need no check
  * @throws Failure
  */
-export async function markStrandedNodes(
+export async function markNodesThatLostSharedNetwork(
   engine: Engine,
   rows: readonly ContainerRow[],
-  skipped: ReadonlySet<string>,
+  skippedTopologyIds: ReadonlySet<string>,
 ): Promise<ContainerRow[]> {
   const ids = new Set(rows.flatMap(({ facts, labels }) => (facts.sharedNetwork && labels?.topology) ?? []));
-  for (const id of skipped) ids.delete(id);
-  const stranded = (await Promise.all([...ids].map((id) => findStrandedNodes(engine, rows, id)))).flat();
+  for (const id of skippedTopologyIds) ids.delete(id);
+  const disconnectedNodes = (
+    await Promise.all([...ids].map((id) => findNodesThatLostSharedNetwork(engine, rows, id)))
+  ).flat();
   return rows.map((row) =>
-    stranded.includes(row)
+    disconnectedNodes.includes(row)
       ? { ...row, facts: { ...row.facts, cutOffFrom: row.facts.sharedNetwork?.holder } }
       : row,
   );
@@ -135,31 +144,32 @@ export async function markStrandedNodes(
  * The nodes that kept running while their holder stopped. They stay in its old namespace, which no port leads to, even
  * after it has started again.
  */
-async function findStrandedNodes(
+async function findNodesThatLostSharedNetwork(
   engine: Engine,
   rows: readonly ContainerRow[],
   topologyId: string,
 ): Promise<ContainerRow[]> {
-  const holder = findNetworkHolder(rows, topologyId);
-  const nodes = nodesIn(rows, topologyId).filter(isRunningOrPaused);
+  const holder = findSharedNetworkContainer(rows, topologyId);
+  const nodes = nodesIn(rows, topologyId).filter(isContainerRunningOrPaused);
   if (nodes.length === 0) return [];
-  const firstStart = holder && firstStarts.get(holder.facts.id);
-  if (holder && firstStart && (await runningSince(engine, holder)) === firstStart) return [];
+  const firstStart = holder && firstStartTimeByHolder.get(holder.facts.id);
+  if (holder && firstStart && (await readRunningSince(engine, holder)) === firstStart) return [];
   // Containers start and stop between these requests, and on Podman even while it makes one list. So a node counts only
   // if it ran both before and after the holder was inspected.
-  const starts = await Promise.all(nodes.map((node) => runningSince(engine, node)));
-  const holderStartedAt = (holder && (await runningSince(engine, holder))) ?? Number.POSITIVE_INFINITY;
-  const stranded = await Promise.all(
+  const startTimes = await Promise.all(nodes.map((node) => readRunningSince(engine, node)));
+  const holderStartedAt = (holder && (await readRunningSince(engine, holder))) ?? Number.POSITIVE_INFINITY;
+  const hasLostNetwork = await Promise.all(
     nodes.map(
       async (node, i) =>
-        (starts[i] ?? holderStartedAt) < holderStartedAt && (await runningSince(engine, node)) === starts[i],
+        (startTimes[i] ?? holderStartedAt) < holderStartedAt &&
+        (await readRunningSince(engine, node)) === startTimes[i],
     ),
   );
-  return nodes.filter((_, i) => stranded[i]);
+  return nodes.filter((_, i) => hasLostNetwork[i]);
 }
 
 /** In ms on the engine's clock; undefined if the container is not running now, whatever the list says. */
-async function runningSince(engine: Engine, row: ContainerRow): Promise<number | undefined> {
+async function readRunningSince(engine: Engine, row: ContainerRow): Promise<number | undefined> {
   const state = (await inspectContainer(engine, row.facts.id).catch(ignoreNotFound))?.State;
   return state?.Running || state?.Paused ? Date.parse(state.StartedAt) : undefined;
 }

@@ -8,7 +8,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, writeRecordVolume } from './record-volumes';
+import { readRecordsInVolumes, writeRecordVolume } from './record-volumes';
 
 const freezeSchema = z.object({
   kind: z.literal('freeze'),
@@ -31,38 +31,40 @@ const isolationSchema = z.object({
 });
 
 /** Anyone can write labels. */
-const absenceSchema = z.union([freezeSchema, isolationSchema]);
+const pauseOrIsolationSchema = z.union([freezeSchema, isolationSchema]);
 
-export type FreezeRecord = z.infer<typeof freezeSchema>;
+export type PausedContainerRecord = z.infer<typeof freezeSchema>;
 
-export type AbsenceRecord = z.infer<typeof absenceSchema>;
+export type PauseOrIsolationRecord = z.infer<typeof pauseOrIsolationSchema>;
 
-const volumeNameOf = ({ kind, container }: AbsenceRecord): string =>
+const volumeNameOf = ({ kind, container }: PauseOrIsolationRecord): string =>
   `redis-topology-lab-${kind}-${container.slice(0, 16)}`;
 
 /** Replaces an earlier record of that kind about the container. @throws Failure */
-export const writeAbsence = (
+export const writePauseOrIsolationRecord = (
   engine: Engine,
   topology: TopologySnapshot,
-  record: AbsenceRecord,
+  record: PauseOrIsolationRecord,
 ): Promise<void> => writeRecordVolume(engine, topology, volumeNameOf(record), record);
 
 /** @throws Failure */
-export const removeAbsence = (engine: Engine, record: AbsenceRecord): Promise<void> =>
+export const removePauseOrIsolationRecord = (engine: Engine, record: PauseOrIsolationRecord): Promise<void> =>
   removeVolume(engine, volumeNameOf(record));
 
 /** @throws Failure */
-export async function readAbsences(engine: Engine): Promise<AbsenceRecord[]> {
-  return (await readRecordVolumes(engine)).flatMap((record) => absenceSchema.safeParse(record).data ?? []);
+export async function readPauseAndIsolationRecords(engine: Engine): Promise<PauseOrIsolationRecord[]> {
+  return (await readRecordsInVolumes(engine)).flatMap(
+    (record) => pauseOrIsolationSchema.safeParse(record).data ?? [],
+  );
 }
 
 /** Removes the records of containers that are gone, and of pauses that are over. @throws Failure */
-export async function forgetEndedAbsences(engine: Engine): Promise<void> {
-  const records = await readAbsences(engine);
+export async function removeStalePauseAndIsolationRecords(engine: Engine): Promise<void> {
+  const records = await readPauseAndIsolationRecords(engine);
   const rows = records.length > 0 ? await listAllContainers(engine) : [];
   for (const record of records) {
     const state = rows.find(({ facts }) => facts.id === record.container)?.facts.state;
     if (state === undefined || (record.kind === 'freeze' && state !== 'paused'))
-      await removeAbsence(engine, record);
+      await removePauseOrIsolationRecord(engine, record);
   }
 }

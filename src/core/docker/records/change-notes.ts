@@ -6,30 +6,30 @@
 
 import { randomUUID } from 'node:crypto';
 import { DATA_DIR } from '../../model/config/node-paths';
-import type { ChangeNote, SavedSettings } from '../../model/observed/change-note';
+import type { SettingsSavedBeforeRestart, TemporaryChangeNote } from '../../model/observed/change-note';
 import type { ContainerFacts, TopologySnapshot } from '../../model/snapshot';
 import {
   readChangeNote,
-  readLockoutRecord,
+  readLegacyClientLockoutRecord,
   readSavedSettings,
   type StoredChangeNote,
 } from '../../stored/change-note';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import { createContainer, inspectContainer } from '../containers/containers';
 import { removeUnstartedHelpersOfVolume } from '../containers/helper-container';
 import { listHelperContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { putFiles, readContainerFile } from '../files/files';
-import { processLabels } from '../holder-process';
+import { readContainerFile, writeContainerFiles } from '../files/files';
+import { currentProcessLabels } from '../holder-process';
 import { createVolume, listAllVolumes, removeVolume } from '../volumes/volumes';
 
-export const CHANGES_VOLUME_PREFIX = 'redis-topology-lab-changes-';
+export const CHANGE_NOTE_VOLUME_PREFIX = 'redis-topology-lab-changes-';
 
 const SETTINGS_FILE = 'settings.json';
 
 /** Where a note is kept: with a topology, and beside a container whose image the engine therefore has. */
-export interface NoteLocation {
+export interface ChangeNoteLocation {
   readonly topology: Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
   readonly container: Pick<ContainerFacts, 'id' | 'machine'>;
 }
@@ -37,24 +37,27 @@ export interface NoteLocation {
 /** @throws Failure; nothing is left behind then */
 export async function writeChangeNote(
   engine: Engine,
-  location: NoteLocation,
+  location: ChangeNoteLocation,
   content: StoredChangeNote,
-  saved?: SavedSettings,
-): Promise<ChangeNote> {
+  savedSettings?: SettingsSavedBeforeRestart,
+): Promise<TemporaryChangeNote> {
   const { id: topology, name, file, origin } = location.topology;
-  const volume = CHANGES_VOLUME_PREFIX + randomUUID().slice(0, 8);
+  const volume = CHANGE_NOTE_VOLUME_PREFIX + randomUUID().slice(0, 8);
   const labels = {
     // With these, it is removed with the topology.
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    ...(origin === 'created' && buildTopologyLabels({ topology, name, file })),
     [LABEL.machine]: location.container.machine ?? '',
     [LABEL.changes]: JSON.stringify(content),
-    ...processLabels(),
+    ...currentProcessLabels(),
   };
   await createVolume(engine, { name: volume, labels });
   try {
-    const holder = await createVolumeHolder(engine, location, volume);
+    const holderContainerId = await createVolumeHolder(engine, location, volume);
     const fileOptions = { path: SETTINGS_FILE, mode: 0o600, uid: 0, gid: 0 };
-    if (saved) await putFiles(engine, holder, DATA_DIR, [{ ...fileOptions, content: JSON.stringify(saved) }]);
+    if (savedSettings)
+      await writeContainerFiles(engine, holderContainerId, DATA_DIR, [
+        { ...fileOptions, content: JSON.stringify(savedSettings) },
+      ]);
   } catch (error) {
     await removeChangeNote(engine, { volume });
     throw error;
@@ -64,7 +67,7 @@ export async function writeChangeNote(
 
 async function createVolumeHolder(
   engine: Engine,
-  { topology, container }: NoteLocation,
+  { topology, container }: ChangeNoteLocation,
   volume: string,
 ): Promise<string> {
   return createContainer(engine, {
@@ -82,41 +85,45 @@ async function createVolumeHolder(
  * them.
  * @throws Failure
  */
-export async function readSavedSettingsOf(
+export async function readSavedSettingsOfNote(
   engine: Engine,
-  location: NoteLocation,
-  { volume }: ChangeNote,
-): Promise<SavedSettings | undefined> {
+  location: ChangeNoteLocation,
+  { volume }: TemporaryChangeNote,
+): Promise<SettingsSavedBeforeRestart | undefined> {
   const holders = await listHelperContainers(engine, LABEL.changes);
   // A prune of stopped containers removes the holder, and leaves the volume.
-  const holder =
+  const holderContainerId =
     holders.find(({ rawLabels }) => rawLabels[LABEL.changes] === volume)?.facts.id ??
     (await createVolumeHolder(engine, location, volume));
   return readSavedSettings(
-    (await readContainerFile(engine, holder, `${DATA_DIR}/${SETTINGS_FILE}`))?.toString(),
+    (await readContainerFile(engine, holderContainerId, `${DATA_DIR}/${SETTINGS_FILE}`))?.toString(),
   );
 }
 
 /** @throws Failure */
 export async function removeChangeNote(
   engine: Engine,
-  { volume }: Pick<ChangeNote, 'volume'>,
+  { volume }: Pick<TemporaryChangeNote, 'volume'>,
 ): Promise<void> {
   await removeUnstartedHelpersOfVolume(engine, volume);
   await removeVolume(engine, volume);
 }
 
 /** Newest first, which is the order in which to undo them. */
-export function changeNotesIn(volumes: readonly VolumeRow[]): ChangeNote[] {
+export function changeNotesIn(volumes: readonly VolumeRow[]): TemporaryChangeNote[] {
   return volumes
     .flatMap(({ name: volume, labels }) => {
-      const { [LABEL.changes]: changes, [LABEL.restoring]: restoring } = labels;
-      const note = changes ? readChangeNote(changes) : restoring ? readLockoutRecord(restoring) : undefined;
+      const { [LABEL.changes]: changes, [LABEL.restoreRecord]: restoring } = labels;
+      const note = changes
+        ? readChangeNote(changes)
+        : restoring
+          ? readLegacyClientLockoutRecord(restoring)
+          : undefined;
       return note ? [{ ...note, volume, labels }] : [];
     })
     .sort((a, b) => b.at - a.at);
 }
 
 /** @throws Failure */
-export const readChangeNotes = async (engine: Engine): Promise<ChangeNote[]> =>
+export const readChangeNotes = async (engine: Engine): Promise<TemporaryChangeNote[]> =>
   changeNotesIn(await listAllVolumes(engine));

@@ -10,50 +10,50 @@ import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { createVolume, hasVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 
-interface ImageQuestion<T> {
+interface CachedImageProbe<T> {
   /** Ends the volume's name. Change it whenever the same image would get another answer. */
   readonly name: string;
   /** Validates a stored answer, since anyone can write labels. */
-  isAnswer(value: unknown): value is T;
-  ask(): Promise<T>;
+  isValidResult(value: unknown): value is T;
+  run(): Promise<T>;
 }
 
 /** By the name of their volumes. */
-const answersByVolume = new Map<string, unknown>();
+const resultsByVolume = new Map<string, unknown>();
 
 /** The stored answer for an image, or else a new one, which is then stored. @throws Failure, Cancelled */
-export async function askOncePerImage<T>(
+export async function probeOncePerImage<T>(
   engine: Engine,
   { id, reference }: { readonly id: string; readonly reference: string },
-  question: ImageQuestion<T>,
+  probe: CachedImageProbe<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  const name = `redis-topology-lab-image-${id.replace('sha256:', '').slice(0, 12)}-${question.name}`;
-  const cached = answersByVolume.get(name);
-  if (question.isAnswer(cached)) return cached;
+  const name = `redis-topology-lab-image-${id.replace('sha256:', '').slice(0, 12)}-${probe.name}`;
+  const cached = resultsByVolume.get(name);
+  if (probe.isValidResult(cached)) return cached;
   const records = await listVolumesWithLabel(engine, LABEL.image, signal);
   const record = records.find((one) => one.name === name && one.labels[LABEL.image] === id);
-  const stored = parseJson(record?.labels[LABEL.imageFacts]);
-  if (question.isAnswer(stored)) {
-    answersByVolume.set(name, stored);
-    return stored;
+  const storedResult = parseJson(record?.labels[LABEL.imageFacts]);
+  if (probe.isValidResult(storedResult)) {
+    resultsByVolume.set(name, storedResult);
+    return storedResult;
   }
 
-  const answer = await question.ask();
+  const result = await probe.run();
   // A pull may have moved the tag meanwhile.
-  if ((await inspectImage(engine, reference, signal)).id !== id) return answer;
-  answersByVolume.set(name, answer);
+  if ((await inspectImage(engine, reference, signal)).id !== id) return result;
+  resultsByVolume.set(name, result);
   for (const volume of records) {
     const image = volume.labels[LABEL.image] ?? '';
     const isGone = /^sha256:[\da-f]+$/.test(image) && !(await hasImage(engine, image, signal));
     if (volume === record || isGone) await removeVolume(engine, volume.name);
   }
-  const labels = { [LABEL.image]: id, [LABEL.imageFacts]: JSON.stringify(answer) };
+  const labels = { [LABEL.image]: id, [LABEL.imageFacts]: JSON.stringify(result) };
   await createVolume(engine, { name, labels }).catch(async (error: unknown) => {
     // Another process may have been creating it at the same moment.
     if (!(await hasVolume(engine, name))) throw error;
   });
-  return answer;
+  return result;
 }
 
 /**
@@ -67,7 +67,7 @@ export async function removeUnusedImageRecords(engine: Engine): Promise<void> {
     listTopologyContainers(engine),
   ]);
   const digestOf = (id = ''): string => id.replace('sha256:', '');
-  const used = new Set(containers.map(({ imageId }) => digestOf(imageId)));
+  const usedDigests = new Set(containers.map(({ imageId }) => digestOf(imageId)));
   for (const { name, labels } of records)
-    if (!used.has(digestOf(labels[LABEL.image]))) await removeVolume(engine, name);
+    if (!usedDigests.has(digestOf(labels[LABEL.image]))) await removeVolume(engine, name);
 }

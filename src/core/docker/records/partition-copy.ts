@@ -7,7 +7,7 @@ import { COMPLETION_MARKER_CONTENT, COMPLETION_MARKER_FILE, DATA_DIR } from '../
 import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { putFiles, readPlainFile } from '../files/files';
+import { readRegularFile, writeContainerFiles } from '../files/files';
 
 /** There are two copies, because one node may be removed with its volume. */
 const COPY_COUNT = 2;
@@ -22,7 +22,7 @@ const containersWithCopy = (containers: readonly IndexedContainer[]): IndexedCon
   containers.toSorted((a, b) => a.index - b.index).slice(0, COPY_COUNT);
 
 /** The containers need not be running. @param value undefined removes the copy @throws Failure */
-export async function writePartitionCopy(
+export async function writePartitionRecordToNodes(
   engine: Engine,
   containers: readonly IndexedContainer[],
   value: object | undefined,
@@ -31,18 +31,18 @@ export async function writePartitionCopy(
   const marker = { path: COMPLETION_MARKER_FILE, content, mode: 0o644, uid: 0, gid: 0 };
   await Promise.all(
     containersWithCopy(containers).map(({ id }) =>
-      putFiles(engine, id, DATA_DIR, [marker]).catch(ignoreNotFound),
+      writeContainerFiles(engine, id, DATA_DIR, [marker]).catch(ignoreNotFound),
     ),
   );
 }
 
 /** @returns the parsed copy, which still has to be validated; undefined if there is none @throws Failure */
-export async function readPartitionCopy(
+export async function readPartitionRecordFromNodes(
   engine: Engine,
   containers: readonly IndexedContainer[],
 ): Promise<unknown> {
   for (const { id } of containersWithCopy(containers)) {
-    const marker = await readPlainFile(engine, id, `${DATA_DIR}/${COMPLETION_MARKER_FILE}`);
+    const marker = await readRegularFile(engine, id, `${DATA_DIR}/${COMPLETION_MARKER_FILE}`);
     if (marker) return parseJson(marker.content.toString().slice(COMPLETION_MARKER_CONTENT.length));
   }
   return undefined;

@@ -8,24 +8,32 @@ import { randomUUID } from 'node:crypto';
 import { setsDirective } from '../../model/config/directives';
 import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { ignoreFailure } from '../../model/failure';
-import { isPartitioned, type Partition, type UnhealedPartition } from '../../model/observed/partition';
+import {
+  isNodeCutOffByPartition,
+  type Partition,
+  type UnhealedPartition,
+} from '../../model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { requireContainer } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { ContainerRow } from '../containers/container-row';
 import { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { readPlainFile } from '../files/files';
-import { observeCut, PARTITION_LOOPBACK } from '../networks/observed-cut';
+import { readRegularFile } from '../files/files';
+import { PARTITION_LOOPBACK_IP, readNetworkCut } from '../networks/observed-cut';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
-import { type IndexedContainer, readPartitionCopy, writePartitionCopy } from './partition-copy';
+import {
+  type IndexedContainer,
+  readPartitionRecordFromNodes,
+  writePartitionRecordToNodes,
+} from './partition-copy';
 
 export const PARTITION_VOLUME_PREFIX = 'redis-topology-lab-partition-';
 
-export interface CutNode {
+export interface PartitionedNodeRun {
   readonly id: string;
   readonly container: string;
   /** When its container was started, in the engine's words. Routes last only as long as that run. */
@@ -33,7 +41,7 @@ export interface CutNode {
 }
 
 /** A node that was master when the cut was made. */
-export interface CutMaster extends CutNode {
+export interface PartitionedMasterRun extends PartitionedNodeRun {
   /** Its replication id, which it forgets if it restarts. */
   readonly stream: string;
 }
@@ -41,15 +49,15 @@ export interface CutMaster extends CutNode {
 export interface PartitionRecord {
   /** ms since 1970. */
   readonly since: number;
-  readonly nodes: readonly CutNode[];
+  readonly nodes: readonly PartitionedNodeRun[];
   /** The addresses to which these nodes have no route. */
   readonly blocked: readonly string[];
   /** Set if the node is cut off with `bind` instead: the value that it had. */
   readonly bind?: string | undefined;
   /** The masters that the other side is able to replace. */
-  readonly masters: readonly CutMaster[];
+  readonly masters: readonly PartitionedMasterRun[];
   /** The nodes whose writes a heal has paused. */
-  readonly paused: readonly CutNode[];
+  readonly paused: readonly PartitionedNodeRun[];
 }
 
 type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'nodes'>;
@@ -71,13 +79,13 @@ const createRecordVolume = (
 ) =>
   createVolume(engine, {
     name: volume,
-    labels: { ...writeTopologyLabels({ topology, name, file }), [LABEL.partition]: value },
+    labels: { ...buildTopologyLabels({ topology, name, file }), [LABEL.partition]: value },
   });
 
 const containersOf = ({ nodes }: OwningTopology): IndexedContainer[] =>
   nodes.flatMap(({ container, index }) => (container ? [{ id: container.id, index }] : []));
 
-const writePauseVolume = (engine: Engine, owner: OwningTopology, node: CutNode): Promise<void> =>
+const writePauseVolume = (engine: Engine, owner: OwningTopology, node: PartitionedNodeRun): Promise<void> =>
   createRecordVolume(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
 
 /** Replaces any earlier record. The copy comes first, and counts while the volumes are being replaced. @throws Failure */
@@ -86,11 +94,11 @@ export async function writePartitionRecord(
   owner: OwningTopology,
   record: PartitionRecord,
 ): Promise<void> {
-  const { paused, ...cut } = record;
-  await writePartitionCopy(engine, containersOf(owner), record);
+  const { paused, ...recordWithoutPaused } = record;
+  await writePartitionRecordToNodes(engine, containersOf(owner), record);
   await removePartitionVolumes(engine, owner.id);
   for (const node of paused) await writePauseVolume(engine, owner, node);
-  await createRecordVolume(engine, owner, recordVolumeName(owner.id), JSON.stringify(cut));
+  await createRecordVolume(engine, owner, recordVolumeName(owner.id), JSON.stringify(recordWithoutPaused));
 }
 
 /** @throws Failure */
@@ -102,27 +110,34 @@ export const markPartitionUnfinished = (engine: Engine, topologyId: string): Pro
   removeVolume(engine, completeVolumeName(topologyId));
 
 /** Adds nodes to those whose writes are recorded as paused. @throws Failure */
-export async function writePauseRecords(
+export async function recordWritePausedNodes(
   engine: Engine,
   owner: OwningTopology,
-  nodes: readonly CutNode[],
+  nodes: readonly PartitionedNodeRun[],
 ): Promise<void> {
   const record = await readPartitionRecord(engine, owner);
   if (!record) return;
-  await writePartitionCopy(engine, containersOf(owner), { ...record, paused: [...record.paused, ...nodes] });
+  await writePartitionRecordToNodes(engine, containersOf(owner), {
+    ...record,
+    paused: [...record.paused, ...nodes],
+  });
   for (const node of nodes) await writePauseVolume(engine, owner, node);
 }
 
 /** The ids of the nodes whose writes may still be paused. A pause ends with the run of its server. @throws Failure */
-export async function findStillPausedNodes(engine: Engine, { paused }: PartitionRecord): Promise<string[]> {
-  const arePaused = await Promise.all(paused.map((node) => isSameRun(engine, node)));
+export async function findStillWritePausedNodes(
+  engine: Engine,
+  { paused }: PartitionRecord,
+): Promise<string[]> {
+  const arePaused = await Promise.all(paused.map((node) => isSameContainerRun(engine, node)));
   return [...new Set(paused.filter((_, i) => arePaused[i]).map(({ id }) => id))];
 }
 
 /** @throws Failure */
-export async function removePauseRecords(engine: Engine, owner: OwningTopology): Promise<void> {
+export async function removeWritePauseRecords(engine: Engine, owner: OwningTopology): Promise<void> {
   const record = await readPartitionRecord(engine, owner);
-  if (record?.paused.length) await writePartitionCopy(engine, containersOf(owner), { ...record, paused: [] });
+  if (record?.paused.length)
+    await writePartitionRecordToNodes(engine, containersOf(owner), { ...record, paused: [] });
   await removePauseVolumes(engine, owner.id);
 }
 
@@ -139,7 +154,7 @@ async function removePartitionVolumes(engine: Engine, topologyId: string): Promi
 
 /** The copy is removed first, or other processes would take the missing volumes for a prune. @throws Failure */
 export async function removePartitionRecord(engine: Engine, owner: OwningTopology): Promise<void> {
-  await writePartitionCopy(engine, containersOf(owner), undefined);
+  await writePartitionRecordToNodes(engine, containersOf(owner), undefined);
   await removePartitionVolumes(engine, owner.id);
 }
 
@@ -149,7 +164,7 @@ export const readPartitionRecord = async (
   owner: OwningTopology,
 ): Promise<PartitionRecord | undefined> =>
   recordIn(await listVolumesWithLabel(engine, LABEL.partition), owner.id) ??
-  validateRecord(await readPartitionCopy(engine, containersOf(owner)));
+  validateRecord(await readPartitionRecordFromNodes(engine, containersOf(owner)));
 
 function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionRecord | undefined {
   const labelValueOf = (volume: VolumeRow | undefined): unknown => parseJson(volume?.labels[LABEL.partition]);
@@ -162,7 +177,8 @@ function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionR
 function validateRecord(value: unknown): PartitionRecord | undefined {
   if (!isRecord(value)) return undefined;
   const { since, nodes, blocked, bind, masters, paused } = value;
-  if (typeof since !== 'number' || !Array.isArray(nodes) || !nodes.every(isCutNode)) return undefined;
+  if (typeof since !== 'number' || !Array.isArray(nodes) || !nodes.every(isPartitionedNodeRun))
+    return undefined;
   if (!Array.isArray(blocked) || !blocked.every((ip) => typeof ip === 'string' && /^[\d.]+$/.test(ip)))
     return undefined;
   return {
@@ -170,52 +186,58 @@ function validateRecord(value: unknown): PartitionRecord | undefined {
     nodes,
     blocked,
     bind: typeof bind === 'string' ? bind : undefined,
-    masters: Array.isArray(masters) ? masters.filter(isCutMaster) : [],
-    paused: Array.isArray(paused) ? paused.filter(isCutNode) : [],
+    masters: Array.isArray(masters) ? masters.filter(isPartitionedMasterRun) : [],
+    paused: Array.isArray(paused) ? paused.filter(isPartitionedNodeRun) : [],
   };
 }
 
-const isCutNode = (value: unknown): value is CutNode =>
+const isPartitionedNodeRun = (value: unknown): value is PartitionedNodeRun =>
   isRecord(value) && [value.id, value.container, value.startedAt].every((word) => typeof word === 'string');
 
-const isCutMaster = (value: unknown): value is CutMaster =>
-  isCutNode(value) && 'stream' in value && typeof value.stream === 'string';
+const isPartitionedMasterRun = (value: unknown): value is PartitionedMasterRun =>
+  isPartitionedNodeRun(value) && 'stream' in value && typeof value.stream === 'string';
 
 /** @throws Failure */
-export async function readCurrentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
+export async function readCurrentContainerRun(
+  engine: Engine,
+  node: NodeSnapshot,
+): Promise<PartitionedNodeRun> {
   const container = requireContainer(node).id;
   return { id: node.id, container, startedAt: (await inspectContainer(engine, container)).State.StartedAt };
 }
 
 /** Whether a node still runs as it did when it was cut off. @throws Failure */
-export async function isSameRun(engine: Engine, { container, startedAt }: CutNode): Promise<boolean> {
+export async function isSameContainerRun(
+  engine: Engine,
+  { container, startedAt }: PartitionedNodeRun,
+): Promise<boolean> {
   const state = (await inspectContainer(engine, container).catch(ignoreNotFound))?.State;
   return state !== undefined && (state.Running || state.Paused) && state.StartedAt === startedAt;
 }
 
 /** Whether a CONFIG REWRITE has saved our `bind` in a configuration. */
-export const hasSavedCut = (conf: string): boolean =>
-  conf.split('\n').some((line) => setsDirective(line, ['bind']) && line.includes(PARTITION_LOOPBACK));
+export const hasPartitionBindInConfig = (conf: string): boolean =>
+  conf.split('\n').some((line) => setsDirective(line, ['bind']) && line.includes(PARTITION_LOOPBACK_IP));
 
 /** A restart ends the cut of a node, unless its file has our `bind`. */
-async function isStillCut(
+async function isStillCutOff(
   engine: Engine,
   { bind }: PartitionRecord,
-  node: CutNode,
+  node: PartitionedNodeRun,
   currentContainerId: string | undefined,
 ): Promise<boolean> {
-  if (await isSameRun(engine, node)) return true;
+  if (await isSameContainerRun(engine, node)) return true;
   const file =
     bind === undefined || currentContainerId === undefined
       ? undefined
-      : await readPlainFile(engine, currentContainerId, DATA_CONF_PATH);
-  return file !== undefined && hasSavedCut(file.content.toString('latin1'));
+      : await readRegularFile(engine, currentContainerId, DATA_CONF_PATH);
+  return file !== undefined && hasPartitionBindInConfig(file.content.toString('latin1'));
 }
 
 export interface PartitionState {
   /** Undefined if no node is cut off or paused any longer. */
   readonly partition: Partition | undefined;
-  readonly unhealed: UnhealedPartition;
+  readonly unhealedPartition: UnhealedPartition;
   readonly usesBind: boolean;
 }
 
@@ -249,52 +271,62 @@ async function readPartition(
   topology: string,
 ): Promise<PartitionState | undefined> {
   const containers = rows.map(({ facts, labels }) => ({ id: facts.id, index: labels?.index ?? 0 }));
-  const inVolumes = recordIn(volumes, topology);
-  const record = inVolumes ?? validateRecord(await readPartitionCopy(engine, containers));
+  const recordInVolumes = recordIn(volumes, topology);
+  const record = recordInVolumes ?? validateRecord(await readPartitionRecordFromNodes(engine, containers));
   if (!record) return undefined;
-  const rowOf = ({ id }: CutNode): ContainerRow | undefined =>
+  const rowOf = ({ id }: PartitionedNodeRun): ContainerRow | undefined =>
     rows.find(({ labels }) => `${topology}/${labels?.node}` === id);
   const areCut = await Promise.all(
-    record.nodes.map((node) => isStillCut(engine, record, node, rowOf(node)?.facts.id)),
+    record.nodes.map((node) => isStillCutOff(engine, record, node, rowOf(node)?.facts.id)),
   );
-  const cut = record.nodes.filter((_, i) => areCut[i]);
-  const paused = await findStillPausedNodes(engine, record);
+  const cutOffNodes = record.nodes.filter((_, i) => areCut[i]);
+  const pausedNodeIds = await findStillWritePausedNodes(engine, record);
   // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
-  const nodes = cut.length > 0 ? cut.map(({ id }) => id) : paused;
-  const unhealed = { since: record.since, masters: record.masters.map(({ id, stream }) => ({ id, stream })) };
-  if (nodes.length === 0) return { partition: undefined, unhealed, usesBind: false };
-  const isComplete = inVolumes
+  const nodes = cutOffNodes.length > 0 ? cutOffNodes.map(({ id }) => id) : pausedNodeIds;
+  const unhealedPartition = {
+    since: record.since,
+    masters: record.masters.map(({ id, stream }) => ({ id, stream })),
+  };
+  if (nodes.length === 0) return { partition: undefined, unhealedPartition, usesBind: false };
+  const isComplete = recordInVolumes
     ? volumes.some(({ name }) => name === completeVolumeName(topology))
-    : (await Promise.all(cut.map((node) => showsCut(engine, record, rowOf(node))))).every(Boolean);
-  const isUnfinished = paused.length > 0 || !isComplete;
+    : (
+        await Promise.all(cutOffNodes.map((node) => isCutVisibleInContainer(engine, record, rowOf(node))))
+      ).every(Boolean);
+  const isUnfinished = pausedNodeIds.length > 0 || !isComplete;
   return {
     partition: { nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
-    unhealed,
-    usesBind: cut.length > 0 && record.bind !== undefined,
+    unhealedPartition,
+    usesBind: cutOffNodes.length > 0 && record.bind !== undefined,
   };
 }
 
 /** The copy does not say whether the cut was finished, so the node is asked. One that cannot tell may reach the others. */
-async function showsCut(
+async function isCutVisibleInContainer(
   engine: Engine,
   { bind, blocked }: PartitionRecord,
   row: ContainerRow | undefined,
 ): Promise<boolean> {
   if (row?.facts.state !== 'running' || !row.labels) return false;
-  const cut = await observeCut(engine, row.facts.id, row.labels.port).catch(ignoreFailure);
+  const cut = await readNetworkCut(engine, row.facts.id, row.labels.port).catch(ignoreFailure);
   if (!cut) return false;
   return bind === undefined ? blocked.every((ip) => cut.blocked.includes(ip)) : cut.usesBind;
 }
 
-export function withPartition(
+export function withPartitionState(
   topology: TopologySnapshot,
   partitionState: PartitionState | undefined,
 ): TopologySnapshot {
   if (!partitionState) return topology;
   const nodes = topology.nodes.map((node) =>
-    node.container && partitionState.usesBind && isPartitioned(partitionState, node)
-      ? { ...node, container: { ...node.container, loopback: PARTITION_LOOPBACK } }
+    node.container && partitionState.usesBind && isNodeCutOffByPartition(partitionState, node)
+      ? { ...node, container: { ...node.container, loopback: PARTITION_LOOPBACK_IP } }
       : node,
   );
-  return { ...topology, nodes, partition: partitionState.partition, unhealed: partitionState.unhealed };
+  return {
+    ...topology,
+    nodes,
+    partition: partitionState.partition,
+    unhealed: partitionState.unhealedPartition,
+  };
 }

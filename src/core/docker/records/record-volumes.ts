@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
 import { createVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
@@ -15,7 +15,7 @@ export async function writeRecordVolume(
 ): Promise<void> {
   await removeVolume(engine, volume);
   const labels = {
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    ...(origin === 'created' && buildTopologyLabels({ topology, name, file })),
     [LABEL.takeDown]: JSON.stringify(record),
   };
   await createVolume(engine, { name: volume, labels });
@@ -30,7 +30,7 @@ export async function listRecordVolumes(
 }
 
 /** Only the records of {@link listRecordVolumes}. @throws Failure */
-export const readRecordVolumes = async (engine: Engine): Promise<unknown[]> =>
+export const readRecordsInVolumes = async (engine: Engine): Promise<unknown[]> =>
   (await listRecordVolumes(engine)).map(({ record }) => record);
 
 /** A node has at most one record of each kind. */

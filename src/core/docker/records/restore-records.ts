@@ -6,8 +6,8 @@
 import { randomUUID } from 'node:crypto';
 import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
 import { isRecord, parseJson } from '../../model/util/json';
-import { readLockoutRecord } from '../../stored/change-note';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import { readLegacyClientLockoutRecord } from '../../stored/change-note';
+import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
 import {
@@ -39,22 +39,22 @@ async function writeRecord(
   const { id: topology, name, file, origin } = owner;
   const labels = {
     // With these, it is removed with the topology.
-    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.restoring]: JSON.stringify(content),
+    ...(origin === 'created' && buildTopologyLabels({ topology, name, file })),
+    [LABEL.restoreRecord]: JSON.stringify(content),
   };
   await createVolume(engine, { name: volume, labels });
   return { ...content, volume };
 }
 
 /** Call before any data is deleted. @throws Failure */
-export const beginRestore = (
+export const writeRestoreRecord = (
   engine: Engine,
   owner: OwningTopology,
   details: Pick<RestoreRecord, 'source' | 'backup' | 'at' | 'creator'>,
 ): Promise<RestoreRecord> => writeRecord(engine, owner, { ...details, topology: owner.id });
 
 /** Records that this process has given up, unless another has replaced the data since. @throws Failure */
-export async function abandonRestore(
+export async function markRestoreRecordAbandoned(
   engine: Engine,
   owner: OwningTopology,
   { volume, ...content }: RestoreRecord,
@@ -65,27 +65,27 @@ export async function abandonRestore(
 }
 
 /** Call when a topology has all of the new data, which settles earlier attempts too. @throws Failure */
-export async function finishRestores(engine: Engine, topologyId: string): Promise<void> {
+export async function removeRestoreRecords(engine: Engine, topologyId: string): Promise<void> {
   for (const { topology, volume } of await readRestoreRecords(engine))
     if (topology === topologyId) await removeVolume(engine, volume);
 }
 
 /** Oldest first. @throws Failure */
 export async function readRestoreRecords(engine: Engine): Promise<RestoreRecord[]> {
-  return restoreRecordsIn(await listVolumesWithLabel(engine, LABEL.restoring));
+  return restoreRecordsIn(await listVolumesWithLabel(engine, LABEL.restoreRecord));
 }
 
 /** Oldest first. */
 export function restoreRecordsIn(volumes: readonly VolumeRow[]): RestoreRecord[] {
-  return volumesWithLabel(volumes, LABEL.restoring)
-    .flatMap(({ name, labels }) => parseRecord(name, labels[LABEL.restoring]) ?? [])
+  return volumesWithLabel(volumes, LABEL.restoreRecord)
+    .flatMap(({ name, labels }) => parseRecord(name, labels[LABEL.restoreRecord]) ?? [])
     .sort((a, b) => a.at - b.at);
 }
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
 function parseRecord(volume: string, json = ''): RestoreRecord | undefined {
   const value = parseJson(json);
-  if (!isRecord(value) || readLockoutRecord(json)) return undefined;
+  if (!isRecord(value) || readLegacyClientLockoutRecord(json)) return undefined;
   const { topology, source, at, backup, creator } = value;
   if (typeof topology !== 'string' || typeof source !== 'string' || typeof at !== 'number') return undefined;
   return { volume, topology, source, at, backup: optionalString(backup), creator: optionalString(creator) };

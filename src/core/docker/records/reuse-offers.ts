@@ -1,13 +1,13 @@
 /** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
 
 import { randomUUID } from 'node:crypto';
-import { LABEL, writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels, LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
 import { createVolume, listTopologyVolumes } from '../volumes/volumes';
 
 /** While a topology of `run --reuse` is unused, an empty volume offers it to the next run. */
-export interface ReuseOffer {
+export interface TopologyReuseOffer {
   readonly volume: string;
   readonly topology: string;
   readonly name: string;
@@ -24,21 +24,21 @@ export interface ReuseOffer {
 /** @throws Failure */
 export function writeReuseOffer(
   engine: Engine,
-  { topology, name, image, request, setup, until }: Omit<ReuseOffer, 'volume'>,
+  { topology, name, image, request, setup, until }: Omit<TopologyReuseOffer, 'volume'>,
 ): Promise<void> {
   const labels = {
-    ...writeTopologyLabels({ topology, name }),
+    ...buildTopologyLabels({ topology, name }),
     [LABEL.reusable]: [until, image, request, setup].join(' '),
   };
   return createVolume(engine, { name: `${name}-unused-${randomUUID().slice(0, 8)}`, labels });
 }
 
 /** @throws Failure */
-export const readReuseOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
+export const readReuseOffers = async (engine: Engine): Promise<TopologyReuseOffer[]> =>
   reuseOffersIn(await listTopologyVolumes(engine));
 
 /** The newest offers come first, so that spare ones expire. */
-export function reuseOffersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
+export function reuseOffersIn(volumes: readonly VolumeRow[]): TopologyReuseOffer[] {
   const offers = volumes.flatMap(({ name: volume, labels }) => {
     const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];
     const topology = labels[LABEL.topology];

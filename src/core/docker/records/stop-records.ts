@@ -9,7 +9,7 @@ import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
 import {
   listRecordVolumes,
-  readRecordVolumes,
+  readRecordsInVolumes,
   recordVolumeNameFor,
   writeRecordVolume,
 } from './record-volumes';
@@ -27,7 +27,7 @@ export const writeStopRecord = (
 
 /** The records of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
-  return (await readRecordVolumes(engine)).filter(isStopRecord);
+  return (await readRecordsInVolumes(engine)).filter(isStopRecord);
 }
 
 /**
@@ -35,7 +35,10 @@ export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
  * own nodes go with their topology.
  * @throws Failure
  */
-export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnapshot[]): Promise<void> {
+export async function removeDiscoveredStopRecords(
+  engine: Engine,
+  nodes: readonly NodeSnapshot[],
+): Promise<void> {
   const records = (await listRecordVolumes(engine))
     .filter(({ labels }) => labels[LABEL.topology] === undefined)
     .map(({ record }) => record)

@@ -3,7 +3,7 @@
  * an empty volume keeps its containers, for a later `start` by its id or name.
  */
 
-import { hasProcess } from '../../model/node-presence';
+import { isRunningOrPaused } from '../../model/node-presence';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { isRecord } from '../../model/util/json';
 import { LABEL } from '../../stored/labels';
@@ -24,7 +24,10 @@ export async function recordStoppedTopology(
   engine: Engine,
   { id, name, origin, nodes }: TopologySnapshot,
 ): Promise<void> {
-  if (origin !== 'discovered' || nodes.some((node) => node.intended !== 'sentinel' && hasProcess(node)))
+  if (
+    origin !== 'discovered' ||
+    nodes.some((node) => node.intended !== 'sentinel' && isRunningOrPaused(node))
+  )
     return;
   await removeStaleStoppedTopologies(engine);
   const record = {

@@ -10,7 +10,7 @@ import { isRecord, isStringArray } from '../../model/util/json';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, recordVolumeNameFor, writeRecordVolume } from './record-volumes';
+import { readRecordsInVolumes, recordVolumeNameFor, writeRecordVolume } from './record-volumes';
 
 /** Replaces an earlier record of the same kind about that node. @throws Failure */
 export const writeTakeDownRecord = (
@@ -33,7 +33,7 @@ export async function readTakeDownRecords(
   topologyId: string,
   containers: readonly string[] = [],
 ): Promise<TakeDownRecord[]> {
-  return (await readRecordVolumes(engine))
+  return (await readRecordsInVolumes(engine))
     .filter(isTakeDownRecord)
     .filter(
       (one) =>
@@ -42,7 +42,7 @@ export async function readTakeDownRecords(
 }
 
 /** A pause of sentinels is recorded, so that a later process can end it safely. */
-const volumeOfPause = ({ sentinels: [first = ''] }: SentinelPause): string =>
+const pauseVolumeNameOf = ({ sentinels: [first = ''] }: SentinelPause): string =>
   `redis-topology-lab-pause-${first.slice(0, 16)}`;
 
 /** Replaces the record of the last pause, which is still there after a manual `docker unpause`. @throws Failure */
@@ -50,11 +50,11 @@ export const writeSentinelPause = (
   engine: Engine,
   topology: TopologySnapshot,
   pause: SentinelPause,
-): Promise<void> => writeRecordVolume(engine, topology, volumeOfPause(pause), pause);
+): Promise<void> => writeRecordVolume(engine, topology, pauseVolumeNameOf(pause), pause);
 
 /** @throws Failure */
 export const removeSentinelPause = (engine: Engine, pause: SentinelPause): Promise<void> =>
-  removeVolume(engine, volumeOfPause(pause));
+  removeVolume(engine, pauseVolumeNameOf(pause));
 
 /** @throws Failure */
 export async function readSentinelPauses(
@@ -62,7 +62,7 @@ export async function readSentinelPauses(
   { nodes, shape }: TopologySnapshot,
 ): Promise<SentinelPause[]> {
   if (shape !== 'sentinel') return [];
-  return (await readRecordVolumes(engine))
+  return (await readRecordsInVolumes(engine))
     .filter(isSentinelPause)
     .filter(({ sentinels }) => nodes.some(({ container }) => container && sentinels.includes(container.id)));
 }

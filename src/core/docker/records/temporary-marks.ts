@@ -9,27 +9,29 @@
  */
 
 import { DATA_DIR } from '../../model/config/node-paths';
-import type { TemporaryState } from '../../model/snapshot';
+import type { TemporaryTopologyState } from '../../model/snapshot';
 import type { TarFile } from '../../model/util/tar-file';
-import { LABEL, type TopologyLabels, writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels, LABEL, type TopologyLabels } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { ContainerRow } from '../containers/container-row';
 import { removeContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { putFiles, readContainerFile } from '../files/files';
+import { readContainerFile, writeContainerFiles } from '../files/files';
 import { createVolume, listTopologyVolumes, removeVolume } from '../volumes/volumes';
-import { type ReuseOffer, reuseOffersIn } from './reuse-offers';
+import { reuseOffersIn, type TopologyReuseOffer } from './reuse-offers';
 import { readLeasePins } from './run-pins';
 
-const MARK_FILE = 'temporary';
+const TEMPORARY_MARKER_FILE = 'temporary';
 
 /** The label of a container that was created with the file. Labels cannot be removed, so it only says where to look. */
-export const TEMPORARY_CONTAINER_LABELS: Readonly<Record<string, string>> = { [LABEL.run]: MARK_FILE };
+export const TEMPORARY_CONTAINER_LABELS: Readonly<Record<string, string>> = {
+  [LABEL.run]: TEMPORARY_MARKER_FILE,
+};
 
 /** The file for a node. It names its container, so it does not count for one that is later built around the volume. */
-export const temporaryMarkFile = (containerId: string): TarFile => ({
-  path: MARK_FILE,
+export const temporaryMarkerFile = (containerId: string): TarFile => ({
+  path: TEMPORARY_MARKER_FILE,
   content: containerId,
   mode: 0o644,
   uid: 0,
@@ -37,48 +39,49 @@ export const temporaryMarkFile = (containerId: string): TarFile => ({
 });
 
 /** Call before anything else of the topology is created. @throws Failure */
-export const markTemporary = (engine: Engine, topology: TopologyLabels): Promise<void> =>
+export const createTemporaryMarkerVolume = (engine: Engine, topology: TopologyLabels): Promise<void> =>
   createVolume(engine, {
     name: `${topology.name}-temporary-${topology.topology.slice(0, 8)}`,
-    labels: { ...writeTopologyLabels(topology), [LABEL.run]: 'volume' },
+    labels: { ...buildTopologyLabels(topology), [LABEL.run]: 'volume' },
   });
 
-export interface TemporaryStatus {
-  readonly state: TemporaryState;
+export interface TemporaryTopologyStatus {
+  readonly state: TemporaryTopologyState;
   /** Set if it is `reusable`. */
-  readonly offer?: ReuseOffer;
+  readonly offer?: TopologyReuseOffer;
 }
 
 /** Whether a container was created for a run. It may have become part of an ordinary topology since. */
-export const wasCreatedForRun = ({ rawLabels }: ContainerRow): boolean => rawLabels[LABEL.run] === MARK_FILE;
+export const wasCreatedByRunCommand = ({ rawLabels }: ContainerRow): boolean =>
+  rawLabels[LABEL.run] === TEMPORARY_MARKER_FILE;
 
-const markedNodes = (rows: readonly ContainerRow[], topology: string): ContainerRow[] =>
+const nodesCreatedByRunCommand = (rows: readonly ContainerRow[], topology: string): ContainerRow[] =>
   rows.filter(
-    (row) => row.labels?.topology === topology && wasCreatedForRun(row) && !row.facts.machineIsAway,
+    (row) => row.labels?.topology === topology && wasCreatedByRunCommand(row) && !row.facts.machineIsAway,
   );
 
 /**
  * The topologies that belong to runs, by id. Only the holder of a topology's lease can rely on its state.
- * @param listed the containers of all topologies, if they have just been listed
+ * @param listedContainers the containers of all topologies, if they have just been listed
  * @param listVolumes lists the volumes of all topologies, after the containers
  * @throws Failure
  */
 export async function readTemporaryTopologies(
   engine: Engine,
-  listed?: readonly ContainerRow[],
+  listedContainers?: readonly ContainerRow[],
   listVolumes: (engine: Engine) => Promise<VolumeRow[]> = listTopologyVolumes,
-): Promise<Map<string, TemporaryStatus>> {
+): Promise<Map<string, TemporaryTopologyStatus>> {
   // Containers first: the other marks exist before they do.
-  const rows = listed ?? (await listTopologyContainers(engine));
+  const rows = listedContainers ?? (await listTopologyContainers(engine));
   const [volumes, pins] = await Promise.all([listVolumes(engine), readLeasePins(engine)]);
-  const statuses = new Map<string, TemporaryStatus>();
+  const statuses = new Map<string, TemporaryTopologyStatus>();
   for (const { labels } of volumes)
     if (labels[LABEL.run]) statuses.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });
   for (const offer of reuseOffersIn(volumes)) statuses.set(offer.topology, { state: 'reusable', offer });
   for (const [id, { state }] of pins)
     statuses.set(id, { state: state === 'disconnected' ? 'abandoned' : 'inUse' });
   for (const id of new Set(rows.flatMap(({ labels }) => labels?.topology ?? [])))
-    if (!statuses.has(id) && (await allHaveMark(engine, markedNodes(rows, id))))
+    if (!statuses.has(id) && (await allHaveMarkerFile(engine, nodesCreatedByRunCommand(rows, id))))
       statuses.set(id, { state: 'abandoned' });
   return statuses;
 }
@@ -86,12 +89,12 @@ export async function readTemporaryTopologies(
 /** Containers whose file was found not to count. That never changes, and reading a file is expensive for the engine. */
 const unmarkedContainerIds = new Set<string>();
 
-async function allHaveMark(engine: Engine, nodes: readonly ContainerRow[]): Promise<boolean> {
+async function allHaveMarkerFile(engine: Engine, nodes: readonly ContainerRow[]): Promise<boolean> {
   const ids = nodes.map(({ facts }) => facts.id);
   if (ids.length === 0 || ids.some((id) => unmarkedContainerIds.has(id))) return false;
   for (const id of ids) {
     // What cannot be read, such as a container that is being removed, is no reason to remove a topology.
-    const content = await readContainerFile(engine, id, `${DATA_DIR}/${MARK_FILE}`).then(
+    const content = await readContainerFile(engine, id, `${DATA_DIR}/${TEMPORARY_MARKER_FILE}`).then(
       String,
       () => undefined,
     );
@@ -103,11 +106,11 @@ async function allHaveMark(engine: Engine, nodes: readonly ContainerRow[]): Prom
 }
 
 /** Removes the marks on a topology's nodes and volumes. The caller holds its lease. @throws Failure */
-export async function removeTemporaryMarks(engine: Engine, topology: string): Promise<void> {
+export async function removeTemporaryMarkers(engine: Engine, topology: string): Promise<void> {
   const [rows, volumes] = await Promise.all([listTopologyContainers(engine), listTopologyVolumes(engine)]);
   // The engine can overwrite a file in a stopped container, but not delete it.
-  for (const { facts } of markedNodes(rows, topology))
-    await putFiles(engine, facts.id, DATA_DIR, [temporaryMarkFile('')]);
+  for (const { facts } of nodesCreatedByRunCommand(rows, topology))
+    await writeContainerFiles(engine, facts.id, DATA_DIR, [temporaryMarkerFile('')]);
   for (const { name, labels } of volumes)
     if (labels[LABEL.topology] === topology && (labels[LABEL.run] || labels[LABEL.reusable]))
       await removeVolume(engine, name);

@@ -3,25 +3,29 @@ import { posix } from 'node:path';
 import { parseDirectives } from '../../model/config/directives';
 import { getOrCreate } from '../../model/util/collections';
 import { isWithinPath } from '../../model/util/is-within-path';
-import { type ContainerDefinition, containerBaseName, parseAssignment } from '../../startup/container';
+import { type ContainerDefinition, containerBaseName, parseEnvAssignment } from '../../startup/container';
 import { cachedFileContent } from '../../startup/content';
-import { guessFromCommand, guessFromScript, type ServerGuess } from '../../startup/guess';
-import { findKnownImage, isExportedScript, isServerProgram } from '../../startup/images';
-import { type KnownServer, readStart } from '../../startup/read-start';
+import {
+  guessServerCommandsInScript,
+  guessServerFromCommand,
+  type ServerCommandGuess,
+} from '../../startup/guess';
+import { findKnownImage, isExportedComposeStartScript, isServerProgram } from '../../startup/images';
+import { analyzeContainerStart, type KnownServerStart } from '../../startup/read-start';
 import { configFileArgOf, isSentinelCommand, type ServerCommand } from '../../startup/server-command';
-import { plainWord } from '../../startup/traced';
-import { isKnownWord } from '../../startup/unknown-text';
+import { toUntracedWord } from '../../startup/traced';
+import { isFullyKnownWord } from '../../startup/unknown-text';
 import { LABEL } from '../../stored/labels';
 import type { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
-import { readPlainFile } from '../files/files';
-import { readFileCached } from '../files/unchanged-file';
+import { readRegularFile } from '../files/files';
+import { readContainerFileCached } from '../files/unchanged-file';
 
 /** No start script needs more files, and each one costs a request to the engine. */
 const MAX_FILES = 12;
 
 /** Reads each file of a container at most once. */
-export class RestartReader {
+export class ContainerStartReader {
   readonly container: ContainerDefinition;
   readonly #requests = new Map<string, Promise<string | undefined>>();
   readonly #texts = new Map<string, string | undefined>();
@@ -30,9 +34,9 @@ export class RestartReader {
 
   constructor(
     readonly engine: Engine,
-    readonly inspected: Awaited<ReturnType<typeof inspectContainer>>,
+    readonly inspectInfo: Awaited<ReturnType<typeof inspectContainer>>,
   ) {
-    const { Path, Args, Config, Mounts } = inspected;
+    const { Path, Args, Config, Mounts } = inspectInfo;
     const env = Config.Env ?? [];
     const mounts = (Mounts ?? [])
       .map(({ Destination, RW }) => ({ target: Destination, isReadOnly: !RW }))
@@ -40,8 +44,8 @@ export class RestartReader {
     const mountAt = (path: string) => mounts.find(({ target }) => isWithinPath(path, target));
     const entrypoint = [Config.Entrypoint ?? []].flat();
     this.container = {
-      command: [Path, ...Args].map(plainWord),
-      environment: new Map(env.map(parseAssignment)),
+      command: [Path, ...Args].map(toUntracedWord),
+      environment: new Map(env.map(parseEnvAssignment)),
       folder: Config.WorkingDir || '/',
       image: findKnownImage(Config.Image ?? '', { entrypoint, cmd: Config.Cmd ?? [], env }),
       isRestart: true,
@@ -53,7 +57,7 @@ export class RestartReader {
           ? { kind: 'unseen' }
           : { kind: 'text', content: cachedFileContent(path, text) };
       },
-      kindOf: () => 'unseen',
+      entryKindAt: () => 'unseen',
       mountAt,
       isReplaced: (path) => mountAt(path) !== undefined,
     };
@@ -63,11 +67,11 @@ export class RestartReader {
   readonly readFile = (name: string): Promise<string | undefined> => {
     const path = posix.resolve(this.container.folder, name);
     return getOrCreate(this.#requests, path, async () => {
-      const { Id, Config } = this.inspected;
+      const { Id, Config } = this.inspectInfo;
       // The user's tools may replace a file and keep its time.
       const text = Config.Labels?.[LABEL.topology]
-        ? await readFileCached(this.engine, Id, path)
-        : (await readPlainFile(this.engine, Id, path))?.content.toString('utf8');
+        ? await readContainerFileCached(this.engine, Id, path)
+        : (await readRegularFile(this.engine, Id, path))?.content.toString('utf8');
       this.#texts.set(path, text);
       return text;
     });
@@ -77,11 +81,11 @@ export class RestartReader {
    * The server that the container would start; undefined unless that is certain.
    * @throws Failure, Cancelled
    */
-  async readServer(): Promise<KnownServer | undefined> {
-    const container = { ...this.container, command: await this.#command() };
+  async readServerToStart(): Promise<KnownServerStart | undefined> {
+    const container = { ...this.container, command: await this.#readUnwrappedCommand() };
     for (let fileCount = 0; fileCount <= MAX_FILES; fileCount++) {
       this.#missingPath = undefined;
-      const start = readStart(container);
+      const start = analyzeContainerStart(container);
       if (this.#missingPath === undefined) return start.kind === 'server' ? start : undefined;
       await this.readFile(this.#missingPath);
     }
@@ -91,15 +95,15 @@ export class RestartReader {
   /**
    * The container's command, without the wrapper that we put before a server, which leaves its settings as they are.
    */
-  async #command(): Promise<ContainerDefinition['command']> {
+  async #readUnwrappedCommand(): Promise<ContainerDefinition['command']> {
     const { command } = this.container;
     const serverIndex = command.findIndex(({ value }) => isServerProgram(containerBaseName(value)));
     if (serverIndex <= 0) return command;
-    const isExported =
+    const isExportedStartScript =
       serverIndex === 2 &&
       command[1]?.value === '/start.sh' &&
-      isExportedScript((await this.readFile('/start.sh')) ?? '');
-    return isExported || this.inspected.Config.Labels?.[LABEL.topology]
+      isExportedComposeStartScript((await this.readFile('/start.sh')) ?? '');
+    return isExportedStartScript || this.inspectInfo.Config.Labels?.[LABEL.topology]
       ? command.slice(serverIndex)
       : command;
   }
@@ -108,14 +112,14 @@ export class RestartReader {
    * The server that the container's command names, or else the one in the last script that it names.
    * @throws Failure, Cancelled
    */
-  async guessServer(): Promise<ServerGuess | undefined> {
+  async guessServer(): Promise<ServerCommandGuess | undefined> {
     const { container } = this;
-    const fromCommand = guessFromCommand(container);
+    const fromCommand = guessServerFromCommand(container);
     if (fromCommand || container.image?.family === 'bitnami') return fromCommand;
     const name = container.command.findLast(({ value }) => /^\S+\.sh$/.test(value))?.value;
     const script =
       name && ((await this.readFile(name)) ?? (await this.readFile(posix.resolve('/usr/local/bin', name))));
-    const commands = guessFromScript(script ?? '', container);
+    const commands = guessServerCommandsInScript(script ?? '', container);
     const candidates: ServerCommand[] = [];
     for (const command of commands)
       if (commands.length === 1 || (await this.#mayHaveRun(command))) candidates.push(command);
@@ -127,7 +131,7 @@ export class RestartReader {
   /** A script for several roles has a command for each. The file that it has left shows which one it ran. */
   async #mayHaveRun(command: ServerCommand): Promise<boolean> {
     const name = configFileArgOf(command);
-    if (!name || !isKnownWord(name)) return true;
+    if (!name || !isFullyKnownWord(name)) return true;
     const file = await this.readFile(name.value);
     const isForSentinel = parseDirectives(file ?? '').some(([directive]) => directive === 'sentinel');
     return file !== undefined && isForSentinel === isSentinelCommand(command);

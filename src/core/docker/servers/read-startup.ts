@@ -3,34 +3,34 @@ import { rememberPasswords } from '../../known-passwords';
 import { composeServiceOf } from '../../model/compose-labels';
 import { canonicalDirectiveName } from '../../model/config/directives';
 import { isSecretName } from '../../model/mask';
-import { configString } from '../../model/quoting';
+import { quoteConfigString } from '../../model/quoting';
 import type { Login } from '../../model/secrets';
 import type { Persistence } from '../../model/spec';
 import {
   type ConfigDirective,
   parseDirectives,
   parsePort,
-  readConfiguration,
+  parseServerConfiguration,
   type ServerConfiguration,
   type TlsDirectives,
   type TlsFilePaths,
 } from '../../startup/configuration';
-import type { ConfigSource, ContainerAlias, MonitoredMaster } from '../../startup/container';
+import type { ContainerLinkAlias, MonitoredMaster, ServerConfigSource } from '../../startup/container';
 import { KNOWN_IMAGES } from '../../startup/images';
-import type { KnownServer } from '../../startup/read-start';
-import { configFileArgOf, isSentinelCommand, optionLines } from '../../startup/server-command';
-import { plainWord } from '../../startup/traced';
-import { isKnownWord } from '../../startup/unknown-text';
+import type { KnownServerStart } from '../../startup/read-start';
+import { configFileArgOf, isSentinelCommand, optionsToConfigLines } from '../../startup/server-command';
+import { toUntracedWord } from '../../startup/traced';
+import { isFullyKnownWord } from '../../startup/unknown-text';
 import { inspectContainer } from '../containers/containers';
 import type { Engine } from '../engine';
-import { readPlainFile } from '../files/files';
-import type { RestartReader } from './next-restart';
+import { readRegularFile } from '../files/files';
+import type { ContainerStartReader } from './next-restart';
 
 /**
  * How a container's server was started, according to its command, environment, and configuration file. Where a script
  * is not followed, these are only hints for connecting, and `replicaOf` and `persistence` are undefined.
  */
-export interface Startup {
+export interface ServerStartup {
   /** Whether its command starts a server, rather than something merely related to one. */
   readonly isServer: boolean;
   /** Whether it may start several servers. */
@@ -40,7 +40,7 @@ export interface Startup {
   readonly isStarting: boolean;
   /** The absolute path of the server's configuration file in the container. Undefined if its command names none. */
   readonly configFile: string | undefined;
-  readonly source: ConfigSource;
+  readonly source: ServerConfigSource;
   /** Its file's lines, then its options. Contains secrets. */
   readonly directives: readonly ConfigDirective[];
   /** The configured port. If there are two, the one to connect to. */
@@ -53,9 +53,9 @@ export interface Startup {
   /** Its names in its networks. */
   readonly aliases: readonly string[];
   /** The names that `--link` gives to other containers, for this one alone. */
-  readonly links: readonly ContainerAlias[];
+  readonly links: readonly ContainerLinkAlias[];
   /** The id of the container whose network it shares, if any. */
-  readonly joins?: string | undefined;
+  readonly networkContainerId?: string | undefined;
   /** The masters in a sentinel's file. */
   readonly monitors: readonly MonitoredMaster[];
   /** The master that it certainly replicates when it starts. */
@@ -63,11 +63,11 @@ export interface Startup {
   /** Like `replicaOf`, or else the master that a script which is not followed seems to give it. */
   readonly likelyReplicaOf: ServerConfiguration['follows'];
   /** Whether a script may write its configuration file, or choose its arguments, at a start. */
-  readonly isScripted: boolean;
+  readonly isConfiguredByScript: boolean;
   /** Whether its command does nothing but start the server, through its image's own entry point at most. */
   readonly runsOnlyServer?: boolean;
   /** Whether every start gives a sentinel an id, whatever its configuration file has until then. */
-  readonly getsIdAtStart?: boolean;
+  readonly getsSameIdAtStart?: boolean;
   /** The file where a cluster node stores its view of the cluster. */
   readonly clusterFile: string | undefined;
   /** The file that holds its last snapshot, if it has saved one. */
@@ -92,52 +92,52 @@ const STARTUP_GRACE_MS = 10_000;
 export const DEFAULT_SENTINEL_PORT = 26_379;
 
 /** Reads how a container's server was started. @throws Failure, Cancelled */
-export async function readStartup(engine: Engine, id: string): Promise<Startup> {
-  const inspected = await inspectContainer(engine, id);
-  const { Config, HostConfig, NetworkSettings, State, RestartCount, Mounts } = inspected;
+export async function readServerStartup(engine: Engine, id: string): Promise<ServerStartup> {
+  const inspectInfo = await inspectContainer(engine, id);
+  const { Config, HostConfig, NetworkSettings, State, RestartCount, Mounts } = inspectInfo;
   const env = new Map(
     (Config.Env ?? []).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
   );
   // The reader of scripts is large, and an engine without containers never needs it.
-  const { RestartReader } = await import('./next-restart');
-  const restartReader = new RestartReader(engine, inspected);
-  const read = async (path: string | undefined) => path && (await restartReader.readFile(path));
-  const knownServer = await restartReader.readServer();
+  const { ContainerStartReader } = await import('./next-restart');
+  const startReader = new ContainerStartReader(engine, inspectInfo);
+  const readFile = async (path: string | undefined) => path && (await startReader.readFile(path));
+  const knownServer = await startReader.readServerToStart();
   const { isServer, mayStartSeveral, isSentinel, configFile, options } = await readCommandFacts(
-    restartReader,
+    startReader,
     knownServer,
     env,
   );
   // Later settings override earlier ones: first the file, then the arguments.
-  const file = await read(configFile);
+  const file = await readFile(configFile);
   const content = [file ?? '', options].join('\n');
-  const currentConfig = readConfiguration(content);
-  const nextStartConfig = knownServer && readConfiguration(toConfigText(knownServer));
+  const currentConfig = parseServerConfiguration(content);
+  const nextStartConfig = knownServer && parseServerConfiguration(toConfigText(knownServer));
   const { folder, clusterFile, snapshotFile, appendOnlyManifest, follows } = nextStartConfig ?? currentConfig;
-  const isCertain = (...names: string[]) =>
+  const areDirectivesKnown = (...names: string[]) =>
     knownServer !== undefined && names.every((name) => isDirectiveKnown(knownServer, name));
   const { tls } = currentConfig;
-  const plainPort = currentConfig.port ?? parsePort(firstVariableValue(env, PORT_VARIABLES));
+  const nonTlsPort = currentConfig.port ?? parsePort(firstVariableValue(env, PORT_VARIABLES));
   const fallbackPort = defaultPortOf(Object.keys(Config.ExposedPorts ?? {}), isSentinel);
-  const port = tls?.shouldUseTls ? tls.port : plainPort;
-  const secondPort = tls?.shouldUseTls ? (plainPort ?? fallbackPort) : tls?.port;
-  const inFolder = (file: string) =>
-    posix.resolve(knownServer?.folder ?? restartReader.container.folder, folder ?? '', file);
+  const port = tls?.shouldUseTls ? tls.port : nonTlsPort;
+  const secondPort = tls?.shouldUseTls ? (nonTlsPort ?? fallbackPort) : tls?.port;
+  const resolveInDataFolder = (file: string) =>
+    posix.resolve(knownServer?.folder ?? startReader.container.folder, folder ?? '', file);
   const networks: readonly (EndpointNames | undefined)[] = Object.values(NetworkSettings.Networks ?? {});
   const tmpfsPaths = [
     ...Object.keys(HostConfig?.Tmpfs ?? {}),
     ...(Mounts ?? []).flatMap((one) => (one.Type === 'tmpfs' ? one.Destination : [])),
   ];
-  const isTmpfs = tmpfsPaths.some((path) => posix.resolve('/', path) === inFolder('.'));
+  const isTmpfs = tmpfsPaths.some((path) => posix.resolve('/', path) === resolveInDataFolder('.'));
   const directives = parseDirectives(content);
   const login =
-    readConfiguration(`${content}\n${(await read(currentConfig.aclFile)) ?? ''}`).login ??
-    (await findLoginInEnvironment(env, read));
+    parseServerConfiguration(`${content}\n${(await readFile(currentConfig.aclFile)) ?? ''}`).login ??
+    (await findLoginInEnvironment(env, readFile));
   const aliases = networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]);
   rememberPasswords(
     [login?.password, ...passwordsIn(env, directives)],
     [
-      posix.basename(inspected.Name ?? ''),
+      posix.basename(inspectInfo.Name ?? ''),
       ...(Config.Image ?? '').split(/[/:]/),
       ...aliases,
       ...currentConfig.monitors.map(({ name }) => name),
@@ -165,20 +165,22 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     login,
     aliases,
     links: [...(HostConfig?.Links ?? []), ...networks.flatMap((n) => n?.Links ?? [])].map(parseLink),
-    joins: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
+    networkContainerId: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
     monitors: isSentinel ? currentConfig.monitors : [],
-    follows: isCertain('replicaof') ? follows : undefined,
+    follows: areDirectivesKnown('replicaof') ? follows : undefined,
     likelyReplicaOf: follows?.ip ? follows : undefined,
-    isScripted: !knownServer?.command || knownServer.file?.isWritten === true,
+    isConfiguredByScript: !knownServer?.command || knownServer.file?.isWrittenByScript === true,
     runsOnlyServer:
-      knownServer?.command !== undefined && !runsMoreThanServer([inspected.Path, ...inspected.Args]),
-    getsIdAtStart: knownServer !== undefined && setsSentinelId(knownServer),
-    clusterFile: clusterFile && inFolder(clusterFile),
-    snapshotFile: inFolder(snapshotFile),
-    appendOnlyManifest: inFolder(appendOnlyManifest),
-    persistence: isCertain('replicaof', 'appendonly', 'save') ? nextStartConfig?.persistence : undefined,
-    dataFolder: isTmpfs ? 'tmpfs' : isCertain(...DATA_PATHS) ? undefined : 'unknown',
-    tls: tls && { ...tls, files: withAbsolutePaths(tls.files, inFolder) },
+      knownServer?.command !== undefined && !runsMoreThanServer([inspectInfo.Path, ...inspectInfo.Args]),
+    getsSameIdAtStart: knownServer !== undefined && setsSentinelId(knownServer),
+    clusterFile: clusterFile && resolveInDataFolder(clusterFile),
+    snapshotFile: resolveInDataFolder(snapshotFile),
+    appendOnlyManifest: resolveInDataFolder(appendOnlyManifest),
+    persistence: areDirectivesKnown('replicaof', 'appendonly', 'save')
+      ? nextStartConfig?.persistence
+      : undefined,
+    dataFolder: isTmpfs ? 'tmpfs' : areDirectivesKnown(...DATA_PATH_DIRECTIVES) ? undefined : 'unknown',
+    tls: tls && { ...tls, files: withAbsolutePaths(tls.files, resolveInDataFolder) },
   };
 }
 
@@ -202,44 +204,46 @@ function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly Conf
   ];
 }
 
-const DATA_PATHS = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
+const DATA_PATH_DIRECTIVES = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
 
-const isDirectiveKnown = ({ directives }: KnownServer, name: string): boolean =>
+const isDirectiveKnown = ({ directives }: KnownServerStart, name: string): boolean =>
   directives.every(
-    ({ words }) => canonicalDirectiveName(words[0]?.value ?? '') !== name || words.every(isKnownWord),
+    ({ words }) => canonicalDirectiveName(words[0]?.value ?? '') !== name || words.every(isFullyKnownWord),
   );
 
-const setsSentinelId = ({ directives, file }: KnownServer): boolean =>
+const setsSentinelId = ({ directives, file }: KnownServerStart): boolean =>
   directives.some(
     ({ words: [name, setting, id] }) =>
       `${name?.value} ${setting?.value}`.toLowerCase() === 'sentinel myid' &&
       id !== undefined &&
-      isKnownWord(id) &&
+      isFullyKnownWord(id) &&
       !id.chars[0]?.spans.some((span) => span.file === file?.path),
   );
 
 /** A server's directives as configuration lines. A value that is unknown is left empty. */
-const toConfigText = ({ directives }: KnownServer): string =>
+const toConfigText = ({ directives }: KnownServerStart): string =>
   directives
-    .map(({ words }) => words.map((word) => configString(isKnownWord(word) ? word.value : '')).join(' '))
+    .map(({ words }) =>
+      words.map((word) => quoteConfigString(isFullyKnownWord(word) ? word.value : '')).join(' '),
+    )
     .join('\n');
 
-type CommandFacts = Pick<Startup, 'isServer' | 'mayStartSeveral' | 'isSentinel' | 'configFile'> & {
+type CommandFacts = Pick<ServerStartup, 'isServer' | 'mayStartSeveral' | 'isSentinel' | 'configFile'> & {
   readonly options: string;
 };
 
 async function readCommandFacts(
-  restartReader: RestartReader,
-  knownServer: KnownServer | undefined,
+  startReader: ContainerStartReader,
+  knownServer: KnownServerStart | undefined,
   env: ReadonlyMap<string, string>,
 ): Promise<CommandFacts> {
-  const { image, folder } = restartReader.container;
-  const guess = knownServer ? undefined : await restartReader.guessServer();
+  const { image, folder } = startReader.container;
+  const guess = knownServer ? undefined : await startReader.guessServer();
   const command = knownServer?.command ?? guess?.command;
   const bitnami = image?.family === 'bitnami' ? image : undefined;
   const configFileArg = command && configFileArgOf(command);
   const configFilePath =
-    configFileArg && isKnownWord(configFileArg) ? posix.resolve(folder, configFileArg.value) : undefined;
+    configFileArg && isFullyKnownWord(configFileArg) ? posix.resolve(folder, configFileArg.value) : undefined;
   // An unknown image may be built on a known one, so we try the variables of all of those, such as REDIS_EXTRA_FLAGS.
   const variables = knownServer
     ? [knownServer.extraFlagsVariable]
@@ -253,8 +257,8 @@ async function readCommandFacts(
     configFile:
       bitnami && !configFileArg ? bitnami.configFile : knownServer ? knownServer.file?.path : configFilePath,
     options: [
-      optionLines(command ?? []),
-      optionLines(flags.split(/\s+/).filter(Boolean).map(plainWord)),
+      optionsToConfigLines(command ?? []),
+      optionsToConfigLines(flags.split(/\s+/).filter(Boolean).map(toUntracedWord)),
     ].join('\n'),
   };
 }
@@ -278,15 +282,17 @@ interface EndpointNames {
 }
 
 /** The engine writes `/main:/copy/master` for the default network, and `main:master` for others. */
-function parseLink(link: string): ContainerAlias {
+function parseLink(link: string): ContainerLinkAlias {
   const [container = '', alias = container] = link.split(':');
   return { container: posix.basename(container), alias: posix.basename(alias) };
 }
 
 /** The default port, unless the image exposes exactly one port and it is a different one. */
-function defaultPortOf(exposed: readonly string[], isSentinel: boolean): number {
+function defaultPortOf(exposedPorts: readonly string[], isSentinel: boolean): number {
   const defaultPort = isSentinel ? DEFAULT_SENTINEL_PORT : 6379;
-  const tcpPorts = exposed.filter((port) => port.endsWith('/tcp')).map((port) => Number.parseInt(port, 10));
+  const tcpPorts = exposedPorts
+    .filter((port) => port.endsWith('/tcp'))
+    .map((port) => Number.parseInt(port, 10));
   const [onlyPort] = tcpPorts;
   // The official images expose the data port, also when they run a sentinel.
   return onlyPort === 6379 || tcpPorts.length !== 1 ? defaultPort : (onlyPort ?? defaultPort);
@@ -319,12 +325,12 @@ function firstVariableValue(env: ReadonlyMap<string, string>, names: readonly st
 export async function readStoredNodeIds(
   engine: Engine,
   containerId: string,
-  { clusterFile, isSentinel, configFile }: Startup,
+  { clusterFile, isSentinel, configFile }: ServerStartup,
 ): Promise<readonly string[]> {
   const [file, idPattern] = isSentinel
     ? [configFile, /^sentinel myid "?([0-9a-f]{40})/m]
     : [clusterFile, /^([0-9a-f]{40}) \S+ \S*\bmyself\b/m];
-  const storedFile = file ? await readPlainFile(engine, containerId, file) : undefined;
+  const storedFile = file ? await readRegularFile(engine, containerId, file) : undefined;
   const nodeId = idPattern.exec(storedFile?.content.toString('utf8') ?? '')?.[1];
   return nodeId ? [nodeId] : [];
 }

@@ -2,20 +2,20 @@ import type Dockerode from 'dockerode';
 import { moduleCleanupEntryPoint } from '../../model/config/bundled-modules';
 import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence/engine';
-import { LockLost } from '../../model/operation-context';
+import { LockLostFailure } from '../../model/operation-context';
 import { text } from '../../model/text';
-import { userAction } from '../../model/user-actions';
-import { hasOurLabels, writeTopologyLabels } from '../../stored/labels';
+import { userActionTitle } from '../../model/user-actions';
+import { buildTopologyLabels, hasTopologyLabLabels } from '../../stored/labels';
 import {
-  isReplacementFor,
-  nameBeforeSetAside,
-  replacementName,
-  setAsideName,
+  containerNameBeforeSetAside,
+  isPendingReplacementFor,
+  replacementContainerName,
+  setAsideContainerName,
 } from '../containers/container-row';
 import {
   assertNotAutoRemoved,
-  endpointSettings,
   inspectContainer,
+  networkEndpointSettings,
   removeContainer,
   renameContainer,
   requestCreateContainer,
@@ -55,7 +55,7 @@ const STOP_TIMEOUT_SECONDS = 30;
 export async function replaceContainer(
   engine: Engine,
   oldId: string,
-  difference: ContainerDifference,
+  changes: ContainerChanges,
   beforeStop: () => Promise<void>,
   copyData: (newId: string, signal: AbortSignal) => Promise<void>,
   signal: AbortSignal,
@@ -65,9 +65,9 @@ export async function replaceContainer(
   assertNotAutoRemoved(oldContainer);
   const currentName = oldContainer.Name.replace(/^\//, '');
   // A container that was set aside by an interrupted attempt gets its name back.
-  const name = nameBeforeSetAside(currentName, oldId) ?? currentName;
+  const name = containerNameBeforeSetAside(currentName, oldId) ?? currentName;
   await removeUnstartedReplacements(engine, oldId, name);
-  const { volume } = difference;
+  const { volume } = changes;
   const newVolumeName = volume && !(await hasVolume(engine, volume.name, signal)) ? volume.name : undefined;
   let isSetAside = name !== currentName;
   let createdId: string | undefined;
@@ -92,18 +92,21 @@ export async function replaceContainer(
     // A volume for one of our nodes gets the topology's labels, so that it is removed along with the topology.
     const nodeRow = volume && (await listTopologyContainers(engine)).find(({ facts }) => facts.id === oldId);
     if (volume && nodeRow?.labels)
-      await createVolume(engine, { name: volume.name, labels: writeTopologyLabels(nodeRow.labels) });
+      await createVolume(engine, { name: volume.name, labels: buildTopologyLabels(nodeRow.labels) });
     const what = text('Container {0} could not be recreated', name);
-    const options = { name: replacementName(name, oldId), ...cloneCreateOptions(oldContainer, difference) };
+    const options = {
+      name: replacementContainerName(name, oldId),
+      ...cloneCreateOptions(oldContainer, changes),
+    };
     createdId = await requestCreateContainer(engine, what, options);
     await copyData(createdId, signal);
     throwIfCancelled(signal);
-    if (!isSetAside) await renameContainer(engine, oldId, setAsideName(name, oldId));
+    if (!isSetAside) await renameContainer(engine, oldId, setAsideContainerName(name, oldId));
     isSetAside = true;
     await renameContainer(engine, createdId, name);
     await startServerContainer(engine, createdId);
   } catch (error) {
-    if (!(error instanceof LockLost)) await rollback(error);
+    if (!(error instanceof LockLostFailure)) await rollback(error);
     throw error;
   }
   return { id: createdId, rollback, commit: () => removeSetAsideContainers(engine, name) };
@@ -134,7 +137,7 @@ export async function recreateInHolderNetwork(engine: Engine, id: string, holder
 const rollbackFailure = (name: string, reason: unknown, error: unknown): Failure =>
   new Failure(text('Container {0} could be neither recreated nor restored', name), {
     why: `${errorMessage(reason)}; ${errorMessage(error)}`,
-    next: text('Its data is intact. Use {0} again to continue.', userAction('repair')),
+    next: text('Its data is intact. Use {0} again to continue.', userActionTitle('repair')),
     remedies: ['retry', 'showLog'],
     cause: new AggregateError([reason, error]),
   });
@@ -142,7 +145,9 @@ const rollbackFailure = (name: string, reason: unknown, error: unknown): Failure
 /** Removes all containers that were set aside for one with this name. @throws Failure */
 export async function removeSetAsideContainers(engine: Engine, name: string): Promise<void> {
   const rows = await listAllContainers(engine);
-  for (const { facts } of rows.filter((row) => nameBeforeSetAside(row.facts.name, row.facts.id) === name))
+  for (const { facts } of rows.filter(
+    (row) => containerNameBeforeSetAside(row.facts.name, row.facts.id) === name,
+  ))
     await removeContainer(engine, facts.id, undefined, true);
 }
 
@@ -154,13 +159,13 @@ export async function removeUnstartedReplacements(
 ): Promise<void> {
   for (const { facts } of await listAllContainers(engine)) {
     const hasSameName = facts.name === name && facts.id !== oldId && facts.state === 'created';
-    if (hasSameName || isReplacementFor(facts, oldId))
+    if (hasSameName || isPendingReplacementFor(facts, oldId))
       await removeContainer(engine, facts.id, undefined, true);
   }
 }
 
 /** How a replacement differs from the original container. */
-export interface ContainerDifference {
+export interface ContainerChanges {
   /** Another image, and how its server is started. Only for containers that we created. */
   readonly image?: {
     readonly name: string;
@@ -173,7 +178,7 @@ export interface ContainerDifference {
   /** Command arguments to replace, keyed by their old values. */
   readonly replaceArguments?: ReadonlyMap<string, string>;
   /** The path of a mount to omit. */
-  readonly unmount?: string;
+  readonly mountToRemove?: string;
   /** A named volume to mount, created if it does not exist. */
   readonly volume?: { readonly name: string; readonly target: string };
   /** Makes its current address in its network permanent. */
@@ -193,13 +198,13 @@ const bindTargetOf = (bind: string): string =>
 /** The options that create a copy of a container with the given differences. */
 export function cloneCreateOptions(
   oldContainer: Dockerode.ContainerInspectInfo,
-  difference: ContainerDifference,
+  changes: ContainerChanges,
 ): Dockerode.ContainerCreateOptions {
   const { Config, HostConfig } = oldContainer;
   const withReplacedArgs = (args: string[] | null | undefined) =>
-    args?.map((word) => difference.replaceArguments?.get(word) ?? word);
+    args?.map((word) => changes.replaceArguments?.get(word) ?? word);
   const isMountKept = (destination: string) =>
-    destination !== difference.unmount && destination !== difference.volume?.target;
+    destination !== changes.mountToRemove && destination !== changes.volume?.target;
   const binds = (HostConfig.Binds ?? []).filter((bind) => isMountKept(bindTargetOf(bind)));
   const mounts = (HostConfig.Mounts ?? []).filter((mount) => isMountKept(mount.Target));
   const explicitTargets = new Set([...binds.map(bindTargetOf), ...mounts.map((m) => m.Target)]);
@@ -212,7 +217,7 @@ export function cloneCreateOptions(
   const entryPoint = withReplacedArgs(
     typeof Config.Entrypoint === 'string' ? [Config.Entrypoint] : Config.Entrypoint,
   );
-  const { volume, publish, modules } = difference;
+  const { volume, publish, modules } = changes;
   const addedMounts = volume ? [{ Type: 'volume' as const, Source: volume.name, Target: volume.target }] : [];
   const portKey = publish ? `${publish.port}/tcp` : '';
   const binding = publish && { [portKey]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }] };
@@ -233,15 +238,15 @@ export function cloneCreateOptions(
       Mounts: [...mounts, ...anonymousVolumes, ...addedMounts],
       ...(binding && { PortBindings: { ...HostConfig.PortBindings, ...binding } }),
     },
-    NetworkingConfig: { EndpointsConfig: endpointsOf(oldContainer, difference.fixedAddress === true) },
+    NetworkingConfig: { EndpointsConfig: endpointsOf(oldContainer, changes.fixedAddress === true) },
   };
-  return difference.image ? withImage(options, difference.image) : options;
+  return changes.image ? withImage(options, changes.image) : options;
 }
 
 /** Leaves out what the container inherited from its image, such as the environment, which names the old version. */
 function withImage(
   { Labels = {}, StopTimeout, HostConfig, NetworkingConfig }: Dockerode.ContainerCreateOptions,
-  { name, command, entryPoint, user, capabilities }: NonNullable<ContainerDifference['image']>,
+  { name, command, entryPoint, user, capabilities }: NonNullable<ContainerChanges['image']>,
 ): Dockerode.ContainerCreateOptions {
   return {
     Image: name,
@@ -249,7 +254,7 @@ function withImage(
     Entrypoint: entryPoint && [...entryPoint],
     User: user,
     Labels: Object.fromEntries(
-      Object.entries(Labels).filter(([key, value]) => hasOurLabels({ [key]: value })),
+      Object.entries(Labels).filter(([key, value]) => hasTopologyLabLabels({ [key]: value })),
     ),
     StopTimeout,
     ExposedPorts: Object.fromEntries(Object.keys(HostConfig?.PortBindings ?? {}).map((port) => [port, {}])),
@@ -272,7 +277,7 @@ function endpointsOf(
       const ipamConfig = network.IPAMConfig as { IPv4Address?: string } | null | undefined;
       const address = ipamConfig?.IPv4Address ?? (fixAddress ? network.IPAddress : undefined);
       const aliases = (network.Aliases ?? []).filter((alias: string) => !oldContainer.Id.startsWith(alias));
-      return [name, endpointSettings(aliases, address)];
+      return [name, networkEndpointSettings(aliases, address)];
     }),
   );
 }

@@ -10,17 +10,17 @@ import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { withMastersShardIds } from '../../model/config/shard-ids';
 import { Failure, withAdvice } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence/engine';
-import { sharesNetwork } from '../../model/spec';
+import { sharesNetworkNamespace } from '../../model/spec';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
 import { readNodeLabels } from '../../stored/labels';
-import { withLoaderRights } from '../../stored/node-files';
+import { withUpgradedDefaultUser } from '../../stored/node-files';
 import { inspectContainer, startContainer } from '../containers/containers';
-import { PortTaken } from '../containers/port-holders';
+import { PortTakenFailure } from '../containers/port-holders';
 import type { Engine } from '../engine';
-import { isEngineErrorResponse, isNotFound } from '../engine-errors';
+import { isEngineErrorResponse, isNotFoundError } from '../engine-errors';
 import { replaceContainerFile } from '../files/file-owners';
-import { readPlainFile } from '../files/files';
+import { readRegularFile } from '../files/files';
 import { connectNetwork, readAttachedNetworks } from '../networks/networks';
 import { requireNetworkHolder } from '../networks/shared-network';
 
@@ -51,10 +51,14 @@ export async function startServerContainer(engine: Engine, id: string, signal?: 
   if (container.State.Status === 'exited' || (node?.shape === 'cluster' && !container.State.Running))
     await editContainerFile(engine, id, NODES_CONF, withMastersShardIds, signal);
   if (node?.spec?.auth === 'users' && node.role !== 'sentinel' && !container.State.Running)
-    await editContainerFile(engine, id, DATA_CONF_PATH, withLoaderRights, signal);
-  if (node && sharesNetwork(node.spec) && container.HostConfig.NetworkMode?.startsWith('container:')) {
+    await editContainerFile(engine, id, DATA_CONF_PATH, withUpgradedDefaultUser, signal);
+  if (
+    node &&
+    sharesNetworkNamespace(node.spec) &&
+    container.HostConfig.NetworkMode?.startsWith('container:')
+  ) {
     const { facts: holder } = await requireNetworkHolder(engine, node, signal);
-    if (holder.state !== 'paused') await startHolder(engine, holder.id);
+    if (holder.state !== 'paused') await startNetworkHolder(engine, holder.id);
   }
   await startExistingContainer(engine, container, signal);
 }
@@ -63,7 +67,7 @@ export async function startServerContainer(engine: Engine, id: string, signal?: 
 const startingHolders = new Map<string, Promise<void>>();
 
 /** Nodes that start together share one request. */
-function startHolder(engine: Engine, id: string): Promise<void> {
+function startNetworkHolder(engine: Engine, id: string): Promise<void> {
   return getOrCreate(startingHolders, id, () =>
     inspectContainer(engine, id)
       .then((holder) => startExistingContainer(engine, holder))
@@ -91,11 +95,11 @@ async function startExistingContainer(
   signal?: AbortSignal,
 ): Promise<void> {
   await startContainer(engine, container.Id, signal).catch(async (error: unknown) => {
-    if (isEngineErrorResponse(error) && !isNotFound(error)) await restoreNetworks(engine, container);
+    if (isEngineErrorResponse(error) && !isNotFoundError(error)) await restoreNetworks(engine, container);
     if (!(error instanceof Failure && error.remedies.includes('choosePorts'))) throw error;
     // The ports of an existing container cannot be changed.
     const stopProgramAdvice = text('Another program uses this port. Stop that program, then try again.');
-    throw withAdvice(error, error instanceof PortTaken ? error.next : stopProgramAdvice, ['retry']);
+    throw withAdvice(error, error instanceof PortTakenFailure ? error.next : stopProgramAdvice, ['retry']);
   });
 }
 
@@ -107,7 +111,7 @@ export async function editContainerFile(
   edit: (content: string) => string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const file = await readPlainFile(engine, id, path, signal);
+  const file = await readRegularFile(engine, id, path, signal);
   // Latin-1 preserves every byte: a password may not be valid text.
   const content = file?.content.toString('latin1') ?? '';
   const edited = edit(content);
@@ -133,10 +137,10 @@ export async function readBundledModules(
 ): Promise<BundledModules | undefined> {
   const start = parseScriptedStart([container.Path, ...container.Args]);
   if (!start || start.scripts.some(handlesDuplicateModules)) return undefined;
-  const scripts = await readScripts(engine, container, start.scripts, signal);
-  const from = scripts.some(handlesDuplicateModules) ? [] : scripts.flatMap(modulePathsIn);
+  const scripts = await readContainerScripts(engine, container, start.scripts, signal);
+  const modulePaths = scripts.some(handlesDuplicateModules) ? [] : scripts.flatMap(modulePathsIn);
   const configFile = posix.resolve(container.Config.WorkingDir || '/', start.configFile);
-  return from.length === 0 ? undefined : { from, configFile };
+  return modulePaths.length === 0 ? undefined : { from: modulePaths, configFile };
 }
 
 /**
@@ -144,7 +148,7 @@ export async function readBundledModules(
  * be running.
  * @throws Failure, Cancelled
  */
-export async function readScripts(
+export async function readContainerScripts(
   engine: Engine,
   { Id, Config }: Dockerode.ContainerInspectInfo,
   args: readonly string[],
@@ -174,7 +178,7 @@ async function readFirstExistingFile(
   signal: AbortSignal | undefined,
 ): Promise<string> {
   for (const path of paths) {
-    const file = await readPlainFile(engine, containerId, path, signal);
+    const file = await readRegularFile(engine, containerId, path, signal);
     if (file) return file.content.toString('utf8');
   }
   return '';

@@ -7,7 +7,7 @@ import { readNodeLabels } from '../../stored/labels';
 import { inspectContainer, killContainer, stopContainer } from '../containers/containers';
 import { readLogTail } from '../containers/logs';
 import { type Engine, isBuiltInEngine, requestEngine } from '../engine';
-import { ignoreNotFound, isConflict, isNotFound } from '../engine-errors';
+import { ignoreNotFound, isConflictError, isNotFoundError } from '../engine-errors';
 import { execInContainer } from '../exec/exec';
 
 /**
@@ -50,23 +50,23 @@ export async function stopServerContainer(engine: Engine, id: string, signal?: A
   const abortController = new AbortController();
   const stopSignal = AbortSignal.any([abortController.signal, ...(signal ? [signal] : [])]);
   const stopRequest = stopContainer(engine, id, { timeoutSeconds: STOP_TIMEOUT_SECONDS }, stopSignal);
-  const settled = stopRequest.then(
+  const stopFinished = stopRequest.then(
     () => true,
     () => true,
   );
-  const hasSettledWithin = (ms: number) => Promise.race([settled, sleep(ms, false, { ref: false })]);
+  const hasFinishedWithin = (ms: number) => Promise.race([stopFinished, sleep(ms, false, { ref: false })]);
   try {
     for (
       let waitMs = mayHaveShell ? SIGNAL_FORWARDING_GRACE_MS : SIGTERM_INTERVAL_MS;
-      !(await hasSettledWithin(waitMs));
+      !(await hasFinishedWithin(waitMs));
       waitMs = SIGTERM_INTERVAL_MS
     ) {
       if (waitMs === SIGTERM_INTERVAL_MS) await assertNoSaveError(engine, id);
       // A script may go on after its server has exited, as with `tail -f /dev/null`.
-      const isIdle = !(await signalServers()) && hasSignaled;
+      const haveServersExited = !(await signalServers()) && hasSignaled;
       // It may have exited in the meantime.
-      await killContainer(engine, id, isIdle ? 'SIGKILL' : 'SIGTERM').catch(
-        ignoreErrors(isConflict, isNotFound),
+      await killContainer(engine, id, haveServersExited ? 'SIGKILL' : 'SIGTERM').catch(
+        ignoreErrors(isConflictError, isNotFoundError),
       );
     }
   } catch (error) {
@@ -139,6 +139,8 @@ export async function hasServerProcess(engine: Engine, id: string, signal: Abort
   const send = (abortSignal: AbortSignal): Promise<{ Processes: string[][] | null }> =>
     engine.docker.getContainer(id).top({ abortSignal });
   // In a conflict, the container has stopped meanwhile, or waits for its restart.
-  const listed = await requestEngine(engine, what, send, { signal }).catch(ignoreErrors(isConflict));
-  return (listed?.Processes ?? []).some((columns) => SERVER_TITLE.test(columns.at(-1)?.trim() ?? ''));
+  const processList = await requestEngine(engine, what, send, { signal }).catch(
+    ignoreErrors(isConflictError),
+  );
+  return (processList?.Processes ?? []).some((columns) => SERVER_TITLE.test(columns.at(-1)?.trim() ?? ''));
 }

@@ -7,9 +7,9 @@ import { text } from '../../model/text';
 import { groupBy } from '../../model/util/collections';
 import { scaleTimeout } from '../../time-limits';
 import { dialModem } from '../connection/podman';
-import type { ListedContainer } from '../containers/container-row';
+import type { ContainerListEntry } from '../containers/container-row';
 import { type Engine, runWithTimeout } from '../engine';
-import { connectionProblemOf } from '../engine-errors';
+import { engineConnectionProblemOf } from '../engine-errors';
 
 /** A request as dockerode passes it to its modem. The path ends in `?` if the options belong in the query. */
 export interface ModemRequest {
@@ -20,7 +20,7 @@ export interface ModemRequest {
   readonly statusCodes: Record<number, string | boolean>;
 }
 
-export const GET_REQUEST = {
+export const MODEM_GET_REQUEST = {
   method: 'GET',
   statusCodes: { 200: true, 404: 'not found', 500: 'server error' },
 };
@@ -29,14 +29,14 @@ export const GET_REQUEST = {
 const RECOVERY_PING_TIMEOUT_MS = 1000;
 
 /** How often a pending request checks whether its machine has been marked as unresponsive, ms. */
-const SILENCE_CHECK_INTERVAL_MS = 500;
+const UNRESPONSIVE_CHECK_INTERVAL_MS = 500;
 
 /** A machine of a Swarm, with its engine. */
 export class SwarmMachine {
   /** Why the machine did not respond last time; undefined while it responds. */
   lastError: Error | undefined;
   /** The containers that the machine listed last. */
-  containers: readonly ListedContainer[] = [];
+  containers: readonly ContainerListEntry[] = [];
   #pendingPing: Promise<void> | undefined;
 
   constructor(
@@ -61,14 +61,14 @@ export class SwarmMachine {
       const response = await (timeoutMs === undefined
         ? this.#sendWithoutTimeout(request)
         : runWithTimeout(timeoutMs, request.abortSignal, (abortSignal) =>
-            this.#waitUnlessSilent(this.#dial({ ...request, abortSignal })),
+            this.#waitUnlessUnresponsive(this.#dial({ ...request, abortSignal })),
           ));
       // An error that was set during the request stays: this response may be the last that the machine sent.
       if (lastError) this.lastError = undefined;
       return response;
     } catch (error) {
-      const reason = await this.engine.connections.reasonFor(error);
-      if (connectionProblemOf(reason) === undefined) throw reason;
+      const reason = await this.engine.connections.findDisconnectReason(error);
+      if (engineConnectionProblemOf(reason) === undefined) throw reason;
       this.lastError = new Error(`${this.name}: ${errorMessage(reason)}`, { cause: reason });
       throw this.lastError;
     }
@@ -79,7 +79,7 @@ export class SwarmMachine {
     const response = this.#dial(request);
     if (request.method !== 'GET') return response;
     try {
-      return await this.#waitUnlessSilent(response);
+      return await this.#waitUnlessUnresponsive(response);
     } catch (error) {
       // Nobody would read a stream that opens after all.
       void Promise.allSettled([response]).then(([lateResponse]) => {
@@ -93,12 +93,12 @@ export class SwarmMachine {
   /**
    * Waits for a response, unless the machine is marked as unresponsive meanwhile and does not reply to a ping either.
    */
-  async #waitUnlessSilent(response: Promise<unknown>): Promise<unknown> {
+  async #waitUnlessUnresponsive(response: Promise<unknown>): Promise<unknown> {
     const wrappedResponse = response.then((value) => ({ value }));
     for (;;) {
       const result = await Promise.race([
         wrappedResponse,
-        sleep(SILENCE_CHECK_INTERVAL_MS, undefined, { ref: false }),
+        sleep(UNRESPONSIVE_CHECK_INTERVAL_MS, undefined, { ref: false }),
       ]);
       if (result) return result.value;
       if (this.lastError) await runWithTimeout(RECOVERY_PING_TIMEOUT_MS, undefined, () => this.#sharedPing());
@@ -216,7 +216,7 @@ interface EngineInfoReply {
  * The machines of the first engine's Swarm, as far as engines respond. Several contexts may lead to the same machine.
  * @throws Failure if the first engine belongs to no Swarm, or whatever prevents it from answering
  */
-export async function findMachines(
+export async function findSwarmMachines(
   candidates: readonly [Engine, ...Engine[]],
   signal?: AbortSignal,
 ): Promise<SwarmMachine[]> {
@@ -235,7 +235,7 @@ export async function findMachines(
   const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
   const referenceReply =
     replies.find(({ engine }) => engine === candidates[0]) ??
-    (await findManagerListing(candidates[0], replies, signal));
+    (await findManagerThatListsEngine(candidates[0], replies, signal));
   // The first error is that of the first engine.
   if (!referenceReply) throw errors[0];
   const managerIds = new Set(referenceReply.info.Swarm?.RemoteManagers?.map(({ NodeID }) => NodeID));
@@ -244,22 +244,22 @@ export async function findMachines(
       next: text('Run "docker swarm init" there and "docker swarm join" on the other machines.'),
       remedies: ['chooseContext'],
     });
-  const reachable = replies.flatMap(({ engine, info: { Name, ServerVersion, Swarm } }) =>
+  const reachableMachines = replies.flatMap(({ engine, info: { Name, ServerVersion, Swarm } }) =>
     Swarm?.RemoteManagers?.some(({ NodeID }) => managerIds.has(NodeID))
       ? { engine, swarm: Swarm, version: ServerVersion, hostName: Name, address: Swarm.NodeAddr }
       : [],
   );
-  const manager = reachable.find(({ swarm }) => swarm.ControlAvailable);
+  const manager = reachableMachines.find(({ swarm }) => swarm.ControlAvailable);
   const members = manager ? await listSwarmMembers(manager.engine, signal) : [];
-  const unreachable = members
-    .filter(({ ID }) => !reachable.some(({ swarm }) => swarm.NodeID === ID))
+  const unreachableMachines = members
+    .filter(({ ID }) => !reachableMachines.some(({ swarm }) => swarm.NodeID === ID))
     .map(machineIdentityOf);
-  return groupBy(reachable, ({ swarm }) => swarm.NodeID).map(([machine]) => {
+  return groupBy(reachableMachines, ({ swarm }) => swarm.NodeID).map(([machine]) => {
     const { engine, swarm, version, address } = machine;
     return new SwarmMachine(
       engine,
       swarm.NodeID,
-      uniqueMachineName(machine, [...reachable, ...unreachable]),
+      uniqueMachineName(machine, [...reachableMachines, ...unreachableMachines]),
       address,
       swarm.ControlAvailable,
       version,
@@ -271,7 +271,7 @@ export async function findMachines(
 const FIND_MACHINES_TIMEOUT_MS = 5000;
 
 /** A manager that lists the machine of an engine that does not respond, by the name or address of its context. */
-async function findManagerListing(
+async function findManagerThatListsEngine(
   { endpoint: { name, host } }: Engine,
   replies: readonly EngineInfoReply[],
   signal?: AbortSignal,

@@ -7,9 +7,19 @@ import { distinctBy } from '../../model/util/collections';
 import { LABEL, LEASE_VOLUME_PREFIX } from '../../stored/labels';
 import { timeLimits } from '../../time-limits';
 import { retry } from '../../wait';
-import type { ListedContainer } from '../containers/container-row';
-import { connectionProblemOf, engineErrorMessage, ignoreNotFound, isNotFound } from '../engine-errors';
-import { GET_REQUEST, hostNameOfMachineName, type ModemRequest, type SwarmMachine } from './swarm-machines';
+import type { ContainerListEntry } from '../containers/container-row';
+import {
+  engineConnectionProblemOf,
+  engineErrorMessage,
+  ignoreNotFound,
+  isNotFoundError,
+} from '../engine-errors';
+import {
+  hostNameOfMachineName,
+  MODEM_GET_REQUEST,
+  type ModemRequest,
+  type SwarmMachine,
+} from './swarm-machines';
 
 /** How long a machine may take to report a removed container, ms. After a manager's restart it must reconnect first. */
 const DETACH_TIMEOUT_MS = 25_000;
@@ -85,8 +95,8 @@ export class SwarmRouter {
     );
     const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
-    const isUnreachable = (error: unknown): boolean => connectionProblemOf(error) !== undefined;
-    const refusal = errors.find((error) => !isUnreachable(error) && !isNotFound(error));
+    const isUnreachable = (error: unknown): boolean => engineConnectionProblemOf(error) !== undefined;
+    const refusal = errors.find((error) => !isUnreachable(error) && !isNotFoundError(error));
     // An object that no other machine has may be on the machine that does not respond.
     if (refusal || replies.length === 0) throw refusal ?? errors.find(isUnreachable) ?? errors[0];
     return replies;
@@ -121,7 +131,7 @@ export class SwarmRouter {
       try {
         return await machine.send(request);
       } catch (error) {
-        if (connectionProblemOf(error) === undefined && !isNotFound(error)) throw error;
+        if (engineConnectionProblemOf(error) === undefined && !isNotFoundError(error)) throw error;
         firstError ??= error;
       }
     }
@@ -130,7 +140,7 @@ export class SwarmRouter {
 
   /** The machine that knows a path. @throws if none does */
   async #findMachineWithPath(path: string, { abortSignal }: ModemRequest): Promise<SwarmMachine> {
-    const [reply] = await this.sendToAll({ ...GET_REQUEST, path, abortSignal });
+    const [reply] = await this.sendToAll({ ...MODEM_GET_REQUEST, path, abortSignal });
     if (!reply) throw new Error(`${path} is on no machine`);
     return reply.machine;
   }
@@ -156,8 +166,8 @@ export class SwarmRouter {
     return { Id: `${(response as { Id: string }).Id}@${id}` };
   }
 
-  async #listContainers(request: ModemRequest): Promise<ListedContainer[]> {
-    const matchesFilter = ({ Labels = {} }: ListedContainer) =>
+  async #listContainers(request: ModemRequest): Promise<ContainerListEntry[]> {
+    const matchesFilter = ({ Labels = {} }: ContainerListEntry) =>
       hasLabels(Labels, request.options as LabelFilter);
     const replies = await this.sendToAll<Dockerode.ContainerInfo[]>(request);
     for (const { machine, answer: response } of replies) {
@@ -196,7 +206,7 @@ export class SwarmRouter {
     const options = request.options as Dockerode.ContainerCreateOptions;
     const name = options.HostConfig?.NetworkMode ?? '';
     if (!/^[0-9a-f]+$/.test(name)) return request;
-    const inspect = { ...GET_REQUEST, path: `/networks/${name}`, abortSignal: request.abortSignal };
+    const inspect = { ...MODEM_GET_REQUEST, path: `/networks/${name}`, abortSignal: request.abortSignal };
     const { Id } = (await this.#sendToAny(inspect)) as Dockerode.NetworkInspectInfo;
     const endpoints = options.NetworkingConfig?.EndpointsConfig;
     const EndpointsConfig = { ...endpoints, [name]: { ...endpoints?.[name], NetworkID: Id } };
@@ -245,7 +255,7 @@ export class SwarmRouter {
     const { abortSignal } = request;
     const options = asOverlay(request.options as Dockerode.NetworkCreateOptions);
     const response = (await this.#sendToAny({ ...request, options })) as { Id: string };
-    const inspect = { ...GET_REQUEST, path: `/networks/${response.Id}`, abortSignal };
+    const inspect = { ...MODEM_GET_REQUEST, path: `/networks/${response.Id}`, abortSignal };
     for (;;) {
       const { IPAM } = (await this.#sendToAny(inspect)) as Dockerode.NetworkInspectInfo;
       if (IPAM?.Config?.length) return response;
@@ -262,7 +272,7 @@ export class SwarmRouter {
     await retry(() => this.#sendToAny(request), isAttached, retryOptions);
     const managers = this.machines.filter(({ isManager }) => isManager);
     const isListed = (): Promise<boolean | undefined> =>
-      this.#sendToAny({ ...GET_REQUEST, path, abortSignal }, managers).then(() => true, ignoreNotFound);
+      this.#sendToAny({ ...MODEM_GET_REQUEST, path, abortSignal }, managers).then(() => true, ignoreNotFound);
     while (await isListed()) await sleep(20, undefined, { signal: abortSignal });
   }
 
@@ -282,7 +292,11 @@ const NO_MANAGER_MESSAGE = 'no manager of the Swarm responds';
 /** Without its managers, a Swarm can neither lock a topology nor attach a container to its network. */
 function explainLostManagers(error: unknown): never {
   const why = engineErrorMessage(error);
-  if (connectionProblemOf(error) === undefined && why !== NO_MANAGER_MESSAGE && !NO_LEADER_PATTERN.test(why))
+  if (
+    engineConnectionProblemOf(error) === undefined &&
+    why !== NO_MANAGER_MESSAGE &&
+    !NO_LEADER_PATTERN.test(why)
+  )
     throw error;
   throw new Failure(text('Topologies cannot be changed while the Swarm has no working manager'), {
     why,

@@ -5,12 +5,12 @@ import type { AbsentMachine } from '../../model/snapshot';
 import type { Text } from '../../model/text';
 import type { EngineEndpoint } from '../endpoint';
 import { Engine } from '../engine';
-import { engineFailure } from '../engine-errors';
+import { toEngineFailure } from '../engine-errors';
 import {
-  findMachines,
-  GET_REQUEST,
+  findSwarmMachines,
   hostNameOfMachineName,
   listSwarmMembers,
+  MODEM_GET_REQUEST,
   machineIdentityOf,
   type SwarmMember,
   uniqueMachineName,
@@ -50,7 +50,7 @@ export class SwarmEngine extends Engine {
     return this.#router.machines.map(({ engine }) => engine);
   }
 
-  override get portHosts(): readonly string[] {
+  override get publishedPortHosts(): readonly string[] {
     return [this.portHost, ...this.#router.machines.map(({ address }) => address)];
   }
 
@@ -64,9 +64,9 @@ export class SwarmEngine extends Engine {
   }
 
   override get absentMachines(): readonly AbsentMachine[] {
-    const silent = this.#router.machines.filter(({ lastError }) => lastError);
+    const unresponsiveMachines = this.#router.machines.filter(({ lastError }) => lastError);
     return [
-      ...silent.map(({ name, address }) => ({ name, address, state: 'silent' as const })),
+      ...unresponsiveMachines.map(({ name, address }) => ({ name, address, state: 'silent' as const })),
       ...this.#membersWithoutEngine.map((member) => ({
         name: uniqueMachineName(machineIdentityOf(member), this.#members.map(machineIdentityOf)),
         address: machineIdentityOf(member).address,
@@ -97,21 +97,25 @@ export class SwarmEngine extends Engine {
         ABSENT_MACHINE_POLL_INTERVAL_MS,
       ).unref();
     }
-    await this.#router.sendToAll({ ...GET_REQUEST, path: '/version', abortSignal: signal });
+    await this.#router.sendToAll({ ...MODEM_GET_REQUEST, path: '/version', abortSignal: signal });
   }
 
-  override suspectMachine(name: string): void {
+  override markMachineUnresponsive(name: string): void {
     const machine = this.#router.machines.find((one) => one.name === name);
     if (machine) machine.lastError ??= new Error(`nothing on ${name} responds`);
   }
 
   async #findMachines(signal?: AbortSignal): Promise<void> {
     const { machines } = this.#router;
-    const currentMachines = await findMachines(this.#candidates, signal);
-    const added = currentMachines.filter(({ id }) => !machines.some((known) => known.id === id));
+    const currentMachines = await findSwarmMachines(this.#candidates, signal);
+    const addedMachines = currentMachines.filter(
+      ({ id }) => !machines.some((knownMachine) => knownMachine.id === id),
+    );
     // An engine that has joined anew has another id, and must not be asked twice.
-    const kept = machines.filter((known) => !added.some(({ engine }) => engine === known.engine));
-    this.#router.machines = [...kept, ...added];
+    const keptMachines = machines.filter(
+      (knownMachine) => !addedMachines.some(({ engine }) => engine === knownMachine.engine),
+    );
+    this.#router.machines = [...keptMachines, ...addedMachines];
   }
 
   async #listMembers(signal?: AbortSignal): Promise<void> {
@@ -132,9 +136,9 @@ export class SwarmEngine extends Engine {
     if (absentBefore.length === 0) return;
     await this.#listMembers();
     const wasUp = new Map(absentBefore.map((one) => [one.ID, isUp(one)]));
-    const changed = this.#membersWithoutEngine.filter((one) => isUp(one) !== wasUp.get(one.ID));
-    if (changed.some(isUp)) await this.#findMachines();
-    if (changed.length > 0) this.machinesChanged.emit();
+    const changedMembers = this.#membersWithoutEngine.filter((one) => isUp(one) !== wasUp.get(one.ID));
+    if (changedMembers.some(isUp)) await this.#findMachines();
+    if (changedMembers.length > 0) this.machinesChanged.emit();
   }
 
   override toLocalTime(at: number): number {
@@ -143,7 +147,7 @@ export class SwarmEngine extends Engine {
 
   /** Each machine's error already says why its connection broke. */
   override async toFailure(what: Text, error: unknown): Promise<Failure> {
-    return engineFailure(this, what, error);
+    return toEngineFailure(this, what, error);
   }
 
   override dispose(): void {

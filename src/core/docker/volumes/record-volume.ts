@@ -1,5 +1,5 @@
 import type { TopologySnapshot } from '../../model/snapshot';
-import { writeTopologyLabels } from '../../stored/labels';
+import { buildTopologyLabels } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import type { Engine } from '../engine';
 import { createVolume } from './volumes';
@@ -7,7 +7,7 @@ import { createVolume } from './volumes';
 export type TopologyIdentity = Pick<TopologySnapshot, 'id' | 'name'>;
 
 /** Creates an empty volume with these labels, which is removed with the topology. */
-export const createRecordVolume = (
+export const createTopologyRecordVolume = (
   engine: Engine,
   { id, name }: TopologyIdentity,
   suffix: string,
@@ -15,5 +15,5 @@ export const createRecordVolume = (
 ) =>
   createVolume(engine, {
     name: `${name}-${id.slice(0, 8)}-${suffix}`,
-    labels: { ...writeTopologyLabels({ topology: id, name }), ...labels },
+    labels: { ...buildTopologyLabels({ topology: id, name }), ...labels },
   });

@@ -5,7 +5,7 @@ import { readBackupLabel } from '../../stored/backup-record';
 import { LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import { type Engine, requestEngine } from '../engine';
-import { engineErrorMessage, isNotFound } from '../engine-errors';
+import { engineErrorMessage, isNotFoundError } from '../engine-errors';
 
 /**
  * Creates a named volume. Engines report success even if a volume with that name exists, so use a fresh name if it must
@@ -37,7 +37,7 @@ export async function removeVolume(engine: Engine, name: string): Promise<void> 
   // If another request removes it at the same time, Podman reports an internal error instead of 404.
   const hasVanished = (error: unknown): boolean => engineErrorMessage(error).endsWith('no such volume');
   await requestEngine(engine, what, (abortSignal) =>
-    engine.docker.getVolume(name).remove({ abortSignal }).catch(ignoreErrors(isNotFound, hasVanished)),
+    engine.docker.getVolume(name).remove({ abortSignal }).catch(ignoreErrors(isNotFoundError, hasVanished)),
   );
 }
 
@@ -147,8 +147,8 @@ export function readBackupList(allVolumes: readonly VolumeRow[]): BackupList {
     if (completeIds.has(id)) continue;
     unfinishedById.set(id, {
       id,
-      name: labels[LABEL.savedName] ?? id,
-      topology: labels[LABEL.savedFrom] ?? '',
+      name: labels[LABEL.backupName] ?? id,
+      topology: labels[LABEL.backupTopologyName] ?? '',
     });
   }
   return { saved: backups, unfinished: [...unfinishedById.values()] };

@@ -17,7 +17,7 @@ type PublishedPort = Pick<ContainerFacts, 'publishedPort' | 'publishedOn' | 'mac
  * Where a container's port is published, as seen from this machine; undefined if it is not.
  * @param engine the engine's id, which is the address it listens on
  */
-export function publishedAt(
+export function findPublishedAddress(
   engine: string,
   container: PublishedPort | undefined,
 ): PublishedAddress | undefined {
@@ -48,11 +48,12 @@ export const isLocalhost = (host: string): boolean =>
   isLoopback(host) || host === 'localhost' || host === '0.0.0.0';
 
 /** Whether a server that listens on these addresses admits no other machine or container. Here, 0.0.0.0 means all, and a dash marks an optional one. */
-export const isBoundLocally = (addresses: readonly string[]): boolean =>
+export const isBoundToLoopbackOnly = (addresses: readonly string[]): boolean =>
   addresses.every((address) => address === 'localhost' || isLoopback(address.replace(/^-/, '')));
 
 /** The names that Docker Desktop and Podman give the engine's host. */
-export const isHostAlias = (name: string): boolean => /^host\.(docker|containers)\.internal$/.test(name);
+export const isDockerHostAlias = (name: string): boolean =>
+  /^host\.(docker|containers)\.internal$/.test(name);
 
 /** Whether a host is given as an IP address, not as a name. */
 export const isIpAddress = (host: string): boolean => host.includes(':') || /^[\d.]+$/.test(host);
@@ -69,7 +70,10 @@ export const isPublicAddress = (address: string): boolean =>
  * Where a program in a server's container finds it, if not at 127.0.0.1. The built-in engine shares that address with the
  * host, where the port of a server that is published under another number may belong to a forwarder.
  */
-export function hostInContainer(port: number, container: Partial<ContainerFacts> = {}): string | undefined {
+export function serverHostInsideContainer(
+  port: number,
+  container: Partial<ContainerFacts> = {},
+): string | undefined {
   const { ip, publishedPort = port, loopback } = container;
   return ip !== undefined && isLoopback(ip) && publishedPort !== port ? ip : loopback;
 }
@@ -82,7 +86,7 @@ export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'ho
   container?.ip ?? host;
 
 /** Whether others use this address for the node. */
-export function isNodeAt(node: NodeSnapshot, ip: string, port: number): boolean {
+export function isNodeAtAddress(node: NodeSnapshot, ip: string, port: number): boolean {
   const { name, container, addresses } = node;
   if (addresses?.includes(`${ip}:${port}`)) return true;
   return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
@@ -110,7 +114,7 @@ export interface ContainerNetworking {
   /** Has no network of its own: its ports are those of the engine's host. */
   readonly hostNetwork: boolean;
   /** The id of the container whose network it shares, if any. */
-  readonly joins?: string | undefined;
+  readonly networkContainerId?: string | undefined;
 }
 
 interface ContainerAddress {
@@ -121,7 +125,7 @@ interface ContainerAddress {
 }
 
 interface ContainerPort {
-  readonly inside: number;
+  readonly containerPort: number;
   /** The port on the engine's host; undefined if not published. */
-  readonly outside: number | undefined;
+  readonly hostPort: number | undefined;
 }

@@ -41,26 +41,26 @@ interface ParsedUrl {
   readonly url: ServerUrl;
   readonly password: string | undefined;
   /** Whether the user name is a single word before the `@`, which redis-cli takes for the password. */
-  readonly mayBePassword: boolean;
+  readonly userMayBePassword: boolean;
 }
 
 /** The scheme may be left out. @throws Failure */
 export function parseServerUrl(input: string): ParsedUrl {
   const [, scheme = 'redis', login = '', hosts = '', name] =
     /^(?:([\w+-]+):\/\/)?(?:(.*)@)?([^/?#]*)[^#]*(?:#(.*))?$/s.exec(input.trim()) ?? [];
-  const [knownScheme, secure] = /^(?:redis|valkey)(s)?$/i.exec(scheme) ?? [];
+  const [knownScheme, tlsSuffix] = /^(?:redis|valkey)(s)?$/i.exec(scheme) ?? [];
   if (!knownScheme) throw invalidUrlFailure(text('This is not the address of a Redis or Valkey server'));
   const [user = '', ...passwordParts] = login.split(':').map(decodeLeniently);
   const url: ServerUrl = {
     seeds: hosts.split(',').map(parseSeed),
-    tls: secure !== undefined,
+    tls: tlsSuffix !== undefined,
     user: user === '' || user === 'default' ? undefined : user,
     masterName: name ? decodeLeniently(name) : undefined,
   };
   return {
     url,
     password: passwordParts.join(':') || undefined,
-    mayBePassword: url.user !== undefined && passwordParts.length === 0,
+    userMayBePassword: url.user !== undefined && passwordParts.length === 0,
   };
 }
 

@@ -3,7 +3,7 @@
  * and skipping the network, broadcast, and gateway addresses.
  * @throws RangeError if the subnet is invalid, or (from the function) if it has no such address.
  */
-export function subnetAddresses(subnet: string, gateway: string): (index: number) => string {
+export function createSubnetAddressLookup(subnet: string, gateway: string): (index: number) => string {
   const [base = '', prefixText = ''] = subnet.split('/');
   const prefix = Number(prefixText);
   const network = ipv4ToNumber(base);

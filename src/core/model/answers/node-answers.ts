@@ -39,7 +39,7 @@ function unresponsiveMachineAnswer(
 }
 
 /** A sentinel's answer, limited to the masters of this topology. It may monitor others as well. */
-export function withMonitoredViews(
+export function withViewsOfMasters(
   answer: NodeAnswer,
   masterNames: readonly string[] | undefined,
 ): NodeAnswer {

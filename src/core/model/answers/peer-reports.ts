@@ -1,4 +1,4 @@
-import { isNodeAt } from '../addresses/addresses';
+import { isNodeAtAddress } from '../addresses/addresses';
 import type { SlotRange } from '../slot-ranges';
 import type {
   ClusterPeer,
@@ -54,7 +54,7 @@ const listedMasterIn = ({ masterIp, masterPort, flags, masterRunId }: SentinelVi
 });
 
 /** The master, the replicas and the other sentinels that a sentinel lists. */
-export const listedServersIn = (view: SentinelView): ListedServer[] => [
+export const serversInSentinelView = (view: SentinelView): ListedServer[] => [
   listedMasterIn(view),
   ...view.replicas,
   ...view.otherSentinels,
@@ -102,7 +102,9 @@ export const allPeerReports = memoizeByObject((nodes: readonly NodeSnapshot[]) =
 /** What the others say about a node that was not asked. Undefined for other nodes, and if nobody mentions it. */
 export function peerReportOn(node: NodeSnapshot, { nodes }: TopologySnapshot): PeerReport | undefined {
   if (node.answer.kind !== 'notAsked' || changedSecretOf(node) !== undefined) return undefined;
-  const report = bestPeerReport(allPeerReports(nodes).filter(({ ip, port }) => isNodeAt(node, ip, port)));
+  const report = bestPeerReport(
+    allPeerReports(nodes).filter(({ ip, port }) => isNodeAtAddress(node, ip, port)),
+  );
   // A replica may just be locked out, as we are. Sentinels and cluster nodes, which know ids, judge for themselves.
   return report?.role === 'master' && report.id === undefined && deniesUsAccess(node)
     ? { ...report, isUp: true }
@@ -110,5 +112,5 @@ export function peerReportOn(node: NodeSnapshot, { nodes }: TopologySnapshot): P
 }
 
 /** Whether a node was not asked, and nobody says that it is down. */
-export const isUnchecked = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
+export const isUnpolledAndNotReportedDown = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
   node.answer.kind === 'notAsked' && peerReportOn(node, snapshot)?.isUp !== false;

@@ -8,13 +8,13 @@ export function clientRefusalReason({ answer }: NodeSnapshot): 'maxclients' | 'b
 }
 
 /** The share of maxmemory in use, if the server has nothing to evict; otherwise 0. Above 1 it rejects writes. */
-export const memoryPressure = ({ maxMemory, unevictableMemory = 0 }: ServerFacts): number =>
+export const unevictableMemoryRatio = ({ maxMemory, unevictableMemory = 0 }: ServerFacts): number =>
   maxMemory > 0 ? unevictableMemory / maxMemory : 0;
 
 /** The code of the error with which a master answers writes, as far as its regular replies show. */
 export function writeErrorCode(server: ServerFacts): 'MISCONF' | 'OOM' | undefined {
   if (server.diskError !== undefined) return 'MISCONF';
-  return memoryPressure(server) > 1 ? 'OOM' : undefined;
+  return unevictableMemoryRatio(server) > 1 ? 'OOM' : undefined;
 }
 
 /** Whether a server is up and may be serving its clients, but does not let us in. */

@@ -1,4 +1,4 @@
-import { isNodeAt } from '../addresses/addresses';
+import { isNodeAtAddress } from '../addresses/addresses';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { allPeerReports, bestPeerReport } from './peer-reports';
 
@@ -21,7 +21,7 @@ function failureDetectionTimeoutMs({ shape, spec, nodes }: TopologySnapshot): nu
 }
 
 function isDownToPeers(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
-  const reports = allPeerReports(nodes).filter(({ ip, port }) => isNodeAt(node, ip, port));
+  const reports = allPeerReports(nodes).filter(({ ip, port }) => isNodeAtAddress(node, ip, port));
   // Sentinels and cluster nodes, which know ids, notice a silence long before a replica's link breaks.
   const reportsWithId = reports.filter(({ id }) => id !== undefined);
   return bestPeerReport(reportsWithId.length > 0 ? reportsWithId : reports)?.isUp === false;
@@ -31,18 +31,18 @@ function isDownToPeers(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean
  * Whether the only sign of trouble is that our own query is unanswered. That does not prove that the node is down, or
  * that it is up. So the result may decide what to show and whether to wait, but never whether an action is allowed.
  */
-export function isSlow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+export function isNodeSlow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   const { answer } = node;
   if (answer.kind !== 'unreachable' || !answer.unanswered) return false;
   const { forMs, last } = answer.unanswered;
   // An address that has never led to a server is not known to have one.
   if (answer.reason === 'route' && !last) return false;
-  const isBusy = snapshot.runningOperations?.some(({ endedAt }) => endedAt === undefined);
+  const isOperationRunning = snapshot.runningOperations?.some(({ endedAt }) => endedAt === undefined);
   return (
-    forMs < Math.max(failureDetectionTimeoutMs(snapshot), isBusy ? BUSY_GRACE_MS : 0) &&
+    forMs < Math.max(failureDetectionTimeoutMs(snapshot), isOperationRunning ? BUSY_GRACE_MS : 0) &&
     !isDownToPeers(node, snapshot)
   );
 }
 
 export const hasSlowNodes = (snapshot: TopologySnapshot): boolean =>
-  snapshot.nodes.some((node) => isSlow(node, snapshot));
+  snapshot.nodes.some((node) => isNodeSlow(node, snapshot));

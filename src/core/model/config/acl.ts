@@ -1,9 +1,9 @@
-import { supports } from '../images/server-capabilities';
+import { serverSupports } from '../images/server-capabilities';
 import type { ServerVersion } from '../images/server-version';
 import type { ServerAuthRules } from '../observed/evidence/auth-rules';
-import { configString } from '../quoting';
-import { passwordForSentinels, passwordProblem, SENTINEL_ADMIN } from '../secrets';
-import { type AppRights, type Shape, USER_NAMES, type UserName, type UserPasswords } from '../spec';
+import { quoteConfigString } from '../quoting';
+import { passwordForSentinels, passwordProblem, SENTINEL_ADMIN_USER } from '../secrets';
+import { type AppRights, type TopologyShape, USER_NAMES, type UserName, type UserPasswords } from '../spec';
 
 /**
  * Where each node keeps the users' passwords, next to its configuration file. A server that rewrites its configuration
@@ -32,7 +32,7 @@ export function parseUsersFile(content: string): UserPasswords | undefined {
 }
 
 export interface AclUserOptions {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly rights: AppRights;
   readonly server: ServerVersion;
   readonly passwords: UserPasswords;
@@ -47,10 +47,10 @@ const DISABLED_DEFAULT_USER_LINE = 'user default off resetpass resetkeys resetch
  * its append-only file silently skips every transaction and script in it that the default user may not run
  * (redis/redis#14545).
  */
-export const LOADING_DEFAULT_USER_LINE = 'user default off resetpass ~* &* +@all';
+export const AOF_LOADING_DEFAULT_USER_LINE = 'user default off resetpass ~* &* +@all';
 
 /** Whether the rules of a default user may keep a server from loading all of its append-only file. */
-export const restrictsLoading = (rules: readonly string[]): boolean =>
+export const mayRestrictAofLoading = (rules: readonly string[]): boolean =>
   !rules.includes('~*') || !rules.includes('+@all') || rules.some((rule) => rule.startsWith('-'));
 
 /**
@@ -59,10 +59,10 @@ export const restrictsLoading = (rules: readonly string[]): boolean =>
  * They go into the configuration file rather than an ACL file because CONFIG REWRITE, which every node runs after a
  * role change, keeps them there, as hashes. Only the password of `app` can be chosen, and so may need quotes.
  */
-export function dataUserLines({ shape, rights, server, passwords }: AclUserOptions): string[] {
-  const userLine = userLineFormatter(passwords);
+export function dataNodeAclLines({ shape, rights, server, passwords }: AclUserOptions): string[] {
+  const userLine = createUserLineFormatter(passwords);
   return [
-    LOADING_DEFAULT_USER_LINE,
+    AOF_LOADING_DEFAULT_USER_LINE,
     userLine('admin', FULL_ACCESS_RULES),
     userLine('app', appRules(rights, server)),
     userLine('replication', replicationRules(shape, server)),
@@ -74,12 +74,12 @@ export function dataUserLines({ shape, rights, server, passwords }: AclUserOptio
 }
 
 /** The configuration lines of a sentinel that create its users and log it in to other sentinels. */
-export function sentinelUserLines({ server, passwords }: AclUserOptions): string[] {
-  const userLine = userLineFormatter(passwords);
+export function sentinelAclLines({ server, passwords }: AclUserOptions): string[] {
+  const userLine = createUserLineFormatter(passwords);
   return [
     DISABLED_DEFAULT_USER_LINE,
     userLine('admin', FULL_ACCESS_RULES),
-    userLine('app', appAtSentinelRules(server)),
+    userLine('app', appRulesOnSentinel(server)),
     userLine('sentinel', SENTINEL_PEER_RULES),
     'sentinel sentinel-user sentinel',
     `sentinel sentinel-pass ${passwords.sentinel}`,
@@ -97,33 +97,33 @@ export function sentinelPasswordLines(
   server: ServerVersion,
   sentinelPassword: string = passwordForSentinels(password),
 ): string[] {
-  if (!supports(server, 'sentinelAcl')) return [];
-  const passwords = [...new Set([password, sentinelPassword])].map((one) => configString(`>${one}`));
+  if (!serverSupports(server, 'sentinelAcl')) return [];
+  const passwords = [...new Set([password, sentinelPassword])].map((one) => quoteConfigString(`>${one}`));
   return [
-    `user default on nopass ${guestRules(server).join(' ')}`,
-    `user ${SENTINEL_ADMIN} on ${passwords.join(' ')} ${FULL_ACCESS_RULES.join(' ')}`,
-    `sentinel sentinel-user ${SENTINEL_ADMIN}`,
-    `sentinel sentinel-pass ${configString(sentinelPassword)}`,
+    `user default on nopass ${unauthenticatedSentinelClientRules(server).join(' ')}`,
+    `user ${SENTINEL_ADMIN_USER} on ${passwords.join(' ')} ${FULL_ACCESS_RULES.join(' ')}`,
+    `sentinel sentinel-user ${SENTINEL_ADMIN_USER}`,
+    `sentinel sentinel-pass ${quoteConfigString(sentinelPassword)}`,
   ];
 }
 
 /** What a client may do on a sentinel without the password. Redis 6.2 checks even AUTH and HELLO against these rules. */
-const guestRules = (server: ServerVersion): string[] => [
-  ...appAtSentinelRules(server),
+const unauthenticatedSentinelClientRules = (server: ServerVersion): string[] => [
+  ...appRulesOnSentinel(server),
   '+auth',
   '+hello',
   '+command',
   '+sentinel|ckquorum',
-  ...(supports(server, 'sentinelPrimaryCommands')
+  ...(serverSupports(server, 'sentinelPrimaryCommands')
     ? ['get-primary-addr-by-name', 'primary', 'primaries'].map((command) => `+sentinel|${command}`)
     : []),
 ];
 
-const userLineFormatter = (passwords: UserPasswords) => (name: UserName, rules: readonly string[]) =>
+const createUserLineFormatter = (passwords: UserPasswords) => (name: UserName, rules: readonly string[]) =>
   `user ${name} on ${passwordRule(passwords[name])} ${rules.join(' ')}`;
 
 const passwordRule = (password: string): string =>
-  /^\w+$/.test(password) ? `>${password}` : configString(`>${password}`);
+  /^\w+$/.test(password) ? `>${password}` : quoteConfigString(`>${password}`);
 
 const SUBSCRIBE_RULES = ['+subscribe', '+psubscribe', '+unsubscribe', '+punsubscribe'];
 
@@ -172,9 +172,9 @@ function appRules(rights: AppRights, server: ServerVersion): string[] {
  * each other as this user. In Redis 8.4 the target fetches the slots like a replica. In Valkey 9 the source sends keys
  * and concurrent client writes as commands, and the target checks them against this user's permissions.
  */
-function replicationRules(shape: Shape, server: ServerVersion): string[] {
+function replicationRules(shape: TopologyShape, server: ServerVersion): string[] {
   const syncRules = ['-@all', '+ping', '+psync', '+replconf'];
-  if (shape !== 'cluster' || !supports(server, 'atomicSlotMigration')) return syncRules;
+  if (shape !== 'cluster' || !serverSupports(server, 'atomicSlotMigration')) return syncRules;
   if (server.product === 'redis') return [...syncRules, '+cluster|syncslots'];
   const importRules = ['+cluster|syncslots', '+select', '+@write', '+@transaction'];
   return ['~*', ...syncRules, ...importRules, '-flushall', '-flushdb', '-swapdb'];
@@ -187,7 +187,7 @@ const HELLO_CHANNEL_RULES = ['resetchannels', '&__sentinel__:hello', '-@all'];
  * (https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/).
  */
 function sentinelRules(server: ServerVersion): string[] {
-  const supportsCoordinatedFailover = supports(server, 'sentinelCoordinatedFailover');
+  const supportsCoordinatedFailover = serverSupports(server, 'sentinelCoordinatedFailover');
   return [
     ...HELLO_CHANNEL_RULES,
     '+multi',
@@ -216,7 +216,7 @@ const SENTINEL_PEER_RULES = [
 ];
 
 /** The rules that let applications ask sentinels for the master, and be notified when it changes. */
-function appAtSentinelRules(server: ServerVersion): string[] {
+function appRulesOnSentinel(server: ServerVersion): string[] {
   const subcommands = [
     'get-master-addr-by-name',
     'master',
@@ -240,19 +240,26 @@ function appAtSentinelRules(server: ServerVersion): string[] {
 
 /** The CLIENT subcommands that client libraries send when they connect. */
 function clientHandshakeRules(server: ServerVersion): string[] {
-  const subcommands = ['setname', 'getname', 'id', ...(supports(server, 'clientSetInfo') ? ['setinfo'] : [])];
+  const subcommands = [
+    'setname',
+    'getname',
+    'id',
+    ...(serverSupports(server, 'clientSetInfo') ? ['setinfo'] : []),
+  ];
   return subcommands.map((command) => `+client|${command}`);
 }
 
 /**
  * Reads from the lines of ACL LIST who can log in. The lines contain password hashes, which go no further than this.
  */
-export function parseServerAccess(lines: readonly string[]): ServerAuthRules {
+export function parseServerAuthRules(lines: readonly string[]): ServerAuthRules {
   const users = lines.flatMap((line) => {
     const [, name, ...rules] = line.split(' ');
     if (name === undefined || !rules.includes('on')) return [];
-    const open = rules.includes('nopass');
-    return open || rules.some((rule) => rule.startsWith('#')) ? [{ name, open }] : [];
+    const needsNoPassword = rules.includes('nopass');
+    return needsNoPassword || rules.some((rule) => rule.startsWith('#'))
+      ? [{ name, open: needsNoPassword }]
+      : [];
   });
   const defaultUser = users.find(({ name }) => name === 'default');
   return {

@@ -47,7 +47,7 @@ export function modulePathsIn(script: string): string[] {
  * Configuration lines that load the same modules as a command or script does, each with a line break. Arguments that
  * come from variables are left out.
  */
-export function moduleConf(script: string): string {
+export function loadModuleLinesOf(script: string): string {
   const loadPattern = /--(loadmodule[ \t]+\/[\w./-]+\.so(?:[ \t]+[\w./][\w./-]*)*)/g;
   return [...script.matchAll(loadPattern)].map(([, line]) => `${line}\n`).join('');
 }
@@ -64,7 +64,7 @@ export const addModulesScript = (script: string, file: string): string =>
   [
     `loadmodule() { [ ! -x "$1" ] || grep -qF "/\${1##*/}" ${file} || echo "loadmodule $*" >> ${file}; }`,
     // With their arguments. These lines have no character that the shell would interpret.
-    moduleConf(script),
+    loadModuleLinesOf(script),
     `for m in ${[...modulePathsIn(script), REDIS_MODULES_DIR].map(moduleGlob).join(' ')}; do loadmodule "$m"; done`,
   ].join('\n');
 

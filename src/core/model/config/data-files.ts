@@ -34,16 +34,23 @@ export function dataFilesOf(
   if (!container || !config || !settings) return [];
   const fileFor = (
     setting: ServerDataFile['setting'],
-    writes: boolean,
+    isWritten: boolean,
     folder?: string,
   ): ServerDataFile[] => {
     const name = settings[setting];
     if (!name) return [];
     const path = name.startsWith('/') ? name : joinPath(config.dir, folder, name);
     const mount = findMountOf(path, mounts);
-    const place =
+    const storageLocation =
       mount && mount.type !== 'tmpfs' ? mountSourcePath(path, mount) : `${container.name}:${path}`;
-    return [{ setting, place, machine: container.machine, writes: writes && mount?.writable !== false }];
+    return [
+      {
+        setting,
+        place: storageLocation,
+        machine: container.machine,
+        writes: isWritten && mount?.writable !== false,
+      },
+    ];
   };
   const usesAof = settings.appendonly === 'yes';
   // A replica also stores the snapshot of a full synchronization there.
@@ -68,7 +75,7 @@ export function mountBlockingRewrite({ evidence }: NodeSnapshot, path: string) {
 export const isAnonymousVolume = ({ source }: ContainerMount): boolean => /^[0-9a-f]{64}$/.test(source);
 
 /** For a configuration file that an image or a script may have put into a volume only at the first start. */
-export const describeCopyInVolume = (path: string, volume: ContainerMount): Text =>
+export const describeConfigCopyInVolume = (path: string, volume: ContainerMount): Text =>
   text(
     'the volume {0} keeps its own {1} for the next container: change that too, unless a script replaces it at each start',
     volume.source,

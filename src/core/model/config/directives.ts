@@ -53,13 +53,13 @@ export const lastDirectiveArgs = (
   directives.findLast(([one]) => canonicalDirectiveName(one) === canonicalDirectiveName(name))?.slice(1);
 
 /** A `sentinel` line. `name` is that of a master, or the value of a setting that is not about one. */
-export interface SentinelLine {
+export interface SentinelDirective {
   readonly setting: string;
   readonly name: string;
   readonly values: readonly string[];
 }
 
-export const sentinelLines = (directives: readonly ConfigDirective[]): SentinelLine[] =>
+export const sentinelDirectivesIn = (directives: readonly ConfigDirective[]): SentinelDirective[] =>
   directives.flatMap(([directive, setting = '', name = '', ...values]) =>
     directive === 'sentinel' && name !== '' ? { setting: setting.toLowerCase(), name, values } : [],
   );

@@ -34,7 +34,7 @@ const MULTI_WORD_DIRECTIVES = [
 ];
 
 /** Changes one setting where it stands, and nothing else. The new line is ASCII, so it fits a file in any encoding. */
-export function withSetting(conf: string, { name, value }: ConfigSetting): string {
+export function withConfigSetting(conf: string, { name, value }: ConfigSetting): string {
   const lineBreak = conf.includes('\r\n') ? '\r\n' : '\n';
   const lines = conf === '' ? [] : conf.replace(/(?<!\n)$/, lineBreak).split(/(?<=\n)/);
   const quotedValue = (MULTI_WORD_DIRECTIVES.includes(name) ? value.split(' ') : [value])

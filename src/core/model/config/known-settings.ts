@@ -1,10 +1,10 @@
 /** The settings and sentinel statements of Redis and Valkey. scripts/known-settings.ts makes the table from real servers. */
-import { supports } from '../images/server-capabilities';
+import { serverSupports } from '../images/server-capabilities';
 import type { ServerVersion } from '../images/server-version';
 import table from './known-settings.json';
 
 /** As a count of values, this stands for all higher ones too. */
-export const MANY_VALUES = 6;
+export const OPEN_ENDED_VALUE_COUNT = 6;
 
 /** The values that at least one version accepts for a setting. */
 export interface SettingSyntax {
@@ -44,8 +44,8 @@ const SETTINGS_OF_LATER_RELEASES: readonly (SettingSyntax & { readonly names: st
 ];
 
 /** The words that a server takes for a setting besides those in the table. */
-export const valuesOfLaterReleases = (name: string, server: ServerVersion | undefined): string[] =>
-  name === 'rdbcompression' && supports(server, 'lz4Snapshots') ? ['lz4'] : [];
+export const settingValuesOfLaterReleases = (name: string, server: ServerVersion | undefined): string[] =>
+  name === 'rdbcompression' && serverSupports(server, 'lz4Snapshots') ? ['lz4'] : [];
 
 /** By the name in lower case, such as `appendonly` or `sentinel monitor`. */
 export const KNOWN_SETTINGS: ReadonlyMap<string, SettingSyntax> = new Map(

@@ -5,7 +5,7 @@
  * 127.0.0.1, and passes connections on over the container's network, so that a disconnect cuts them too.
  */
 
-import { supports } from '../images/server-capabilities';
+import { serverSupports } from '../images/server-capabilities';
 import type { ServerVersion } from '../images/server-version';
 import { DATA_CONF_PATH, DATA_DIR } from './node-paths';
 
@@ -70,10 +70,10 @@ for (my $followed = time; ; ) {
 const RUN_RELAY_SHELL = 'command -v perl >/dev/null && LC_ALL=C perl -e "$0"';
 
 /** Starts the relay in a node's container unless it runs already. Exits with 0 if it runs then. */
-export const START_RELAY_COMMAND: readonly string[] = ['sh', '-c', RUN_RELAY_SHELL, RELAY_SCRIPT];
+export const START_LOOPBACK_RELAY_COMMAND: readonly string[] = ['sh', '-c', RUN_RELAY_SHELL, RELAY_SCRIPT];
 
 /** An entry point that starts the relay on cluster nodes, and then runs the given one. */
-export const relayingEntryPoint = (entryPoint: readonly string[]): string[] => [
+export const entryPointWithLoopbackRelay = (entryPoint: readonly string[]): string[] => [
   'sh',
   '-c',
   `grep -qs '^cluster-enabled yes' ${DATA_CONF_PATH} && ${RUN_RELAY_SHELL}; exec "$@"`,
@@ -82,12 +82,12 @@ export const relayingEntryPoint = (entryPoint: readonly string[]): string[] => [
 ];
 
 /** The command that a relaying entry point runs in the end; any other command as it is. */
-export const withoutRelay = (command: readonly string[]): string[] =>
+export const withoutLoopbackRelay = (command: readonly string[]): string[] =>
   command.slice(command.indexOf(RELAY_SCRIPT) + 1);
 
 /** Whether the search module that comes with a server connects to the endpoints that nodes announce to clients. */
 export const bundledSearchNeedsRelay = (server: ServerVersion): boolean =>
-  supports(server, 'bundledSearch') && !supports(server, 'searchIgnoresClientEndpoints');
+  serverSupports(server, 'bundledSearch') && !serverSupports(server, 'searchIgnoresClientEndpoints');
 
 /**
  * Like {@link bundledSearchNeedsRelay}, by the version of the module `search`: 80213 is 8.2.13. Older modules search

@@ -4,7 +4,7 @@ import { directiveLines, lastDirectiveArgs, parseDirectives } from './directives
 import type { ConfigSetting } from './edit';
 
 /** How a server that was created elsewhere is configured when it starts. Contains secrets. */
-export interface StartConfig {
+export interface ServerStartConfig {
   /** Its configuration file in the container; undefined if it has none. */
   readonly path: string | undefined;
   readonly content: string;
@@ -13,24 +13,24 @@ export interface StartConfig {
   /** False also for a file that is mounted alone, which cannot be replaced. */
   readonly isWritable: boolean;
   /** Whether another node starts with the same file. */
-  readonly isShared: boolean;
+  readonly isSharedWithOtherNode: boolean;
   /** Whether something runs before the server that may write the file. */
   readonly isScripted: boolean;
 }
 
 /** Why a restart would undo a change. `uncertain`: it is written to the file, but that may not be enough. */
-export type SaveObstacle = 'noFile' | 'readOnly' | 'shared' | 'overridden' | 'uncertain';
+export type ConfigSaveObstacle = 'noFile' | 'readOnly' | 'shared' | 'overridden' | 'uncertain';
 
-export interface UnsavedChange {
+export interface UnsavedConfigChange {
   readonly node: string;
-  readonly obstacle: SaveObstacle;
+  readonly obstacle: ConfigSaveObstacle;
 }
 
 /** Undefined if a restart keeps these changes once they are written to the file. */
-export function findSaveObstacle(
-  startConfig: StartConfig,
+export function findConfigSaveObstacle(
+  startConfig: ServerStartConfig,
   changes: readonly ConfigSetting[],
-): SaveObstacle | undefined {
+): ConfigSaveObstacle | undefined {
   // A bare --sentinel sets nothing.
   const settingIn = (name: string, lines: string) =>
     lastDirectiveArgs(
@@ -40,16 +40,19 @@ export function findSaveObstacle(
   if (changes.some(({ name, value }) => (settingIn(name, startConfig.options) ?? value) !== value))
     return 'overridden';
   const fullConfig = `${startConfig.content}\n${startConfig.options}`;
-  const isNew = changes.some(({ name, value }) => (settingIn(name, fullConfig) ?? '') !== value);
-  if (startConfig.path === undefined) return isNew || startConfig.isScripted ? 'noFile' : undefined;
-  if (isNew && startConfig.isShared) return 'shared';
-  if (isNew && !startConfig.isWritable) return 'readOnly';
+  const differsFromStartConfig = changes.some(
+    ({ name, value }) => (settingIn(name, fullConfig) ?? '') !== value,
+  );
+  if (startConfig.path === undefined)
+    return differsFromStartConfig || startConfig.isScripted ? 'noFile' : undefined;
+  if (differsFromStartConfig && startConfig.isSharedWithOtherNode) return 'shared';
+  if (differsFromStartConfig && !startConfig.isWritable) return 'readOnly';
   const mayBeIncluded =
     directiveLines('include', fullConfig).length > 0 && changes.some(({ value }) => value === '');
   return startConfig.isScripted || mayBeIncluded ? 'uncertain' : undefined;
 }
 
-const REMARKS_BY_OBSTACLE: Readonly<Record<SaveObstacle, Text>> = {
+const REMARKS_BY_OBSTACLE: Readonly<Record<ConfigSaveObstacle, Text>> = {
   noFile: text(
     'On {0}, this change lasts only until the next restart, because there is no configuration file.',
   ),
@@ -66,7 +69,7 @@ const REMARKS_BY_OBSTACLE: Readonly<Record<SaveObstacle, Text>> = {
 };
 
 /** One sentence for each obstacle. */
-export function unsavedRemarks(unsaved: readonly UnsavedChange[]): Text[] {
+export function unsavedConfigRemarks(unsaved: readonly UnsavedConfigChange[]): Text[] {
   return groupBy(unsaved, ({ obstacle }) => obstacle).map((group) => {
     const names = new Set(group.map(({ node }) => node));
     return { ...REMARKS_BY_OBSTACLE[group[0].obstacle], args: [[...names].join(', ')] };
@@ -80,7 +83,7 @@ export const unsavedPasswordRemark = (names: string): Text =>
   );
 
 /** Whether a remark says that a change could not be saved. A patch for the files makes up for that. */
-export const isUnsavedRemark = ({ key }: Text): boolean =>
+export const isUnsavedConfigRemark = ({ key }: Text): boolean =>
   [
     unsavedPasswordRemark(''),
     REMARKS_BY_OBSTACLE.noFile,
@@ -90,5 +93,5 @@ export const isUnsavedRemark = ({ key }: Text): boolean =>
   ].some((remark) => remark.key === key);
 
 /** Whether a server's error only says that it could not write its file. The command itself has taken effect. */
-export const isSaveError = (message: string): boolean =>
+export const isConfigRewriteError = (message: string): boolean =>
   /^ERR (Rewriting config file|Failed to save config)/.test(message);

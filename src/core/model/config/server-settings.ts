@@ -36,8 +36,8 @@ const RESET_ROLE_RULES = ['clearselectors', 'resetkeys', 'resetchannels', 'alldb
  * The commands that give a server the wanted users and roles, by {@link aclEntryName}. A role has to exist before a
  * user gets it, and cannot be deleted while a user has it.
  */
-export function aclCommands(wanted: ServerSettings, current: ServerSettings): [string, string[]][] {
-  const steps = differingUsers(wanted, current).map((key) => {
+export function aclCommandsToMatch(wanted: ServerSettings, current: ServerSettings): [string, string[]][] {
+  const steps = differingAclUsers(wanted, current).map((key) => {
     const rules = wanted.users?.get(key);
     const role = key.startsWith(ROLE_PREFIX) ? key.slice(ROLE_PREFIX.length) : undefined;
     if (role === undefined)
@@ -67,20 +67,20 @@ export function areSameAclRules(a: readonly string[], b: readonly string[]): boo
 
 /** The settings whose values differ, among those that both servers know. A node's role is not a setting. */
 export function differingSettingNames(a: ServerSettings, b: ServerSettings): string[] {
-  const isShared = (name: string): boolean => Boolean(a.config?.has(name) && b.config?.has(name));
+  const isOnBothServers = (name: string): boolean => Boolean(a.config?.has(name) && b.config?.has(name));
   const isAlias = (name: string): boolean => {
     const canonical = canonicalDirectiveName(name);
-    return canonical !== name.toLowerCase() && isShared(canonical);
+    return canonical !== name.toLowerCase() && isOnBothServers(canonical);
   };
   return [...(a.config ?? [])]
-    .filter(([name, value]) => isShared(name) && !isAlias(name) && b.config?.get(name) !== value)
+    .filter(([name, value]) => isOnBothServers(name) && !isAlias(name) && b.config?.get(name) !== value)
     .map(([name]) => name)
     .filter((name) => name !== 'replicaof' && name !== 'slaveof')
     .sort();
 }
 
 /** The users that only one of two servers has, or that have different rules. */
-export function differingUsers({ users: a }: ServerSettings, { users: b }: ServerSettings): string[] {
+export function differingAclUsers({ users: a }: ServerSettings, { users: b }: ServerSettings): string[] {
   if (!a || !b) return [];
   const names = new Set([...a.keys(), ...b.keys()]);
   // Nobody can use the rights of a default user that is off, and those of our nodes depend on when they last started.
@@ -112,7 +112,7 @@ const PER_NODE_SETTINGS =
   /(replica|slave)-(priority|no-failover|announced)$|^cluster-announce-hostname$|^availability-zone$/;
 
 /** Whether a new node keeps its own value of a setting instead of taking that of its peers. */
-export function keepsOwnValue(name: string, peers: readonly ServerSettings[]): boolean {
+export function shouldSkipCopyingSetting(name: string, peers: readonly ServerSettings[]): boolean {
   if (isIdentitySetting(name)) return true;
   return PER_NODE_SETTINGS.test(name) && new Set(peers.map(({ config }) => config?.get(name))).size > 1;
 }
@@ -121,7 +121,7 @@ export function keepsOwnValue(name: string, peers: readonly ServerSettings[]): b
 const STARTUP_DEFAULTS = { databases: 16, 'cluster-databases': 1, 'io-threads': 1, 'tcp-backlog': 511 };
 
 /** The configuration lines that a new node needs before it starts to be like this peer. */
-export function startupLines({ config }: ServerSettings): string[] {
+export function startupOnlyConfigLines({ config }: ServerSettings): string[] {
   return Object.entries(STARTUP_DEFAULTS).flatMap(([name, defaultValue]) => {
     const value = Number(config?.get(name) ?? defaultValue);
     return value === defaultValue ? [] : [`${name} ${value}`];

@@ -4,16 +4,16 @@ import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { keyCountOf } from '../topology';
 import { hasAllStreamWritesOf, provablyHasAllWrites } from './proofs';
-import { copyFromAnswer } from './running-copy';
+import { dataCopyFromAnswer } from './running-copy';
 
-function checkProof(
+function applyProofToAnswers(
   proof: typeof provablyHasAllWrites,
   { answer }: NodeSnapshot,
   { answer: otherAnswer }: NodeSnapshot,
 ): boolean {
   if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
-  const copy = copyFromAnswer(answer.server, answer.replication);
-  const otherCopy = copyFromAnswer(otherAnswer.server, otherAnswer.replication);
+  const copy = dataCopyFromAnswer(answer.server, answer.replication);
+  const otherCopy = dataCopyFromAnswer(otherAnswer.server, otherAnswer.replication);
   // A master normally counts as having its whole stream, since a replica that was asked later may show a higher offset.
   // Against another master, only the offset that it has reported counts.
   const reaches =
@@ -23,7 +23,7 @@ function checkProof(
 
 /** Whether replication ids and offsets prove that a node has every write of another one, deletions included. */
 export const hasAllWritesOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
-  checkProof(provablyHasAllWrites, node, other);
+  applyProofToAnswers(provablyHasAllWrites, node, other);
 
 /** Whether `other` certainly loses no key by copying `node`. If it has none, it may get back keys that it has deleted. */
 export const hasAllKeysOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
@@ -31,7 +31,10 @@ export const hasAllKeysOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =
   (node.answer.kind === 'data' && other.answer.kind === 'data' && keyCountOf(other) === 0);
 
 /** A hint: whether a replica still heard from their common master when the other had restarted, never to connect again. */
-export function wasLinkedLater({ answer }: NodeSnapshot, { answer: otherAnswer }: NodeSnapshot): boolean {
+export function wasLinkedToMasterLaterThan(
+  { answer }: NodeSnapshot,
+  { answer: otherAnswer }: NodeSnapshot,
+): boolean {
   if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
   const replication = answer.replication;
   const otherReplication = otherAnswer.replication;
@@ -59,7 +62,7 @@ const NEVER_LINKED = -1;
 
 /** Whether it is known which of two nodes is further along in their replication stream. */
 export const haveComparableOffsets = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
-  checkProof(hasAllStreamWritesOf, a, b) || checkProof(hasAllStreamWritesOf, b, a);
+  applyProofToAnswers(hasAllStreamWritesOf, a, b) || applyProofToAnswers(hasAllStreamWritesOf, b, a);
 
 /** Whether two nodes have ever been in the same replication stream, as far as they remember. */
 export function shareReplicationHistory(
@@ -82,7 +85,7 @@ export interface PlannedOverwrite {
 }
 
 /** The remark of a plan about the nodes that it overwrites. */
-export const backupNotice = (names: readonly string[]): Text[] =>
+export const overwriteBackupRemarks = (names: readonly string[]): Text[] =>
   names.length > 0
     ? [text('The data of {0} is compared first, and backed up if any of it would be lost', names.join(', '))]
     : [];

@@ -8,15 +8,18 @@ export interface StreamPosition {
 }
 
 /** The offset that stands for the end of a stream. Unlike Infinity, it survives JSON. */
-export const END_OFFSET = Number.MAX_SAFE_INTEGER;
+export const END_OF_STREAM_OFFSET = Number.MAX_SAFE_INTEGER;
 
 /** After the last write of a stream, wherever that is. */
-export const endOfStream = (replicationId: string): StreamPosition => ({ replicationId, offset: END_OFFSET });
+export const endOfStream = (replicationId: string): StreamPosition => ({
+  replicationId,
+  offset: END_OF_STREAM_OFFSET,
+});
 
 /**
  * A copy that has reached `from` has every write up to `to` as well. That stays true, whichever node has reported it.
  */
-export interface PositionLink {
+export interface StreamPositionLink {
   readonly from: StreamPosition;
   readonly to: StreamPosition;
 }
@@ -24,7 +27,7 @@ export interface PositionLink {
 export const positionLinksFrom = (
   from: StreamPosition,
   positions: readonly StreamPosition[],
-): PositionLink[] => positions.map((to) => ({ from, to }));
+): StreamPositionLink[] => positions.map((to) => ({ from, to }));
 
 /** Where a copy lies in replication streams. */
 export interface StreamBounds {
@@ -34,7 +37,7 @@ export interface StreamBounds {
   readonly endsAt: readonly StreamPosition[];
 }
 
-export const NO_BOUNDS: StreamBounds = { reaches: [], endsAt: [] };
+export const NO_STREAM_BOUNDS: StreamBounds = { reaches: [], endsAt: [] };
 
 /** The data of a node: in its memory while it runs, and otherwise what it would load from disk. */
 export interface DataCopy extends StreamBounds {
@@ -50,7 +53,7 @@ export interface DataCopy extends StreamBounds {
   readonly content: 'blank' | 'empty' | 'data' | 'unknown';
   /** The number of keys. Undefined until they are counted, and NaN if they cannot be. */
   readonly keys?: number | undefined;
-  readonly links: readonly PositionLink[];
+  readonly links: readonly StreamPositionLink[];
   /** The position that its snapshot itself records. */
   readonly savedAt?: StreamPosition | undefined;
   /** Its server runs, and continues an earlier stream, as after a promotion. */
@@ -73,4 +76,9 @@ export interface RecencyHints {
   readonly hasReplicated: boolean;
 }
 
-export const UNKNOWN_COPY: DataCopy = { ...NO_BOUNDS, kind: 'stale', content: 'unknown', links: [] };
+export const UNKNOWN_DATA_COPY: DataCopy = {
+  ...NO_STREAM_BOUNDS,
+  kind: 'stale',
+  content: 'unknown',
+  links: [],
+};

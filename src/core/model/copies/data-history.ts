@@ -5,17 +5,17 @@
 
 import {
   endOfStream,
-  NO_BOUNDS,
-  type PositionLink,
+  NO_STREAM_BOUNDS,
   positionLinksFrom,
   type StreamBounds,
   type StreamPosition,
+  type StreamPositionLink,
 } from './copy';
 
 export type PersistenceFileKind = 'aof' | 'rdb';
 
 /** Times are in ms since 1970. */
-export type DataEvent =
+export type DataHistoryEvent =
   | { readonly kind: 'started'; readonly loaded: PersistenceFileKind | undefined }
   | { readonly kind: 'exited'; readonly at: number; readonly saved: readonly PersistenceFileKind[] }
   /** A master begins a stream for its first replica. A promoted replica continues its `former` one. */
@@ -34,9 +34,9 @@ export type DataEvent =
 
 /** The bounds are those of the data in its memory, at the end of the log. */
 export interface DataHistory extends StreamBounds {
-  readonly links: readonly PositionLink[];
+  readonly links: readonly StreamPositionLink[];
   /** The bounds of the data that the server loaded at its last start. */
-  readonly loaded: StreamBounds;
+  readonly loadedBounds: StreamBounds;
   /** The files that it completed as it exited. Undefined if it is running or was killed. */
   readonly saved?: readonly PersistenceFileKind[] | undefined;
   /** When it last heard from a master, unless it has been one since. Infinity if it still does, or did when it was killed. */
@@ -45,23 +45,37 @@ export interface DataHistory extends StreamBounds {
   /** The server has been the master of a stream. */
   readonly hasBeenMaster?: boolean;
   /** It has dropped its data for a synchronization that has not succeeded. Its replication id is still that of the old data. */
-  readonly isEmptied?: boolean;
+  readonly isEmptiedByFailedSync?: boolean;
 }
 
-export const NO_HISTORY: DataHistory = { ...NO_BOUNDS, links: [], loaded: NO_BOUNDS };
+export const EMPTY_DATA_HISTORY: DataHistory = {
+  ...NO_STREAM_BOUNDS,
+  links: [],
+  loadedBounds: NO_STREAM_BOUNDS,
+};
 
-export function applyDataEvent(history: DataHistory, event: DataEvent): DataHistory {
+export function applyDataHistoryEvent(history: DataHistory, event: DataHistoryEvent): DataHistory {
   const { reaches, endsAt, links, saved, linkedUntil } = history;
   const isLinked = linkedUntil === Number.POSITIVE_INFINITY;
   switch (event.kind) {
     case 'started': {
-      const isWhole = event.loaded !== undefined && saved?.includes(event.loaded) === true;
+      const loadedCompleteFile = event.loaded !== undefined && saved?.includes(event.loaded) === true;
       // After a kill, the append-only file may lack the last writes, but has no extra ones.
       // So `endsAt` still holds, and `reaches` does not.
-      const isCutShort = event.loaded === 'aof' && saved === undefined;
-      const loaded = { reaches: isWhole ? reaches : [], endsAt: isWhole || isCutShort ? endsAt : [] };
-      const until = loaded.endsAt.length > 0 && !isLinked ? linkedUntil : undefined;
-      return { ...history, ...loaded, loaded, saved: undefined, linkedUntil: until, isEmptied: false };
+      const loadedAofAfterKill = event.loaded === 'aof' && saved === undefined;
+      const loaded = {
+        reaches: loadedCompleteFile ? reaches : [],
+        endsAt: loadedCompleteFile || loadedAofAfterKill ? endsAt : [],
+      };
+      const keptLinkedUntil = loaded.endsAt.length > 0 && !isLinked ? linkedUntil : undefined;
+      return {
+        ...history,
+        ...loaded,
+        loadedBounds: loaded,
+        saved: undefined,
+        linkedUntil: keptLinkedUntil,
+        isEmptiedByFailedSync: false,
+      };
     }
     case 'exited':
       return { ...history, saved: event.saved, linkedUntil: isLinked ? event.at : linkedUntil };
@@ -76,29 +90,36 @@ export function applyDataEvent(history: DataHistory, event: DataEvent): DataHist
         endsAt: [endOfStream(stream)],
         links: [
           ...links,
-          ...positionLinksFrom(streamStart, [...reaches, ...(former && !history.isEmptied ? [former] : [])]),
+          ...positionLinksFrom(streamStart, [
+            ...reaches,
+            ...(former && !history.isEmptiedByFailedSync ? [former] : []),
+          ]),
         ],
       };
     }
     case 'writable':
       return { ...history, endsAt: [], linkedUntil: undefined };
     case 'replaced':
-      return { ...history, ...NO_BOUNDS, linkedUntil: undefined, isEmptied: true };
+      return { ...history, ...NO_STREAM_BOUNDS, linkedUntil: undefined, isEmptiedByFailedSync: true };
     case 'asked':
       // Say a former master asks to continue after offset 500.
       // Then its stream ended there, and any node that has reached 500 has all of its writes.
       return { ...history, links: [...links, ...positionLinksFrom(event.position, reaches)] };
     case 'synced': {
       const { position } = event;
-      const linked = { hasReplicated: true, isEmptied: false, linkedUntil: Number.POSITIVE_INFINITY };
+      const linkedState = {
+        hasReplicated: true,
+        isEmptiedByFailedSync: false,
+        linkedUntil: Number.POSITIVE_INFINITY,
+      };
       const bounds = position && { reaches: [position], endsAt: [endOfStream(position.replicationId)] };
-      return { ...history, ...(bounds ?? NO_BOUNDS), ...linked };
+      return { ...history, ...(bounds ?? NO_STREAM_BOUNDS), ...linkedState };
     }
     case 'renamed': {
       const [former] = reaches;
       if (!former) return history;
       const position = { replicationId: event.stream, offset: former.offset };
-      const renamed = applyDataEvent(history, { kind: 'synced', position });
+      const renamed = applyDataHistoryEvent(history, { kind: 'synced', position });
       return { ...renamed, links: [...links, { from: position, to: former }] };
     }
     case 'unlinked':

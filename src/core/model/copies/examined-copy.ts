@@ -1,26 +1,26 @@
 /** Describes a copy by all that can be read: INFO, its files, its log, and our record of its last stop. Times are in ms since 1970. */
 
-import { hasNeverReplicated, type Info } from '../parse/info';
+import { hasNeverReplicated, type InfoFields } from '../parse/info';
 import {
   type DataCopy,
   endOfStream,
-  NO_BOUNDS,
-  type PositionLink,
+  NO_STREAM_BOUNDS,
   positionLinksFrom,
   type RecencyHints,
   type StreamBounds,
   type StreamPosition,
+  type StreamPositionLink,
 } from './copy';
 import type { DataHistory, PersistenceFileKind } from './data-history';
-import type { SyncedShutdown } from './read-log';
+import type { ShutdownWithReplicasInSync } from './read-log';
 import {
-  copyFromInfo,
+  dataCopyFromInfo,
   hasRunNoWrite,
   isAofCurrent,
-  isUnchangedSinceStart,
+  isDataUnchangedSinceStart,
   withLoadedBounds,
 } from './running-copy';
-import { boundsByRecord, type DataFilePart, type StopRecord } from './stop-record';
+import { boundsFromStopRecord, type DataFilePart, type StopRecord } from './stop-record';
 
 /** The files that a server would load. Paths are those in its container. */
 export interface DataFiles {
@@ -34,7 +34,7 @@ export interface DataFiles {
   readonly bytes: number;
   readonly position?: StreamPosition | undefined;
   /** A snapshot whose compression is unknown, so that it may have a position all the same. */
-  readonly isUndecoded?: boolean;
+  readonly hasUnknownCompression?: boolean;
 }
 
 /** Each file by itself; none if the server has saved nothing. */
@@ -43,36 +43,39 @@ export const listDataFiles = (files: DataFiles | undefined): readonly DataFilePa
     ? [{ path: files.path, bytes: files.bytes, changedAt: files.changedAt }]
     : (files?.parts ?? []);
 
-export interface CopyEvidence {
+export interface DataCopyEvidence {
   readonly files: DataFiles | undefined;
   readonly history: DataHistory | undefined;
   readonly stopRecord: StopRecord | undefined;
 }
 
-const linksIn = ({ history, stopRecord }: CopyEvidence): PositionLink[] => [
+const linksIn = ({ history, stopRecord }: DataCopyEvidence): StreamPositionLink[] => [
   ...(history?.links ?? []),
   ...(stopRecord?.links ?? []),
 ];
 
 /** @param info its reply to INFO ALL, from before its files were read */
-export function runningCopy(info: Info, evidence: CopyEvidence): DataCopy {
+export function dataCopyOfRunningServer(info: InfoFields, evidence: DataCopyEvidence): DataCopy {
   const { files, history, stopRecord } = evidence;
   const isAppendOnly = files?.kind === 'aof' && isAofCurrent(info);
   const isAofFlushed = isAppendOnly && info.get('aof_buffer_length') === '0';
-  const recorded = isAppendOnly ? boundsByRecord(stopRecord, files.parts) : NO_BOUNDS;
-  const logged = history && hasNeverReplicated(info) ? history.loaded : NO_BOUNDS;
-  const copy = withLoadedBounds(copyFromInfo(info), info, {
-    reaches: [...recorded.reaches, ...logged.reaches],
-    endsAt: [...(isAofFlushed ? recorded.endsAt : []), ...(hasRunNoWrite(info) ? logged.endsAt : [])],
+  const recordedBounds = isAppendOnly ? boundsFromStopRecord(stopRecord, files.parts) : NO_STREAM_BOUNDS;
+  const loggedBounds = history && hasNeverReplicated(info) ? history.loadedBounds : NO_STREAM_BOUNDS;
+  const copy = withLoadedBounds(dataCopyFromInfo(info), info, {
+    reaches: [...recordedBounds.reaches, ...loggedBounds.reaches],
+    endsAt: [
+      ...(isAofFlushed ? recordedBounds.endsAt : []),
+      ...(hasRunNoWrite(info) ? loggedBounds.endsAt : []),
+    ],
   });
-  const isAsLoaded = hasNeverReplicated(info) && isUnchangedSinceStart(info);
-  const writtenAt = isAofFlushed || isAsLoaded ? files?.changedAt : Number.POSITIVE_INFINITY;
+  const isUnchangedSinceLoad = hasNeverReplicated(info) && isDataUnchangedSinceStart(info);
+  const writtenAt = isAofFlushed || isUnchangedSinceLoad ? files?.changedAt : Number.POSITIVE_INFINITY;
   const linkedUntil = info.get('role') === 'master' ? undefined : linkedUntilOf(info, history);
   return {
     ...copy,
     content: isAofFlushed && files.content === 'blank' && copy.content === 'empty' ? 'blank' : copy.content,
     links: [...copy.links, ...linksIn(evidence)],
-    hints: { ...hintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isAofFlushed },
+    hints: { ...recencyHintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isAofFlushed },
   };
 }
 
@@ -99,35 +102,36 @@ function filesMatchLog(
 ): boolean {
   const isOfOtherStream =
     files?.kind === 'rdb' &&
-    !files.isUndecoded &&
+    !files.hasUnknownCompression &&
     endsAt.length > 0 &&
     endsAt.every(({ replicationId }) => replicationId !== files.position?.replicationId);
   return !areFilesReplaced && !isOfOtherStream && (files?.changedAt ?? 0) < at + FILE_TIME_TOLERANCE_MS;
 }
 
 /** Without files, its content is unknown. */
-export function stoppedCopy(exit: ServerExit, evidence: CopyEvidence): DataCopy {
+export function dataCopyOfStoppedServer(exit: ServerExit, evidence: DataCopyEvidence): DataCopy {
   const { kind, at, wasMaster, wasEmptied } = exit;
   const { files, history, stopRecord } = evidence;
-  const inSnapshot = files?.position ? [files.position] : [];
-  const recorded = boundsByRecord(stopRecord, files?.parts ?? []);
-  const logged = history && kind !== 'stale' && filesMatchLog(exit, files, history) ? history : NO_BOUNDS;
+  const rdbPositions = files?.position ? [files.position] : [];
+  const recordedBounds = boundsFromStopRecord(stopRecord, files?.parts ?? []);
+  const loggedBounds =
+    history && kind !== 'stale' && filesMatchLog(exit, files, history) ? history : NO_STREAM_BOUNDS;
   const isBlankSnapshot = files?.kind === 'rdb' && files.content === 'blank';
   const linkedUntil = wasMaster ? undefined : history?.linkedUntil && Math.min(history.linkedUntil, at);
   return {
     kind,
     content: wasEmptied && kind === 'whole' && isBlankSnapshot ? 'empty' : (files?.content ?? 'unknown'),
-    reaches: [...inSnapshot, ...recorded.reaches, ...(kind === 'whole' ? logged.reaches : [])],
-    endsAt: [...inSnapshot, ...recorded.endsAt, ...logged.endsAt],
+    reaches: [...rdbPositions, ...recordedBounds.reaches, ...(kind === 'whole' ? loggedBounds.reaches : [])],
+    endsAt: [...rdbPositions, ...recordedBounds.endsAt, ...loggedBounds.endsAt],
     savedAt: files?.position,
     links: linksIn(evidence),
-    hints: hintsOf(files?.changedAt, linkedUntil, evidence),
+    hints: recencyHintsOf(files?.changedAt, linkedUntil, evidence),
   };
 }
 
-const serverTimeOf = (info: Info): number => Number(info.get('server_time_usec')) / 1000;
+const serverTimeOf = (info: InfoFields): number => Number(info.get('server_time_usec')) / 1000;
 
-function linkedUntilOf(info: Info, history: DataHistory | undefined): number | undefined {
+function linkedUntilOf(info: InfoFields, history: DataHistory | undefined): number | undefined {
   if (info.get('master_link_status') === 'up') return Number.POSITIVE_INFINITY;
   if (Number.isFinite(history?.linkedUntil)) return history?.linkedUntil;
   const seconds = Number(info.get('master_link_down_since_seconds'));
@@ -135,10 +139,10 @@ function linkedUntilOf(info: Info, history: DataHistory | undefined): number | u
 }
 
 /** @param writtenAt when its files last changed; Infinity if its memory may have changed since */
-function hintsOf(
+function recencyHintsOf(
   writtenAt: number | undefined,
   linkedUntil: number | undefined,
-  { files, history }: CopyEvidence,
+  { files, history }: DataCopyEvidence,
 ): RecencyHints {
   const endsWithCommand = (files?.parts.at(-1)?.bytes ?? 0) > 0;
   return {
@@ -155,9 +159,9 @@ function hintsOf(
  * @param infoAt gives the reply of the node at an address, if it runs
  */
 export function linksFromSyncedShutdown(
-  { stream, replicas, at }: SyncedShutdown,
-  infoAt: (address: string) => Info | undefined,
-): PositionLink[] {
+  { stream, replicas, at }: ShutdownWithReplicasInSync,
+  infoAt: (address: string) => InfoFields | undefined,
+): StreamPositionLink[] {
   return replicas.flatMap((address) => {
     const info = infoAt(address);
     if (
@@ -166,7 +170,7 @@ export function linksFromSyncedShutdown(
       !(serverTimeOf(info) - Number(info.get('uptime_in_seconds')) * 1000 < at)
     )
       return [];
-    const positions = copyFromInfo(info).reaches.filter(({ replicationId }) => replicationId === stream);
+    const positions = dataCopyFromInfo(info).reaches.filter(({ replicationId }) => replicationId === stream);
     return positions.flatMap((position) => positionLinksFrom(position, [endOfStream(stream)]));
   });
 }

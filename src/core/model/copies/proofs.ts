@@ -14,12 +14,12 @@
  * 3. **Equal contents** (topologies/compare-data/compare-contents.ts). Dropping one of two equal copies changes nothing.
  */
 
-import { type DataCopy, END_OFFSET, type PositionLink, type StreamPosition } from './copy';
+import { type DataCopy, END_OF_STREAM_OFFSET, type StreamPosition, type StreamPositionLink } from './copy';
 
 const isAtOrAfter = (reached: StreamPosition, position: StreamPosition): boolean =>
   reached.replicationId === position.replicationId && reached.offset >= position.offset;
 
-function positionsReachedBy({ reaches }: DataCopy, links: readonly PositionLink[]): StreamPosition[] {
+function positionsReachedBy({ reaches }: DataCopy, links: readonly StreamPositionLink[]): StreamPosition[] {
   // Iterating a Set also visits entries added during the loop, so this follows chains of links: A to B, then B to C.
   const reached = new Set(reaches);
   for (const at of reached) for (const { from, to } of links) if (isAtOrAfter(at, from)) reached.add(to);
@@ -30,27 +30,32 @@ function positionsReachedBy({ reaches }: DataCopy, links: readonly PositionLink[
 export const hasReachedPosition = (
   copy: DataCopy,
   position: StreamPosition,
-  links: readonly PositionLink[],
+  links: readonly StreamPositionLink[],
 ): boolean => positionsReachedBy(copy, links).some((at) => isAtOrAfter(at, position));
 
 /**
  * Whether `other` is at a later offset than the snapshot of the first copy. If so, and the first copy's log says that
  * it has all writes, its snapshot was replaced.
  */
-const isPastSnapshot = ({ savedAt }: DataCopy, other: DataCopy, links: readonly PositionLink[]): boolean =>
+const isOtherPastRdbPosition = (
+  { savedAt }: DataCopy,
+  other: DataCopy,
+  links: readonly StreamPositionLink[],
+): boolean =>
   savedAt !== undefined &&
   positionsReachedBy(other, links).some(
-    (at) => isAtOrAfter(at, savedAt) && at.offset > savedAt.offset && at.offset < END_OFFSET,
+    (at) => isAtOrAfter(at, savedAt) && at.offset > savedAt.offset && at.offset < END_OF_STREAM_OFFSET,
   );
 
 /** Whether `copy` has all that `other` has received or written as part of a replication stream. */
 export const hasAllStreamWritesOf = (
   copy: DataCopy,
   other: DataCopy,
-  links: readonly PositionLink[],
+  links: readonly StreamPositionLink[],
 ): boolean =>
   other.content === 'blank' ||
-  (other.endsAt.some((end) => hasReachedPosition(copy, end, links)) && !isPastSnapshot(copy, other, links));
+  (other.endsAt.some((end) => hasReachedPosition(copy, end, links)) &&
+    !isOtherPastRdbPosition(copy, other, links));
 
 /**
  * Whether the first two kinds of proof show that `copy` has every write of `other`. False can also mean that there is
@@ -59,7 +64,7 @@ export const hasAllStreamWritesOf = (
 export const provablyHasAllWrites = (
   copy: DataCopy,
   other: DataCopy,
-  links: readonly PositionLink[],
+  links: readonly StreamPositionLink[],
 ): boolean =>
   other.content === 'blank' || (!other.isWritableReplica && hasAllStreamWritesOf(copy, other, links));
 

@@ -2,15 +2,15 @@
 
 import type { StreamPosition } from './copy';
 import {
-  applyDataEvent,
-  type DataEvent,
+  applyDataHistoryEvent,
   type DataHistory,
-  NO_HISTORY,
+  type DataHistoryEvent,
+  EMPTY_DATA_HISTORY,
   type PersistenceFileKind,
 } from './data-history';
 
 /** A master has exited, and these replicas had acknowledged all of its stream (server.c, `finishShutdown`; since Redis 7). */
-export interface SyncedShutdown {
+export interface ShutdownWithReplicasInSync {
   readonly stream: string;
   /** As `host:port`. */
   readonly replicas: readonly string[];
@@ -18,13 +18,13 @@ export interface SyncedShutdown {
   readonly at: number;
 }
 
-export interface LoggedHistory extends DataHistory {
+export interface LoggedDataHistory extends DataHistory {
   /** Whether the server is a master at the end of the log. */
   readonly isMaster: boolean;
   /** The address of the master that it has last synchronized with. */
   readonly source: string | undefined;
   /** The last such shutdown in the log. */
-  readonly syncedShutdown: SyncedShutdown | undefined;
+  readonly syncedShutdown: ShutdownWithReplicasInSync | undefined;
 }
 
 /** Redis 8 does not log the stream of a full synchronization over an RDB channel. */
@@ -38,7 +38,7 @@ const LOG_LINE = /^(?:(\d{4}-\S+) )?\d+:([MSC]) (.{10,32}?) ([#*]) (.*)$/;
  * @param snapshot the position in its snapshot, which names the stream of the last synchronization if that came through a file
  * @returns undefined if the log does not tell, as with `logfile` or `loglevel warning`
  */
-export function parseDataHistory(log: string, snapshot?: StreamPosition): LoggedHistory | undefined {
+export function parseDataHistory(log: string, snapshot?: StreamPosition): LoggedDataHistory | undefined {
   const reader = new DataHistoryReader();
   let hasNotices = false;
   for (const line of log.split(/\r?\n/)) {
@@ -64,7 +64,7 @@ const positionIn = (
   offset: Number(offset) - offsetCorrection,
 });
 
-const PROMOTED = /^Setting secondary replication ID to (\w+), valid up to offset: (\d+)\D+ is (\w+)/;
+const PROMOTION_MESSAGE = /^Setting secondary replication ID to (\w+), valid up to offset: (\d+)\D+ is (\w+)/;
 const BACKLOG_CREATED = /^Replication backlog created, my new replication IDs are '(\w+)'/;
 const REPLICA_JOINED =
   /^(?:Synchronization with replica|Partial resynchronization request from) (\S+) (?:succ|acc)/;
@@ -76,13 +76,13 @@ interface ProcessState {
   isReady: boolean;
   /** Every cluster node starts as a master, but accepts no writes before it finds the cluster to be working. */
   awaitsCluster: boolean;
-  loaded?: PersistenceFileKind;
+  loadedFile?: PersistenceFileKind;
   saved: PersistenceFileKind[];
   /** The replication id, while the server is a master. */
   stream?: string | undefined;
   readonly replicas: Set<string>;
   /** As a replica: the attempt to synchronize that is under way. */
-  sync: { address?: string; asked?: StreamPosition; full?: StreamPosition; isToDisk?: boolean };
+  sync: { address?: string; asked?: StreamPosition; fullSyncPosition?: StreamPosition; isToDisk?: boolean };
 }
 
 const newProcessState = (isReady: boolean): ProcessState => ({
@@ -94,62 +94,63 @@ const newProcessState = (isReady: boolean): ProcessState => ({
 });
 
 class DataHistoryReader {
-  readonly #events: DataEvent[] = [];
+  readonly #events: DataHistoryEvent[] = [];
   #process = newProcessState(true);
   #isMaster = false;
   /** The last `synced` event, if only the snapshot names its stream. */
-  #syncWithoutId: DataEvent | undefined;
-  #source: string | undefined;
-  #syncedShutdown: SyncedShutdown | undefined;
+  #syncWithoutId: DataHistoryEvent | undefined;
+  #lastMasterAddress: string | undefined;
+  #syncedShutdown: ShutdownWithReplicasInSync | undefined;
 
   beginProcess(): void {
     if (this.#process.isReady) this.#process = newProcessState(false);
   }
 
-  read(message: string, isMaster: boolean, time: () => number): void {
+  read(message: string, isMaster: boolean, readTime: () => number): void {
     this.#isMaster = isMaster;
     if (!isMaster) this.#process.stream = undefined;
-    this.#add(
-      this.#readProcessMessage(message, time) ??
-        this.#readReplicaMessage(message, time) ??
-        this.#readMasterMessage(message, time),
+    this.#addEvent(
+      this.#readProcessMessage(message, readTime) ??
+        this.#readReplicaMessage(message, readTime) ??
+        this.#readMasterMessage(message, readTime),
     );
     const { isReady, awaitsCluster, stream } = this.#process;
-    if (isMaster && isReady && !awaitsCluster && stream === undefined) this.#add({ kind: 'writable' });
+    if (isMaster && isReady && !awaitsCluster && stream === undefined) this.#addEvent({ kind: 'writable' });
   }
 
-  history(snapshot: StreamPosition | undefined): LoggedHistory {
+  history(snapshot: StreamPosition | undefined): LoggedDataHistory {
     const events = this.#events.map(
-      (event): DataEvent => (event === this.#syncWithoutId ? { kind: 'synced', position: snapshot } : event),
+      (event): DataHistoryEvent =>
+        event === this.#syncWithoutId ? { kind: 'synced', position: snapshot } : event,
     );
     return {
-      ...events.reduce(applyDataEvent, NO_HISTORY),
+      ...events.reduce(applyDataHistoryEvent, EMPTY_DATA_HISTORY),
       isMaster: this.#isMaster,
-      source: this.#source,
+      source: this.#lastMasterAddress,
       syncedShutdown: this.#syncedShutdown,
     };
   }
 
-  #add(event: DataEvent | undefined): void {
+  #addEvent(event: DataHistoryEvent | undefined): void {
     // A replica asks again every second while its master is loading.
     if (!event || JSON.stringify(event) === JSON.stringify(this.#events.at(-1))) return;
     // Its snapshot no longer tells whose data it last copied: a master may have saved its own replication id, and another
     // synchronization has put its file there.
     if (event.kind === 'writable' || event.kind === 'leads' || event.kind === 'replaced')
       this.#syncWithoutId = undefined;
-    if (event.kind === 'synced') this.#source = this.#process.sync.address;
+    if (event.kind === 'synced') this.#lastMasterAddress = this.#process.sync.address;
     this.#events.push(event);
   }
 
-  #readProcessMessage(message: string, time: () => number): DataEvent | undefined {
+  #readProcessMessage(message: string, readTime: () => number): DataHistoryEvent | undefined {
     const state = this.#process;
     if (/^(Node configuration loaded|No cluster configuration found)/.test(message))
       state.awaitsCluster = true;
-    else if (message.startsWith('DB loaded from append only file')) state.loaded = 'aof';
-    else if (message.startsWith('DB loaded from disk')) state.loaded = 'rdb';
+    else if (message.startsWith('DB loaded from append only file')) state.loadedFile = 'aof';
+    else if (message.startsWith('DB loaded from disk')) state.loadedFile = 'rdb';
     else if (!state.isReady && /ready to accept connections/i.test(message)) {
       state.isReady = true;
-      return { kind: 'started', loaded: state.loaded };
+      return { kind: 'started', loaded: state.loadedFile };
     } else if (message.startsWith('Cluster state changed: ok')) state.awaitsCluster = false;
     else if (message.startsWith('Calling fsync() on the AOF')) state.saved.push('aof');
     else if (message.startsWith('Saving the final RDB snapshot')) state.saved.push('rdb');
@@ -157,11 +158,11 @@ class DataHistoryReader {
       state.saved = state.saved.filter((file) => file !== 'rdb');
     // A server that exits while it loads its files leaves them as they were.
     else if (state.isReady && message.includes('is now ready to exit'))
-      return { kind: 'exited', at: time(), saved: state.saved };
+      return { kind: 'exited', at: readTime(), saved: state.saved };
     return undefined;
   }
 
-  #readReplicaMessage(message: string, time: () => number): DataEvent | undefined {
+  #readReplicaMessage(message: string, readTime: () => number): DataHistoryEvent | undefined {
     const { sync } = this.#process;
     const psyncRequest = /^Trying a partial resynchronization \(request (\w+):(\d+)/.exec(message);
     if (psyncRequest) {
@@ -174,25 +175,25 @@ class DataHistoryReader {
       return { kind: 'synced', position: sync.asked };
     }
     if (message.includes('REPLICA sync: Finished with success')) {
-      const event = { kind: 'synced', position: sync.full } as const;
-      this.#syncWithoutId = !sync.full && sync.isToDisk ? event : undefined;
+      const event = { kind: 'synced', position: sync.fullSyncPosition } as const;
+      this.#syncWithoutId = !sync.fullSyncPosition && sync.isToDisk ? event : undefined;
       return event;
     }
     const newId = /^(?:Master|Primary) replication ID changed to (\w+)/.exec(message)?.[1];
     if (newId !== undefined) return { kind: 'renamed', stream: newId };
     if (/REPLICA sync: (Flushing old data|Loading DB in memory)/.test(message)) return { kind: 'replaced' };
-    if (/^Connection with (master|primary) lost/.test(message)) return { kind: 'unlinked', at: time() };
+    if (/^Connection with (master|primary) lost/.test(message)) return { kind: 'unlinked', at: readTime() };
     const fullSync = /^Full resync from (?:master|primary): (\w+):(\d+)/.exec(message);
-    if (fullSync) sync.full = positionIn(fullSync);
+    if (fullSync) sync.fullSyncPosition = positionIn(fullSync);
     else if (/REPLICA sync: receiving .* to disk/.test(message)) sync.isToDisk = true;
     const address = /^(?:Rec|C)onnecting to (?:MASTER|PRIMARY) (\S+)/.exec(message)?.[1];
     if (address !== undefined) this.#process.sync = { address };
     return undefined;
   }
 
-  #readMasterMessage(message: string, time: () => number): DataEvent | undefined {
+  #readMasterMessage(message: string, readTime: () => number): DataHistoryEvent | undefined {
     const state = this.#process;
-    const promotion = PROMOTED.exec(message);
+    const promotion = PROMOTION_MESSAGE.exec(message);
     const stream = promotion?.[3] ?? BACKLOG_CREATED.exec(message)?.[1];
     if (stream !== undefined && this.#isMaster) {
       state.stream = stream;
@@ -208,7 +209,7 @@ class DataHistoryReader {
       state.stream !== undefined &&
       Number(REPLICAS_IN_SYNC.exec(message)?.[1]) === state.replicas.size
     )
-      this.#syncedShutdown = { stream: state.stream, replicas: [...state.replicas], at: time() };
+      this.#syncedShutdown = { stream: state.stream, replicas: [...state.replicas], at: readTime() };
     return undefined;
   }
 }

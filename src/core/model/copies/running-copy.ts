@@ -1,8 +1,8 @@
 /** Describes the data in a server's memory by its reply to INFO. */
 
 import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
-import { commandCounts } from '../parse/client-list';
-import { hasStatsSinceStart, type Info, parseReplicationFacts, parseServerFacts } from '../parse/info';
+import { parseCommandCounts } from '../parse/client-list';
+import { hasStatsSinceStart, type InfoFields, parseReplicationFacts, parseServerFacts } from '../parse/info';
 import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
 import {
   type DataCopy,
@@ -10,7 +10,7 @@ import {
   positionLinksFrom,
   type StreamBounds,
   type StreamPosition,
-  UNKNOWN_COPY,
+  UNKNOWN_DATA_COPY,
 } from './copy';
 
 type Replication = MasterFacts | ReplicaFacts;
@@ -23,8 +23,8 @@ export const forkPositionOf = ({ former }: Replication): StreamPosition[] =>
 const hasPosition = (replication: Replication): boolean =>
   replication.role === 'master' || replication.offset !== 1 || replication.link === 'up';
 
-export function copyFromAnswer({ keys, loading }: ServerFacts, replication: Replication): DataCopy {
-  if (loading) return UNKNOWN_COPY;
+export function dataCopyFromAnswer({ keys, loading }: ServerFacts, replication: Replication): DataCopy {
+  if (loading) return UNKNOWN_DATA_COPY;
   const { replicationId, offset } = replication;
   const current = hasPosition(replication) ? [{ replicationId, offset }] : [];
   const fork = forkPositionOf(replication);
@@ -43,37 +43,41 @@ export function copyFromAnswer({ keys, loading }: ServerFacts, replication: Repl
   };
 }
 
-/** @param info the reply to INFO ALL, whose counters tell more than {@link copyFromAnswer} knows */
-export function copyFromInfo(info: Info): DataCopy {
+/** @param info the reply to INFO ALL, whose counters tell more than {@link dataCopyFromAnswer} knows */
+export function dataCopyFromInfo(info: InfoFields): DataCopy {
   const replication = parseReplicationFacts(info);
-  if (!replication) return UNKNOWN_COPY;
-  const basicCopy = copyFromAnswer(parseServerFacts(info), replication);
-  if (basicCopy === UNKNOWN_COPY) return basicCopy;
-  const copy = basicCopy.content === 'empty' ? { ...basicCopy, content: contentBesideKeys(info) } : basicCopy;
-  if (!isUnchangedSinceStart(info)) return copy;
+  if (!replication) return UNKNOWN_DATA_COPY;
+  const basicCopy = dataCopyFromAnswer(parseServerFacts(info), replication);
+  if (basicCopy === UNKNOWN_DATA_COPY) return basicCopy;
+  const copy = basicCopy.content === 'empty' ? { ...basicCopy, content: nonKeyContentOf(info) } : basicCopy;
+  if (!isDataUnchangedSinceStart(info)) return copy;
   const fork = forkPositionOf(replication);
   const isInStream =
     replication.role === 'master'
       ? copy.hasFormerStream
       : replication.offset > 1 || replication.link === 'up';
   // A rewritten append-only file leaves no trace of keys that were deleted.
-  const hasNoPast = !isInStream && info.get('aof_enabled') !== '1';
+  const hasNoEarlierData = !isInStream && info.get('aof_enabled') !== '1';
   return {
     ...copy,
-    content: copy.content === 'empty' && hasNoPast ? 'blank' : copy.content,
+    content: copy.content === 'empty' && hasNoEarlierData ? 'blank' : copy.content,
     endsAt: [...copy.endsAt, ...fork],
     // Say it was promoted at offset 100 and is at 128 without any write. The rest is pings, so a node at 100 lacks nothing.
     links: [...copy.links, ...fork.flatMap((from) => positionLinksFrom(from, copy.endsAt))],
   };
 }
 
-function contentBesideKeys(info: Info): DataCopy['content'] {
+function nonKeyContentOf(info: InfoFields): DataCopy['content'] {
   if (hasFunctionsOrIndexes(info)) return 'data';
   return hasUnknownModule(info) ? 'unknown' : 'empty';
 }
 
 /** Adds what is known of the data that a server has loaded at its start, and has not replaced since. */
-export function withLoadedBounds(copy: DataCopy, info: Info, { reaches, endsAt }: StreamBounds): DataCopy {
+export function withLoadedBounds(
+  copy: DataCopy,
+  info: InfoFields,
+  { reaches, endsAt }: StreamBounds,
+): DataCopy {
   const replication = parseReplicationFacts(info);
   if (!replication) return copy;
   const { replicationId, offset, role } = replication;
@@ -102,7 +106,7 @@ const NON_WRITING_COMMANDS = new Set(
   ),
 );
 
-const executedCommands = (info: Info): string[] =>
+const executedCommands = (info: InfoFields): string[] =>
   [...info].flatMap(([name, line]) =>
     line.startsWith('calls=0,') || name === 'cmdstat_function|list'
       ? []
@@ -110,12 +114,12 @@ const executedCommands = (info: Info): string[] =>
   );
 
 /** Whether no client and no master has sent a write since the server started. */
-export const hasRunNoWrite = (info: Info): boolean =>
+export const hasRunNoWrite = (info: InfoFields): boolean =>
   hasStatsSinceStart(info) && executedCommands(info).every((name) => NON_WRITING_COMMANDS.has(name));
 
 /** Whether a replica was sent only keys that were deleted again, as when we check it. A DEL without effect is not sent. */
-export function hasReceivedNoKey(info: Info): boolean {
-  const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
+export function hasReceivedNoKey(info: InfoFields): boolean {
+  const calls = (command: string): number => parseCommandCounts(info).get(command)?.done ?? 0;
   const writes = executedCommands(info).filter((name) => !NON_WRITING_COMMANDS.has(name));
   return (
     hasStatsSinceStart(info) &&
@@ -128,7 +132,7 @@ export function hasReceivedNoKey(info: Info): boolean {
  * A value that is equal for two replies of a server only if it has run no write in between. Unlike the count of
  * changes, it outlasts a save. Undefined if the counts were reset, or if a module may write by itself.
  */
-export function writeFingerprint(info: Info): string | undefined {
+export function writeFingerprint(info: InfoFields): string | undefined {
   if (!hasStatsSinceStart(info) || hasUnknownModule(info)) return undefined;
   const writes = [...info].filter((entry) =>
     executedCommands(new Map([entry])).some((name) => !NON_WRITING_COMMANDS.has(name)),
@@ -137,7 +141,7 @@ export function writeFingerprint(info: Info): string | undefined {
 }
 
 /** Whether a server has applied no write since it started. Saving and flushing reset its count of changes. */
-export function isUnchangedSinceStart(info: Info): boolean {
+export function isDataUnchangedSinceStart(info: InfoFields): boolean {
   const wasReset =
     info.get('rdb_last_bgsave_time_sec') !== '-1' ||
     !hasStatsSinceStart(info) ||
@@ -146,7 +150,7 @@ export function isUnchangedSinceStart(info: Info): boolean {
 }
 
 /** Whether its append-only file is up to date with its memory. After a full synchronization, it is not until a rewrite ends. */
-export const isAofCurrent = (info: Info): boolean =>
+export const isAofCurrent = (info: InfoFields): boolean =>
   info.get('aof_enabled') === '1' &&
   info.get('aof_last_write_status') === 'ok' &&
   info.get('aof_rewrite_in_progress') === '0' &&
@@ -154,7 +158,7 @@ export const isAofCurrent = (info: Info): boolean =>
   info.get('aof_last_bgrewrite_status') === 'ok';
 
 /** Differs between two replies of a server if its data has changed in between. */
-export const dataFingerprint = (info: Info): string =>
+export const dataFingerprint = (info: InfoFields): string =>
   [
     'run_id',
     'master_replid',

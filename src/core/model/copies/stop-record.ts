@@ -5,13 +5,13 @@
 
 import {
   endOfStream,
-  NO_BOUNDS,
-  type PositionLink,
+  NO_STREAM_BOUNDS,
   positionLinksFrom,
   type StreamBounds,
   type StreamPosition,
+  type StreamPositionLink,
 } from './copy';
-import { copyFromInfo, isAofCurrent, withLoadedBounds } from './running-copy';
+import { dataCopyFromInfo, isAofCurrent, withLoadedBounds } from './running-copy';
 
 /** A snapshot, or a part of an append-only file. */
 export interface DataFilePart {
@@ -38,7 +38,7 @@ export interface StopRecord extends StreamBounds, StopFingerprint {
   readonly wasEmptied: boolean;
   /** The number of keys that the node had in memory, if that is known. */
   readonly keys?: number | undefined;
-  readonly links: readonly PositionLink[];
+  readonly links: readonly StreamPositionLink[];
   /** The append-only file that the bounds describe. Empty if there is none. */
   readonly parts: readonly DataFilePart[];
   /** For a master that we have killed: how far it had got a moment before. */
@@ -90,14 +90,17 @@ export function isSameStop(
  * file. Before it can load other data, as in a full synchronization, it has to write a new base part (aof.c,
  * `startAppendOnly`).
  */
-export function boundsByRecord(record: StopRecord | undefined, parts: readonly DataFilePart[]): StreamBounds {
-  if (!record) return NO_BOUNDS;
+export function boundsFromStopRecord(
+  record: StopRecord | undefined,
+  parts: readonly DataFilePart[],
+): StreamBounds {
+  if (!record) return NO_STREAM_BOUNDS;
   if (parts.length > 0 && areSameFiles(record.parts, parts)) return record;
   const hasGrown =
     record.parts.length > 1 &&
     isSamePart(record.parts[0], parts[0]) &&
     record.parts.every(({ path, bytes }, i) => path === parts[i]?.path && bytes <= parts[i].bytes);
-  return hasGrown ? { reaches: record.reaches, endsAt: [] } : NO_BOUNDS;
+  return hasGrown ? { reaches: record.reaches, endsAt: [] } : NO_STREAM_BOUNDS;
 }
 
 export interface StopObservation {
@@ -110,30 +113,33 @@ export interface StopObservation {
 }
 
 /** By how many bytes an append-only file is larger than a reply to INFO said. Negative if it lacks some. */
-function growthSince(info: StopObservation['info'], parts: readonly DataFilePart[]): number {
+function aofGrowthSince(info: StopObservation['info'], parts: readonly DataFilePart[]): number {
   // A server does not count the base part that it creates at its very first start.
-  const uncounted = info.get('aof_base_size') === '0' && parts.length > 1 ? (parts[0]?.bytes ?? 0) : 0;
-  const expected = Number(info.get('aof_current_size')) + Number(info.get('aof_buffer_length')) + uncounted;
-  return parts.reduce((sum, part) => sum + part.bytes, 0) - expected;
+  const uncountedBytes = info.get('aof_base_size') === '0' && parts.length > 1 ? (parts[0]?.bytes ?? 0) : 0;
+  const expectedBytes =
+    Number(info.get('aof_current_size')) + Number(info.get('aof_buffer_length')) + uncountedBytes;
+  return parts.reduce((sum, part) => sum + part.bytes, 0) - expectedBytes;
 }
 
 export function buildStopRecord(
   observation: StopObservation,
 ): Omit<StopRecord, 'node' | 'container' | keyof StopFingerprint> {
   const { info, parts, isKilled, previousRecord } = observation;
-  const inMemory = copyFromInfo(info);
-  const [position] = inMemory.endsAt;
+  const inMemoryCopy = dataCopyFromInfo(info);
+  const [position] = inMemoryCopy.endsAt;
   const isMaster = info.get('role') === 'master';
-  const stillValidBounds = isAofCurrent(info) ? boundsByRecord(previousRecord, parts) : NO_BOUNDS;
-  const copy = withLoadedBounds(inMemory, info, stillValidBounds);
+  const stillValidBounds = isAofCurrent(info)
+    ? boundsFromStopRecord(previousRecord, parts)
+    : NO_STREAM_BOUNDS;
+  const copy = withLoadedBounds(inMemoryCopy, info, stillValidBounds);
   const links = [...(previousRecord?.links ?? []), ...copy.links];
 
-  const growth = growthSince(info, parts);
+  const growth = aofGrowthSince(info, parts);
   const isAofComplete = isAofCurrent(info) && growth >= 0;
   // Nothing was written between its reply and its exit.
-  const isExact = isAofComplete && growth === 0;
+  const isAofUnchangedSinceReply = isAofComplete && growth === 0;
   // A killed master may have sent writes that had not reached its file.
-  const isEndOfStream = isExact && isMaster && !isKilled && position !== undefined;
+  const isEndOfStream = isAofUnchangedSinceReply && isMaster && !isKilled && position !== undefined;
   if (isEndOfStream) links.push(...positionLinksFrom(position, [endOfStream(position.replicationId)]));
   const earlierStreams = copy.reaches.filter(
     ({ replicationId }) => replicationId !== position?.replicationId,
@@ -141,14 +147,15 @@ export function buildStopRecord(
   const reaches = [...(position ? [position] : []), ...earlierStreams];
   return {
     reaches: isAofComplete ? reaches.slice(0, MAX_RECORDED_POSITIONS) : [],
-    endsAt: isExact && !copy.isWritableReplica ? copy.endsAt.slice(0, MAX_RECORDED_POSITIONS) : [],
+    endsAt:
+      isAofUnchangedSinceReply && !copy.isWritableReplica ? copy.endsAt.slice(0, MAX_RECORDED_POSITIONS) : [],
     links: [...new Map(links.map((link) => [JSON.stringify(link), link])).values()].slice(
       -MAX_RECORDED_POSITIONS,
     ),
     parts,
     wasMaster: isMaster,
-    wasEmptied: inMemory.content === 'empty',
-    keys: inMemory.keys,
+    wasEmptied: inMemoryCopy.content === 'empty',
+    keys: inMemoryCopy.keys,
     killedAt: isKilled && isMaster ? position : undefined,
   };
 }

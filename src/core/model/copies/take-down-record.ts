@@ -8,7 +8,7 @@ import type { StreamPosition } from './copy';
 import type { StopFingerprint } from './stop-record';
 
 /** A master that we have stopped while some copy of its data was incomplete, or that would start as a replica. */
-export interface StoppedMaster extends StopFingerprint {
+export interface StoppedMasterRecord extends StopFingerprint {
   readonly kind: 'stop';
   readonly topology: string;
   readonly node: string;
@@ -23,18 +23,20 @@ export interface StoppedMaster extends StopFingerprint {
 }
 
 /** The user has agreed to lose the writes that only a stopped node has. It holds until that node runs or its files change. */
-export interface LossConsent extends StopFingerprint, Pick<StoppedMaster, 'topology' | 'node'> {
+export interface DataLossConsentRecord
+  extends StopFingerprint,
+    Pick<StoppedMasterRecord, 'topology' | 'node'> {
   readonly kind: 'consent';
   /** The container's id, by which a discovered node is found if the node's id has changed. Not recorded by 1.7.0. */
   readonly container?: string;
 }
 
-export type TakeDownRecord = Hold | StoppedMaster | LossConsent;
+export type TakeDownRecord = Hold | StoppedMasterRecord | DataLossConsentRecord;
 
-export const holdsIn = (records: readonly TakeDownRecord[]): Hold[] =>
+export const holdRecordsIn = (records: readonly TakeDownRecord[]): Hold[] =>
   records.filter((record) => record.kind === 'hold');
 
-export const stoppedMastersIn = (records: readonly TakeDownRecord[]): StoppedMaster[] =>
+export const stoppedMasterRecordsIn = (records: readonly TakeDownRecord[]): StoppedMasterRecord[] =>
   records.filter((record) => record.kind === 'stop');
 
 /** The command that gives the setting of a hold a value. */

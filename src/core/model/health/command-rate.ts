@@ -13,7 +13,7 @@ const MODULE_INTERNAL_COMMAND =
   /^(?:_ft\.|search\.cluster|timeseries\.(?:hello|innercommunication|clusterset|refreshcluster))/i;
 
 /** How often a server has run each command that programs use, from the reply to `INFO commandstats`. */
-export function programCalls(reply: string): Map<string, number> {
+export function parseProgramCallCounts(reply: string): Map<string, number> {
   const calls = new Map<string, number>();
   for (const [, name = '', count] of reply.matchAll(/^cmdstat_([^:]+):calls=(\d+)/gm))
     if (!ADMIN_COMMAND.test(name) && !MODULE_INTERNAL_COMMAND.test(name)) calls.set(name, Number(count));
@@ -25,7 +25,7 @@ export interface CommandStatsSample {
   readonly at: number;
   readonly calls: ReadonlyMap<string, number>;
   /** Connections accepted so far. */
-  readonly accepted: number;
+  readonly acceptedConnections: number;
   readonly clients: number;
   readonly sentinels: number;
   /** On a replica, the commands that come from its master. */
@@ -43,7 +43,7 @@ class CallAllowance {
   #remaining = Number.POSITIVE_INFINITY;
 
   /** @param burst how many unused calls are carried over @returns the calls beyond the allowance */
-  excess(calls: number, expected: number, burst: number): number {
+  takeExcessCalls(calls: number, expected: number, burst: number): number {
     const available = Math.min(this.#remaining, burst) + expected;
     this.#remaining = Math.max(0, available - calls);
     return Math.max(0, calls - available);
@@ -52,24 +52,24 @@ class CallAllowance {
 
 /** The commands per second that programs send to one server process. */
 export class CommandRateMeter {
-  readonly #pings = new CallAllowance();
-  readonly #hellos = new CallAllowance();
-  readonly #probes = new CallAllowance();
+  readonly #pingAllowance = new CallAllowance();
+  readonly #helloAllowance = new CallAllowance();
+  readonly #probeAllowance = new CallAllowance();
   /** How many sentinels connected in the previous interval. */
   #newSentinels = 0;
-  #last: CommandStatsSample | undefined;
+  #lastSample: CommandStatsSample | undefined;
   #rate: number | undefined;
 
   /** @returns undefined until there are two readings to compare */
   update(sample: CommandStatsSample): number | undefined {
-    const last = this.#last;
+    const last = this.#lastSample;
     const elapsedMs = last ? sample.at - last.at : -1;
     if (elapsedMs >= 0 && elapsedMs < SAMPLE_INTERVAL_MS.shortest) return this.#rate;
     const isComparable = last && elapsedMs > 0 && elapsedMs <= SAMPLE_INTERVAL_MS.longest;
     this.#rate = isComparable
       ? Math.round((this.#countProgramCalls(last, sample) * 1000) / elapsedMs)
       : undefined;
-    this.#last = sample;
+    this.#lastSample = sample;
     return this.#rate;
   }
 
@@ -77,28 +77,32 @@ export class CommandRateMeter {
     const seconds = (sample.at - last.at) / 1000;
     const sentinels = Math.max(last.sentinels, sample.sentinels);
     // A master that was just promoted has received commands as a replica.
-    const replicated = sample.replicated ?? last.replicated;
-    const newConnections = counterIncrease(last.accepted, sample.accepted);
+    const replicatedCommands = sample.replicated ?? last.replicated;
+    const newConnections = counterIncrease(last.acceptedConnections, sample.acceptedConnections);
     const newSentinels = Math.max(0, sample.sentinels - last.sentinels);
     // Connections are listed after the counters are read, so a backlog may show one reading later.
     const backlog = (newSentinels + this.#newSentinels) * SENTINEL_MAX_PENDING_COMMANDS;
     this.#newSentinels = newSentinels;
     let sum = 0;
     for (const [name, total] of sample.calls) {
-      if (replicated?.has(name)) continue;
+      if (replicatedCommands?.has(name)) continue;
       const calls = counterIncrease(last.calls.get(name) ?? 0, total);
       if (name === 'publish') {
         // Each sentinel announces itself every two seconds.
-        sum += this.#hellos.excess(calls, (sentinels * seconds) / 2 + backlog, sentinels * 2);
+        sum += this.#helloAllowance.takeExcessCalls(
+          calls,
+          (sentinels * seconds) / 2 + backlog,
+          sentinels * 2,
+        );
       } else if (name === 'pfcount') {
         // Diagnosis sends one over a new connection, to find out whether writes are paused.
-        sum += this.#probes.excess(calls, Math.min(newConnections, 2), 2);
+        sum += this.#probeAllowance.takeExcessCalls(calls, Math.min(newConnections, 2), 2);
       } else if (name !== 'ping') {
         sum += calls;
       } else if (sample.clients > 0) {
         // Sentinels ping at most once a second by default, a master less often, and we once per connection.
-        const peers = sentinels + (replicated ? 1 : 0);
-        sum += this.#pings.excess(calls, peers * seconds + newConnections, peers + 2);
+        const peers = sentinels + (replicatedCommands ? 1 : 0);
+        sum += this.#pingAllowance.takeExcessCalls(calls, peers * seconds + newConnections, peers + 2);
       }
     }
     return sum;

@@ -1,10 +1,10 @@
 import { shortNameList } from '../node-names';
-import type { MissingParts } from '../snapshot';
+import type { MissingTopologyParts } from '../snapshot';
 import { networkHolderName } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 
 /** Describes the removed containers and network of a topology, in one sentence. */
-export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
+export function describeMissingParts(name: string, { nodes, network, holder }: MissingTopologyParts): Text {
   const containers = [
     ...nodes.map(({ remains }) => ({ name: remains.containerName })),
     ...(holder ? [{ name: networkHolderName(name) }] : []),

@@ -1,23 +1,23 @@
 import { type PeerReport, peerReportOn } from '../answers/peer-reports';
 import { clientRefusalReason } from '../answers/refusals';
-import { clusterViewOf, ownSlots } from '../cluster-facts';
+import { claimedSlotsOf, clusterViewOf } from '../cluster-facts';
 import { formatBytes, formatCount } from '../format';
 import type { Finding } from '../rules/rule';
 import { countRoles, type RoleCounts } from '../sizes';
 import { countSlots, formatSlots, type SlotRange } from '../slot-ranges';
 import type { ContainerState, HealthLevel, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { dataNodeCount, nodeCount, type Shape } from '../spec';
+import { dataNodeCount, nodeCount, type TopologyShape } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, replicationOf } from '../topology';
-import { containerHealth, nodeHealth, whyNotAsked, withoutDuration } from './node-health';
-import { displayOutage } from './shown-state';
+import { containerHealth, describeWhyNotPolled, healthWithoutDuration, nodeHealth } from './node-health';
+import { outageToDisplay } from './shown-state';
 import { observedPartitionOf } from './sides';
 import { seriousFindings } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
 export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { withLag = true } = {}): Text {
   if (node.isSlow) return text('slow to reply');
-  const health = withLag ? nodeHealth(node, snapshot) : withoutDuration(nodeHealth(node, snapshot));
+  const health = withLag ? nodeHealth(node, snapshot) : healthWithoutDuration(nodeHealth(node, snapshot));
   const role = observedRole(node);
   const report = peerReportOn(node, snapshot);
   if (report?.isUp) return text('{0} · {1}', describePeerReport(report), health.sentence);
@@ -44,7 +44,7 @@ function describePeerReport({ role, slots = [] }: PeerReport): Text {
 
 function describeMaster(node: NodeSnapshot, describeWithSlots: (slots: readonly SlotRange[]) => Text): Text {
   if (!clusterViewOf(node)) return text('master');
-  const slots = ownSlots(node);
+  const slots = claimedSlotsOf(node);
   return slots.length > 0 ? describeWithSlots(slots) : text('master · no slots');
 }
 
@@ -61,14 +61,14 @@ const FAILED_STATES: Readonly<Partial<Record<ContainerState, Text>>> = {
 };
 
 /** A node's state in very few words, if it is unusual; undefined if all is well or the node has not been asked yet. */
-export function describeUnusualState(node: NodeSnapshot): Text | undefined {
+export function describeUnusualNodeState(node: NodeSnapshot): Text | undefined {
   if (node.isSlow) return text('slow to reply');
   const health = containerHealth(node);
   if (health?.level === 'error' && node.container) return FAILED_STATES[node.container.state];
   if (health) return health.sentence;
   return clientRefusalReason(node)
     ? text('rejects clients')
-    : (whyNotAsked(node) ?? describeUnusualAnswer(node.answer));
+    : (describeWhyNotPolled(node) ?? describeUnusualAnswer(node.answer));
 }
 
 function describeUnusualAnswer(answer: NodeAnswer): Text | undefined {
@@ -92,14 +92,14 @@ function describeUnusualAnswer(answer: NodeAnswer): Text | undefined {
 
 /** A node's description in a tree row: its role, a master's slots, and its state if that is unusual. */
 export function describeNodeInRow(node: NodeSnapshot): Text | undefined {
-  const unusual = describeUnusualState(node);
+  const unusualState = describeUnusualNodeState(node);
   const role = observedRole(node);
   if (role === 'master') {
-    if (unusual && node.isSlow) return text('master · {0}', unusual);
+    if (unusualState && node.isSlow) return text('master · {0}', unusualState);
     return describeMaster(node, (slots) => text('master · {0} slots', formatCount(countSlots(slots))));
   }
-  if (role === 'replica') return unusual ? text('replica · {0}', unusual) : text('replica');
-  return unusual;
+  if (role === 'replica') return unusualState ? text('replica · {0}', unusualState) : text('replica');
+  return unusualState;
 }
 
 /**
@@ -120,9 +120,9 @@ export function describeTopologyInRow(
   if (level === 'off') return text('stopped');
   if (level === 'pending' && snapshot.nodes.some((node) => node.isSlow)) return text('slow to reply');
   if (level === 'pending') return snapshot.manual?.progress ?? text('not checked yet');
-  const split = observedPartitionOf(snapshot);
-  if (split) return split.rivals.length > 0 ? text('split brain') : text('partitioned');
-  const outage = displayOutage(snapshot);
+  const partition = observedPartitionOf(snapshot);
+  if (partition) return partition.rivalMasters.length > 0 ? text('split brain') : text('partitioned');
+  const outage = outageToDisplay(snapshot);
   if (outage) {
     if (outage.isFailingOver) return text('failing over');
     return snapshot.shape === 'cluster' ? text('slots not served') : text('no master');
@@ -132,16 +132,16 @@ export function describeTopologyInRow(
   return seriousCount === 1 ? text('1 finding') : text('{0} findings', seriousCount);
 }
 
-const SHAPE_NAMES: Readonly<Record<Shape, Text>> = {
+const SHAPE_NAMES: Readonly<Record<TopologyShape, Text>> = {
   replication: text('Replication'),
   sentinel: text('Sentinel'),
   cluster: text('Cluster'),
 };
 
 /** A topology's shape and nodes in full words: "Cluster: 3 masters, 3 replicas". */
-export function describeMembers(snapshot: TopologySnapshot): Text {
+export function describeShapeAndRoleCounts(snapshot: TopologySnapshot): Text {
   if (snapshot.nodes.length === 0) return text('incomplete');
-  const { masters, replicas, sentinels } = describedSizes(snapshot);
+  const { masters, replicas, sentinels } = roleCountsToShow(snapshot);
   const name = SHAPE_NAMES[snapshot.shape];
   return snapshot.shape === 'sentinel'
     ? text('{0}: {1} masters, {2} replicas, {3} sentinels', name, masters, replicas, sentinels)
@@ -149,16 +149,16 @@ export function describeMembers(snapshot: TopologySnapshot): Text {
 }
 
 /** The short form, which programs read in the results of tools and commands: "cluster 3+3", "sentinel 1+2+3", "replication 1+2". */
-export function describeShape(snapshot: TopologySnapshot): Text {
+export function describeShapeCompactly(snapshot: TopologySnapshot): Text {
   if (snapshot.nodes.length === 0) return text('incomplete');
-  const { masters, replicas, sentinels } = describedSizes(snapshot);
+  const { masters, replicas, sentinels } = roleCountsToShow(snapshot);
   const sizes = `${masters}+${replicas}`;
   if (snapshot.shape === 'sentinel') return text('sentinel {0}', `${sizes}+${sentinels}`);
   return snapshot.shape === 'cluster' ? text('cluster {0}', sizes) : text('replication {0}', sizes);
 }
 
 /** The planned sizes until creation is complete, then the actual ones. */
-function describedSizes(snapshot: TopologySnapshot): RoleCounts {
+function roleCountsToShow(snapshot: TopologySnapshot): RoleCounts {
   const { spec, state } = snapshot;
   if (!spec || state === 'complete') return countRoles(snapshot);
   const masters = spec.shape === 'cluster' ? spec.masters : 1;

@@ -1,5 +1,5 @@
-import { ownSlots } from '../cluster-facts';
-import { hasProcess } from '../node-presence';
+import { claimedSlotsOf } from '../cluster-facts';
+import { isRunningOrPaused } from '../node-presence';
 import { mergeSlotRanges, SLOT_COUNT, type SlotRange, toSlotRanges } from '../slot-ranges';
 import { openSlots } from '../slots/slot-owners';
 import type { NodeSnapshot, OperationEffects, TopologySnapshot } from '../snapshot';
@@ -31,42 +31,42 @@ export function masterSwitchEffects(topology: TopologySnapshot, ids: readonly st
   return {
     switches: shards.length > 0 ? [...idsOf(shards.flatMap(shardNodesOf)), ...sentinelIdsOf(topology)] : [],
     // A master that is down cannot say which slots it has.
-    ...slotMoveEffects(shards.map(({ master }) => ({ slots: master ? ownSlots(master) : ALL_SLOTS }))),
+    ...slotMoveEffects(shards.map(({ master }) => ({ slots: master ? claimedSlotsOf(master) : ALL_SLOTS }))),
   };
 }
 
-export function startEffects(topology: TopologySnapshot, ids: readonly string[]): OperationEffects {
+export function nodeStartEffects(topology: TopologySnapshot, ids: readonly string[]): OperationEffects {
   const possibleMasters = topologyStructure(topology).shards.flatMap(
     ({ master, replicas }) => master ?? replicas,
   );
-  const started = idsOf(possibleMasters).filter((id) => ids.includes(id));
-  return { starts: ids, ...masterSwitchEffects(topology, started) };
+  const startedMasterIds = idsOf(possibleMasters).filter((id) => ids.includes(id));
+  return { starts: ids, ...masterSwitchEffects(topology, startedMasterIds) };
 }
 
-export const restartEffects = (topology: TopologySnapshot, ids: readonly string[]): OperationEffects => ({
-  ...startEffects(topology, ids),
+export const nodeRestartEffects = (topology: TopologySnapshot, ids: readonly string[]): OperationEffects => ({
+  ...nodeStartEffects(topology, ids),
   stops: ids,
 });
 
 /** Stopping only some nodes is a way to cause a failure, which the user then wants to see. */
-export const stopEffects = (
+export const topologyStopEffects = (
   topology: TopologySnapshot,
   ids: readonly string[],
 ): OperationEffects | undefined =>
-  topology.nodes.every((node) => ids.includes(node.id) || !hasProcess(node))
+  topology.nodes.every((node) => ids.includes(node.id) || !isRunningOrPaused(node))
     ? { stops: idsOf(topology.nodes), ...masterSwitchEffects(topology, ids) }
     : undefined;
 
-export const createEffects = (topology: TopologySnapshot): OperationEffects => ({
-  ...restartEffects(topology, idsOf(topology.nodes)),
+export const topologyCreationEffects = (topology: TopologySnapshot): OperationEffects => ({
+  ...nodeRestartEffects(topology, idsOf(topology.nodes)),
   slots: ALL_SLOTS,
 });
 
-export function removeEffects(topology: TopologySnapshot, ids: readonly string[]): OperationEffects {
+export function nodeRemovalEffects(topology: TopologySnapshot, ids: readonly string[]): OperationEffects {
   const masters = topology.nodes.filter((node) => ids.includes(node.id) && observedRole(node) === 'master');
   return { stops: ids, resets: sentinelIdsOf(topology), ...masterSwitchEffects(topology, idsOf(masters)) };
 }
 
-export const loadDataEffects = (topology: TopologySnapshot): OperationEffects => ({
+export const dataLoadEffects = (topology: TopologySnapshot): OperationEffects => ({
   loads: idsOf(topology.nodes),
 });

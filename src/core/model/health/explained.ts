@@ -1,9 +1,9 @@
 import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
-import { isBeingWired } from '../manual-mode';
+import { awaitsManualWiring } from '../manual-mode';
 import type { Finding } from '../rules/rule';
 import type { RuleId } from '../rules/rule-id';
 import { mergeSlotRanges, subtractSlots } from '../slot-ranges';
-import { lostSlots, slotOwners } from '../slots/slot-owners';
+import { slotOwners, slotsWithoutLiveMaster } from '../slots/slot-owners';
 import type {
   NodeSnapshot,
   OperationEffects,
@@ -20,10 +20,10 @@ import { containerExitCode, outageOf } from './outage';
 
 type NodeEffect = Exclude<keyof OperationEffects, 'slots' | 'removesAll'>;
 
-export const isBeingRemoved = ({ runningOperations = [] }: TopologySnapshot): boolean =>
+export const isTopologyBeingRemoved = ({ runningOperations = [] }: TopologySnapshot): boolean =>
   runningOperations.some(({ effects, endedAt }) => effects.removesAll && endedAt === undefined);
 
-const isAffected = (
+const isNodeAffectedBy = (
   { runningOperations = [] }: TopologySnapshot,
   id: string,
   ...kinds: NodeEffect[]
@@ -41,7 +41,7 @@ const START_OR_STOP_REASONS: readonly UnreachableReason[] = [
   'route',
 ];
 
-function explainSilenceBy(
+function explainNoResponseByOperation(
   node: NodeSnapshot,
   { effects, since, endedAt }: RunningOperation,
 ): Text | undefined {
@@ -55,8 +55,9 @@ function explainSilenceBy(
         ? text('loading data')
         : undefined;
     const beganAfterOperation = endedAt !== undefined && answer.since > endedAt;
-    const isFault = beganAfterOperation || container?.machineIsAway || clientRefusalReason(node);
-    return !isFault && START_OR_STOP_REASONS.includes(answer.reason) ? explanation : undefined;
+    const isUnrelatedToOperation =
+      beganAfterOperation || container?.machineIsAway || clientRefusalReason(node);
+    return !isUnrelatedToOperation && START_OR_STOP_REASONS.includes(answer.reason) ? explanation : undefined;
   }
   if (answer.kind !== 'notRunning' || endedAt !== undefined) return undefined;
   if (container?.state === 'created' || container?.state === 'removing') return explanation;
@@ -66,56 +67,67 @@ function explainSilenceBy(
   return isStopping && !isStarting ? text('stopped') : explanation;
 }
 
-const explainSilence = (node: NodeSnapshot, { runningOperations = [] }: TopologySnapshot): Text | undefined =>
-  runningOperations.flatMap((operation) => explainSilenceBy(node, operation) ?? []).at(-1);
+const explainNoResponse = (
+  node: NodeSnapshot,
+  { runningOperations = [] }: TopologySnapshot,
+): Text | undefined =>
+  runningOperations.flatMap((operation) => explainNoResponseByOperation(node, operation) ?? []).at(-1);
 
 /** Whether a node does not respond, and no operation is the reason. */
 export const hasFailedUnexpectedly = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
-  node !== undefined && isNotResponding(node) && !explainNodeSymptom(node, snapshot);
+  node !== undefined && isNotResponding(node) && !explainNodeSymptomByOperations(node, snapshot);
 
 /**
  * The text to show for a node instead of its symptom; undefined if it has no symptom, or one that no operation
  * explains.
  */
-export function explainNodeSymptom(node: NodeSnapshot, snapshot: TopologySnapshot): Text | undefined {
+export function explainNodeSymptomByOperations(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): Text | undefined {
   if (!snapshot.runningOperations) return undefined;
-  if (isBeingRemoved(snapshot)) return text('being removed');
-  if (isNotResponding(node)) return explainSilence(node, snapshot);
+  if (isTopologyBeingRemoved(snapshot)) return text('being removed');
+  if (isNotResponding(node)) return explainNoResponse(node, snapshot);
   const { id, answer } = node;
-  if (answer.kind === 'pending') return isAffected(snapshot, id, 'starts') ? text('starting') : undefined;
+  if (answer.kind === 'pending')
+    return isNodeAffectedBy(snapshot, id, 'starts') ? text('starting') : undefined;
   if (['ok', 'pending'].includes(nodeHealth(node, snapshot).level)) return undefined;
-  const waiting = text('waiting for other nodes');
+  const waitingText = text('waiting for other nodes');
   if (answer.kind === 'sentinel') {
     const [view] = answer.views;
     const master = view && findNodeAt(snapshot, view.masterIp, view.masterPort);
     if (answer.tilt || hasFailedUnexpectedly(master, snapshot)) return undefined;
-    if (view?.quorumVerdict.startsWith('OK')) return isSwitchingMasters(snapshot) ? waiting : undefined;
+    if (view?.quorumVerdict.startsWith('OK')) return isSwitchingMasters(snapshot) ? waitingText : undefined;
     const peers = sentinelNodes(snapshot);
     const isExpected =
-      peers.some((peer) => isAffected(snapshot, peer.id, 'starts', 'stops', 'resets')) &&
+      peers.some((peer) => isNodeAffectedBy(snapshot, peer.id, 'starts', 'stops', 'resets')) &&
       !peers.some((peer) => hasFailedUnexpectedly(peer, snapshot));
-    return isExpected ? waiting : undefined;
+    return isExpected ? waitingText : undefined;
   }
   if (answer.kind !== 'data') return undefined;
   if (answer.cluster?.state === 'fail') {
-    const isMasterAway = snapshot.nodes.some(
-      (one) => isAffected(snapshot, one.id, 'starts', 'stops') && isAffected(snapshot, one.id, 'switches'),
+    const isMasterStartingOrStopping = snapshot.nodes.some(
+      (one) =>
+        isNodeAffectedBy(snapshot, one.id, 'starts', 'stops') &&
+        isNodeAffectedBy(snapshot, one.id, 'switches'),
     );
-    return isMasterAway || isAffected(snapshot, id, 'starts', 'stops') ? waiting : undefined;
+    return isMasterStartingOrStopping || isNodeAffectedBy(snapshot, id, 'starts', 'stops')
+      ? waitingText
+      : undefined;
   }
   if (answer.replication.role === 'master')
-    return !writeErrorCode(answer.server) && isAffected(snapshot, id, 'switches', 'starts', 'stops')
+    return !writeErrorCode(answer.server) && isNodeAffectedBy(snapshot, id, 'switches', 'starts', 'stops')
       ? nodeHealth(node, snapshot).sentence
       : undefined;
   if (hasFailedUnexpectedly(masterOf(node, snapshot), snapshot)) return undefined;
-  return isAffected(snapshot, id, 'starts', 'stops', 'switches', 'loads')
+  return isNodeAffectedBy(snapshot, id, 'starts', 'stops', 'switches', 'loads')
     ? text('waiting for its master')
     : undefined;
 }
 
 /** Whether all data has exactly one master, apart from what the operations explain. */
-export function areMastersExplained(snapshot: TopologySnapshot): boolean {
-  if (isBeingWired(snapshot)) return true;
+export function areMasterProblemsExplainedByOperations(snapshot: TopologySnapshot): boolean {
+  if (awaitsManualWiring(snapshot)) return true;
   const outage = outageOf(snapshot);
   if (
     (outage?.lostMaster ? [outage.lostMaster] : outage?.downNodes)?.some((node) =>
@@ -126,14 +138,14 @@ export function areMastersExplained(snapshot: TopologySnapshot): boolean {
   if (snapshot.shape === 'cluster') {
     const movingSlots = (snapshot.runningOperations ?? []).flatMap(({ effects }) => effects.slots ?? []);
     const slots = mergeSlotRanges(movingSlots, []);
-    return [lostSlots(snapshot), slotOwners(snapshot).disputed].every(
+    return [slotsWithoutLiveMaster(snapshot), slotOwners(snapshot).disputed].every(
       (ranges) => subtractSlots(ranges, slots).length === 0,
     );
   }
   const masters = dataNodes(snapshot).filter((node) => observedRole(node) === 'master');
   if (masters.length === 0) return isSwitchingMasters(snapshot);
   const unaffectedMasters = masters.filter(
-    ({ id }) => !isAffected(snapshot, id, 'switches', 'starts', 'stops'),
+    ({ id }) => !isNodeAffectedBy(snapshot, id, 'switches', 'starts', 'stops'),
   );
   return masters.length === 1 || unaffectedMasters.length <= (isSwitchingMasters(snapshot) ? 0 : 1);
 }
@@ -147,7 +159,7 @@ const HOLD_RULES: readonly RuleId[] = [
   'sentinel-timeouts',
   'writes-paused',
 ];
-const ABSENCE_RULES: readonly RuleId[] = [
+const NODE_DOWN_RULES: readonly RuleId[] = [
   ...LINK_RULES,
   'hanging',
   'not-listening',
@@ -157,8 +169,8 @@ const ABSENCE_RULES: readonly RuleId[] = [
 
 /** The findings that an effect causes on its nodes. */
 const RULES_BY_EFFECT: Readonly<Record<NodeEffect, readonly RuleId[]>> = {
-  starts: [...ABSENCE_RULES, ...HOLD_RULES, 'refuses-all'],
-  stops: [...ABSENCE_RULES, ...HOLD_RULES, 'parts-removed', 'not-in-cluster', 'set-aside'],
+  starts: [...NODE_DOWN_RULES, ...HOLD_RULES, 'refuses-all'],
+  stops: [...NODE_DOWN_RULES, ...HOLD_RULES, 'parts-removed', 'not-in-cluster', 'set-aside'],
   resets: ['no-quorum', 'quorum-too-large', 'sentinels-apart', 'no-candidate'],
   loads: [...LINK_RULES, ...HOLD_RULES],
   switches: [
@@ -186,8 +198,11 @@ const SLOT_MOVE_RULES: readonly RuleId[] = [
 ];
 
 /** A finding that was there before an operation began is never explained by it. */
-export function isFindingExplained({ rule, nodes, since }: Finding, snapshot: TopologySnapshot): boolean {
-  if (isBeingRemoved(snapshot)) return true;
+export function isFindingExplainedByOperations(
+  { rule, nodes, since }: Finding,
+  snapshot: TopologySnapshot,
+): boolean {
+  if (isTopologyBeingRemoved(snapshot)) return true;
   // The record of an unfinished change also exists while the change runs.
   if (rule === 'unfinished-change') return (snapshot.runningOperations ?? []).length > 0;
   const isRuleIn = (rules: readonly string[]): boolean => rules.includes(rule);
@@ -203,6 +218,6 @@ export function isFindingExplained({ rule, nodes, since }: Finding, snapshot: To
       (operation) => since >= operation.since && isCausedBy(operation),
     ) &&
     !snapshot.nodes.some((node) => nodes.includes(node.id) && hasFailedUnexpectedly(node, snapshot)) &&
-    areMastersExplained(snapshot)
+    areMasterProblemsExplainedByOperations(snapshot)
   );
 }

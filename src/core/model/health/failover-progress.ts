@@ -1,7 +1,7 @@
 import {
   hasDownFlag as isOutOfReach,
   isPeerFailing,
-  isUnchecked,
+  isUnpolledAndNotReportedDown,
   seesAllDataNodesDown,
 } from '../answers/peer-reports';
 import { clusterViewOf, peersById } from '../cluster-facts';
@@ -25,21 +25,25 @@ export function failoversInProgress(snapshot: TopologySnapshot): readonly Failov
  */
 function clusterFailovers(snapshot: TopologySnapshot): readonly FailoverProgress[] {
   const views = snapshot.nodes.flatMap((node) => clusterViewOf(node) ?? []);
-  const failing = new Map<string, ClusterPeer>();
-  for (const view of views) for (const peer of failingMastersIn(view)) failing.set(peer.id, peer);
-  return [...failing.values()]
-    .filter((peer) => !isServing(snapshot, peer.ip, peer.port) || hasCandidate(peer, views))
+  const failingMastersById = new Map<string, ClusterPeer>();
+  for (const view of views) for (const peer of failingMastersIn(view)) failingMastersById.set(peer.id, peer);
+  return [...failingMastersById.values()]
+    .filter(
+      (peer) => !mayBeServingAsMaster(snapshot, peer.ip, peer.port) || hasReplicaSeekingVotes(peer, views),
+    )
     .map((peer) => clusterFailoverOf(peer, snapshot));
 }
 
 /** Whether a master is running. The nodes that suspect it may then be cut off themselves, and unable to fail over. */
-function isServing(snapshot: TopologySnapshot, ip: string, port: number): boolean {
+function mayBeServingAsMaster(snapshot: TopologySnapshot, ip: string, port: number): boolean {
   const node = findNodeAt(snapshot, ip, port);
-  return node !== undefined && (observedRole(node) === 'master' || isUnchecked(node, snapshot));
+  return (
+    node !== undefined && (observedRole(node) === 'master' || isUnpolledAndNotReportedDown(node, snapshot))
+  );
 }
 
 /** Whether one of its own replicas has learned that a majority considers a master failed. Only then does it seek votes. */
-const hasCandidate = ({ id }: ClusterPeer, views: readonly ClusterView[]): boolean =>
+const hasReplicaSeekingVotes = ({ id }: ClusterPeer, views: readonly ClusterView[]): boolean =>
   views.some((view) => {
     const peers = peersById(view);
     return peers.get(view.myId)?.masterId === id && peers.get(id)?.flags.includes('fail');
@@ -60,7 +64,7 @@ function clusterFailoverOf({ id, ip, port }: ClusterPeer, snapshot: TopologySnap
   const agreeingMasters = masters.filter(({ peer }) => isPeerFailing(peer));
   const isMarkedFailed = reports.some(({ peer }) => peer.flags.includes('fail'));
   // Nodes that know the successor no longer assign slots to the old master.
-  const informed = reports.filter(({ peer }) => peer.slots.length === 0);
+  const informedReports = reports.filter(({ peer }) => peer.slots.length === 0);
   const epoch = Math.max(...reports.map(({ view }) => view.currentEpoch));
   const hasLiveReplica = reports.some(({ view }) =>
     view.peers.some((p) => p.masterId === id && !isPeerFailing(p)),
@@ -76,11 +80,13 @@ function clusterFailoverOf({ id, ip, port }: ClusterPeer, snapshot: TopologySnap
     ],
     [
       text('inform all nodes'),
-      informed.length > 0 ? text('{0} of {1} informed', informed.length, reports.length) : undefined,
+      informedReports.length > 0
+        ? text('{0} of {1} informed', informedReports.length, reports.length)
+        : undefined,
     ],
   ];
-  const currentStage = informed.length > 0 ? 2 : isMarkedFailed ? 1 : 0;
-  return { masterName: nodeNameAt(snapshot, ip, port), stages: stagesAt(currentStage, stages) };
+  const currentStage = informedReports.length > 0 ? 2 : isMarkedFailed ? 1 : 0;
+  return { masterName: nodeNameAt(snapshot, ip, port), stages: withStageStates(currentStage, stages) };
 }
 
 /** The stage that each state of the leading sentinel belongs to (sentinel.c, SENTINEL_FAILOVER_STATE_*). */
@@ -100,37 +106,37 @@ const STAGE_BY_FAILOVER_STATE: Readonly<Record<string, number>> = {
 function sentinelFailovers(snapshot: TopologySnapshot): readonly FailoverProgress[] {
   const reports = allSentinelViews(snapshot);
   const relevantReports = reports.filter(
-    ({ view }) => !isServing(snapshot, view.masterIp, view.masterPort) || canReplaceMaster(view),
+    ({ view }) => !mayBeServingAsMaster(snapshot, view.masterIp, view.masterPort) || canReplaceMaster(view),
   );
-  const leader = relevantReports.find(({ view }) => view.failoverState !== undefined);
-  const agreeing = relevantReports.find(({ view }) => view.flags.includes('o_down'));
-  const leadingView = (leader ?? agreeing)?.view;
-  if (!leadingView || isWaitingToRetry(snapshot)) return [];
+  const leaderReport = relevantReports.find(({ view }) => view.failoverState !== undefined);
+  const objectivelyDownReport = relevantReports.find(({ view }) => view.flags.includes('o_down'));
+  const leadingView = (leaderReport ?? objectivelyDownReport)?.view;
+  if (!leadingView || areSentinelsWaitingToRetry(snapshot)) return [];
   const downReports = reports.filter(({ view }) => view.flags.some((f) => f === 's_down' || f === 'o_down'));
-  const oldMasterView = agreeing?.view ?? leadingView;
+  const oldMasterView = objectivelyDownReport?.view ?? leadingView;
   const stages: readonly (readonly [Text, Text?])[] = [
     [
       text('agree that it is down'),
       // Sentinels that have switched to the new master no longer report the old one.
-      leader && downReports.length < leadingView.quorum
+      leaderReport && downReports.length < leadingView.quorum
         ? undefined
         : text('{0} of {1} agree, {2} needed', downReports.length, reports.length, leadingView.quorum),
     ],
-    [text('elect a leader'), leader && text('{0} leads', leader.node)],
+    [text('elect a leader'), leaderReport && text('{0} leads', leaderReport.node)],
     [text('choose a replica')],
     [text('promote it'), describeNewMaster(snapshot, oldMasterView)],
-    [text('redirect the other replicas'), describeRedirectedReplicas(leader?.view)],
+    [text('redirect the other replicas'), describeRedirectedReplicas(leaderReport?.view)],
     [text('switch to the new master')],
   ];
-  const currentStage = leader
-    ? (STAGE_BY_FAILOVER_STATE[leader.view.failoverState ?? ''] ?? 1)
+  const currentStage = leaderReport
+    ? (STAGE_BY_FAILOVER_STATE[leaderReport.view.failoverState ?? ''] ?? 1)
     : downReports.length < leadingView.quorum
       ? 0
       : 1;
   return [
     {
       masterName: nodeNameAt(snapshot, oldMasterView.masterIp, oldMasterView.masterPort),
-      stages: stagesAt(currentStage, stages),
+      stages: withStageStates(currentStage, stages),
     },
   ];
 }
@@ -149,7 +155,7 @@ function canReplaceMaster(view: SentinelView): boolean {
 const LEADER_GRACE_MS = 5000;
 
 /** Whether the sentinels agree that the master is down, and yet none attempts a failover. */
-export function isWaitingToRetry(snapshot: TopologySnapshot): boolean {
+export function areSentinelsWaitingToRetry(snapshot: TopologySnapshot): boolean {
   const views = snapshot.nodes.flatMap(sentinelViewsOf);
   // Only the leader reports a failover, and it may be a sentinel that the others reach but we do not.
   const haveAllAnswered = views.every(
@@ -193,7 +199,7 @@ export interface FailoverProgress {
 }
 
 /** Marks the stages before `currentStage` as done and those after it as ahead. */
-function stagesAt(
+function withStageStates(
   currentStage: number,
   stages: readonly (readonly [what: Text, detail?: Text])[],
 ): FailoverStage[] {

@@ -1,8 +1,8 @@
 import { peerReportOn } from '../answers/peer-reports';
 import { clientRefusalReason, writeErrorCode } from '../answers/refusals';
-import { knowsPeer } from '../cluster-facts';
+import { hasMetClusterPeer } from '../cluster-facts';
 import { formatBytes, formatDuration } from '../format';
-import { isBeingWired } from '../manual-mode';
+import { awaitsManualWiring } from '../manual-mode';
 import { shortNameList } from '../node-names';
 import { shortPodStatus } from '../observed/pod-facts';
 import type {
@@ -19,7 +19,7 @@ import type {
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
 import {
-  isNodeAt,
+  isNodeAtAddress,
   masterChosenBySentinels,
   masterOf,
   nodeNameAt,
@@ -28,7 +28,7 @@ import {
 } from '../topology';
 import { groupBy, mostCommon } from '../util/collections';
 import { deepEqual } from '../util/deep-equal';
-import { hasMasterOnOtherSide } from './describe-split';
+import { hasMasterAcrossPartition } from './describe-split';
 import { isInReplicationLoop } from './replica-chains';
 import { fullSyncState, sustainedLagBytes } from './replica-progress';
 import { isOnCutOffSide, observedPartitionOf, successorAcrossPartition } from './sides';
@@ -56,14 +56,14 @@ export function containerHealth(node: NodeSnapshot): Health | undefined {
     case 'dead':
       return createHealth('error', text('dead: the engine could not remove it'));
     case 'exited':
-      return isExitByStop(status)
+      return isStoppedExitStatus(status)
         ? createHealth('off', text('stopped'))
         : createHealth('error', text('exited unexpectedly: {0}', status));
   }
 }
 
 /** Whether a container's status is that of success, SIGKILL or SIGTERM. */
-export const isExitByStop = (status: string): boolean => /^Exited \((0|137|143)\)/.test(status);
+export const isStoppedExitStatus = (status: string): boolean => /^Exited \((0|137|143)\)/.test(status);
 
 function unreachableHealth({ reason, cause, failure }: UnreachableAnswer, tls: NodeSnapshot['tls']): Health {
   if (failure) return createHealth('error', failureText(failure));
@@ -87,32 +87,32 @@ function failureText({ what, why, next }: NonNullable<UnreachableAnswer['failure
 }
 
 /** Whether some servers have been found but have not answered yet, so that little can be said about the topology. */
-export const isBeingChecked = ({ nodes }: TopologySnapshot): boolean =>
+export const awaitsFirstAnswers = ({ nodes }: TopologySnapshot): boolean =>
   nodes.some((n) => n.answer.kind === 'pending' && !containerHealth(n));
 
 /** Health of one node, judged by its last answer. */
 export function nodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
-  const fromContainer = containerHealth(node);
-  if (fromContainer) return fromContainer;
-  const fromAnswer = answerHealth(node, snapshot);
-  return (observedRole(node) && healthInPartition(node, fromAnswer, snapshot)) ?? fromAnswer;
+  const healthFromContainer = containerHealth(node);
+  if (healthFromContainer) return healthFromContainer;
+  const healthFromAnswer = answerHealth(node, snapshot);
+  return (observedRole(node) && healthInPartition(node, healthFromAnswer, snapshot)) ?? healthFromAnswer;
 }
 
 /** Undefined if there is no partition, or if the node's own answer says more. */
 function healthInPartition(
   node: NodeSnapshot,
-  fromAnswer: Health,
+  healthFromAnswer: Health,
   snapshot: TopologySnapshot,
 ): Health | undefined {
-  const split = observedPartitionOf(snapshot);
-  if (!split) return undefined;
-  const successor = successorAcrossPartition(node, split);
+  const partition = observedPartitionOf(snapshot);
+  if (!partition) return undefined;
+  const successor = successorAcrossPartition(node, partition);
   if (successor) return createHealth('error', text('does not know that {0} replaced it', successor.name));
-  if (hasMasterOnOtherSide(node, split, snapshot))
+  if (hasMasterAcrossPartition(node, partition, snapshot))
     return createHealth('warning', text('cut off from its master'));
   if (sentinelViewsOf(node)[0]?.quorumVerdict.startsWith('NOQUORUM'))
     return createHealth('warning', text('too few sentinels on its side'));
-  return fromAnswer.level === 'ok' && isOnCutOffSide(node, split)
+  return healthFromAnswer.level === 'ok' && isOnCutOffSide(node, partition)
     ? createHealth('warning', text('cut off'))
     : undefined;
 }
@@ -124,7 +124,7 @@ function answerHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
     case 'notRunning':
       return createHealth('pending', text('not checked yet'));
     case 'notAsked':
-      return reportedHealth(node, NOT_ASKED_TEXTS[answer.reason], snapshot);
+      return healthReportedByPeers(node, NOT_POLLED_TEXTS[answer.reason], snapshot);
     case 'unreachable':
       return clientRefusalReason(node)
         ? createHealth('error', text('rejects clients: {0}', answer.cause))
@@ -132,7 +132,7 @@ function answerHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
     case 'sentinel':
       return sentinelHealth(answer, snapshot);
     case 'data': {
-      if (answer.cluster?.state === 'fail' && isBeingWired(snapshot))
+      if (answer.cluster?.state === 'fail' && awaitsManualWiring(snapshot))
         return createHealth('pending', describeJoinProgress(node, snapshot));
       // The node itself works. The error is with those that are missing, and with the topology.
       if (answer.cluster?.state === 'fail') return createHealth('warning', text('cluster down'));
@@ -156,12 +156,12 @@ function answerHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
 }
 
 /** A node's health without the seconds that it has lasted, for texts that must stay the same while nothing happens. */
-export function withoutDuration(original: Health): Health {
+export function healthWithoutDuration(original: Health): Health {
   const hasDuration = original.sentence.key === 'disconnected from its master for {0}';
   return hasDuration ? createHealth(original.level, text('disconnected from its master')) : original;
 }
 
-const NOT_ASKED_TEXTS: Readonly<Record<NotAskedReason, Text>> = {
+const NOT_POLLED_TEXTS: Readonly<Record<NotAskedReason, Text>> = {
   elsewhere: text('not on this engine'),
   noPod: text('not a pod of this namespace'),
   outOfReach: text('not reachable from here'),
@@ -171,11 +171,11 @@ const NOT_ASKED_TEXTS: Readonly<Record<NotAskedReason, Text>> = {
 };
 
 /** Undefined for a node that was asked. */
-export const whyNotAsked = ({ answer }: NodeSnapshot): Text | undefined =>
-  answer.kind === 'notAsked' ? NOT_ASKED_TEXTS[answer.reason] : undefined;
+export const describeWhyNotPolled = ({ answer }: NodeSnapshot): Text | undefined =>
+  answer.kind === 'notAsked' ? NOT_POLLED_TEXTS[answer.reason] : undefined;
 
 /** A node that was not asked never counts as healthy, and counts as unhealthy only if the other nodes say so. */
-function reportedHealth(node: NodeSnapshot, why: Text, snapshot: TopologySnapshot): Health {
+function healthReportedByPeers(node: NodeSnapshot, why: Text, snapshot: TopologySnapshot): Health {
   const report = peerReportOn(node, snapshot);
   if (report?.isUp === false)
     return createHealth('error', text('the other nodes cannot reach it ({0})', why));
@@ -185,14 +185,16 @@ function reportedHealth(node: NodeSnapshot, why: Text, snapshot: TopologySnapsho
 }
 
 /** Whether all that can be said about a node is that it was not asked. That is no problem. */
-export const isMerelyUnasked = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
+export const isUnpolledWithoutProblem = (node: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
   node.answer.kind === 'notAsked' && nodeHealth(node, snapshot).level === 'pending';
 
 /** How far the user has got with a cluster node. */
 function describeJoinProgress(node: NodeSnapshot, { nodes }: TopologySnapshot): Text {
   const others = nodes.filter((other) => other.id !== node.id);
-  const known = others.filter((other) => knowsPeer(node, other)).length;
-  return known < others.length ? text('knows {0} of {1} other nodes', known, others.length) : text('joined');
+  const knownPeerCount = others.filter((other) => hasMetClusterPeer(node, other)).length;
+  return knownPeerCount < others.length
+    ? text('knows {0} of {1} other nodes', knownPeerCount, others.length)
+    : text('joined');
 }
 
 function masterHealth(node: NodeSnapshot, server: ServerFacts, snapshot: TopologySnapshot): Health {
@@ -206,7 +208,7 @@ function masterHealth(node: NodeSnapshot, server: ServerFacts, snapshot: Topolog
 
 function linkedReplicaHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
   // Elsewhere, a finding reports the loop once it has lasted: replies from the middle of a failover can look like one.
-  if (isBeingWired(snapshot) && isInReplicationLoop(node, snapshot))
+  if (awaitsManualWiring(snapshot) && isInReplicationLoop(node, snapshot))
     return createHealth('warning', text('in a loop of replicas'));
   const lag = sustainedLagBytes(node, snapshot);
   if (lag !== undefined) return createHealth('warning', text('{0} behind', formatBytes(lag)));
@@ -215,28 +217,33 @@ function linkedReplicaHealth(node: NodeSnapshot, snapshot: TopologySnapshot): He
 }
 
 /** Whether a node claims to be master while sentinels list it as a replica of another. They reconfigure it in seconds. */
-export function isBeingDemoted(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+export function isBeingDemotedBySentinels(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   if (snapshot.shape !== 'sentinel' || observedRole(node) !== 'master') return false;
   if ((masterChosenBySentinels(snapshot) ?? node) === node) return false;
   return snapshot.nodes.some(
     ({ answer }) =>
       answer.kind === 'sentinel' &&
       !answer.tilt &&
-      answer.views[0]?.replicas.some(({ ip, port }) => isNodeAt(node, ip, port)),
+      answer.views[0]?.replicas.some(({ ip, port }) => isNodeAtAddress(node, ip, port)),
   );
 }
 
 /** For this long after its start, the sentinels may still consider a node down. */
 const START_GRACE_SECONDS = 5;
 
-/** Whether the sentinels can also reach a node that {@link isBeingDemoted}. Behind a partition, it stays a master. */
+/** Whether the sentinels can also reach a node that {@link isBeingDemotedBySentinels}. Behind a partition, it stays a master. */
 export function isAboutToBecomeReplica(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  if (!isBeingDemoted(node, snapshot) || successorAcrossPartition(node, observedPartitionOf(snapshot)))
+  if (
+    !isBeingDemotedBySentinels(node, snapshot) ||
+    successorAcrossPartition(node, observedPartitionOf(snapshot))
+  )
     return false;
   const uptime = 'server' in node.answer ? node.answer.server.uptimeSeconds : undefined;
   if ((uptime ?? Infinity) < START_GRACE_SECONDS) return true;
-  const listed = snapshot.nodes.flatMap((one) => sentinelViewsOf(one)[0]?.replicas ?? []);
-  return listed.some(({ ip, port, flags }) => isNodeAt(node, ip, port) && !flags.includes('s_down'));
+  const listedReplicas = snapshot.nodes.flatMap((one) => sentinelViewsOf(one)[0]?.replicas ?? []);
+  return listedReplicas.some(
+    ({ ip, port, flags }) => isNodeAtAddress(node, ip, port) && !flags.includes('s_down'),
+  );
 }
 
 /** Whether a node was found not to respond, unlike one that has not been asked yet. */
@@ -255,8 +262,8 @@ export function summarizeNodeProblems(
   snapshot: TopologySnapshot,
 ): { level: HealthLevel; texts: Text[] } {
   const unhealthy = nodes
-    .filter((n) => !isMerelyUnasked(n, snapshot))
-    .map((node) => ({ n: node, health: withoutDuration(nodeHealth(node, snapshot)) }))
+    .filter((n) => !isUnpolledWithoutProblem(n, snapshot))
+    .map((node) => ({ n: node, health: healthWithoutDuration(nodeHealth(node, snapshot)) }))
     .filter(({ health }) => health.level !== 'ok')
     .sort((a, b) => severityOf(b.health.level) - severityOf(a.health.level));
   // Nodes with the same kind of problem share the text of the first one.
@@ -284,7 +291,7 @@ function severityOf(level: HealthLevel): number {
   return LEVELS_BY_SEVERITY.indexOf(level);
 }
 
-export function worseLevel(a: HealthLevel, b: HealthLevel): HealthLevel {
+export function worseHealthLevel(a: HealthLevel, b: HealthLevel): HealthLevel {
   return severityOf(a) >= severityOf(b) ? a : b;
 }
 
@@ -311,7 +318,7 @@ export function monitoredMasterName(snapshot: TopologySnapshot): string {
 /** Health of one sentinel, judged by its own answer. */
 function sentinelHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Health {
   const [view] = answer.views;
-  if (isBeingWired(snapshot) && !view?.quorumVerdict.startsWith('OK'))
+  if (awaitsManualWiring(snapshot) && !view?.quorumVerdict.startsWith('OK'))
     return createHealth('pending', view ? text('no quorum yet') : text('not monitoring yet'));
   if (!view) return createHealth('warning', text('does not monitor any master'));
   if (answer.tilt) return createHealth('warning', text('in TILT mode: takes no action'));
@@ -329,7 +336,7 @@ function sentinelHealth(answer: SentinelAnswer, snapshot: TopologySnapshot): Hea
 }
 
 /** What a sentinel is doing in each state of its failover (sentinel.c, sentinelFailoverStateStr). */
-const FAILOVER_STATES = new Map([
+const FAILOVER_STATE_TEXTS = new Map([
   ['wait_start', text('waiting for votes')],
   ['select_slave', text('choosing a replica')],
   ['send_slaveof_noone', text('promoting a replica')],
@@ -339,4 +346,4 @@ const FAILOVER_STATES = new Map([
 ]);
 
 const describeFailoverState = (state: string): Text =>
-  FAILOVER_STATES.get(state) ?? text('failing over: {0}', state);
+  FAILOVER_STATE_TEXTS.get(state) ?? text('failing over: {0}', state);

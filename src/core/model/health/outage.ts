@@ -1,21 +1,21 @@
-import { isUnchecked } from '../answers/peer-reports';
+import { isUnpolledAndNotReportedDown } from '../answers/peer-reports';
 import { clientRefusalReason, deniesUsAccess } from '../answers/refusals';
-import { clusterViewOf, isMasterReportedByPeer, reportsClusterDown, selfPeer } from '../cluster-facts';
+import { clusterViewOf, isMasterReportedByPeer, myselfEntryOf, reportsClusterDown } from '../cluster-facts';
 import { formatDuration } from '../format';
-import { isBeingWired } from '../manual-mode';
+import { awaitsManualWiring } from '../manual-mode';
 import { shortPodStatus } from '../observed/pod-facts';
 import { isMajority } from '../sizes';
 import { formatSlots } from '../slot-ranges';
-import { lostSlots } from '../slots/slot-owners';
+import { slotsWithoutLiveMaster } from '../slots/slot-owners';
 import type { ContainerFacts, Health, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { nameList, type Text, text } from '../text';
 import {
   dataNodes,
-  isNodeAt,
+  isNodeAtAddress,
   masterOf,
   observedRole,
-  promotedNodeIn,
+  promotedNodeInSentinelView,
   promotedReplicaIn,
   type Shard,
   sentinelNodes,
@@ -23,10 +23,10 @@ import {
   shardMasterOf,
   topologyStructure,
 } from '../topology';
-import { userAction } from '../user-actions';
+import { userActionTitle } from '../user-actions';
 import { onlyItem } from '../util/collections';
-import { type FailoverProgress, failoversInProgress, isWaitingToRetry } from './failover-progress';
-import { isBeingChecked, nodeHealth } from './node-health';
+import { areSentinelsWaitingToRetry, type FailoverProgress, failoversInProgress } from './failover-progress';
+import { awaitsFirstAnswers, nodeHealth } from './node-health';
 
 /** A state in which a master is gone and nothing serves its data, with the cause and the effect on clients. */
 export interface Outage {
@@ -50,15 +50,15 @@ export interface Outage {
 export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
   const nodes = dataNodes(snapshot);
   // A topology that is being created or is stopped as a whole is not an outage.
-  if (snapshot.state !== 'complete' || !nodes.some(isResponding) || isBeingChecked(snapshot))
+  if (snapshot.state !== 'complete' || !nodes.some(isResponding) || awaitsFirstAnswers(snapshot))
     return undefined;
-  if (isBeingWired(snapshot)) return undefined;
+  if (awaitsManualWiring(snapshot)) return undefined;
   if (snapshot.shape === 'cluster') return clusterOutage(snapshot);
   if (nodes.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
     return undefined;
   const lostMaster = findLostMaster(nodes, snapshot);
   if (deniesUsAccess(lostMaster)) return undefined;
-  const canFailOver = nodes.some(canTakeOver) && canSentinelsAct(snapshot);
+  const canFailOver = nodes.some(canTakeOver) && canSentinelsFailOver(snapshot);
   const [failover] = canFailOver ? failoversInProgress(snapshot) : [];
   const successor = promotedReplica(snapshot);
   return {
@@ -66,8 +66,8 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
     lostMaster,
     heir: successor,
     isFailingOver: failover !== undefined,
-    downNodes: downAmong(nodes, snapshot),
-    since: silentSince(lostMaster),
+    downNodes: downNodesAmong(nodes, snapshot),
+    since: unresponsiveSince(lostMaster),
     cause: describeCause(lostMaster),
     clientImpact: text('Writes fail; replicas can still be read'),
     whatToDo: canFailOver
@@ -77,10 +77,10 @@ export function outageOf(snapshot: TopologySnapshot): Outage | undefined {
 }
 
 function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
-  const unserved = lostSlots(snapshot);
+  const unservedSlots = slotsWithoutLiveMaster(snapshot);
   const { shards } = topologyStructure(snapshot);
   const masterlessShards = shards.filter((s) => !shardMasterOf(s, snapshot));
-  if (unserved.length === 0) return undefined;
+  if (unservedSlots.length === 0) return undefined;
   const [shard] = masterlessShards;
   const lostMaster =
     masterlessShards.length === 1 && shard ? findLostMaster(shard.replicas, snapshot) : undefined;
@@ -89,7 +89,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
   const candidates = masterlessShards.flatMap(({ replicas }) => replicas.filter(canTakeOver));
   const failovers = canElect && candidates.length > 0 ? failoversInProgress(snapshot) : [];
   const failover = failovers.find(({ masterName }) => masterName === lostMaster?.name);
-  const downNodes = masterlessShards.flatMap(({ replicas }) => downAmong(replicas, snapshot));
+  const downNodes = masterlessShards.flatMap(({ replicas }) => downNodesAmong(replicas, snapshot));
   const successor = failover && candidates.length === 1 ? candidates[0] : undefined;
   return {
     sentence:
@@ -98,12 +98,12 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
         : lostMaster
           ? (describeWholeShardDown(lostMaster, shard, snapshot) ??
             describeOutage(lostMaster, successor, failover))
-          : text('Slots {0} are not served', formatSlots(unserved, 3)),
+          : text('Slots {0} are not served', formatSlots(unservedSlots, 3)),
     lostMaster,
     heir: successor,
     isFailingOver: failovers.length > 0,
     downNodes,
-    since: silentSince(lostMaster),
+    since: unresponsiveSince(lostMaster),
     cause:
       masterlessShards.length > 1
         ? describeLostMasters(masterlessShards, snapshot)
@@ -112,7 +112,7 @@ function clusterOutage(snapshot: TopologySnapshot): Outage | undefined {
           : text('No node owns these slots'),
     clientImpact: snapshot.nodes.some(reportsClusterDown)
       ? text('All commands fail: {0}', 'CLUSTERDOWN')
-      : text('Commands for slots {0} fail', formatSlots(unserved, 3)),
+      : text('Commands for slots {0} fail', formatSlots(unservedSlots, 3)),
     whatToDo: clusterAdvice(lostMaster, candidates, canElect, failover),
   };
 }
@@ -124,7 +124,7 @@ function describeWholeShardDown(
   snapshot: TopologySnapshot,
 ): Text | undefined {
   const replicas = shard?.replicas.filter((n) => n !== lostMaster) ?? [];
-  if (replicas.length === 0 || downAmong(replicas, snapshot).length < replicas.length) return undefined;
+  if (replicas.length === 0 || downNodesAmong(replicas, snapshot).length < replicas.length) return undefined;
   return replicas.length === 1
     ? text('{0} and its replica are both down', lostMaster.name)
     : text('{0} and all its replicas are down', lostMaster.name);
@@ -137,12 +137,12 @@ function canTakeOver(node: NodeSnapshot): boolean {
   const { priority, linkDownSeconds } = answer.replication;
   // A cluster does not elect a replica that has not been connected since it started, which reports -1.
   return answer.cluster
-    ? !selfPeer(node)?.flags.includes('nofailover') && linkDownSeconds !== -1
+    ? !myselfEntryOf(node)?.flags.includes('nofailover') && linkDownSeconds !== -1
     : priority !== 0;
 }
 
 /** A failover needs the quorum, and the votes of a majority of all sentinels. */
-function canSentinelsAct(snapshot: TopologySnapshot): boolean {
+function canSentinelsFailOver(snapshot: TopologySnapshot): boolean {
   const sentinels = sentinelNodes(snapshot);
   const views = sentinels.flatMap(({ answer }) =>
     answer.kind === 'sentinel' && !answer.tilt ? answer.views.slice(0, 1) : [],
@@ -164,13 +164,13 @@ export function healthDuringOutage(
 }
 
 function describeLostMasters(masterlessShards: readonly Shard[], snapshot: TopologySnapshot): Text {
-  const lostMaster = masterlessShards.flatMap((shard) => findLostMaster(shard.replicas, snapshot) ?? []);
-  const silentMachines = lostMaster.map(({ container }) =>
+  const lostMasters = masterlessShards.flatMap((shard) => findLostMaster(shard.replicas, snapshot) ?? []);
+  const unresponsiveMachines = lostMasters.map(({ container }) =>
     container?.machineIsAway ? container?.machine : undefined,
   );
-  const [machine, ...others] = new Set(silentMachines);
+  const [machine, ...others] = new Set(unresponsiveMachines);
   if (machine !== undefined && others.length === 0) return text('The machine {0} is not responding', machine);
-  const names = lostMaster.map(({ name }) => name);
+  const names = lostMasters.map(({ name }) => name);
   return names.length > 3
     ? text('Not responding: {0} and {1} more', nameList(names.slice(0, 2)), names.length - 2)
     : text('Not responding: {0}', nameList(names));
@@ -178,27 +178,27 @@ function describeLostMasters(masterlessShards: readonly Shard[], snapshot: Topol
 
 const isResponding = ({ answer }: NodeSnapshot): boolean => answer.kind === 'data';
 
-const downAmong = (nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter((n) => !isResponding(n) && !isUnchecked(n, snapshot));
+const downNodesAmong = (nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter((n) => !isResponding(n) && !isUnpolledAndNotReportedDown(n, snapshot));
 
 /** The silent node that others report as their master, otherwise the one created as master. */
 function findLostMaster(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
 ): NodeSnapshot | undefined {
-  const silent = downAmong(nodes, snapshot);
-  const reportedMaster = nodes.map((n) => masterOf(n, snapshot)).find((m) => m && silent.includes(m));
+  const downNodes = downNodesAmong(nodes, snapshot);
+  const reportedMaster = nodes.map((n) => masterOf(n, snapshot)).find((m) => m && downNodes.includes(m));
   const owners = snapshot.nodes
     .map(clusterViewOf)
     .find(Boolean)
     ?.peers.filter(({ slots }) => slots.length > 0);
-  const owner = silent.find((n) => owners?.some(({ ip, port }) => isNodeAt(n, ip, port)));
-  return reportedMaster ?? owner ?? silent.find((n) => n.intended === 'master') ?? onlyItem(silent);
+  const owner = downNodes.find((n) => owners?.some(({ ip, port }) => isNodeAtAddress(n, ip, port)));
+  return reportedMaster ?? owner ?? downNodes.find((n) => n.intended === 'master') ?? onlyItem(downNodes);
 }
 
 /** The replica that the leading sentinel has chosen. */
 const promotedReplica = (snapshot: TopologySnapshot): NodeSnapshot | undefined =>
-  promotedNodeIn(snapshot.nodes.flatMap(sentinelViewsOf).find(promotedReplicaIn), snapshot);
+  promotedNodeInSentinelView(snapshot.nodes.flatMap(sentinelViewsOf).find(promotedReplicaIn), snapshot);
 
 function describeOutage(
   lostMaster: NodeSnapshot | undefined,
@@ -212,7 +212,7 @@ function describeOutage(
     : text('{0} is down', lostMaster.name);
 }
 
-function silentSince(node: NodeSnapshot | undefined): number | undefined {
+function unresponsiveSince(node: NodeSnapshot | undefined): number | undefined {
   const answer = node?.answer;
   return answer?.kind === 'notRunning' || answer?.kind === 'unreachable' ? answer.since : undefined;
 }
@@ -239,8 +239,8 @@ const manualRecoveryAdvice = (lostMaster: NodeSnapshot | undefined, snapshot: To
   isReadOnly(snapshot)
     ? text('See the findings for how to repair it')
     : lostMaster
-      ? text('{0}, or use {1}', bringBackAdvice(lostMaster), userAction('failover'))
-      : text('Promote a replica with {0}', userAction('failover'));
+      ? text('{0}, or use {1}', bringBackAdvice(lostMaster), userActionTitle('failover'))
+      : text('Promote a replica with {0}', userActionTitle('failover'));
 
 /** Advice on how to make a lost master respond again. */
 function bringBackAdvice(node: NodeSnapshot): Text {
@@ -260,19 +260,19 @@ function sentinelAdvice(
   failover: FailoverProgress | undefined,
 ): Text {
   if (failover) return text('Wait: the sentinels are promoting a replica');
-  if (isWaitingToRetry(snapshot))
+  if (areSentinelsWaitingToRetry(snapshot))
     return text(
       'Sentinels retry only after twice failover-timeout. {0}',
       manualRecoveryAdvice(lostMaster, snapshot),
     );
   return text(
     'Wait: the sentinels start a failover after {0} without a reply',
-    formatDuration(detectionTimeMs(snapshot)),
+    formatDuration(sentinelDetectionTimeMs(snapshot)),
   );
 }
 
 /** After how much silence the first sentinel considers the master down, and finds its quorum of others that do. */
-export function detectionTimeMs(snapshot: TopologySnapshot): number {
+export function sentinelDetectionTimeMs(snapshot: TopologySnapshot): number {
   const views = snapshot.nodes.flatMap((node) => sentinelViewsOf(node).slice(0, 1));
   const times = views.map(({ downAfterMs }) => downAfterMs).sort((a, b) => a - b);
   const agreementTimes = views.map(({ downAfterMs, quorum }) =>

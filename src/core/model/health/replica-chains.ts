@@ -1,4 +1,4 @@
-import { isBeingWired } from '../manual-mode';
+import { awaitsManualWiring } from '../manual-mode';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import {
   masterOf,
@@ -46,7 +46,7 @@ export function replicaChains({ master, replicas }: Shard, snapshot: TopologySna
 }
 
 /** A shard's nodes from top to bottom, each with the number of replicas between it and the master. */
-export function chainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeSnapshot, number> {
+export function replicaChainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeSnapshot, number> {
   const depths = new Map<NodeSnapshot, number>(shard.master ? [[shard.master, 0]] : []);
   const visit = (chains: readonly ReplicaChain[], depth: number): void => {
     for (const { node, subReplicas } of chains) {
@@ -62,9 +62,12 @@ export function chainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeS
 export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   if (snapshot.shape === 'cluster' || observedRole(node) !== 'replica' || rootMaster(node, snapshot))
     return false;
-  const top = snapshot.nodes.reduce((at) => masterOf(at, snapshot) ?? at, node);
+  const topmostNode = snapshot.nodes.reduce((at) => masterOf(at, snapshot) ?? at, node);
   // Once the nodes are wired, replies from the middle of a failover can look like a loop.
-  return masterOf(top, snapshot) === top || (isBeingWired(snapshot) && observedRole(top) !== undefined);
+  return (
+    masterOf(topmostNode, snapshot) === topmostNode ||
+    (awaitsManualWiring(snapshot) && observedRole(topmostNode) !== undefined)
+  );
 }
 
 /** The key of the shard in which orphaned replicas are drawn. */
@@ -74,7 +77,7 @@ export const orphanShardKey = ({ id }: TopologySnapshot): string => `${id}/astra
  * The structure for the tree and the diagram. Replicas that a mistake has left without any master stand apart, instead of
  * with the master of the shard that they were created for.
  */
-export function displayStructure(snapshot: TopologySnapshot): TopologyStructure {
+export function structureToDisplay(snapshot: TopologySnapshot): TopologyStructure {
   const structure = topologyStructure(snapshot);
   const orphans = structure.shards.flatMap(({ master, replicas }) =>
     master ? replicas.filter((node) => isOrphanedReplica(node, snapshot)) : [],

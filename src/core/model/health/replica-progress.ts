@@ -56,8 +56,8 @@ export function fullSyncState(
   if (masterAnswer?.kind !== 'data' || masterAnswer.replication.role !== 'master') return 'asked';
   // Behind NAT, it is listed at an address that we do not know.
   const isListed = masterAnswer.replication.replicas.some(({ ip, port, state }) => {
-    const listed = findNodeAt(snapshot, ip, port);
-    return listed ? listed.id === node.id : state !== 'online';
+    const listedNode = findNodeAt(snapshot, ip, port);
+    return listedNode ? listedNode.id === node.id : state !== 'online';
   });
   return isListed ? 'accepted' : 'unlisted';
 }

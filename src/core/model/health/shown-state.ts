@@ -1,34 +1,34 @@
-import { isSlow } from '../answers/slow-nodes';
+import { isNodeSlow } from '../answers/slow-nodes';
 import { shortNameList } from '../node-names';
 import { type Finding, oncePerSnapshot } from '../rules/rule';
 import type { Health, HealthLevel, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
 import type { Shard } from '../topology';
 import {
-  areMastersExplained,
-  explainNodeSymptom,
+  areMasterProblemsExplainedByOperations,
+  explainNodeSymptomByOperations,
   hasFailedUnexpectedly,
-  isBeingRemoved,
-  isFindingExplained,
+  isFindingExplainedByOperations,
+  isTopologyBeingRemoved,
 } from './explained';
-import { isNotResponding, summarizeNodeProblems, worseLevel } from './node-health';
+import { isNotResponding, summarizeNodeProblems, worseHealthLevel } from './node-health';
 import { healthDuringOutage, type Outage, outageOf } from './outage';
 import { observedPartitionOf } from './sides';
-import { diagnosedHealth, seriousFindings, topologyHealth } from './topology-health';
+import { seriousFindings, topologyHealth, topologyHealthWithFindings } from './topology-health';
 
 /**
  * A topology as the tree, the status bar and the dashboard show it: without the symptoms that its operations explain.
  */
-export interface DisplayState {
+export interface TopologyDisplayState {
   readonly health: Health;
   readonly findings: readonly Finding[];
   /** The operation that is shown in place of the health; undefined if there is none, or a problem matters more. */
-  readonly doing?: Text;
+  readonly operationTitle?: Text;
   /** Whether the health would be different without the operations. */
-  readonly isExplained: boolean;
+  readonly isExplainedByOperations: boolean;
 }
 
-export const isAlarm = (level: HealthLevel): boolean => level === 'warning' || level === 'error';
+export const isWarningOrError = (level: HealthLevel): boolean => level === 'warning' || level === 'error';
 
 /**
  * A topology for the views, in which a slow node keeps its place and its last answer, and is marked. Nothing may be
@@ -37,7 +37,11 @@ export const isAlarm = (level: HealthLevel): boolean => level === 'warning' || l
 export const toDisplaySnapshot = oncePerSnapshot((snapshot: TopologySnapshot): TopologySnapshot => {
   const nodes = snapshot.nodes.map((node): NodeSnapshot => {
     const { answer } = node;
-    if (answer.kind !== 'unreachable' || !isSlow(node, snapshot) || explainNodeSymptom(node, snapshot))
+    if (
+      answer.kind !== 'unreachable' ||
+      !isNodeSlow(node, snapshot) ||
+      explainNodeSymptomByOperations(node, snapshot)
+    )
       return node;
     return { ...node, isSlow: true, answer: answer.unanswered?.last ?? { kind: 'pending' } };
   });
@@ -45,48 +49,54 @@ export const toDisplaySnapshot = oncePerSnapshot((snapshot: TopologySnapshot): T
 });
 
 /** Whether an operation is under way, and explains any master or slot that is out of order. */
-export const isInTransition = oncePerSnapshot(
+export const isInOperationTransition = oncePerSnapshot(
   (snapshot: TopologySnapshot): boolean =>
     snapshot.runningOperations !== undefined &&
     (snapshot.state === 'creating' ||
-      isBeingRemoved(snapshot) ||
-      (snapshot.state === 'complete' && !observedPartitionOf(snapshot) && areMastersExplained(snapshot))),
+      isTopologyBeingRemoved(snapshot) ||
+      (snapshot.state === 'complete' &&
+        !observedPartitionOf(snapshot) &&
+        areMasterProblemsExplainedByOperations(snapshot))),
 );
 
 /** What an outage promises, such as a failover, may not hold behind a partition, which is shown instead. */
-export const displayOutage = oncePerSnapshot((snapshot: TopologySnapshot): Outage | undefined =>
-  isInTransition(snapshot) || observedPartitionOf(snapshot) ? undefined : outageOf(snapshot),
+export const outageToDisplay = oncePerSnapshot((snapshot: TopologySnapshot): Outage | undefined =>
+  isInOperationTransition(snapshot) || observedPartitionOf(snapshot) ? undefined : outageOf(snapshot),
 );
 
-export function displayNodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
-  const sentence = node.isSlow ? text('slow to reply') : explainNodeSymptom(node, snapshot);
+export function nodeHealthToDisplay(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
+  const sentence = node.isSlow ? text('slow to reply') : explainNodeSymptomByOperations(node, snapshot);
   return sentence
     ? { level: 'pending', sentence }
-    : healthDuringOutage(displayOutage(snapshot), node, snapshot);
+    : healthDuringOutage(outageToDisplay(snapshot), node, snapshot);
 }
 
 /** Whether it is no fault if a shard has no master now. */
-export const awaitsMaster = ({ replicas }: Shard, snapshot: TopologySnapshot): boolean =>
-  (isInTransition(snapshot) || replicas.some((node) => node.isSlow)) &&
+export const isMissingMasterExpected = ({ replicas }: Shard, snapshot: TopologySnapshot): boolean =>
+  (isInOperationTransition(snapshot) || replicas.some((node) => node.isSlow)) &&
   !replicas.some((node) => hasFailedUnexpectedly(node, snapshot));
 
 /** @param snapshot from {@link toDisplaySnapshot} */
-export function displayStateOf(snapshot: TopologySnapshot, allFindings: readonly Finding[]): DisplayState {
+export function displayStateOf(
+  snapshot: TopologySnapshot,
+  allFindings: readonly Finding[],
+): TopologyDisplayState {
   const state =
     stateOfPartitioning(snapshot, allFindings) ??
     stateDuringOperations(snapshot, withoutHealedPartition(snapshot, allFindings));
   const slowNodes = snapshot.nodes.filter((node) => node.isSlow);
-  if (slowNodes.length === 0 || state.doing || snapshot.state !== 'complete') return state;
+  if (slowNodes.length === 0 || state.operationTitle || snapshot.state !== 'complete') return state;
   const hasProblem =
     observedPartitionOf(snapshot) !== undefined ||
     seriousFindings(state.findings).length > 0 ||
     snapshot.nodes.some(
-      (node) => hasFailedUnexpectedly(node, snapshot) || isAlarm(displayNodeHealth(node, snapshot).level),
+      (node) =>
+        hasFailedUnexpectedly(node, snapshot) || isWarningOrError(nodeHealthToDisplay(node, snapshot).level),
     );
   if (hasProblem) return state;
   // An old answer confirms nothing, and that it contradicts newer ones is no problem.
   const sentence = text('{0}: {1}', shortNameList(slowNodes), text('slow to reply'));
-  return { health: { level: 'pending', sentence }, findings: state.findings, isExplained: true };
+  return { health: { level: 'pending', sentence }, findings: state.findings, isExplainedByOperations: true };
 }
 
 /** Findings may be a round behind the snapshot, so the one about a partition would outlast its heal. */
@@ -108,51 +118,60 @@ function withoutPartitionFindings(allFindings: readonly Finding[]): readonly Fin
 function stateOfPartitioning(
   snapshot: TopologySnapshot,
   allFindings: readonly Finding[],
-): DisplayState | undefined {
-  const doing = snapshot.partition?.isUnfinished && snapshot.runningOperations?.at(-1)?.doing;
-  if (!doing) return undefined;
+): TopologyDisplayState | undefined {
+  const operationTitle = snapshot.partition?.isUnfinished && snapshot.runningOperations?.at(-1)?.doing;
+  if (!operationTitle) return undefined;
   return {
-    health: { level: 'pending', sentence: doing },
+    health: { level: 'pending', sentence: operationTitle },
     findings: withoutPartitionFindings(allFindings),
-    doing,
-    isExplained: true,
+    operationTitle,
+    isExplainedByOperations: true,
   };
 }
 
-function stateDuringOperations(snapshot: TopologySnapshot, allFindings: readonly Finding[]): DisplayState {
+function stateDuringOperations(
+  snapshot: TopologySnapshot,
+  allFindings: readonly Finding[],
+): TopologyDisplayState {
   const { runningOperations = [], nodes } = snapshot;
   const unfinishedOperation = runningOperations.findLast(({ endedAt }) => endedAt === undefined);
   const operation = unfinishedOperation ?? runningOperations.at(-1);
   const unexplainedState = {
-    health: diagnosedHealth(snapshot, allFindings),
+    health: topologyHealthWithFindings(snapshot, allFindings),
     findings: allFindings,
-    isExplained: false,
+    isExplainedByOperations: false,
   };
-  if (!operation || !isInTransition(snapshot)) return unexplainedState;
+  if (!operation || !isInOperationTransition(snapshot)) return unexplainedState;
   const explainedIds = new Set(
-    allFindings.filter((f) => isFindingExplained(f, snapshot)).map(({ id }) => id),
+    allFindings.filter((f) => isFindingExplainedByOperations(f, snapshot)).map(({ id }) => id),
   );
   const findings =
     explainedIds.size === 0
       ? allFindings
       : allFindings.filter(({ id, causedBy }) => !explainedIds.has(causedBy ?? id));
-  const unexplainedNodes = nodes.filter((node) => !explainNodeSymptom(node, snapshot));
+  const unexplainedNodes = nodes.filter((node) => !explainNodeSymptomByOperations(node, snapshot));
   const unhealthyNodes = unexplainedNodes.filter(
-    (node) => isNotResponding(node) || isAlarm(displayNodeHealth(node, snapshot).level),
+    (node) => isNotResponding(node) || isWarningOrError(nodeHealthToDisplay(node, snapshot).level),
   );
   const isExplained =
-    isBeingRemoved(snapshot) ||
+    isTopologyBeingRemoved(snapshot) ||
     explainedIds.size > 0 ||
     unexplainedNodes.length < nodes.length ||
     (topologyHealth(snapshot).level === 'error' &&
       !unhealthyNodes.some((node) => node.intended === 'sentinel' || !isNotResponding(node)));
-  if (!isExplained && (!unfinishedOperation || isAlarm(unexplainedState.health.level)))
+  if (!isExplained && (!unfinishedOperation || isWarningOrError(unexplainedState.health.level)))
     return unexplainedState;
-  const [worst] = seriousFindings(findings);
+  const [worstFinding] = seriousFindings(findings);
   const problems = summarizeNodeProblems(unhealthyNodes, snapshot);
-  const sentence = joinTexts([...(worst ? [worst.what] : []), ...problems.texts], '; ');
+  const sentence = joinTexts([...(worstFinding ? [worstFinding.what] : []), ...problems.texts], '; ');
   const { doing } = operation;
-  if (!sentence) return { health: { level: 'pending', sentence: doing }, findings, doing, isExplained };
-  const level = worseLevel(problems.level, worst?.severity === 'error' ? 'error' : 'warning');
-  return { health: { level, sentence }, findings, isExplained };
+  if (!sentence)
+    return {
+      health: { level: 'pending', sentence: doing },
+      findings,
+      operationTitle: doing,
+      isExplainedByOperations: isExplained,
+    };
+  const level = worseHealthLevel(problems.level, worstFinding?.severity === 'error' ? 'error' : 'warning');
+  return { health: { level, sentence }, findings, isExplainedByOperations: isExplained };
 }

@@ -1,6 +1,11 @@
-import { isPeerFailing, listedServersIn, type PeerReport, peerReportsIn } from '../answers/peer-reports';
-import { isStopped } from '../capabilities';
-import { configEpochOf, ownSlots, peersOf, reportsClusterDown } from '../cluster-facts';
+import {
+  isPeerFailing,
+  type PeerReport,
+  peerReportsIn,
+  serversInSentinelView,
+} from '../answers/peer-reports';
+import { areAllNodesStopped } from '../capabilities';
+import { claimedSlotsOf, clusterPeersOf, configEpochOf, reportsClusterDown } from '../cluster-facts';
 import { shortNameList } from '../node-names';
 import { isMajority } from '../sizes';
 import { intersectSlots } from '../slot-ranges';
@@ -19,7 +24,7 @@ export interface PartitionSide {
   /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
   readonly votes: { readonly here: number; readonly all: number } | undefined;
   /** The failed masters whose slots keep a cluster down on this side, although it has a majority. */
-  readonly uncovered: readonly NodeSnapshot[];
+  readonly mastersWithUncoveredSlots: readonly NodeSnapshot[];
 }
 
 /** Two masters for the same data, one on each side. */
@@ -33,7 +38,7 @@ export interface RivalMasters {
 export interface ObservedPartition {
   /** The nodes that the user has cut off come first, even if they are the larger side. */
   readonly sides: readonly [PartitionSide, PartitionSide];
-  readonly rivals: readonly RivalMasters[];
+  readonly rivalMasters: readonly RivalMasters[];
   /** ms since 1970 */
   readonly since: number;
   readonly isUnfinished?: true | undefined;
@@ -43,14 +48,14 @@ export interface ObservedPartition {
 export const observedPartitionOf = memoizeByObject(
   (snapshot: TopologySnapshot): ObservedPartition | undefined => {
     const { partition, nodes, state } = snapshot;
-    if (!partition || state !== 'complete' || isStopped(snapshot)) return undefined;
+    if (!partition || state !== 'complete' || areAllNodesStopped(snapshot)) return undefined;
     const { chosen, rest } = Object.groupBy(nodes, ({ id }) =>
       partition.nodes.includes(id) ? 'chosen' : 'rest',
     );
     if (!chosen || !rest) return undefined;
     return {
       sides: [sideOf(chosen, snapshot), sideOf(rest, snapshot)],
-      rivals: rivalsAmong(chosen, rest, snapshot),
+      rivalMasters: rivalsAmong(chosen, rest, snapshot),
       since: partition.since,
       // A cut or heal that is still running, or has just succeeded, was not interrupted.
       isUnfinished: snapshot.runningOperations?.length ? undefined : partition.isUnfinished,
@@ -58,15 +63,17 @@ export const observedPartitionOf = memoizeByObject(
   },
 );
 
-export const isOnCutOffSide = (node: NodeSnapshot, split: ObservedPartition | undefined): boolean =>
-  split?.sides[0].nodes.some(({ id }) => id === node.id) ?? false;
+export const isOnCutOffSide = (node: NodeSnapshot, partition: ObservedPartition | undefined): boolean =>
+  partition?.sides[0].nodes.some(({ id }) => id === node.id) ?? false;
 
 /** The master that has replaced this one on the other side. */
 export const successorAcrossPartition = (
   node: NodeSnapshot,
-  split: ObservedPartition | undefined,
+  partition: ObservedPartition | undefined,
 ): NodeSnapshot | undefined =>
-  split?.rivals.find(({ replaced }) => replaced?.id === node.id)?.masters.find(({ id }) => id !== node.id);
+  partition?.rivalMasters
+    .find(({ replaced }) => replaced?.id === node.id)
+    ?.masters.find(({ id }) => id !== node.id);
 
 type PeerAddress = Pick<PeerReport, 'ip' | 'port'>;
 
@@ -83,36 +90,38 @@ function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Par
   };
   const isCluster = snapshot.shape === 'cluster';
   const masters = isCluster
-    ? nodesReportedBy((node) => peersOf(node).filter(({ slots }) => slots.length > 0))
-    : snapshot.nodes.filter((candidate) => nodes.some((node) => masterNamedBy(node, snapshot) === candidate));
+    ? nodesReportedBy((node) => clusterPeersOf(node).filter(({ slots }) => slots.length > 0))
+    : snapshot.nodes.filter((candidate) =>
+        nodes.some((node) => masterReportedBy(node, snapshot) === candidate),
+      );
   const voters = isCluster ? masters : snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
   const votersHere = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
   // Without `cluster-require-full-coverage`, a node that reaches a majority of the masters would not report the cluster down.
   const uncovered = isMajority(votersHere, voters.length)
-    ? nodesReportedBy((node) => (reportsClusterDown(node) ? peersOf(node).filter(isFailedOwner) : []))
+    ? nodesReportedBy((node) => (reportsClusterDown(node) ? clusterPeersOf(node).filter(isFailedOwner) : []))
     : [];
   return {
     nodes,
     masters,
-    uncovered,
-    down: nodesReportedBy(suspectsOf),
+    mastersWithUncoveredSlots: uncovered,
+    down: nodesReportedBy(peersConsideredDownBy),
     votes: voters.length > 0 ? { here: votersHere, all: voters.length } : undefined,
   };
 }
 
 /** Outside a cluster. A replica of a replica names no master. */
-function masterNamedBy(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
+function masterReportedBy(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const [view] = sentinelViewsOf(node);
   if (view) return findNodeAt(snapshot, view.masterIp, view.masterPort);
-  const named = isMaster(node) ? node : masterOf(node, snapshot);
-  return named && observedRole(named) !== 'replica' ? named : undefined;
+  const reportedMaster = isMaster(node) ? node : masterOf(node, snapshot);
+  return reportedMaster && observedRole(reportedMaster) !== 'replica' ? reportedMaster : undefined;
 }
 
 /** Sentinels and cluster nodes lose a connection at once, but consider a node down only after their timeout. */
-function suspectsOf(node: NodeSnapshot): readonly PeerAddress[] {
+function peersConsideredDownBy(node: NodeSnapshot): readonly PeerAddress[] {
   const [view] = sentinelViewsOf(node);
-  if (view) return listedServersIn(view).filter(({ flags }) => flags.includes('s_down'));
-  const peers = peersOf(node);
+  if (view) return serversInSentinelView(view).filter(({ flags }) => flags.includes('s_down'));
+  const peers = clusterPeersOf(node);
   return peers.length > 0
     ? peers.filter(isPeerFailing)
     : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
@@ -127,7 +136,7 @@ function rivalsAmong(
     rest.filter(isMaster).flatMap((otherMaster): RivalMasters[] => {
       const masters = [cutOffMaster, otherMaster] as const;
       if (snapshot.shape === 'cluster')
-        return intersectSlots(ownSlots(cutOffMaster), ownSlots(otherMaster)).length > 0
+        return intersectSlots(claimedSlotsOf(cutOffMaster), claimedSlotsOf(otherMaster)).length > 0
           ? [
               {
                 masters,
@@ -153,10 +162,10 @@ const continuesHistoryOf = ({ answer }: NodeSnapshot, { answer: other }: NodeSna
   answer.replication.former?.id === other.replication.replicationId;
 
 /** Why a side of a cluster is down in spite of its majority; undefined if it is not. */
-export const describeUncoveredSlots = ({ uncovered }: PartitionSide): Text | undefined =>
-  uncovered.length > 0
+export const describeUncoveredSlots = ({ mastersWithUncoveredSlots }: PartitionSide): Text | undefined =>
+  mastersWithUncoveredSlots.length > 0
     ? text(
         'no replica has taken over the slots of {0}, and cluster-require-full-coverage is yes',
-        shortNameList(uncovered),
+        shortNameList(mastersWithUncoveredSlots),
       )
     : undefined;

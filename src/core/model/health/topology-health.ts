@@ -1,12 +1,17 @@
 import { deniesUsAccess, writeErrorCode } from '../answers/refusals';
-import { isMasterReportedByPeer, ownSlots, reportsClusterDown, slotsReportedByPeer } from '../cluster-facts';
-import { isBeingWired } from '../manual-mode';
+import {
+  claimedSlotsOf,
+  isMasterReportedByPeer,
+  reportsClusterDown,
+  slotsReportedByPeer,
+} from '../cluster-facts';
+import { awaitsManualWiring } from '../manual-mode';
 import { shortNameList } from '../node-names';
 import { mayNodeRunOutsideEngine } from '../rules/address-kind';
 import { type Finding, repairableFindings, rootCausesIn } from '../rules/rule';
 import { describeFindingGroup, groupSimilarFindings } from '../rules/symptoms';
 import { countSlots, formatSlots } from '../slot-ranges';
-import { lostSlots, slotOwners } from '../slots/slot-owners';
+import { slotOwners, slotsWithoutLiveMaster } from '../slots/slot-owners';
 import type { Health, HealthLevel, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { isReadOnly } from '../sources';
 import { joinTexts, nameList, type Text, text } from '../text';
@@ -20,18 +25,18 @@ import {
   sentinelNodes,
   topologyStructure,
 } from '../topology';
-import { describeMissing } from './describe-missing';
-import { describePartition, hurtsClients, partitionHeadline } from './describe-split';
+import { describeMissingParts } from './describe-missing';
+import { describePartition, partitionHeadline, partitionHurtsClients } from './describe-split';
 import {
+  awaitsFirstAnswers,
   containerHealth,
   createHealth,
   isAboutToBecomeReplica,
-  isBeingChecked,
-  isMerelyUnasked,
   isNotResponding,
+  isUnpolledWithoutProblem,
   nodeHealth,
   summarizeNodeProblems,
-  worseLevel,
+  worseHealthLevel,
 } from './node-health';
 import { observedPartitionOf } from './sides';
 
@@ -51,7 +56,7 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
     const names = nameList(masters.map((m) => m.name));
     return createHealth('error', text('{0} nodes claim to be master: {1}', masters.length, names));
   }
-  const checkedNodes = nodes.filter((n) => n !== master && !isMerelyUnasked(n, snapshot));
+  const checkedNodes = nodes.filter((n) => n !== master && !isUnpolledWithoutProblem(n, snapshot));
   const syncedReplicas = checkedNodes.filter(
     (n) =>
       (rootMaster(n, snapshot) ?? masterOf(n, snapshot)) === master && nodeHealth(n, snapshot).level === 'ok',
@@ -74,7 +79,7 @@ function replicationHealth(snapshot: TopologySnapshot): Health {
 
 function sentinelsHealth(snapshot: TopologySnapshot): Health {
   const allSentinels = sentinelNodes(snapshot);
-  const sentinels = allSentinels.filter((n) => !isMerelyUnasked(n, snapshot));
+  const sentinels = allSentinels.filter((n) => !isUnpolledWithoutProblem(n, snapshot));
   if (sentinels.length === 0 && allSentinels.length > 0)
     return createHealth('ok', text('no sentinel was queried'));
   const healthy = sentinels.filter((n) => nodeHealth(n, snapshot).level === 'ok');
@@ -93,17 +98,17 @@ function sentinelsHealth(snapshot: TopologySnapshot): Health {
 /** Health of the topology as a whole, in one sentence. */
 export function topologyHealth(snapshot: TopologySnapshot): Health {
   const { level, sentence } = healthOfCheckedNodes(snapshot);
-  const unasked = snapshot.nodes.filter((n) => isMerelyUnasked(n, snapshot));
-  const [first] = unasked;
+  const unpolledNodes = snapshot.nodes.filter((n) => isUnpolledWithoutProblem(n, snapshot));
+  const [first] = unpolledNodes;
   if (!first) return createHealth(level, sentence);
-  if (unasked.length === snapshot.nodes.length)
+  if (unpolledNodes.length === snapshot.nodes.length)
     return createHealth(
       'warning',
       text('No server could be queried: {0}', nodeHealth(first, snapshot).sentence),
     );
   return createHealth(
     level,
-    text('{0} ({1} of {2} nodes not checked)', sentence, unasked.length, snapshot.nodes.length),
+    text('{0} ({1} of {2} nodes not checked)', sentence, unpolledNodes.length, snapshot.nodes.length),
   );
 }
 
@@ -111,19 +116,20 @@ function healthOfCheckedNodes(snapshot: TopologySnapshot): Health {
   const partition = observedPartitionOf(snapshot);
   if (partition) {
     const { texts } = summarizeNodeProblems(snapshot.nodes.filter(isNotResponding), snapshot);
-    const level = !isBeingChecked(snapshot) && hurtsClients(partition, snapshot) ? 'error' : 'warning';
+    const level =
+      !awaitsFirstAnswers(snapshot) && partitionHurtsClients(partition, snapshot) ? 'error' : 'warning';
     return createHealth(level, joinTexts([describePartition(partition), ...texts], '; '));
   }
   const baseHealth = baseHealthOf(snapshot);
   const progress = snapshot.manual?.progress;
-  if (progress && (baseHealth.level === 'ok' || (isBeingWired(snapshot) && baseHealth.level !== 'off')))
+  if (progress && (baseHealth.level === 'ok' || (awaitsManualWiring(snapshot) && baseHealth.level !== 'off')))
     return workInProgressHealth(snapshot, progress);
   const rejectsWrites = mastersOf(snapshot).some(
     ({ answer }) => 'server' in answer && writeErrorCode(answer.server),
   );
   if (baseHealth.level === 'warning' && rejectsWrites) return createHealth('error', baseHealth.sentence);
   // An error may be premature: a master that seems to be missing may be the node that has not answered yet.
-  return baseHealth.level === 'error' && isBeingChecked(snapshot)
+  return baseHealth.level === 'error' && awaitsFirstAnswers(snapshot)
     ? createHealth('pending', text('Checking its nodes'))
     : baseHealth;
 }
@@ -131,14 +137,14 @@ function healthOfCheckedNodes(snapshot: TopologySnapshot): Health {
 /** A topology on which the user is still at work is neither healthy nor broken. Mistakes in it are left to the findings. */
 function workInProgressHealth(snapshot: TopologySnapshot, progress: Text): Health {
   const { level, texts } = summarizeNodeProblems(snapshot.nodes.filter(isNotResponding), snapshot);
-  return createHealth(worseLevel('pending', level), joinTexts([progress, ...texts], '; '));
+  return createHealth(worseHealthLevel('pending', level), joinTexts([progress, ...texts], '; '));
 }
 
 function baseHealthOf(snapshot: TopologySnapshot): Health {
   if (snapshot.state === 'creating') return createHealth('pending', text('Being created'));
   const { name, missing, nodes } = snapshot;
   if (missing && (missing.network || missing.holder || !nodes.some((n) => n.container?.state === 'running')))
-    return createHealth('error', describeMissing(name, missing));
+    return createHealth('error', describeMissingParts(name, missing));
   if (snapshot.nodes.length === 0) return createHealth('warning', text('Only its network or volumes remain'));
   if (snapshot.state === 'incomplete') return createHealth('warning', text('Its creation was not finished'));
   if (snapshot.state === 'partial')
@@ -156,11 +162,11 @@ function baseHealthOf(snapshot: TopologySnapshot): Health {
     case 'replication':
       return replicationHealth(snapshot);
     case 'sentinel': {
-      const ofDataNodes = replicationHealth(snapshot);
-      const ofSentinels = sentinelsHealth(snapshot);
+      const dataNodeHealth = replicationHealth(snapshot);
+      const sentinelGroupHealth = sentinelsHealth(snapshot);
       return createHealth(
-        worseLevel(ofDataNodes.level, ofSentinels.level),
-        joinTexts([ofDataNodes.sentence, ofSentinels.sentence], '; '),
+        worseHealthLevel(dataNodeHealth.level, sentinelGroupHealth.level),
+        joinTexts([dataNodeHealth.sentence, sentinelGroupHealth.sentence], '; '),
       );
     }
     case 'cluster':
@@ -170,10 +176,10 @@ function baseHealthOf(snapshot: TopologySnapshot): Health {
 
 /** Health of a cluster: are all slots served, do the nodes agree, does every master have a replica in sync? */
 function clusterHealth(snapshot: TopologySnapshot): Health {
-  const unservedSlots = lostSlots(snapshot);
+  const unservedSlots = slotsWithoutLiveMaster(snapshot);
   const { disputed } = slotOwners(snapshot);
   const servingShards = topologyStructure(snapshot).shards.filter(
-    (s) => s.master && ownSlots(s.master).length > 0,
+    (s) => s.master && claimedSlotsOf(s.master).length > 0,
   );
   const problems = summarizeNodeProblems(snapshot.nodes, snapshot);
   if (unservedSlots.length > 0) {
@@ -186,33 +192,36 @@ function clusterHealth(snapshot: TopologySnapshot): Health {
   }
   if (disputed.length > 0)
     return createHealth('error', text('Nodes disagree about the owner of slots {0}', formatSlots(disputed)));
-  const down = snapshot.nodes.filter(reportsClusterDown);
-  if (down.length > 0)
-    return createHealth('error', text('{0} reports that the cluster is down', shortNameList(down)));
+  const nodesReportingClusterDown = snapshot.nodes.filter(reportsClusterDown);
+  if (nodesReportingClusterDown.length > 0)
+    return createHealth(
+      'error',
+      text('{0} reports that the cluster is down', shortNameList(nodesReportingClusterDown)),
+    );
   const masterCount =
     servingShards.length + snapshot.nodes.filter((n) => slotsReportedByPeer(n, snapshot)?.length).length;
   const servedText =
     masterCount === 1
       ? text('All 16384 slots are served by one master')
       : text('All 16384 slots are served by {0} masters', masterCount);
-  const withoutSyncedReplica = servingShards.filter(
+  const shardsWithoutSyncedReplica = servingShards.filter(
     (s) => !s.replicas.some((r) => observedRole(r) === 'replica' && nodeHealth(r, snapshot).level === 'ok'),
   );
   const expectsReplicas = snapshot.nodes.some((n) => n.intended === 'replica');
-  const missingReplica = withoutSyncedReplica.filter(
+  const shardsMissingReplica = shardsWithoutSyncedReplica.filter(
     ({ master, replicas }) =>
       !(master && hasNoReplicaByChoice(master, snapshot)) &&
-      !replicas.some((r) => isMerelyUnasked(r, snapshot)),
+      !replicas.some((r) => isUnpolledWithoutProblem(r, snapshot)),
   );
-  if (expectsReplicas && missingReplica.length > 0) {
-    const names = shortNameList(missingReplica.flatMap((s) => s.master ?? []));
+  if (expectsReplicas && shardsMissingReplica.length > 0) {
+    const names = shortNameList(shardsMissingReplica.flatMap((s) => s.master ?? []));
     const message = text('no replica in sync for {0}', names);
     return createHealth('warning', joinTexts([servedText, message, ...problems.texts], '; '));
   }
   if (problems.texts.length > 0)
     return createHealth(problems.level, joinTexts([servedText, ...problems.texts], '; '));
   const haveAllReplicas =
-    expectsReplicas && withoutSyncedReplica.length === 0 && masterCount === servingShards.length;
+    expectsReplicas && shardsWithoutSyncedReplica.length === 0 && masterCount === servingShards.length;
   return createHealth(
     'ok',
     haveAllReplicas ? text('{0}; every master has a replica in sync', servedText) : servedText,
@@ -242,17 +251,21 @@ function worstFindingOn(
 }
 
 /** A node's mark, which is the same in every view. */
-export const levelWithFindings = (
+export const nodeLevelWithFindings = (
   nodeId: string,
   nodeLevel: HealthLevel,
   findings: readonly Finding[],
-): HealthLevel => worseLevel(nodeLevel, worstFindingOn(nodeId, findings).level);
+): HealthLevel => worseHealthLevel(nodeLevel, worstFindingOn(nodeId, findings).level);
 
-/** Like {@link levelWithFindings}, with a sentence: that of the finding, if the node itself seems healthy. */
-export function healthWithFindings(nodeId: string, baseHealth: Health, findings: readonly Finding[]): Health {
+/** Like {@link nodeLevelWithFindings}, with a sentence: that of the finding, if the node itself seems healthy. */
+export function nodeHealthWithFindings(
+  nodeId: string,
+  baseHealth: Health,
+  findings: readonly Finding[],
+): Health {
   const finding = baseHealth.level === 'ok' ? worstFindingOn(nodeId, findings).finding : undefined;
   const sentence = finding?.brief ?? finding?.what ?? baseHealth.sentence;
-  return { level: levelWithFindings(nodeId, baseHealth.level, findings), sentence };
+  return { level: nodeLevelWithFindings(nodeId, baseHealth.level, findings), sentence };
 }
 
 /**
@@ -270,9 +283,9 @@ export const isMentionedInFindings = (
   );
 
 /** Health of a topology including its findings, in one sentence: the worst problem, and how many others there are. */
-export function diagnosedHealth(snapshot: TopologySnapshot, findings: readonly Finding[]): Health {
+export function topologyHealthWithFindings(snapshot: TopologySnapshot, findings: readonly Finding[]): Health {
   const baseHealth = topologyHealth(snapshot);
-  const [worst, ...otherGroups] = groupSimilarFindings(seriousFindings(findings), snapshot.nodes);
+  const [worstGroup, ...otherGroups] = groupSimilarFindings(seriousFindings(findings), snapshot.nodes);
   if (observedPartitionOf(snapshot)) {
     // The snapshot tells the partition better than its finding does, which may be a round behind.
     const others = seriousFindings(findings).filter(({ rule }) => rule !== 'partitioned');
@@ -281,17 +294,18 @@ export function diagnosedHealth(snapshot: TopologySnapshot, findings: readonly F
       ? createHealth(level, withProblemCount(baseHealth.sentence, others.length))
       : baseHealth;
   }
-  if (!worst || isStale(worst[0], baseHealth.level) || snapshot.state !== 'complete') return baseHealth;
-  const level = worst[0].severity === 'error' ? 'error' : 'warning';
+  if (!worstGroup || isStaleFinding(worstGroup[0], baseHealth.level) || snapshot.state !== 'complete')
+    return baseHealth;
+  const level = worstGroup[0].severity === 'error' ? 'error' : 'warning';
   // An error that no finding explains yet comes first.
   if (baseHealth.level === 'error' && level !== 'error')
     return createHealth('error', withProblemCount(baseHealth.sentence, otherGroups.length + 1));
   const unmentionedNodes = snapshot.nodes.filter((node) => !isMentionedInFindings(findings, node));
-  const worstText = describeFindingGroup(worst, snapshot.nodes);
+  const worstText = describeFindingGroup(worstGroup, snapshot.nodes);
   const withCount = otherGroups.length > 0 ? withProblemCount(worstText, otherGroups.length) : worstText;
   // Readers look for what is counted among the findings. No finding names a node that is merely stopped, for example.
   const sentence = joinTexts([withCount, ...summarizeNodeProblems(unmentionedNodes, snapshot).texts], '; ');
-  return createHealth(worseLevel(baseHealth.level, level), sentence);
+  return createHealth(worseHealthLevel(baseHealth.level, level), sentence);
 }
 
 const withProblemCount = (sentence: Text, count: number): Text =>
@@ -300,15 +314,16 @@ const withProblemCount = (sentence: Text, count: number): Text =>
 /**
  * Findings remain for a moment after a topology was stopped. They are stale then, except those that say why it stopped.
  */
-const isStale = ({ rule }: Finding, level: HealthLevel): boolean =>
+const isStaleFinding = ({ rule }: Finding, level: HealthLevel): boolean =>
   level === 'off' && rule !== 'exited' && rule !== 'out-of-memory';
 
-/** {@link diagnosedHealth}, reduced to the worst. */
+/** {@link topologyHealthWithFindings}, reduced to the worst. */
 export function shortDiagnosis(snapshot: TopologySnapshot, findings: readonly Finding[]): Text {
   const partition = observedPartitionOf(snapshot);
   if (partition) return partitionHeadline(partition);
   const [worst, ...more] = seriousFindings(findings);
   const { level, sentence } = topologyHealth(snapshot);
-  if (!worst || isStale(worst, level) || (level === 'error' && worst.severity !== 'error')) return sentence;
+  if (!worst || isStaleFinding(worst, level) || (level === 'error' && worst.severity !== 'error'))
+    return sentence;
   return more.length === 0 ? worst.what : withProblemCount(worst.what, more.length);
 }

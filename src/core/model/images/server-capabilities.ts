@@ -7,54 +7,54 @@ type FirstRelease = readonly [major: number, minor: number];
 type FirstReleases = { readonly [Product in ServerVersion['product']]?: FirstRelease };
 
 /** Valkey continued Redis' numbering from 7.2 on, so one number serves both for whatever is older than the fork. */
-const both = (...release: FirstRelease): FirstReleases => ({ redis: release, valkey: release });
+const inBothProducts = (...release: FirstRelease): FirstReleases => ({ redis: release, valkey: release });
 
 const CAPABILITIES = {
   // Access control
 
   /** Data nodes have users. */
-  acl: both(6, 0),
+  acl: inBothProducts(6, 0),
   /** ACL rules restrict Pub/Sub channels. */
-  aclChannels: both(6, 2),
-  aclDryRun: both(7, 0),
+  aclChannels: inBothProducts(6, 2),
+  aclDryRun: inBothProducts(7, 0),
   /** ACL rules such as `%R~`, and those that allow a single subcommand. */
-  fineGrainedAcl: both(7, 0),
+  fineGrainedAcl: inBothProducts(7, 0),
   /** In older servers, any `bind` setting turns protected mode off. */
-  protectedModeDespiteBind: both(7, 0),
+  protectedModeDespiteBind: inBothProducts(7, 0),
 
   // Commands
 
   /** REPLICAOF and settings such as `min-replicas-to-write`, which older servers spell with "slave". */
-  replicaTerminology: both(5, 0),
-  clientPauseWrite: both(6, 2),
-  clientSetInfo: both(7, 2),
-  evalReadOnly: both(7, 0),
-  pexpireTime: both(7, 0),
+  replicaTerminology: inBothProducts(5, 0),
+  clientPauseWrite: inBothProducts(6, 2),
+  clientSetInfo: inBothProducts(7, 2),
+  evalReadOnly: inBothProducts(7, 0),
+  pexpireTime: inBothProducts(7, 0),
   /** INFO COMMANDSTATS counts each subcommand separately. */
-  subcommandStats: both(7, 0),
+  subcommandStats: inBothProducts(7, 0),
 
   // Configuration and files
 
   /** Older servers connect from the first address of their `bind` setting. */
-  bindSourceAddr: both(7, 0),
-  enableDebugCommand: both(7, 0),
+  bindSourceAddr: inBothProducts(7, 0),
+  enableDebugCommand: inBothProducts(7, 0),
   /** A malformed `save` line is an error. Older servers skip it. */
-  strictSaveDirective: both(7, 0),
+  strictSaveDirective: inBothProducts(7, 0),
   /** The append-only file is a set of files in the folder `appenddirname`. */
-  multiPartAof: both(7, 0),
+  multiPartAof: inBothProducts(7, 0),
   /** `rdbcompression lz4`, which compresses a snapshot as a whole. */
   lz4Snapshots: { valkey: [9, 2] },
 
   // Sentinel
 
   /** Older sentinels exit on `user` lines. They can only refuse a client everything, or nothing. */
-  sentinelAcl: both(6, 2),
+  sentinelAcl: inBothProducts(6, 2),
   /** `sentinel resolve-hostnames`. */
-  sentinelHostnames: both(6, 2),
+  sentinelHostnames: inBothProducts(6, 2),
   /** The event `+set` leaves out the value of `auth-pass`. */
-  sentinelRedactsPassword: both(7, 0),
+  sentinelRedactsPassword: inBothProducts(7, 0),
   /** A sentinel logs in with a new password at once. Older ones do so only when they connect again. */
-  sentinelReconnectsOnNewPassword: both(7, 0),
+  sentinelReconnectsOnNewPassword: inBothProducts(7, 0),
   /** SENTINEL PRIMARY, PRIMARIES and GET-PRIMARY-ADDR-BY-NAME. */
   sentinelPrimaryCommands: { valkey: [8, 0] },
   sentinelCoordinatedFailover: { valkey: [9, 0] },
@@ -62,20 +62,20 @@ const CAPABILITIES = {
   // Cluster
 
   /** `redis-cli --cluster`. */
-  cliCluster: both(5, 0),
+  cliCluster: inBothProducts(5, 0),
   /** `redis-cli --cluster` resolves host names. Older ones pass them on to CLUSTER MEET, which rejects them. */
-  cliClusterHostnames: both(7, 0),
+  cliClusterHostnames: inBothProducts(7, 0),
   /** `redis-cli --cluster` has the nodes meet the first one on its announced bus port. */
-  cliClusterBusPort: both(7, 0),
-  clusterAnnounceHostname: both(7, 0),
+  cliClusterBusPort: inBothProducts(7, 0),
+  clusterAnnounceHostname: inBothProducts(7, 0),
   clusterAnnounceClientIp: { valkey: [8, 0] },
   clusterAnnounceClientPort: { valkey: [9, 0] },
   /** A cluster bus without TLS has to be allowed by a setting. Release candidates of 8.12 call themselves 8.11. */
   clusterBusProtectedMode: { redis: [8, 11] },
   /** The lines of nodes.conf have fields such as `tls-port` and `shard-id`. */
-  nodesConfAuxFields: both(7, 2),
+  nodesConfAuxFields: inBothProducts(7, 2),
   /** SORT takes BY and GET patterns in a cluster if they have the hash tag of the key. */
-  taggedSortPatterns: both(7, 4),
+  taggedSortPatterns: inBothProducts(7, 4),
   /** A replica's election timer is reset when it gets another master (valkey#782). */
   resetsElectionTimer: { valkey: [8, 0] },
   /** A master votes in a manual failover however recently it has voted. */
@@ -84,7 +84,7 @@ const CAPABILITIES = {
   // Slots
 
   /** CLUSTER ADDSLOTSRANGE and DELSLOTSRANGE. */
-  slotRanges: both(7, 0),
+  slotRanges: inBothProducts(7, 0),
   /** CLUSTER SLOT-STATS. */
   slotStats: { redis: [8, 2], valkey: [8, 0] },
   /** CLUSTER SETSLOT is replicated before it is executed (valkey#445). */
@@ -104,7 +104,7 @@ const CAPABILITIES = {
   // Official images
 
   /** The entry point gives up root for `redis-sentinel` too, and is selective about the files that it takes over. */
-  selectiveEntryPoint: both(8, 0),
+  selectiveEntryPoint: inBothProducts(8, 0),
   bundledSearch: { redis: [8, 0] },
   /** The bundled search module no longer connects to the endpoints that nodes announce to clients. */
   searchIgnoresClientEndpoints: { redis: [8, 9] },
@@ -112,17 +112,20 @@ const CAPABILITIES = {
 
 export type ServerCapability = keyof typeof CAPABILITIES;
 
-type Server = ServerVersion | ReportedVersion;
+type VersionedServer = ServerVersion | ReportedVersion;
 
 /** Whether a server is known to have a capability. False if its version is unknown. */
-export const supports = (server: Server | undefined, capability: ServerCapability): boolean =>
+export const serverSupports = (server: VersionedServer | undefined, capability: ServerCapability): boolean =>
   hasCapability(server, capability) === true;
 
 /** Whether a server is known to be without a capability. Unlike `!supports(…)`, false if its version is unknown. */
-export const lacks = (server: Server | undefined, capability: ServerCapability): boolean =>
+export const serverLacks = (server: VersionedServer | undefined, capability: ServerCapability): boolean =>
   hasCapability(server, capability) === false;
 
-function hasCapability(server: Server | undefined, capability: ServerCapability): boolean | undefined {
+function hasCapability(
+  server: VersionedServer | undefined,
+  capability: ServerCapability,
+): boolean | undefined {
   const release = server && ('major' in server ? server : parseRelease(server.version));
   if (!server || !release) return undefined;
   const firstReleases: FirstReleases = CAPABILITIES[capability];

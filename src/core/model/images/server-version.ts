@@ -47,7 +47,7 @@ export function isVersionAtLeast(release: Release, major: number, minor: number)
   return release.major > major || (release.major === major && (release.minor ?? 0) >= minor);
 }
 
-export interface TaggedVersion extends ServerVersion {
+export interface ImageTagVersion extends ServerVersion {
   /** Whether the tag moves on to later minor releases, so that a machine may have any of them. */
   readonly isFloating: boolean;
 }
@@ -56,7 +56,7 @@ export interface TaggedVersion extends ServerVersion {
 const LAST_MINOR: Readonly<Record<string, number>> = { 2: 8, 3: 2, 4: 0, 5: 0, 6: 2, 7: 4 };
 
 /** The version that a pull of an image gives, as far as its tag tells. Undefined for a digest without a version. */
-export function versionInTag(reference: string): TaggedVersion | undefined {
+export function versionInImageTag(reference: string): ImageTagVersion | undefined {
   const [name = '', digest] = reference.split('@');
   const tag = /:([^:/]+)$/.exec(name)?.[1] ?? 'latest';
   // A variable that is not set decides the version, as in `7.${MINOR}`.

@@ -27,7 +27,7 @@ export function untestedVersionRemark(server: ServerVersion): Text | undefined {
 }
 
 /** A server that is newer than any tested one did not start. The same request can be repeated with another image. */
-export class UntestedVersion extends Failure {
+export class UntestedVersionFailure extends Failure {
   constructor(
     failure: Failure,
     remark: Text,
@@ -46,5 +46,5 @@ export class UntestedVersion extends Failure {
 /** The failure of a server to start from an image, with the advice to use a tested one if the server is newer. */
 export function withUntestedVersionAdvice(failure: Failure, image: string, server: ServerVersion): Failure {
   const remark = untestedVersionRemark(server);
-  return remark ? new UntestedVersion(failure, remark, image, testedImage(server)) : failure;
+  return remark ? new UntestedVersionFailure(failure, remark, image, testedImage(server)) : failure;
 }

@@ -3,12 +3,12 @@
  * hello messages of sentinels, whose sizes and rates are known.
  */
 
-import { commandCounts } from '../parse/client-list';
-import type { Info } from '../parse/info';
+import { parseCommandCounts } from '../parse/client-list';
+import type { InfoFields } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
 import { hostOf, sentinelNodes, sentinelViewsOf } from '../topology';
 
-export type WritesInRange = 'none' | 'possible' | 'certain';
+export type WriteLikelihood = 'none' | 'possible' | 'certain';
 
 export interface DiscardedRangeFacts {
   readonly bytes: number;
@@ -19,7 +19,7 @@ export interface DiscardedRangeFacts {
   /** `repl-ping-replica-period` */
   readonly pingSeconds: number;
   /** The reply of the master that wrote the range to INFO ALL; undefined if it has restarted since, or does not respond. */
-  readonly info: Info | undefined;
+  readonly info: InfoFields | undefined;
 }
 
 const PING_BYTES = 14;
@@ -44,17 +44,28 @@ const MAX_SPREAD_BYTES = 6;
 const MAX_DELETION_BYTES = 300;
 
 interface BackgroundTraffic {
-  readonly pings: number;
-  readonly hellos: number;
+  readonly pingCount: number;
+  readonly helloCount: number;
   readonly helloBytes: readonly [least: number, most: number];
 }
 
-export function writesInRange(topology: TopologySnapshot, facts: DiscardedRangeFacts): WritesInRange {
+export function likelihoodOfWritesInRange(
+  topology: TopologySnapshot,
+  facts: DiscardedRangeFacts,
+): WriteLikelihood {
   const { bytes, seconds, info } = facts;
-  const expectedTraffic = estimateBackgroundTraffic(topology, facts, seconds + detectionSeconds(topology));
+  const expectedTraffic = estimateBackgroundTraffic(
+    topology,
+    facts,
+    seconds + failureDetectionSeconds(topology),
+  );
   const maxTraffic = facts.wasLinkAlive
     ? expectedTraffic
-    : estimateBackgroundTraffic(topology, facts, seconds + detectionSeconds(topology) + REPL_TIMEOUT_SECONDS);
+    : estimateBackgroundTraffic(
+        topology,
+        facts,
+        seconds + failureDetectionSeconds(topology) + REPL_TIMEOUT_SECONDS,
+      );
   if (matchesBackgroundTraffic(bytes, expectedTraffic, MAX_SPREAD_BYTES)) return 'none';
   if (!info || hasOtherPublishers(info, sentinelNodes(topology).length)) return 'possible';
   const deletions = ['expired_keys', 'expired_subkeys', 'evicted_keys'].map((field) =>
@@ -63,14 +74,15 @@ export function writesInRange(topology: TopologySnapshot, facts: DiscardedRangeF
   const deletionBytes = deletions.reduce((sum, count) => sum + count * MAX_DELETION_BYTES, 0);
   // One digit that we have miscounted in a hello message must not turn into a verdict.
   const isWithinExpected =
-    (expectedTraffic.hellos > 0 || deletionBytes > 0) && bytes <= maxBytesOf(expectedTraffic) + deletionBytes;
+    (expectedTraffic.helloCount > 0 || deletionBytes > 0) &&
+    bytes <= maxBytesOf(expectedTraffic) + deletionBytes;
   return isWithinExpected || matchesBackgroundTraffic(bytes, maxTraffic, Number.POSITIVE_INFINITY)
     ? 'possible'
     : 'certain';
 }
 
 /** How long a master is silent before it is replaced, with a margin for the election. */
-function detectionSeconds({ nodes, spec }: TopologySnapshot): number {
+function failureDetectionSeconds({ nodes, spec }: TopologySnapshot): number {
   const timeoutsMs = nodes.flatMap(sentinelViewsOf).map(({ downAfterMs }) => downAfterMs);
   return (
     Math.max(
@@ -89,9 +101,9 @@ function estimateBackgroundTraffic(
   seconds: number,
 ): BackgroundTraffic {
   return {
-    pings: Math.floor(seconds / pingSeconds) + 1,
+    pingCount: Math.floor(seconds / pingSeconds) + 1,
     // After a failover, each sentinel sends one ahead of time.
-    hellos: sentinelNodes(topology).length * (Math.floor(seconds / HELLO_INTERVAL_SECONDS) + 2),
+    helloCount: sentinelNodes(topology).length * (Math.floor(seconds / HELLO_INTERVAL_SECONDS) + 2),
     helloBytes: helloBytesOf(topology),
   };
 }
@@ -123,18 +135,18 @@ function helloBytesOf(topology: TopologySnapshot): BackgroundTraffic['helloBytes
   return views.length > 0 ? [sizeWith(Math.min), sizeWith(Math.max)] : [120, 300];
 }
 
-const maxBytesOf = ({ pings, hellos, helloBytes: [, most] }: BackgroundTraffic): number =>
-  pings * PING_BYTES + hellos * most + Math.max(...EXTRA_BYTES);
+const maxBytesOf = ({ pingCount, helloCount, helloBytes: [, most] }: BackgroundTraffic): number =>
+  pingCount * PING_BYTES + helloCount * most + Math.max(...EXTRA_BYTES);
 
 function matchesBackgroundTraffic(bytes: number, background: BackgroundTraffic, maxSpread: number): boolean {
   const [least, most] = background.helloBytes;
-  for (let pings = 0; pings <= background.pings && pings * PING_BYTES <= bytes; pings++)
+  for (let pings = 0; pings <= background.pingCount && pings * PING_BYTES <= bytes; pings++)
     for (const extra of EXTRA_BYTES) {
       const rest = bytes - pings * PING_BYTES - extra;
       const hellos = Math.ceil(rest / most);
       if (
         rest >= 0 &&
-        hellos <= background.hellos &&
+        hellos <= background.helloCount &&
         hellos * least <= rest &&
         hellos * (most - least) <= maxSpread
       )
@@ -144,8 +156,8 @@ function matchesBackgroundTraffic(bytes: number, background: BackgroundTraffic, 
 }
 
 /** Messages are replicated too, except in a cluster. A replica gets each hello message twice: directly, and from its master. */
-function hasOtherPublishers(info: Info, sentinels: number): boolean {
-  const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
+function hasOtherPublishers(info: InfoFields, sentinels: number): boolean {
+  const calls = (command: string): number => parseCommandCounts(info).get(command)?.done ?? 0;
   const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_INTERVAL_SECONDS) + 10);
   return info.get('cluster_enabled') !== '1' && calls('publish') + calls('spublish') > hellos;
 }

@@ -19,7 +19,7 @@ export type DataLoss = {
       readonly wasRequested?: boolean | undefined;
       /** Set if this record only proves that the node took no writes between a restart and its demotion. */
       readonly wasIdleAfterRestart?: boolean | undefined;
-    } & Takeover)
+    } & TakeoverLoss)
   | ({
       readonly kind: 'crashed';
       /**
@@ -27,7 +27,7 @@ export type DataLoss = {
        * replaced.
        */
       readonly wasSplit?: boolean | undefined;
-    } & Takeover)
+    } & TakeoverLoss)
   | { readonly kind: 'restartedStale'; readonly writes: WriteCount }
   | {
       readonly kind: 'restartedEmpty';
@@ -37,7 +37,7 @@ export type DataLoss = {
     }
 );
 
-interface Takeover {
+interface TakeoverLoss {
   readonly heir: string;
   readonly writes: WriteCount;
   /** Set if only the size of the lost part of the replication stream is known. `writes` then only says whether it had any. */
@@ -66,16 +66,17 @@ function precisionOf(loss: DataLoss): number {
 
 /** A score that is higher for the more detailed of two records of a loss. */
 export function lossDetailScore(loss: DataLoss): number {
-  const facts = loss.kind === 'discarded' ? [true, loss.hasOverflowed, loss.wasRequested] : [];
-  return precisionOf(loss) * 10 + [...facts, backupNameOf(loss)].filter(Boolean).length;
+  const detailFlags = loss.kind === 'discarded' ? [true, loss.hasOverflowed, loss.wasRequested] : [];
+  return precisionOf(loss) * 10 + [...detailFlags, backupNameOf(loss)].filter(Boolean).length;
 }
 
 /** Merges two records of the same loss. */
-export function mergeLosses(known: DataLoss, incoming: DataLoss): DataLoss {
-  const [better, other] = precisionOf(incoming) > precisionOf(known) ? [incoming, known] : [known, incoming];
-  if (!('heir' in better && 'heir' in other)) return { ...better, at: known.at };
+export function mergeLosses(existing: DataLoss, incoming: DataLoss): DataLoss {
+  const [better, other] =
+    precisionOf(incoming) > precisionOf(existing) ? [incoming, existing] : [existing, incoming];
+  if (!('heir' in better && 'heir' in other)) return { ...better, at: existing.at };
   const { writes, bytes } = better;
-  const merged = { at: known.at, writes, bytes, backup: better.backup ?? other.backup };
+  const merged = { at: existing.at, writes, bytes, backup: better.backup ?? other.backup };
   if (other.kind !== 'discarded') return { ...better, ...merged };
   // A master that was first taken for crashed has turned out to have stayed a master beside its successor.
   if (better.kind !== 'discarded') return { ...other, ...merged };

@@ -4,7 +4,12 @@ import type { Backup } from '../backup';
 import { endOfStream, type StreamPosition } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
 import { dataNodes, findNodeAt, mastersOf, observedRole } from '../topology';
-import { type FailedResync, knownForks, type LoggedPromotion, type ReplicationLogs } from './replication-log';
+import {
+  type FailedResync,
+  type LoggedPromotion,
+  type ReplicationLogs,
+  streamForksInLogsAndInfo,
+} from './replication-log';
 import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
 /** A part of a master's stream that the master which replaced it does not have. Nodes are given by id. */
@@ -31,14 +36,14 @@ const LINK_LOSS_TOLERANCE_MS = 1000;
  * Whether the successor heard from the master until their link ended. Otherwise, the range may have begun long before
  * that.
  */
-export const wasLinkAlive = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
+export const wasLinkAliveUntilLost = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
   logs
     .get(node)
     ?.replicaLostTimes.some(
       (at) => Math.abs(at - (promotion?.linkLostAt ?? Number.NaN)) <= LINK_LOSS_TOLERANCE_MS,
     ) === true;
 
-interface Divergence {
+interface StreamDivergence {
   readonly heir: string;
   readonly after: number;
 }
@@ -55,14 +60,17 @@ export function findDiscardedRanges(
   logs: ReplicationLogs,
   backups: readonly Backup[],
 ): DiscardedRange[] {
-  const history = { topology, logs, forks: knownForks(topology, logs) };
+  const history = { topology, logs, forks: streamForksInLogsAndInfo(topology, logs) };
   const topologyBackups = backups.filter((backup) => backup.topology.id === topology.id);
   const ranges = [
     ...[...logs].flatMap(([node, { failedResyncs }]) =>
       failedResyncs.flatMap((one) => rangeInLog(history, node, one) ?? []),
     ),
     ...topologyBackups.flatMap((backup) => rangeInBackup(history, backup) ?? []),
-  ].filter(({ after, end }) => after < end.offset && (closestMaster(history, end)?.after ?? 0) < end.offset);
+  ].filter(
+    ({ after, end }) =>
+      after < end.offset && (divergenceFromClosestMaster(history, end)?.after ?? 0) < end.offset,
+  );
   return [...Map.groupBy(ranges, ({ end }) => end.replicationId).values()].map(mergeRanges);
 }
 
@@ -101,41 +109,44 @@ function rangeInBackup(history: StreamHistory, backup: Backup): DiscardedRange |
 const promotionAt = (
   { forks }: StreamHistory,
   end: StreamPosition,
-  { after }: Divergence,
+  { after }: StreamDivergence,
 ): StreamHistory['forks'][number] | undefined =>
   forks.find(({ parent }) => parent.offset === after && lastSharedOffset(end, parent, forks) === after);
 
 /** Where the master that refused to continue from a position had left that stream; without such a refusal, today's master. */
-function findDivergence(history: StreamHistory, position: StreamPosition): Divergence | undefined {
+function findDivergence(history: StreamHistory, position: StreamPosition): StreamDivergence | undefined {
   const { logs, forks } = history;
   const divergences = [...logs].flatMap(([refusingNode, { refusals }]) =>
-    refusals.flatMap((refusal): Partial<Divergence>[] => {
+    refusals.flatMap((refusal): Partial<StreamDivergence>[] => {
       if (refusal.kind === 'otherId') {
-        if (refusal.askedId !== position.replicationId) return [];
+        if (refusal.requestedId !== position.replicationId) return [];
         // A replica refuses its own replicas too, so the successor is the node that began the stream.
         const successor =
-          forks.find(({ replicationId }) => replicationId === refusal.ownId)?.node ?? refusingNode;
-        const after = lastSharedOffset(position, endOfStream(refusal.ownId), forks);
+          forks.find(({ replicationId }) => replicationId === refusal.masterId)?.node ?? refusingNode;
+        const after = lastSharedOffset(position, endOfStream(refusal.masterId), forks);
         return [after === undefined ? {} : { heir: successor, after }];
       }
-      const { askedOffset, lastOffset } = refusal;
+      const { requestedOffset, lastOffset } = refusal;
       const isForkOfRefusingNode = ({ node, parent }: StreamFork): boolean =>
         node === refusingNode &&
         parent.replicationId === position.replicationId &&
         parent.offset === lastOffset;
-      return askedOffset === position.offset && forks.some(isForkOfRefusingNode)
+      return requestedOffset === position.offset && forks.some(isForkOfRefusingNode)
         ? [{ heir: refusingNode, after: lastOffset }]
         : [];
     }),
   );
   // A refusal by a master of unknown descent proves nothing: it may have restarted with all of the data.
   return divergences.length > 0
-    ? divergences.find((one): one is Divergence => one.heir !== undefined)
-    : closestMaster(history, position);
+    ? divergences.find((one): one is StreamDivergence => one.heir !== undefined)
+    : divergenceFromClosestMaster(history, position);
 }
 
 /** The responding master that has the largest part of the stream that leads up to a position. */
-function closestMaster({ topology, forks }: StreamHistory, position: StreamPosition): Divergence | undefined {
+function divergenceFromClosestMaster(
+  { topology, forks }: StreamHistory,
+  position: StreamPosition,
+): StreamDivergence | undefined {
   return mastersOf(topology)
     .flatMap((master) => {
       // Its reply may be older than the position, so it counts as having all of its own stream.

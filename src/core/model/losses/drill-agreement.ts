@@ -5,7 +5,7 @@ import type { DataLoss } from './data-loss';
  * Whether a loss during a drill is none, because the drill's clients have found all their acknowledged writes. A master that
  * wakes up still runs the commands of clients that have given up on it, and servers cannot tell those from acknowledged ones.
  */
-export function contradictsDrill(loss: DataLoss, { felt, programs = [] }: DrillReport): boolean {
+export function isLossDisprovedByDrill(loss: DataLoss, { felt, programs = [] }: DrillReport): boolean {
   const hasLostNothing =
     felt.every(({ lost }) => lost === 0) &&
     programs.every(({ lostWrites, possiblyLostWrites }) => !lostWrites && !possiblyLostWrites);

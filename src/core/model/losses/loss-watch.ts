@@ -1,8 +1,8 @@
 import type { Backup } from '../backup';
 import type { StreamPosition } from '../copies/copy';
 import { forkPositionOf } from '../copies/running-copy';
-import { hasProcess } from '../node-presence';
-import { areSeparated } from '../observed/partition';
+import { isRunningOrPaused } from '../node-presence';
+import { areSeparatedByPartition } from '../observed/partition';
 import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
 import { dataNodes, masterChosenBySentinels } from '../topology';
 import type { WriteCount } from '../write-count';
@@ -29,7 +29,7 @@ interface TrackedStream {
   /** For how long we have not polled the topology since the last reply, ms. */
   unwatchedMs: number;
   /** The writes that its backlog shows for the time before polling began. */
-  backlogCount?: CountedWrites;
+  backlogCount?: BacklogWriteCount;
   /** The node that was last seen to continue this stream as master. */
   heir?: Successor | undefined;
   /** Set once the process is gone. With `clean`, it had waited for its replicas. */
@@ -39,18 +39,18 @@ interface TrackedStream {
     readonly at: number;
     readonly id: string;
     readonly isFull: boolean;
-    readonly unseenWrites: number;
+    readonly unobservedWrites: number;
   };
 }
 
 /** How many writes a master has run between an offset and a later position. */
-export interface CountedWrites {
+export interface BacklogWriteCount {
   readonly after: number;
   readonly end: StreamPosition;
   readonly count: number;
 }
 
-type Crash = Extract<DataLoss, { kind: 'crashed' }>;
+type CrashLoss = Extract<DataLoss, { kind: 'crashed' }>;
 
 interface Successor {
   readonly stream: TrackedStream;
@@ -59,7 +59,7 @@ interface Successor {
 }
 
 /** The facts that the store knows besides the topology. */
-export interface LossContext {
+export interface LossTrackingContext {
   /** ms since 1970 */
   readonly now: number;
   readonly backups: readonly Backup[];
@@ -110,7 +110,7 @@ const backupOfNode = (backups: readonly Backup[], node: string, since: number): 
 function exitOf(node: NodeSnapshot): TrackedStream['exit'] {
   const { container, answer } = node;
   if (!container) return answer.kind === 'unreachable' && answer.reason === 'refused' ? 'unknown' : undefined;
-  if (hasProcess(node)) return undefined;
+  if (isRunningOrPaused(node)) return undefined;
   return /^\w+ \(0\)/.test(container.status) ? 'clean' : 'unknown';
 }
 
@@ -122,14 +122,14 @@ export class LossTracker {
   /** The present stream of each node. */
   readonly #streams = new Map<string, TrackedStream>();
   /** The streams of masters that have ended, until it is clear what became of their data. */
-  readonly #ended = new Set<TrackedStream>();
+  readonly #endedStreams = new Set<TrackedStream>();
   /** The masters that another node has taken over from while they were down. */
-  readonly #replaced = new Set<string>();
+  readonly #replacedMasterIds = new Set<string>();
   /**
    * By node id, the losses of crashed masters that have not copied their successors yet. A start may still back them
    * up.
    */
-  readonly #crashes = new Map<string, Crash>();
+  readonly #crashLossesByNode = new Map<string, CrashLoss>();
   #polledAt: number | undefined;
 
   /**
@@ -139,15 +139,21 @@ export class LossTracker {
   onSnapshot(
     snapshot: TopologySnapshot,
     isPoll: boolean,
-    context: LossContext,
-  ): { losses: DataLoss[]; soleWrites: Map<string, WriteCount> } {
+    context: LossTrackingContext,
+  ): { losses: DataLoss[]; unreplicatedWrites: Map<string, WriteCount> } {
     const { now } = context;
-    const running = snapshot.runningOperations?.filter(({ endedAt }) => endedAt === undefined) ?? [];
-    const replacesData = running.some(({ effects }) => effects.loads || effects.removesAll);
+    const unfinishedOperations =
+      snapshot.runningOperations?.filter(({ endedAt }) => endedAt === undefined) ?? [];
+    const replacesData = unfinishedOperations.some(({ effects }) => effects.loads || effects.removesAll);
     if (replacesData || snapshot.unfinishedRestore || snapshot.state === 'creating') {
-      for (const collection of [this.#streams, this.#ended, this.#replaced, this.#crashes])
+      for (const collection of [
+        this.#streams,
+        this.#endedStreams,
+        this.#replacedMasterIds,
+        this.#crashLossesByNode,
+      ])
         collection.clear();
-      return { losses: [], soleWrites: new Map() };
+      return { losses: [], unreplicatedWrites: new Map() };
     }
     const pollGapMs = now - (this.#polledAt ?? now);
     if (isPoll) this.#polledAt = now;
@@ -158,32 +164,33 @@ export class LossTracker {
       const stream = this.#streams.get(node.id);
       if (stream && !stream.exit && node.answer.kind === 'data')
         stream.isCutOff = dataNodes(snapshot).some(
-          (other) => other.shard === node.shard && areSeparated(snapshot, node, other),
+          (other) => other.shard === node.shard && areSeparatedByPartition(snapshot, node, other),
         );
     }
-    if (!isPoll) this.#dropAbsent(snapshot);
-    const soleWrites = this.#countSoleWrites(snapshot);
+    if (!isPoll) this.#dropStreamsOfAbsentNodes(snapshot);
+    const unreplicatedWrites = this.#countUnreplicatedWrites(snapshot);
     // An operation passes through states that look like a loss, and may yet make a backup.
-    if (running.length > 0) return { losses: [], soleWrites };
-    const losses = [...this.#ended].flatMap((one) => this.#resolveEndedStream(one, snapshot, context));
-    return { losses: [...losses, ...this.#backedUpCrashes(context)], soleWrites };
+    if (unfinishedOperations.length > 0) return { losses: [], unreplicatedWrites };
+    const losses = [...this.#endedStreams].flatMap((one) => this.#resolveEndedStream(one, snapshot, context));
+    return { losses: [...losses, ...this.#backedUpCrashes(context)], unreplicatedWrites };
   }
 
   /** Reports the loss of a crashed master once more if its data was backed up before it copied its successor. */
-  #backedUpCrashes({ backups }: LossContext): DataLoss[] {
-    return [...this.#crashes.values()].flatMap((crash) => {
+  #backedUpCrashes({ backups }: LossTrackingContext): DataLoss[] {
+    return [...this.#crashLossesByNode.values()].flatMap((crash) => {
       const backup = backupOfNode(backups, crash.node, crash.at);
       const currentStream = this.#streams.get(crash.node);
       const replication = currentStream?.id === crash.stream ? undefined : currentStream?.reply.replication;
       if (backup || (replication?.role === 'replica' && replication.link === 'up'))
-        this.#crashes.delete(crash.node);
+        this.#crashLossesByNode.delete(crash.node);
       return backup ? [{ ...crash, backup }] : [];
     });
   }
 
-  setBacklogCount(counted: CountedWrites): void {
+  setBacklogCount(backlogCount: BacklogWriteCount): void {
     for (const stream of this.#streams.values())
-      if (stream.wasMaster && stream.id === counted.end.replicationId) stream.backlogCount = counted;
+      if (stream.wasMaster && stream.id === backlogCount.end.replicationId)
+        stream.backlogCount = backlogCount;
   }
 
   #trackNode(node: NodeSnapshot, now: number): void {
@@ -198,15 +205,15 @@ export class LossTracker {
     if (!counters || counters === tracked?.counters) return;
     const isSameProcess = tracked?.reply.server.runId === server.runId;
     // Of a process that we did not see start, all that is known is whether it has ever written.
-    const sinceStart = tracked || counters.commands === 0 ? counters.commands : undefined;
+    const writesSinceStart = tracked || counters.commands === 0 ? counters.commands : undefined;
     const writes = isSameProcess
       ? writesBetween(tracked.counters, counters)
-      : (sinceStart ?? Number.POSITIVE_INFINITY);
+      : (writesSinceStart ?? Number.POSITIVE_INFINITY);
     const hasReplicas = Boolean(replication.replicas?.length);
-    if (hasReplicas || replication.role === 'replica') this.#replaced.delete(node.id);
+    if (hasReplicas || replication.role === 'replica') this.#replacedMasterIds.delete(node.id);
     if (isSameProcess && tracked.id === replication.replicationId) {
-      if (tracked.exit) this.#ended.delete(tracked);
-      tracked.history.add(counters.offset, writes, () => this.#offsetsIn(tracked));
+      if (tracked.exit) this.#endedStreams.delete(tracked);
+      tracked.history.add(counters.offset, writes, () => this.#followerOffsetsIn(tracked));
       if (writes > 0) tracked.lastWriteWindow = [tracked.reply.at, answer.at];
       Object.assign(tracked, { reply: answer, counters, unwatchedMs: 0, exit: undefined });
       tracked.hadReplicas ||= hasReplicas;
@@ -215,9 +222,14 @@ export class LossTracker {
     const continuesStream = isSameProcess && replication.former?.id === tracked.id;
     if (tracked && !isSameProcess) this.#markExited(tracked, 'unknown');
     else if (tracked?.wasMaster && !continuesStream && replication.role === 'replica') {
-      const unseenWrites = isMaster(tracked) ? writes : 0;
-      tracked.resync = { at: now, id: replication.replicationId, isFull: !replication.former, unseenWrites };
-      this.#ended.add(tracked);
+      const unobservedWrites = isMaster(tracked) ? writes : 0;
+      tracked.resync = {
+        at: now,
+        id: replication.replicationId,
+        isFull: !replication.former,
+        unobservedWrites,
+      };
+      this.#endedStreams.add(tracked);
     }
     this.#streams.set(node.id, {
       node: node.id,
@@ -235,19 +247,19 @@ export class LossTracker {
 
   #markExited(stream: TrackedStream, exit: TrackedStream['exit']): void {
     if (!exit) return;
-    if (!stream.exit && stream.wasMaster) this.#ended.add(stream);
+    if (!stream.exit && stream.wasMaster) this.#endedStreams.add(stream);
     if (stream.exit !== 'clean') stream.exit = exit;
   }
 
   /** A node that has left the topology has not crashed, unless its container is missing. */
-  #dropAbsent({ nodes, missing }: TopologySnapshot): void {
+  #dropStreamsOfAbsentNodes({ nodes, missing }: TopologySnapshot): void {
     for (const [id, stream] of this.#streams) {
       if (missing?.nodes.some((node) => node.id === id)) this.#markExited(stream, 'unknown');
       else if (!nodes.some((node) => node.id === id)) this.#streams.delete(id);
     }
   }
 
-  #offsetsIn({ id, heir: successor }: TrackedStream): number[] {
+  #followerOffsetsIn({ id, heir: successor }: TrackedStream): number[] {
     const followers = [...this.#streams.values()].filter((other) => other.id === id);
     return [...followers.map(({ history }) => history.offset), ...(successor ? [successor.offset] : [])];
   }
@@ -256,14 +268,14 @@ export class LossTracker {
   #findSuccessors(): Map<string, Successor> {
     const successors = new Map<string, Successor>();
     for (const stream of this.#streams.values()) {
-      const origin = isMaster(stream) && forkPointOf(stream);
-      if (origin && origin.offset > (successors.get(origin.replicationId)?.offset ?? -1))
-        successors.set(origin.replicationId, { stream, offset: origin.offset });
+      const forkPoint = isMaster(stream) && forkPointOf(stream);
+      if (forkPoint && forkPoint.offset > (successors.get(forkPoint.replicationId)?.offset ?? -1))
+        successors.set(forkPoint.replicationId, { stream, offset: forkPoint.offset });
     }
     return successors;
   }
 
-  #countSoleWrites(snapshot: TopologySnapshot): Map<string, WriteCount> {
+  #countUnreplicatedWrites(snapshot: TopologySnapshot): Map<string, WriteCount> {
     const counts = new Map<string, WriteCount>();
     const successors = this.#findSuccessors();
     for (const stream of this.#streams.values()) {
@@ -273,7 +285,7 @@ export class LossTracker {
       const isSuccessorReplicaAgain =
         stream.heir && this.#streams.get(stream.heir.stream.node)?.id === stream.id;
       stream.heir = successors.get(stream.id) ?? (isSuccessorReplicaAgain ? undefined : stream.heir);
-      const isReplaced = this.#replaced.has(stream.node) && snapshot.shape !== 'cluster';
+      const isReplaced = this.#replacedMasterIds.has(stream.node) && snapshot.shape !== 'cluster';
       const writes = stream.heir
         ? writesMissingFrom(stream.heir, stream)
         : isReplaced && stream.history.totalWrites;
@@ -283,13 +295,17 @@ export class LossTracker {
     return counts;
   }
 
-  #resolveEndedStream(stream: TrackedStream, snapshot: TopologySnapshot, context: LossContext): DataLoss[] {
+  #resolveEndedStream(
+    stream: TrackedStream,
+    snapshot: TopologySnapshot,
+    context: LossTrackingContext,
+  ): DataLoss[] {
     const verdict = stream.resync
       ? this.#lossAfterResync(stream, stream.resync, snapshot, context)
       : this.#lossAfterExit(stream, snapshot, context);
     if (verdict === 'open') return [];
-    this.#ended.delete(stream);
-    if (verdict?.kind === 'crashed') this.#crashes.set(verdict.node, verdict);
+    this.#endedStreams.delete(stream);
+    if (verdict?.kind === 'crashed') this.#crashLossesByNode.set(verdict.node, verdict);
     return verdict ? [verdict] : [];
   }
 
@@ -298,30 +314,36 @@ export class LossTracker {
     stream: TrackedStream,
     resync: NonNullable<TrackedStream['resync']>,
     { shape, runningOperations }: TopologySnapshot,
-    { now, backups }: LossContext,
+    { now, backups }: LossTrackingContext,
   ): DataLoss | 'open' | undefined {
     const { node, history, reply, lastWriteWindow } = stream;
     const source = this.#streams.values().find(({ id, wasMaster }) => wasMaster && id === resync.id);
     if (!source && now - resync.at <= POLL_GAP_TOLERANCE_MS) return 'open';
-    const origin = source && forkPointOf(source);
+    const forkPoint = source && forkPointOf(source);
     const successor =
-      source && origin?.replicationId === stream.id ? { stream: source, offset: origin.offset } : stream.heir;
+      source && forkPoint?.replicationId === stream.id
+        ? { stream: source, offset: forkPoint.offset }
+        : stream.heir;
     // In a cluster, a master without replicas becomes one itself when it has handed over its slots.
-    const wasAlone = !stream.hadReplicas && resync.isFull && shape !== 'cluster' && reply.server.keys > 0;
+    const hadUnreplicatedKeys =
+      !stream.hadReplicas && resync.isFull && shape !== 'cluster' && reply.server.keys > 0;
     const newMasterStream = source ?? successor?.stream;
-    const observedWrites = successor ? writesMissingFrom(successor, stream) : wasAlone && history.totalWrites;
+    const observedWrites = successor
+      ? writesMissingFrom(successor, stream)
+      : hadUnreplicatedKeys && history.totalWrites;
     if (!observedWrites || !newMasterStream) return undefined;
     if (observedWrites.least === 0) {
       const isOurSwitch = runningOperations?.some(({ effects }) => effects.switches?.includes(node));
-      const mayHaveUnseenWrites =
-        successor && history.offset < successor.offset && isWriting(stream) && resync.unseenWrites > 0;
-      const isInDoubt =
-        mayHaveUnseenWrites || (successor && observedWrites.most > 0 && Number.isFinite(observedWrites.most));
-      if (!isInDoubt || isOurSwitch || !resync.isFull || stream.unwatchedMs > 0) return undefined;
+      const mayHaveUnobservedWrites =
+        successor && history.offset < successor.offset && isWriting(stream) && resync.unobservedWrites > 0;
+      const mayHaveLostWrites =
+        mayHaveUnobservedWrites ||
+        (successor && observedWrites.most > 0 && Number.isFinite(observedWrites.most));
+      if (!mayHaveLostWrites || isOurSwitch || !resync.isFull || stream.unwatchedMs > 0) return undefined;
     }
     const writes = toWriteCount({
       least: observedWrites.least,
-      most: observedWrites.most + resync.unseenWrites,
+      most: observedWrites.most + resync.unobservedWrites,
     });
     const loss = { node, stream: stream.id, at: resync.at, heir: newMasterStream.node, writes };
     return {
@@ -335,7 +357,7 @@ export class LossTracker {
   #lossAfterExit(
     stream: TrackedStream,
     snapshot: TopologySnapshot,
-    { now, drills }: LossContext,
+    { now, drills }: LossTrackingContext,
   ): DataLoss | 'open' | undefined {
     const { node, history } = stream;
     const successor = this.#findSuccessors().get(stream.id);
@@ -345,11 +367,11 @@ export class LossTracker {
     if (this.#streams.values().some(hasMoreWrites)) return 'open';
     const loss = { node, stream: stream.id, at: now };
     if (successor && successor.stream.node !== node) {
-      this.#replaced.add(node);
+      this.#replacedMasterIds.add(node);
       const { least } = writesMissingFrom(successor, stream);
-      const isInDoubt =
+      const mayHaveLostWrites =
         stream.exit !== 'clean' && isWriting(stream) && !drills.some((one) => one.node === node);
-      return least > 0 || isInDoubt
+      return least > 0 || mayHaveLostWrites
         ? {
             kind: 'crashed',
             ...loss,
@@ -372,8 +394,9 @@ export class LossTracker {
     }
     // A snapshot tells where in which stream it was taken. An append-only file goes on from there.
     const loadedStreamId = forkPointOf(restarted)?.replicationId;
-    const isOlder = loadedStreamId !== undefined && loadedStreamId === forkPointOf(stream)?.replicationId;
-    if (restarted.reply.server.appendOnlyFile || !(successor || isOlder)) return undefined;
+    const loadedOlderSnapshot =
+      loadedStreamId !== undefined && loadedStreamId === forkPointOf(stream)?.replicationId;
+    if (restarted.reply.server.appendOnlyFile || !(successor || loadedOlderSnapshot)) return undefined;
     const { least } = successor ? history.writesAfter(successor.offset) : history.totalWrites;
     if (least === 0 && stream.counters.changes === 0) return undefined;
     return { kind: 'restartedStale', ...loss, writes: { least: Math.max(least, 1) } };

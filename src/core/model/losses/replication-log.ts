@@ -3,7 +3,7 @@
 import type { StreamPosition } from '../copies/copy';
 import type { ServerLogEntry } from '../observed/evidence/log';
 import type { TopologySnapshot } from '../snapshot';
-import { forksInReplies, type StreamFork } from './stream-forks';
+import { type StreamFork, streamForksInInfo } from './stream-forks';
 
 export interface LoggedPromotion extends Omit<StreamFork, 'node'> {
   readonly at: number;
@@ -35,15 +35,15 @@ export interface FailedResync {
 }
 
 /** The start of a server that has been a master ever since. */
-export interface MasterStart {
+export interface LoggedMasterStart {
   readonly at: number;
   readonly loaded: 'nothing' | 'snapshot' | 'appendOnlyFile';
 }
 
 /** The reason that a master gave for refusing a partial resynchronization. */
-export type PsyncRefusal = { readonly start: MasterStart | undefined } & (
-  | { readonly kind: 'tooFar'; readonly askedOffset: number; readonly lastOffset: number }
-  | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string }
+export type PsyncRefusal = { readonly start: LoggedMasterStart | undefined } & (
+  | { readonly kind: 'tooFar'; readonly requestedOffset: number; readonly lastOffset: number }
+  | { readonly kind: 'otherId'; readonly requestedId: string; readonly masterId: string }
 );
 
 export interface ReplicationLog {
@@ -53,7 +53,7 @@ export interface ReplicationLog {
   /** When it noticed that the link to a replica was gone. */
   readonly replicaLostTimes: readonly number[];
   /** When it synchronized as a replica. */
-  readonly linkTimes: readonly number[];
+  readonly syncTimes: readonly number[];
   /** The time of its first line. It tells nothing of what happened before. */
   readonly beginsAt: number;
 }
@@ -82,7 +82,7 @@ const LINE_PATTERNS = {
 } as const;
 
 /** Finds the lines that matter among thousands, before they are parsed. */
-export const REPLICATION_LINE = new RegExp(
+export const REPLICATION_LOG_LINE = new RegExp(
   Object.values(LINE_PATTERNS)
     .map(({ source }) => source.replace(/^\^/, ''))
     .join('|'),
@@ -98,7 +98,7 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
   let linkedAt: number | undefined;
   let hadLoadedKeys = false;
   let promotion: LoggedPromotion | undefined;
-  let start: MasterStart | undefined;
+  let start: LoggedMasterStart | undefined;
   let linkLostAt: number | undefined;
   let isElected = false;
   let wasMaster = false;
@@ -130,12 +130,12 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
     if (askedOffset)
       refusals.push({
         kind: 'tooFar',
-        askedOffset: Number(askedOffset) - 1,
+        requestedOffset: Number(askedOffset) - 1,
         lastOffset: Number(lastOffset) - 1,
         start,
       });
     const [askedId, ownId] = matchGroups(LINE_PATTERNS.otherId) ?? [];
-    if (askedId && ownId) refusals.push({ kind: 'otherId', askedId, ownId, start });
+    if (askedId && ownId) refusals.push({ kind: 'otherId', requestedId: askedId, masterId: ownId, start });
     const [host, port] = matchGroups(LINE_PATTERNS.connecting) ?? [];
     if (host) {
       if (host !== master?.[0] || Number(port) !== master[1]) linkedAt = undefined;
@@ -173,7 +173,7 @@ export function parseReplicationLog(entries: readonly ServerLogEntry[]): Replica
     }
   }
   const beginsAt = entries[0]?.at ?? Number.POSITIVE_INFINITY;
-  return { promotions, failedResyncs, refusals, replicaLostTimes, linkTimes, beginsAt };
+  return { promotions, failedResyncs, refusals, replicaLostTimes, syncTimes: linkTimes, beginsAt };
 }
 
 /** The replication id of the master that refused to continue from a position in a stream that it did not know. */
@@ -185,18 +185,22 @@ export const refusingStreamIds = (
   refusals: readonly PsyncRefusal[],
   { replicationId }: StreamPosition,
 ): string[] =>
-  refusals.flatMap((one) => (one.kind === 'otherId' && one.askedId === replicationId ? one.ownId : []));
+  refusals.flatMap((one) =>
+    one.kind === 'otherId' && one.requestedId === replicationId ? one.masterId : [],
+  );
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */
-export function knownForks(
+export function streamForksInLogsAndInfo(
   topology: TopologySnapshot,
   logs: ReplicationLogs,
 ): (StreamFork & Partial<LoggedPromotion>)[] {
-  const logged = [...logs].flatMap(([node, { promotions }]) => promotions.map((one) => ({ ...one, node })));
+  const loggedForks = [...logs].flatMap(([node, { promotions }]) =>
+    promotions.map((one) => ({ ...one, node })),
+  );
   const isLogged = (fork: StreamFork): boolean =>
-    logged.some(({ replicationId }) => replicationId === fork.replicationId);
+    loggedForks.some(({ replicationId }) => replicationId === fork.replicationId);
   return [
-    ...logged.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),
-    ...forksInReplies(topology).filter((fork) => !isLogged(fork)),
+    ...loggedForks.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),
+    ...streamForksInInfo(topology).filter((fork) => !isLogged(fork)),
   ];
 }

@@ -31,7 +31,7 @@ export function lossesAfterRestart(
 }
 
 /** A master has restarted with less than a replica had, which has then copied it. Times are the server's. */
-export interface Rollback {
+export interface RestartRollback {
   readonly loss: Extract<DataLoss, { kind: 'restartedEmpty' | 'restartedStale' }>;
   readonly replica: string;
   /** How far that replica had come in the lost stream. */
@@ -44,29 +44,31 @@ export interface Rollback {
 }
 
 /** One for each replica. A master that loads an append-only file refuses its replicas too, but has all of its data. */
-export function rollbacksIn(logs: ReplicationLogs): Rollback[] {
+export function rollbacksIn(logs: ReplicationLogs): RestartRollback[] {
   const refusals = [...logs].flatMap(([node, log]) => log.refusals.map((one) => ({ ...one, node })));
   return [...logs].flatMap(([replica, { failedResyncs }]) =>
-    failedResyncs.flatMap(({ at, position, wasMaster, linkedAt, hadLoadedKeys = false }): Rollback[] => {
-      if (wasMaster || linkedAt === undefined) return [];
-      const refusal = refusals.find(
-        ({ start, ...candidate }) =>
-          start &&
-          start.at > linkedAt &&
-          start.at <= at &&
-          start.loaded !== 'appendOnlyFile' &&
-          (candidate.kind === 'tooFar'
-            ? candidate.askedOffset === position.offset
-            : candidate.askedId === position.replicationId),
-      );
-      if (!refusal) return [];
-      const lossBase = { node: refusal.node, stream: position.replicationId, at };
-      const loss: Rollback['loss'] =
-        refusal.start?.loaded === 'nothing'
-          ? { kind: 'restartedEmpty', ...lossBase, isEverywhere: false }
-          : { kind: 'restartedStale', ...lossBase, writes: { least: 0 } };
-      const bytes = refusal.kind === 'tooFar' ? refusal.askedOffset - refusal.lastOffset : undefined;
-      return [{ loss, replica, offset: position.offset, linkedAt, hadLoadedKeys, bytes }];
-    }),
+    failedResyncs.flatMap(
+      ({ at, position, wasMaster, linkedAt, hadLoadedKeys = false }): RestartRollback[] => {
+        if (wasMaster || linkedAt === undefined) return [];
+        const refusal = refusals.find(
+          ({ start, ...candidate }) =>
+            start &&
+            start.at > linkedAt &&
+            start.at <= at &&
+            start.loaded !== 'appendOnlyFile' &&
+            (candidate.kind === 'tooFar'
+              ? candidate.requestedOffset === position.offset
+              : candidate.requestedId === position.replicationId),
+        );
+        if (!refusal) return [];
+        const lossBase = { node: refusal.node, stream: position.replicationId, at };
+        const loss: RestartRollback['loss'] =
+          refusal.start?.loaded === 'nothing'
+            ? { kind: 'restartedEmpty', ...lossBase, isEverywhere: false }
+            : { kind: 'restartedStale', ...lossBase, writes: { least: 0 } };
+        const bytes = refusal.kind === 'tooFar' ? refusal.requestedOffset - refusal.lastOffset : undefined;
+        return [{ loss, replica, offset: position.offset, linkedAt, hadLoadedKeys, bytes }];
+      },
+    ),
   );
 }

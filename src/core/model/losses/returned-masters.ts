@@ -4,13 +4,13 @@
  */
 
 import { endOfStream, type StreamPosition } from '../copies/copy';
-import { commandCounts } from '../parse/client-list';
-import type { Info } from '../parse/info';
+import { parseCommandCounts } from '../parse/client-list';
+import type { InfoFields } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
 import { findNodeAt } from '../topology';
 import type { WriteCount } from '../write-count';
-import { findRefusingStreamId, knownForks, type ReplicationLogs } from './replication-log';
-import type { Rollback } from './restarted-masters';
+import { findRefusingStreamId, type ReplicationLogs, streamForksInLogsAndInfo } from './replication-log';
+import type { RestartRollback } from './restarted-masters';
 import { lastSharedOffset } from './stream-forks';
 
 /**
@@ -33,11 +33,11 @@ export interface ReturnedMaster {
 /** A cluster has none: a master rejects writes after its start, until it has heard of its replacement. */
 export function findReturnedMasters(topology: TopologySnapshot, logs: ReplicationLogs): ReturnedMaster[] {
   if (topology.shape === 'cluster') return [];
-  const forks = knownForks(topology, logs);
-  return [...logs].flatMap(([node, { failedResyncs, promotions, linkTimes }]) =>
+  const forks = streamForksInLogsAndInfo(topology, logs);
+  return [...logs].flatMap(([node, { failedResyncs, promotions, syncTimes }]) =>
     failedResyncs.flatMap(({ at, position, masterSince, promotion }) => {
       if (masterSince === undefined) return [];
-      const lastLinkedAt = linkTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
+      const lastLinkedAt = syncTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
       const replicaPromotion = forks.findLast(
         (fork) =>
           fork.master !== undefined &&
@@ -77,13 +77,16 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
  * Whether a replica has copied a returned master for a while, but the successor has kept all that the replica
  * discarded.
  */
-export const undoesRollback = (returned: ReturnedMaster, { loss, offset }: Rollback): boolean =>
+export const isRollbackUndoneBySuccessor = (
+  returned: ReturnedMaster,
+  { loss, offset }: RestartRollback,
+): boolean =>
   returned.node === loss.node &&
   returned.inherited.replicationId === loss.stream &&
   returned.inherited.offset >= offset;
 
 /** Unlike DEL or LPOP, these hardly ever succeed without changing data. */
-const CHANGING_COMMANDS: ReadonlySet<string> = new Set(
+const DATA_CHANGING_COMMANDS: ReadonlySet<string> = new Set(
   `append decr decrby getset hincrby hincrbyfloat hmset hset incr incrby incrbyfloat lpush mset psetex restore rpush set setex
   xadd zincrby`.split(/\s+/),
 );
@@ -92,22 +95,22 @@ const CHANGING_COMMANDS: ReadonlySet<string> = new Set(
  * How many writes clients have sent to a server that is a replica now.
  * @param info its reply to INFO ALL
  * @param writeCommands the names of the commands that write
- * @param replicated by name, how many commands it had received from its master at the time of that reply
+ * @param replicatedCallCounts by name, how many commands it had received from its master at the time of that reply
  */
 export function countClientWrites(
-  info: Info,
+  info: InfoFields,
   writeCommands: ReadonlySet<string>,
-  replicated: ReadonlyMap<string, number>,
+  replicatedCallCounts: ReadonlyMap<string, number>,
 ): WriteCount {
   const calls = new Map<string, number>();
-  for (const [fullName, { done }] of commandCounts(info)) {
+  for (const [fullName, { done }] of parseCommandCounts(info)) {
     const [name = ''] = fullName.split('|');
     if (writeCommands.has(fullName)) calls.set(name, (calls.get(name) ?? 0) + done);
   }
-  const fromClients = [...calls]
-    .map(([name, count]) => ({ name, count: count - (replicated.get(name) ?? 0) }))
+  const clientCalls = [...calls]
+    .map(([name, count]) => ({ name, count: count - (replicatedCallCounts.get(name) ?? 0) }))
     .filter(({ count }) => count > 0);
-  if (fromClients.length === 0) return { least: 0, most: 0 };
-  const changing = fromClients.filter(({ name }) => CHANGING_COMMANDS.has(name));
-  return { least: changing.reduce((sum, { count }) => sum + count, 0) };
+  if (clientCalls.length === 0) return { least: 0, most: 0 };
+  const dataChangingCalls = clientCalls.filter(({ name }) => DATA_CHANGING_COMMANDS.has(name));
+  return { least: dataChangingCalls.reduce((sum, { count }) => sum + count, 0) };
 }

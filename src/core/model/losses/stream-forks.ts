@@ -14,7 +14,7 @@ export interface StreamFork {
 }
 
 /** A replica's second id only tells how far that replica had come, so masters alone are asked. */
-export const forksInReplies = (topology: TopologySnapshot): StreamFork[] =>
+export const streamForksInInfo = (topology: TopologySnapshot): StreamFork[] =>
   mastersOf(topology).flatMap((node) => {
     const replication = replicationOf(node);
     if (!replication) return [];
@@ -29,7 +29,7 @@ export function streamPositionOf(node: NodeSnapshot): StreamPosition | undefined
 }
 
 /** A position, followed by the points at which its stream and each earlier one began. */
-function ancestry(position: StreamPosition, forks: readonly StreamFork[]): StreamPosition[] {
+function streamAncestryOf(position: StreamPosition, forks: readonly StreamFork[]): StreamPosition[] {
   const path = [position];
   for (let current = position; ;) {
     const parent = forks.find(({ replicationId }) => replicationId === current.replicationId)?.parent;
@@ -45,8 +45,8 @@ export function lastSharedOffset(
   b: StreamPosition,
   forks: readonly StreamFork[],
 ): number | undefined {
-  const pathOfB = ancestry(b, forks);
-  for (const { replicationId, offset } of ancestry(a, forks)) {
+  const pathOfB = streamAncestryOf(b, forks);
+  for (const { replicationId, offset } of streamAncestryOf(a, forks)) {
     const other = pathOfB.find((one) => one.replicationId === replicationId);
     if (other) return Math.min(offset, other.offset);
   }

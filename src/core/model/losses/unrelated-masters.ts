@@ -8,9 +8,9 @@ import type { DataLoss } from './data-loss';
 import {
   type FailedResync,
   findRefusingStreamId,
-  knownForks,
   type ReplicationLogs,
   refusingStreamIds,
+  streamForksInLogsAndInfo,
 } from './replication-log';
 import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
@@ -27,12 +27,12 @@ export function lossesToUnrelatedMasters(
   explainedStreams: readonly string[],
   toLocalTime: (loggedAt: number) => number,
 ): DataLoss[] {
-  const forks = knownForks(topology, logs);
+  const forks = streamForksInLogsAndInfo(topology, logs);
   const uncountedLoss = { kind: 'discarded', writes: { least: 0 } } as const;
   const hasDiscarded = (node: string, stream: string): boolean =>
     logs.get(node)?.failedResyncs.some(({ position }) => position.replicationId === stream) === true;
   // A paused master is backed up with its position.
-  const backedUp = backups.flatMap(({ ownWrites, shards, name, at, topology: { id } }) => {
+  const backedUpLosses = backups.flatMap(({ ownWrites, shards, name, at, topology: { id } }) => {
     const node = dataNodes(topology).find((one) => one.name === shards[0]?.node);
     const successor = node && observedRole(node) === 'replica' ? masterOf(node, topology) : undefined;
     const position = successor && streamPositionOf(successor);
@@ -45,15 +45,16 @@ export function lossesToUnrelatedMasters(
     ];
   });
   // In a cluster, a master that has handed over its slots copies the master of another shard.
-  const logged = (topology.shape === 'cluster' ? [] : [...logs]).flatMap(([node, { failedResyncs }]) =>
+  const loggedLosses = (topology.shape === 'cluster' ? [] : [...logs]).flatMap(([node, { failedResyncs }]) =>
     failedResyncs.flatMap((resync) => {
       const { at, position, promotion } = resync;
-      const isKnown = [...explainedStreams, ...backedUp.map(({ stream }) => stream)].includes(
-        position.replicationId,
-      );
-      const copiedMaster = isKnown
+      const isAlreadyExplained = [
+        ...explainedStreams,
+        ...backedUpLosses.map(({ stream }) => stream),
+      ].includes(position.replicationId);
+      const copiedMaster = isAlreadyExplained
         ? undefined
-        : (outdatedMaster(logs, resync) ?? rivalMaster(logs, forks, resync));
+        : (findCopiedOutdatedMaster(logs, resync) ?? findCopiedRivalMaster(logs, forks, resync));
       if (
         !promotion ||
         !copiedMaster ||
@@ -71,17 +72,17 @@ export function lossesToUnrelatedMasters(
       ];
     }),
   );
-  return [...backedUp, ...logged].filter(({ stream }) => !explainedStreams.includes(stream));
+  return [...backedUpLosses, ...loggedLosses].filter(({ stream }) => !explainedStreams.includes(stream));
 }
 
 /** The master that a promoted node has copied, if that master had synchronized with nobody since the promotion. */
-function outdatedMaster(
+function findCopiedOutdatedMaster(
   logs: ReplicationLogs,
   { at, position, promotion, wasMaster }: FailedResync,
 ): { readonly node: string; readonly stream: string } | undefined {
   if (!wasMaster || !promotion) return undefined;
-  return [...logs].flatMap(([node, { refusals, linkTimes, beginsAt }]) =>
-    beginsAt > promotion.at || linkTimes.some((time) => time >= promotion.at && time <= at)
+  return [...logs].flatMap(([node, { refusals, syncTimes, beginsAt }]) =>
+    beginsAt > promotion.at || syncTimes.some((time) => time >= promotion.at && time <= at)
       ? []
       : refusingStreamIds(refusals, position).map((stream) => ({ node, stream })),
   )[0];
@@ -91,7 +92,7 @@ function outdatedMaster(
  * The master that a promoted node has copied, if that master descends from the same stream but has nothing of the
  * promoted node's own stream.
  */
-function rivalMaster(
+function findCopiedRivalMaster(
   logs: ReplicationLogs,
   forks: readonly StreamFork[],
   { position, promotion, wasMaster }: FailedResync,
@@ -99,12 +100,12 @@ function rivalMaster(
   const stream = findRefusingStreamId(logs, position);
   const rival = forks.find(({ replicationId }) => replicationId === stream);
   if (!wasMaster || !promotion || !rival) return undefined;
-  const shared = lastSharedOffset(
+  const sharedOffset = lastSharedOffset(
     endOfStream(promotion.replicationId),
     endOfStream(rival.replicationId),
     forks,
   );
-  return shared !== undefined && shared <= promotion.parent.offset
+  return sharedOffset !== undefined && sharedOffset <= promotion.parent.offset
     ? { node: rival.node, stream: rival.replicationId }
     : undefined;
 }

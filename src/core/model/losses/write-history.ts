@@ -27,8 +27,10 @@ const maxWritesIn = (bytes: number): number => Math.floor(bytes / MIN_WRITE_BYTE
 export function writesBetween(before: WriteCounters, after: WriteCounters): number {
   const commands = (after.commands ?? Number.NaN) - (before.commands ?? Number.NaN);
   const changes = after.lastSave === before.lastSave ? after.changes - before.changes : Number.NaN;
-  const known = [commands, changes].filter((growth) => growth >= 0);
-  return known.length > 0 ? Math.min(...known) : Math.min(after.commands ?? after.changes, after.changes);
+  const validCounts = [commands, changes].filter((growth) => growth >= 0);
+  return validCounts.length > 0
+    ? Math.min(...validCounts)
+    : Math.min(after.commands ?? after.changes, after.changes);
 }
 
 /** Tells where in one replication stream a server's writes lie. Offsets alone do not: pings and messages advance them too. */
@@ -62,9 +64,12 @@ export class WriteHistory {
     if (samples.at(-2)?.writes === this.#last.writes) samples.pop();
     samples.push(this.#last);
     if (samples.length < 2 * RECENT_SAMPLE_COUNT) return;
-    const edges = new Set(getForkOffsets().map((at) => samples.findLastIndex((one) => one.offset <= at)));
+    const forkSampleIndexes = new Set(
+      getForkOffsets().map((at) => samples.findLastIndex((one) => one.offset <= at)),
+    );
     this.#samples = samples.filter(
-      (_, i) => i === 0 || i >= RECENT_SAMPLE_COUNT || edges.has(i) || edges.has(i - 1),
+      (_, i) =>
+        i === 0 || i >= RECENT_SAMPLE_COUNT || forkSampleIndexes.has(i) || forkSampleIndexes.has(i - 1),
     );
   }
 
@@ -77,14 +82,19 @@ export class WriteHistory {
     const from = this.#samples[nextIndex - 1];
     const to = this.#samples[nextIndex];
     if (!to) return { least: 0, most: 0 };
-    const certain = this.#last.writes - to.writes;
+    const certainWrites = this.#last.writes - to.writes;
     const maxAfterOffset = maxWritesIn(to.offset - offset);
-    if (!from) return { least: certain, most: certain + (maxAfterOffset > 0 ? this.#earlierWrites : 0) };
+    if (!from)
+      return { least: certainWrites, most: certainWrites + (maxAfterOffset > 0 ? this.#earlierWrites : 0) };
     // The writes between two polls may lie on either side of the offset.
-    const between = to.writes - from.writes;
-    const isQuiet = follower && follower.offset >= offset && follower.writesAfter(from.offset).most === 0;
-    const maxBeforeOffset = isQuiet ? 0 : maxWritesIn(offset - from.offset);
-    const most = Math.min(between, maxAfterOffset);
-    return { least: certain + Math.min(most, Math.max(0, between - maxBeforeOffset)), most: certain + most };
+    const writesBetweenSamples = to.writes - from.writes;
+    const hasFollowerNoWrites =
+      follower && follower.offset >= offset && follower.writesAfter(from.offset).most === 0;
+    const maxBeforeOffset = hasFollowerNoWrites ? 0 : maxWritesIn(offset - from.offset);
+    const most = Math.min(writesBetweenSamples, maxAfterOffset);
+    return {
+      least: certainWrites + Math.min(most, Math.max(0, writesBetweenSamples - maxBeforeOffset)),
+      most: certainWrites + most,
+    };
   }
 }

@@ -2,7 +2,7 @@ import type { Spec } from '../spec';
 import type { UnfinishedChange } from './unfinished-change';
 
 /** A topology's spec after it was changed. It overrides the labels of the containers, which cannot change. */
-export interface AppliedRecord {
+export interface AppliedSpecRecord {
   readonly spec: Spec;
   /** The names of the nodes that the topology had when the record was written. */
   readonly nodes: readonly string[];
@@ -13,7 +13,11 @@ export interface AppliedRecord {
  * The recorded spec, updated for the nodes that were added and removed since.
  * @param labelSpec the spec from the labels, with the current sizes
  */
-export function recordedSpec(labelSpec: Spec, nodes: readonly string[], record: AppliedRecord): Spec {
+export function specFromAppliedRecord(
+  labelSpec: Spec,
+  nodes: readonly string[],
+  record: AppliedSpecRecord,
+): Spec {
   const { spec } = record;
   if (spec.shape === labelSpec.shape && nodes.join() === record.nodes.join()) return spec;
   if (spec.shape === 'cluster' && labelSpec.shape === 'cluster')

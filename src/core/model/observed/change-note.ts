@@ -19,7 +19,7 @@ export const TEMPORARY_SETTINGS = [
 export type TemporarySetting = (typeof TEMPORARY_SETTINGS)[number];
 
 /** Values by name, in the order in which they are set. */
-export type TemporaryValues = Readonly<Partial<Record<TemporarySetting, string>>>;
+export type TemporarySettingValues = Readonly<Partial<Record<TemporarySetting, string>>>;
 
 /** A discovered node's id can differ between processes, so its container and port are noted too. */
 export interface ChangedNode {
@@ -45,17 +45,17 @@ export interface LockoutChange extends ChangedNode {
   readonly source: string;
 }
 
-/** The server is restarted, and forgets the settings and users that are in no file. A {@link SavedSettings} has them. */
-export interface RestartChange extends ChangedNode {
+/** The server is restarted, and forgets the settings and users that are in no file. A {@link SettingsSavedBeforeRestart} has them. */
+export interface TemporaryRestartChange extends ChangedNode {
   readonly kind: 'restart';
   /** The run id of the process that had the settings. */
   readonly runId?: string | undefined;
 }
 
-export type TemporaryChange = TemporarySettingChange | LockoutChange | RestartChange;
+export type TemporaryChange = TemporarySettingChange | LockoutChange | TemporaryRestartChange;
 
 /** A server's settings and users before a restart. It can contain `masterauth`, so it is kept in a file, not a label. */
-export interface SavedSettings {
+export interface SettingsSavedBeforeRestart {
   readonly config?: Readonly<Record<string, string>> | undefined;
   /** The rules of each user, as ACL LIST has them, with hashed passwords. */
   readonly users?: Readonly<Record<string, readonly string[]>> | undefined;
@@ -63,7 +63,7 @@ export interface SavedSettings {
   readonly configured?: Readonly<Record<string, string>> | undefined;
 }
 
-export interface ChangeNote {
+export interface TemporaryChangeNote {
   /** The volume that stores it. */
   readonly volume: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -89,11 +89,11 @@ export const toChangedNode = ({ id, container, port }: NodeIdentity): ChangedNod
   port,
 });
 
-export const isChangeOf = (change: ChangedNode, { id, container, port }: NodeIdentity): boolean =>
+export const isChangeOfNode = (change: ChangedNode, { id, container, port }: NodeIdentity): boolean =>
   change.node === id ||
   (container !== undefined && change.container === container.id && change.port === port);
 
-export const isNoteOf = (
-  { topology, changes }: ChangeNote,
+export const isChangeNoteOfTopology = (
+  { topology, changes }: TemporaryChangeNote,
   { id, nodes }: { readonly id: string; readonly nodes: readonly NodeIdentity[] },
-): boolean => topology === id || changes.some((change) => nodes.some((node) => isChangeOf(change, node)));
+): boolean => topology === id || changes.some((change) => nodes.some((node) => isChangeOfNode(change, node)));

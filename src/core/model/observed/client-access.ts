@@ -34,7 +34,7 @@ export const CLIENT_ORIGINS = ['host', 'container', 'remote'] as const;
 export type ClientOrigin = (typeof CLIENT_ORIGINS)[number];
 
 /** Whether a client without an address map can use a topology from one place. */
-export interface AccessVerdict {
+export interface ClientAccessVerdict {
   readonly answer: 'yes' | 'no' | 'unknown';
   /** Whether we have connected from there. If not, it is worked out from addresses, ports and settings. */
   readonly isTried: boolean;
@@ -48,7 +48,7 @@ export interface AccessVerdict {
 }
 
 /** Client access never affects a topology's health. */
-export interface ClientAccess extends Readonly<Record<ClientOrigin, AccessVerdict>> {
+export interface ClientAccess extends Readonly<Record<ClientOrigin, ClientAccessVerdict>> {
   /** The host name of this machine. */
   readonly machine: string;
 }

@@ -1,7 +1,7 @@
 /** What a drill has measured, as the activity stores it. */
 
 import type { NodeRef } from '../node-ref';
-import type { Shape } from '../spec';
+import type { TopologyShape } from '../spec';
 import type { Text } from '../text';
 import type { ProgramImpact } from './program-impact';
 
@@ -58,7 +58,7 @@ export const DRILL_SETTINGS: readonly string[] = [
 export type DrillSettings = Readonly<Record<string, string>>;
 
 /** What happened to the requests that were sent to a web server during a drill. */
-export interface RequestSummary {
+export interface HttpRequestSummary {
   readonly sent: number;
   readonly failed: number;
   readonly slow: number;
@@ -73,21 +73,21 @@ export interface RequestSummary {
   readonly hung?: boolean;
 }
 
-export interface RequestReport {
+export interface HttpRequestReport {
   /** Without the query, which may hold a token. */
   readonly url: string;
-  readonly summary: RequestSummary;
+  readonly summary: HttpRequestSummary;
   /** Set if a rate limit rejected most of the last requests. */
   readonly endedLimited?: boolean;
 }
 
 /** A program that was started for a drill. Everyone who uses the engine can read and write this, so it is never run. */
-export interface ProgramRun {
+export interface DrillProgramRun {
   /** Its first words, without options or variables. */
   readonly command: string;
   /** Set if it ended by itself. */
   readonly exitCode?: number | undefined;
-  readonly requests?: RequestReport | undefined;
+  readonly requests?: HttpRequestReport | undefined;
   /** Set if the drill was canceled before its end, so that the requests were not checked. */
   readonly canceled?: boolean;
 }
@@ -95,7 +95,7 @@ export interface ProgramRun {
 export const SCRIPT_ENDINGS = ['exited', 'timedOut', 'canceled'] as const;
 
 /** The user's script in a drill. */
-export interface ScriptRun {
+export interface DrillScriptRun {
   /** The name of its file. */
   readonly name: string;
   /** When it was started, ms after the fault began. */
@@ -128,7 +128,7 @@ export interface WritesPerInterval {
 }
 
 /** The impact of a drill on the client that writes to one master, or to whichever node replaces it. */
-export interface ClientImpact {
+export interface DrillClientImpact {
   /** Name of the master it wrote to at first. */
   readonly master: string;
   /** Waits long enough for a user to notice, in chronological order. */
@@ -141,7 +141,7 @@ export interface ClientImpact {
 }
 
 export interface DrillOutcome {
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly fault: Fault;
   readonly victim: NodeRef;
   readonly rescue: ExpectedRecovery;
@@ -153,7 +153,7 @@ export interface DrillOutcome {
   readonly at: number;
   /** How long the fault lasted, ms. */
   readonly lastedMs: number;
-  readonly felt: readonly ClientImpact[];
+  readonly felt: readonly DrillClientImpact[];
   /** The master that serves the first client's data afterwards; undefined: none. */
   readonly masterAfter: string | undefined;
   /** The topology's health at the end of the drill, if it was worse than before. */
@@ -161,8 +161,8 @@ export interface DrillOutcome {
   /** The impact on the user's own programs; undefined if they were not observed. */
   readonly programs?: readonly ProgramImpact[];
   /** Set if a program was started for the drill. */
-  readonly run?: ProgramRun | undefined;
-  readonly script?: ScriptRun | undefined;
+  readonly run?: DrillProgramRun | undefined;
+  readonly script?: DrillScriptRun | undefined;
   /** The topology's health at the end of a drill with a script. */
   readonly health?: Text | undefined;
   /** The server version, sizes and settings before the fault, if they were recorded. */

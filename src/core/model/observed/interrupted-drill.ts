@@ -1,5 +1,5 @@
 import type { Persistence } from '../spec';
-import type { SavedSettings, TemporaryChange } from './change-note';
+import type { SettingsSavedBeforeRestart, TemporaryChange } from './change-note';
 import type { Fault } from './drill-report';
 
 /** What a drill does to a node's container, recorded so that it can be undone. Its settings are noted separately. */
@@ -30,7 +30,10 @@ interface NetworkAttachment {
 
 export interface StoredDrill extends DrillRecord {
   /** Changes of the node's settings that are in no note, because an earlier release kept them in this record. */
-  readonly unnoted?: { readonly changes: readonly TemporaryChange[]; readonly saved?: SavedSettings };
+  readonly unnoted?: {
+    readonly changes: readonly TemporaryChange[];
+    readonly saved?: SettingsSavedBeforeRestart;
+  };
 }
 
 /** The record of a drill whose window closed or crashed before the end. */

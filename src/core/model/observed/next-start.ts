@@ -5,7 +5,7 @@ import type { Text } from '../text';
  * The predicted state of a topology after `docker compose down` and `up`, and the changes to its files that would
  * improve it.
  */
-export interface NextStart {
+export interface NextStartPrediction {
   /** The Compose files that the containers' labels name. */
   readonly files: readonly string[];
   /** False if they could not be read, so that nothing is known. */
@@ -15,8 +15,8 @@ export interface NextStart {
   /** Who would be master, whom the sentinels would monitor, and what would be kept. */
   readonly outlook: readonly Text[];
   /** The part of the outlook that asks for options of `up`, which even a short result has to show. */
-  readonly neededOptions?: readonly Text[];
-  readonly problems: readonly StartProblem[];
+  readonly neededUpOptions?: readonly Text[];
+  readonly problems: readonly NextStartProblem[];
   readonly notChecked: readonly Text[];
   /** Why the files were not read, or are left alone. */
   readonly obstacle: Text | undefined;
@@ -29,16 +29,16 @@ export interface NextStart {
 
 /** A `NextStart` for display, without the content of any file. */
 export interface NextStartSummary
-  extends Pick<NextStart, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
+  extends Pick<NextStartPrediction, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
   readonly hasPatch: boolean;
 }
 
-export function summarizeNextStart(start: NextStart): NextStartSummary {
+export function summarizeNextStart(start: NextStartPrediction): NextStartSummary {
   const { isRead, outlook, problems, notChecked, obstacle, patch } = start;
   return { isRead, outlook, problems, notChecked, obstacle, hasPatch: patch !== undefined };
 }
 
-export interface StartProblem {
+export interface NextStartProblem {
   readonly rule: string;
   readonly what: Text;
   readonly losesData: boolean;
@@ -63,9 +63,9 @@ export interface ComposePatch {
   /** A unified diff, without passwords. */
   readonly diff: string;
   /** The next start from the patched files. */
-  readonly result: Pick<NextStart, 'outlook' | 'problems' | 'notChecked'>;
+  readonly result: Pick<NextStartPrediction, 'outlook' | 'problems' | 'notChecked'>;
   /** What would keep each data node's keys, once the patch is applied. */
-  readonly dataKeeping: readonly DataRetention[];
+  readonly dataRetention: readonly DataRetention[];
   /** The results of checking the patch with Compose and the engine. Every patch that is offered has them. */
   readonly review?: PatchReview | undefined;
   /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
@@ -76,7 +76,7 @@ export interface ComposePatch {
 
 export interface PatchReview {
   /** Whether Compose has checked the patched files. A patch that fails that check is not offered. */
-  readonly isConfirmed: boolean;
+  readonly isCheckedByCompose: boolean;
   /** The other files that Compose reads, as they were then. Contains secrets. */
   readonly otherInputs: readonly Pick<PatchedFile, 'path' | 'before'>[];
   /** One for each project in which a container has to change. */
@@ -89,13 +89,13 @@ export interface PatchRolloutStep {
   readonly folder: string;
   readonly commands: readonly string[];
   /** The services that would come back without keys that no master gives them again. */
-  readonly emptied: readonly string[];
+  readonly emptiedServices: readonly string[];
   /** Whether replicas that would have kept their keys would then lose them too. */
-  readonly isCopied: boolean;
+  readonly emptiesReplicasToo: boolean;
   /** The data nodes that do not answer, and whose saved data would be deleted with their containers. */
-  readonly atRisk: readonly string[];
+  readonly nodesAtRiskOfDataLoss: readonly string[];
   /** The masters that would be down for a moment, and that a failover could replace. */
-  readonly interrupted: readonly string[];
+  readonly interruptedMasters: readonly string[];
   /** Whether there are keys, and all are known to stay. */
   readonly keepsKeys: boolean;
 }
@@ -129,7 +129,7 @@ export interface ServerToBackUp {
   /** Where it saves, before and after the edit. */
   readonly folders: readonly DataFolder[];
   /** Set if, going by the files, it saves all its keys when it stops, loads them in its next container, and stays a master. */
-  readonly reloads?: 'aof' | 'rdb' | undefined;
+  readonly reloadsFrom?: 'aof' | 'rdb' | undefined;
 }
 
 /** With the paths that a container sees. */
@@ -137,10 +137,10 @@ export interface DataFolder {
   readonly snapshotFile: string;
   readonly appendOnlyManifest: string;
   /** The possible data files that would outlast `down`. */
-  readonly kept: readonly KeptFile[];
+  readonly kept: readonly PersistentDataFile[];
 }
 
-export interface KeptFile {
+export interface PersistentDataFile {
   readonly path: string;
   readonly mount: {
     readonly kind: 'bind' | 'volume' | 'fresh';

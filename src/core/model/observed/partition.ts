@@ -20,9 +20,9 @@ type WithPartition = { readonly partition?: Partition | undefined };
 
 type WithId = { readonly id: string };
 
-export const isPartitioned = ({ partition }: WithPartition, { id }: WithId): boolean =>
+export const isNodeCutOffByPartition = ({ partition }: WithPartition, { id }: WithId): boolean =>
   partition?.nodes.includes(id) === true;
 
 /** Whether the partition is between two nodes. */
-export const areSeparated = (topology: WithPartition, a: WithId, b: WithId): boolean =>
-  isPartitioned(topology, a) !== isPartitioned(topology, b);
+export const areSeparatedByPartition = (topology: WithPartition, a: WithId, b: WithId): boolean =>
+  isNodeCutOffByPartition(topology, a) !== isNodeCutOffByPartition(topology, b);

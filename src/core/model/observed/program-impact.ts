@@ -1,4 +1,4 @@
-import type { Shape } from '../spec';
+import type { TopologyShape } from '../spec';
 import type { Text } from '../text';
 
 /** The observed impact of an event on a user's program. Operations and their results carry it. */
@@ -19,13 +19,13 @@ export type ProgramIdentity = {
  * Clients treat these kinds differently: a timeout for commands mostly applies to neither blocking commands nor
  * subscriptions.
  */
-export type WorkKind = 'command' | 'blocking' | 'subscription';
+export type ProgramWorkKind = 'command' | 'blocking' | 'subscription';
 
 /** Work that was still waiting when its time to move was up, or at the end. */
-export interface WaitedWork {
+export interface StalledProgramWork {
   /** Its command and key pattern, such as `BRPOP jobs`. Undefined if samples did not show it. */
   readonly work?: string | undefined;
-  readonly kind: WorkKind;
+  readonly kind: ProgramWorkKind;
   /**
    * `oldMaster`: its client stayed with the master that failed. `healthyNode`: `node` works, but held the reply back, as it
    * does with a search that needs all shards. `program`: its client had moved, but the program did not send this work.
@@ -35,14 +35,14 @@ export interface WaitedWork {
   /** How long a blocking command asks to wait, in ms; 0 is forever. Only known of forwarded programs. */
   readonly blockMs?: number | undefined;
   /**
-   * The client library of the connection on which it waited, as in {@link ClientWork}. Only known of forwarded
+   * The client library of the connection on which it waited, as in {@link ClientLibraryWork}. Only known of forwarded
    * programs.
    */
   readonly library?: string | undefined;
 }
 
 /** What the connections of one client library did for a forwarded program, which may use several. */
-export interface ClientWork {
+export interface ClientLibraryWork {
   /** Its name and version; empty if it does not introduce itself. */
   readonly library: string;
   /** Commands and key patterns. */
@@ -68,14 +68,14 @@ export interface ClientBehavior {
 }
 
 /** Regular work that never came again. */
-export interface StoppedWork {
+export interface StoppedProgramWork {
   readonly work: string;
   /** Its rate before the fault. */
   readonly perSecond: number;
 }
 
 /** Regular work that is served again, but far less often, only with empty replies or errors, or without its messages. */
-export interface ChangedWork {
+export interface DegradedProgramWork {
   readonly work: string;
   readonly change: 'slower' | 'empty' | 'errors' | 'silent';
 }
@@ -159,8 +159,8 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly missingConsumers?: number | undefined;
   /** Commands and key patterns of the work that it was not seen to do again as before, the worst first. */
   readonly missingWork?: readonly string[] | undefined;
-  readonly stoppedWork?: readonly StoppedWork[] | undefined;
-  readonly changedWork?: readonly ChangedWork[] | undefined;
+  readonly stoppedWork?: readonly StoppedProgramWork[] | undefined;
+  readonly changedWork?: readonly DegradedProgramWork[] | undefined;
   /** Work that was too rare to judge and did not come again, or that has finished. */
   readonly unjudgedWork?: readonly string[] | undefined;
   /** Work that was missing while a rate limit turned the drill's own requests away. */
@@ -168,7 +168,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly stuckLocks?: readonly StuckLock[] | undefined;
   /** Set if a drill saw the names of its commands, but not their keys. */
   readonly withoutKeys?: boolean | undefined;
-  readonly waited?: readonly WaitedWork[] | undefined;
+  readonly waited?: readonly StalledProgramWork[] | undefined;
   readonly behavior?: ClientBehavior | undefined;
   /** Only in stored reports without `waited`, if a subscription hung: whether its commands did too. */
   readonly stuckSubscriptions?: 'only' | 'also' | undefined;
@@ -183,7 +183,7 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly lostCommands?: readonly LostCommand[] | undefined;
   /** A command and key pattern for each kind of its work, by which a framework can be recognized. */
   readonly work?: readonly string[] | undefined;
-  readonly clients?: readonly ClientWork[] | undefined;
+  readonly clients?: readonly ClientLibraryWork[] | undefined;
   /** Writes that the old master answered on connections that the program had left. They do not count as lost. */
   readonly abandonedWrites?: number | undefined;
   /** Set if one of its connections could not be followed. */
@@ -196,7 +196,7 @@ export interface ProgramsReport {
   readonly at: number;
   /** What happened, such as a failover. */
   readonly cause: Text;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   readonly programs: readonly ProgramImpact[];
 }
 

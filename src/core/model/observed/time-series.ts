@@ -2,7 +2,7 @@
 const FIRST_CLUSTER_AWARE_VERSION = 80_990;
 
 /** Whether a reply to INFO lists a time series module that knows the other masters only from TIMESERIES.REFRESHCLUSTER. */
-export const needsClusterRefresh = (info: string): boolean =>
+export const timeSeriesNeedsClusterRefresh = (info: string): boolean =>
   Number(/^module:name=timeseries,ver=(\d+)/m.exec(info)?.[1]) < FIRST_CLUSTER_AWARE_VERSION;
 
 /** The time series commands that a server has been sent since its start, or since CONFIG RESETSTAT. */

@@ -1,7 +1,7 @@
-import { type Info, parseKeyValuePairs } from './info';
+import { type InfoFields, parseKeyValuePairs } from './info';
 
 /** How all connections of this extension introduce themselves to servers (`CLIENT SETNAME`). */
-export const OWN_CLIENT_NAME = 'redis-topology-lab';
+export const TOPOLOGY_LAB_CLIENT_NAME = 'redis-topology-lab';
 
 /** The name of redis-cli in a terminal of the editor. It counts as one of the user's programs. */
 export const TERMINAL_CLIENT_NAME = 'editor-terminal';
@@ -9,7 +9,7 @@ export const TERMINAL_CLIENT_NAME = 'editor-terminal';
 /**
  * A connection as its server lists it. Contains no keys or arguments: `CLIENT LIST` only has the name of the last command.
  */
-export interface ListedClient {
+export interface ClientListEntry {
   /** Unique on its server, also after a restart. */
   readonly id: string;
   /** Set with `CLIENT SETNAME`; may be empty. */
@@ -43,9 +43,10 @@ export interface ListedClient {
 }
 
 /** Without the prefix that a cluster client of ioredis gives the connections over which it follows the cluster. */
-export const plainClientName = (name: string): string => name.replace(/^ioredis-cluster\(\w+\):?/, '');
+export const withoutIoredisClusterPrefix = (name: string): string =>
+  name.replace(/^ioredis-cluster\(\w+\):?/, '');
 
-export function parseClientList(reply: string): ListedClient[] {
+export function parseClientList(reply: string): ClientListEntry[] {
   return reply.split('\n').flatMap((line) => {
     const fields = parseKeyValuePairs(line.trim(), ' ');
     const fieldValue = (field: string) => fields.get(field) ?? '';
@@ -55,7 +56,7 @@ export function parseClientList(reply: string): ListedClient[] {
     const commands = fields.get('tot-cmds');
     return {
       id: `${fieldValue('id')} ${address}`,
-      name: plainClientName(fieldValue('name')),
+      name: withoutIoredisClusterPrefix(fieldValue('name')),
       library: [fieldValue('lib-name'), fieldValue('lib-ver')].filter(Boolean).join(' '),
       ...(!fields.has('lib-name') && { isLibraryUnknown: true as const }),
       user: fieldValue('user'),
@@ -72,14 +73,14 @@ export function parseClientList(reply: string): ListedClient[] {
 }
 
 /** Where a connection comes from, with its port. */
-export const clientAddressOf = ({ id }: ListedClient): string => id.slice(id.indexOf(' ') + 1);
+export const clientAddressOf = ({ id }: ClientListEntry): string => id.slice(id.indexOf(' ') + 1);
 
 /** Links that servers open to each other to move keys (MIGRATE), slots, or their data. */
 const SERVER_LINK_COMMAND = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
 
 /** Whether a connection comes from Topology Lab, in any window or process, from a sentinel, or from another server. */
-export const isInternalClient = ({ name, kind, command }: ListedClient): boolean =>
-  name.split(':', 1)[0] === OWN_CLIENT_NAME ||
+export const isInternalClient = ({ name, kind, command }: ClientListEntry): boolean =>
+  name.split(':', 1)[0] === TOPOLOGY_LAB_CLIENT_NAME ||
   /^sentinel-[\da-f]+-/.test(name) ||
   kind === 'master' ||
   kind === 'replica' ||
@@ -87,11 +88,11 @@ export const isInternalClient = ({ name, kind, command }: ListedClient): boolean
   SERVER_LINK_COMMAND.test(command);
 
 /** Our own connections and those of sentinels look like this until they have set their name. */
-export const mayBeUnnamedInternalClient = ({ name, ageSeconds, command }: ListedClient): boolean =>
+export const mayBeUnnamedInternalClient = ({ name, ageSeconds, command }: ClientListEntry): boolean =>
   name === '' && ageSeconds < 3 && /^(?:NULL|ping|auth)$/.test(command);
 
 /** The flags are documented at redis.io/commands/client-list. */
-function kindOf(flags: string, user: string): ListedClient['kind'] {
+function kindOf(flags: string, user: string): ClientListEntry['kind'] {
   if (flags.includes('O')) return 'monitor';
   if (flags.includes('S')) return 'replica';
   if (flags.includes('M')) return 'master';
@@ -107,7 +108,7 @@ export interface CommandCount {
 }
 
 /** Counts by command, as in `CLIENT LIST`, from `INFO commandstats`. */
-export function commandCounts(info: Info): ReadonlyMap<string, CommandCount> {
+export function parseCommandCounts(info: InfoFields): ReadonlyMap<string, CommandCount> {
   const counts = new Map<string, CommandCount>();
   for (const [field, value] of info) {
     if (!field.startsWith('cmdstat_')) continue;
@@ -143,7 +144,7 @@ const REFUSAL_CODES = [
 ];
 
 /** How often a server refused commands, by code, from `INFO errorstats`. */
-export function refusalCounts(info: Info): ReadonlyMap<string, number> {
+export function parseRefusalCounts(info: InfoFields): ReadonlyMap<string, number> {
   return new Map(
     REFUSAL_CODES.flatMap((code) => {
       const value = info.get(`errorstat_${code}`);
@@ -156,7 +157,7 @@ export function refusalCounts(info: Info): ReadonlyMap<string, number> {
  * How often a server returned any other error, by code. Scripts can return any text as an error, so only a word in
  * capitals counts as a code.
  */
-export function errorCounts(info: Info): ReadonlyMap<string, number> {
+export function parseOtherErrorCounts(info: InfoFields): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const [field, value] of info) {
     if (!field.startsWith('errorstat_')) continue;
@@ -176,11 +177,11 @@ const countIn = (value: string, name: string): number =>
 const HANDSHAKE_COMMAND = /^(?:NULL|hello|auth|select|client\|set(?:name|info))$/;
 
 /** A connection that may not have named its library yet would count as another program than the others of its name. */
-const isInHandshake = ({ ageSeconds, command }: ListedClient): boolean =>
+const isInHandshake = ({ ageSeconds, command }: ClientListEntry): boolean =>
   ageSeconds < 1 && HANDSHAKE_COMMAND.test(command);
 
 /** Whether a connection belongs to a program, not to this extension, a sentinel, or another server. */
-export const isProgramClient = (client: ListedClient): boolean =>
+export const isProgramClient = (client: ClientListEntry): boolean =>
   !isInternalClient(client) &&
   client.kind !== 'monitor' &&
   !mayBeUnnamedInternalClient(client) &&

@@ -99,7 +99,7 @@ export function parseClusterView(nodesReply: string, infoReply: string): Cluster
  * A node's view of slot ownership as text, equal for two nodes exactly if they agree: the sorted `id:ranges` of all
  * masters with slots (the "signature" in redis-cli).
  */
-export function configSignature(view: ClusterNodes): string {
+export function slotOwnershipSignature(view: ClusterNodes): string {
   return view.peers
     .filter((p) => p.slots.length > 0)
     .map((p) => `${p.id}:${p.slots.map(([a, b]) => `${a}-${b}`).join(',')}`)

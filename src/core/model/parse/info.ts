@@ -7,13 +7,13 @@ import type {
   SyncProgress,
   WriteCounters,
 } from '../snapshot';
-import { mayHaveMoreThanKeys } from './beside-keys';
+import { mayHaveNonKeyData } from './beside-keys';
 
 /** The fields of a reply to INFO. */
-export type Info = ReadonlyMap<string, string>;
+export type InfoFields = ReadonlyMap<string, string>;
 
 /** Parses a reply to INFO into fields. Skips headings and malformed lines. The field `module` has a line for each module. */
-export function parseInfo(reply: string): Info {
+export function parseInfo(reply: string): InfoFields {
   const fields = new Map<string, string>();
   for (const line of reply.split('\n')) {
     const colon = line.indexOf(':');
@@ -29,24 +29,24 @@ export function parseInfo(reply: string): Info {
 export const parseKeyValuePairs = (line: string, separator: string): ReadonlyMap<string, string> =>
   new Map(line.split(separator).map((p) => [p.slice(0, p.indexOf('=')), p.slice(p.indexOf('=') + 1)]));
 
-function optionalNumber(info: Info, field: string): number | undefined {
+function optionalNumber(info: InfoFields, field: string): number | undefined {
   const value = Number.parseFloat(info.get(field) ?? '');
   return Number.isNaN(value) ? undefined : value;
 }
 
 /** For counters and limits, which servers leave out if they do not apply. */
-const numberOrZero = (info: Info, field: string) => optionalNumber(info, field) ?? 0;
+const numberOrZero = (info: InfoFields, field: string) => optionalNumber(info, field) ?? 0;
 
 /** The sum of a field of the lines in INFO keyspace. */
-export function sumOverDatabases(info: Info, field: RegExp): number {
+export function sumOverDatabases(info: InfoFields, field: RegExp): number {
   let sum = 0;
   for (const [name, line] of info) if (/^db\d+$/.test(name)) sum += Number(field.exec(line)?.[1] ?? 0);
   return sum;
 }
 
-export const keyCountIn = (info: Info): number => sumOverDatabases(info, /\bkeys=(\d+)/);
+export const keyCountIn = (info: InfoFields): number => sumOverDatabases(info, /\bkeys=(\d+)/);
 
-export function parseServerFacts(info: Info): ServerFacts {
+export function parseServerFacts(info: InfoFields): ServerFacts {
   const valkeyVersion = info.get('valkey_version');
   const provider = /^Amazon (ElastiCache|MemoryDB)/.exec(info.get('os') ?? '')?.[0];
   const keys = keyCountIn(info);
@@ -63,7 +63,7 @@ export function parseServerFacts(info: Info): ServerFacts {
     maxMemory: numberOrZero(info, 'maxmemory'),
     opsPerSecond: numberOrZero(info, 'instantaneous_ops_per_sec'),
     keys,
-    ...(mayHaveMoreThanKeys(info) && { mayHaveMoreThanKeys: true }),
+    ...(mayHaveNonKeyData(info) && { mayHaveMoreThanKeys: true }),
     connectedClients: numberOrZero(info, 'connected_clients'),
     appendOnlyFile: info.get('aof_enabled') === '1',
     ...limitsIn(info, keys),
@@ -78,24 +78,28 @@ export function parseServerFacts(info: Info): ServerFacts {
 }
 
 /** @param commands how many write commands the server has run */
-export function parseWriteCounters(info: Info, keys: number, commands: number | undefined): WriteCounters {
+export function parseWriteCounters(
+  info: InfoFields,
+  keys: number,
+  commands: number | undefined,
+): WriteCounters {
   const changes = numberOrZero(info, 'rdb_changes_since_last_save');
   const loadedKeys = optionalNumber(info, 'rdb_last_load_keys_loaded');
   const keysOnDisk = (loadedKeys ?? 0) + numberOrZero(info, 'rdb_last_load_keys_expired');
   // Only the keys of a snapshot are counted as loaded, and only since Redis 7.
-  const isCounted = loadedKeys !== undefined && info.get('aof_enabled') !== '1';
+  const areLoadedKeysCounted = loadedKeys !== undefined && info.get('aof_enabled') !== '1';
   return {
     commands,
     changes,
     lastSave: `${info.get('rdb_last_save_time')} ${info.get('rdb_saves')} ${info.get('rdb_bgsave_in_progress')}`,
     offset: numberOrZero(info, 'master_repl_offset'),
     hasLoadedNothing:
-      keysOnDisk === 0 && (isCounted || keys + changes + numberOrZero(info, 'expired_keys') === 0),
+      keysOnDisk === 0 && (areLoadedKeysCounted || keys + changes + numberOrZero(info, 'expired_keys') === 0),
   };
 }
 
 function limitsIn(
-  info: Info,
+  info: InfoFields,
   keys: number,
 ): Pick<ServerFacts, 'connections' | 'unevictableMemory' | 'failedSave'> {
   const limit = numberOrZero(info, 'maxclients');
@@ -120,7 +124,7 @@ function limitsIn(
   };
 }
 
-function canEvict(info: Info, keys: number): boolean {
+function canEvict(info: InfoFields, keys: number): boolean {
   const policy = info.get('maxmemory_policy') ?? '';
   if (policy.startsWith('allkeys')) return keys > 0;
   return (
@@ -135,7 +139,7 @@ function canEvict(info: Info, keys: number): boolean {
  */
 export const BACKLOG_READER_PORT = 65536;
 
-function parseConnectedReplicas(info: Info): ConnectedReplica[] {
+function parseConnectedReplicas(info: InfoFields): ConnectedReplica[] {
   const replicas: ConnectedReplica[] = [];
   for (let i = 0; ; i++) {
     const line = info.get(`slave${i}`);
@@ -153,7 +157,7 @@ function parseConnectedReplicas(info: Info): ConnectedReplica[] {
 }
 
 /** Without a former history, servers report an id of zeros and the offset -1. */
-function parseFormerHistory(info: Info): FormerReplicationHistory | undefined {
+function parseFormerHistory(info: InfoFields): FormerReplicationHistory | undefined {
   const id = info.get('master_replid2') ?? '';
   const until = Number(info.get('second_repl_offset') ?? -1);
   if (/^0*$/.test(id) || !(until >= 0)) return undefined;
@@ -177,14 +181,14 @@ function parseFormerHistory(info: Info): FormerReplicationHistory | undefined {
 /**
  * The time at which a server started, by its own clock. It may be a second late, because the uptime is rounded down.
  */
-export const startTimeOf = (info: Info | undefined): number =>
+export const serverStartTimeOf = (info: InfoFields | undefined): number =>
   Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
 
 /** Whether a server's statistics are those since its start. */
-export const hasStatsSinceStart = (info: Info): boolean => !info.has('cmdstat_config|resetstat');
+export const hasStatsSinceStart = (info: InfoFields): boolean => !info.has('cmdstat_config|resetstat');
 
 /** Whether a server has received nothing from a master since it started. */
-export function hasNeverReplicated(info: Info): boolean {
+export function hasNeverReplicated(info: InfoFields): boolean {
   const received = info.get('total_net_repl_input_bytes');
   if (received !== undefined) return received === '0' && hasStatsSinceStart(info);
   // Before Redis 7: a master that was never promoted, or a replica that never had a link.
@@ -195,7 +199,7 @@ export function hasNeverReplicated(info: Info): boolean {
 /**
  * `master_sync_total_bytes` is -1 before the transfer starts, and 0 if the size is unknown (redis, genRedisInfoString).
  */
-function parseSyncProgress(info: Info): SyncProgress | undefined {
+function parseSyncProgress(info: InfoFields): SyncProgress | undefined {
   if (info.get('master_sync_in_progress') !== '1') return undefined;
   const total = Number(info.get('master_sync_total_bytes') ?? 0);
   return {
@@ -205,7 +209,7 @@ function parseSyncProgress(info: Info): SyncProgress | undefined {
 }
 
 /** Facts about replication, from the node's own point of view. Undefined if it tells no role, as proxies do. */
-export function parseReplicationFacts(info: Info): MasterFacts | ReplicaFacts | undefined {
+export function parseReplicationFacts(info: InfoFields): MasterFacts | ReplicaFacts | undefined {
   if (info.get('role') === 'master')
     return {
       role: 'master',

@@ -1,5 +1,5 @@
 /** A command as MONITOR shows it; refused ones are not shown. Its words are decoded on demand, so that values need not be. */
-export interface SentCommand {
+export interface MonitorFeedCommand {
   /** By the server's clock, ms since 1970. */
   readonly at: number;
   /** The address of its connection, or `lua` for the commands of the script that was called last. */
@@ -10,30 +10,31 @@ export interface SentCommand {
   /** The number of its words, including the name. */
   readonly length: number;
   /** With one character for each byte. Empty beyond the last. */
-  word(index: number): string;
+  argAt(index: number): string;
 }
 
 /** Tells the connection of a sentinel even if it has no name. */
-export const isSentinelHello = ({ name, word }: SentCommand): boolean =>
-  (name === 'PUBLISH' || name === 'SUBSCRIBE') && word(1) === '__sentinel__:hello';
+export const isSentinelHello = ({ name, argAt }: MonitorFeedCommand): boolean =>
+  (name === 'PUBLISH' || name === 'SUBSCRIBE') && argAt(1) === '__sentinel__:hello';
 
 /** The part of a command that drills keep: neither keys nor values. */
-export interface MonitoredCommand extends Pick<SentCommand, 'at' | 'source'> {
+export interface CommandWithoutArguments extends Pick<MonitorFeedCommand, 'at' | 'source'> {
   /** As in `CLIENT LIST`: in lowercase, and with its subcommand if that decides whether it writes. */
   readonly name: string;
   /** The digest of the script that EVALSHA calls. */
   readonly script?: string;
 }
 
-export function withoutArguments({ at, source, name, word }: SentCommand): MonitoredCommand {
+export function withoutArguments({ at, source, name, argAt }: MonitorFeedCommand): CommandWithoutArguments {
   const command = name.toLowerCase();
   return {
     at,
     source,
-    name: /^(?:xgroup|function)$/.test(command) ? `${command}|${word(1).toLowerCase()}` : command,
-    ...(isScriptCall(command) && /^[\da-f]{40}$/i.test(word(1)) && { script: word(1) }),
+    name: /^(?:xgroup|function)$/.test(command) ? `${command}|${argAt(1).toLowerCase()}` : command,
+    ...(isEvalshaCommand(command) && /^[\da-f]{40}$/i.test(argAt(1)) && { script: argAt(1) }),
   };
 }
 
 /** Whether a command calls a script by its digest, which fails on a server that has not loaded it. */
-export const isScriptCall = (command: string): boolean => command === 'evalsha' || command === 'evalsha_ro';
+export const isEvalshaCommand = (command: string): boolean =>
+  command === 'evalsha' || command === 'evalsha_ro';

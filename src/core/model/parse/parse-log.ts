@@ -1,10 +1,10 @@
-import { MASK, maskSecrets } from '../mask';
+import { maskSecrets, SECRET_MASK } from '../mask';
 import type { ServerLogEntry } from '../observed/evidence/log';
 
 /** Enough to reach back to the start of a crash report. */
 export const MAX_LOG_LINES = 500;
 
-export const MAX_MESSAGE_LENGTH = 600;
+export const MAX_LOG_MESSAGE_LENGTH = 600;
 
 /** Longer lines are dropped: no cause is that long, and cutting them first could leave half a secret unrecognized. */
 const MAX_LINE_LENGTH = 4000;
@@ -13,7 +13,7 @@ const MAX_LINE_LENGTH = 4000;
  * Parses the end of what Redis, Valkey and the entry points of their images write. Accepts any text.
  * @param mask hides further secrets, before a long message is cut
  */
-export function parseLog(log: string, mask = (message: string): string => message): ServerLogEntry[] {
+export function parseServerLog(log: string, mask = (message: string): string => message): ServerLogEntry[] {
   const entries = log
     .split('\n')
     .slice(-MAX_LOG_LINES)
@@ -31,7 +31,7 @@ const stripControlCharacters = (line: string): string =>
     .trim();
 
 const shorten = (message: string): string =>
-  message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH - 1)}…` : message;
+  message.length > MAX_LOG_MESSAGE_LENGTH ? `${message.slice(0, MAX_LOG_MESSAGE_LENGTH - 1)}…` : message;
 
 /** The classic format, and Valkey's `log-format logfmt` and `json`. Each captures time, level and message. */
 const SERVER_FORMATS: readonly RegExp[] = [
@@ -63,7 +63,7 @@ function parseLine(line: string): ServerLogEntry {
  */
 function maskRejectedLine(message: string): string {
   const [prefix] = /^>>> .*?(?:pas|auth|requ|secret|user|'master|'primary)\S*/i.exec(message) ?? [];
-  return prefix === undefined || prefix === message ? message : `${prefix} ${MASK}'`;
+  return prefix === undefined || prefix === message ? message : `${prefix} ${SECRET_MASK}'`;
 }
 
 const FILE_ERROR = /^\*\*\* (FATAL (?:CONFIG|AOF MANIFEST) FILE ERROR)/;

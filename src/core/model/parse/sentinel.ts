@@ -1,4 +1,4 @@
-import { parseDirectives, sentinelLines } from '../config/directives';
+import { parseDirectives, sentinelDirectivesIn } from '../config/directives';
 import type { SentinelFileEvidence } from '../observed/evidence/sentinel';
 import type { SentinelEntry, SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
 import { asArray } from '../util/json';
@@ -15,7 +15,7 @@ export const flatRepliesToMaps = (reply: unknown) =>
   asArray(reply).flatMap((item) => flatReplyToMap(item) ?? []);
 
 /** The names in a reply to MODULE LIST; none if it is an error. */
-export const moduleNames = (reply: unknown): string[] =>
+export const parseModuleNames = (reply: unknown): string[] =>
   flatRepliesToMaps(reply).flatMap((one) => one.get('name') ?? []);
 
 /** One sentinel's view of one master, from SENTINEL MASTER, REPLICAS, SENTINELS and CKQUORUM. */
@@ -95,7 +95,7 @@ export function parseSentinelFile(
   fingerprintOf: (password: string) => string | undefined = () => undefined,
 ): SentinelFileEvidence {
   const lines = parseDirectives(content);
-  const entries = sentinelLines(lines).map((line) => ({ ...line, value: line.values[0] ?? '' }));
+  const entries = sentinelDirectivesIn(lines).map((line) => ({ ...line, value: line.values[0] ?? '' }));
   const entriesFor = (settingName: string): typeof entries =>
     entries.filter(({ setting }) => setting === settingName);
   const users = new Map(entriesFor('auth-user').map(({ name, value }) => [name, value]));

@@ -1,22 +1,25 @@
 import { flatRepliesToMaps } from './sentinel';
 
 /** State of an atomic migration run by the servers. */
-export type SlotJobState =
+export type AtomicMigrationState =
   { readonly state: 'running' | 'done' | 'cancelled' } | { readonly state: 'failed'; readonly why: string };
 
 /** An atomic migration as a server lists it. */
-export interface SlotJob {
+export interface AtomicMigrationJob {
   readonly name: string;
   /** Cluster node ids. */
   readonly source: string;
   readonly target: string;
-  readonly how: SlotJobState;
+  readonly how: AtomicMigrationState;
   /** Whether its source has let the target take over, and has not heard yet that it did. */
   readonly isHandingOver: boolean;
 }
 
 /** Every state not listed here is a stage of a running job. Redis and Valkey spell "canceled" differently. */
-export function parseSlotJobState(state: string | undefined, message: string | undefined): SlotJobState {
+export function parseAtomicMigrationState(
+  state: string | undefined,
+  message: string | undefined,
+): AtomicMigrationState {
   if (state === 'success' || state === 'completed') return { state: 'done' };
   if (state === 'canceled' || state === 'cancelled') return { state: 'cancelled' };
   return state === 'failed' ? { state, why: message || 'failed' } : { state: 'running' };
@@ -27,14 +30,14 @@ export function parseSlotJobState(state: string | undefined, message: string | u
  * both sides.
  * @param side whether to list the slots the node gives away or those it receives
  */
-export function parseSlotJobs(reply: unknown, side: 'EXPORT' | 'IMPORT'): SlotJob[] {
+export function parseAtomicMigrationJobs(reply: unknown, side: 'EXPORT' | 'IMPORT'): AtomicMigrationJob[] {
   return flatRepliesToMaps(reply)
     .filter((job) => job.get('operation') === side)
     .map((job) => ({
       name: job.get('name') ?? '',
       source: job.get('source_node') ?? '',
       target: job.get('target_node') ?? '',
-      how: parseSlotJobState(job.get('state'), job.get('message')),
+      how: parseAtomicMigrationState(job.get('state'), job.get('message')),
       isHandingOver: job.get('state') === 'failover-granted',
     }));
 }

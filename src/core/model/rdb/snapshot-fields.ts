@@ -21,7 +21,7 @@ const RDB_OPCODE_AUX = 0xfa;
 const RDB_OPCODE_EOF = 0xff;
 
 /** Whether a snapshot ends right after those fields, so that it has no keys, no functions and no data of modules. */
-export function isEmptySnapshot(snapshot: Uint8Array): boolean {
+export function isEmptyRdb(snapshot: Uint8Array): boolean {
   const skipString = (offset: number): number => {
     const encoding = snapshot[offset] ?? Number.NaN;
     if (encoding < 0x40) return offset + 1 + encoding;

@@ -1,6 +1,6 @@
 // Where an address leads. Rules ask here, so that none takes an address that it does not know for an outdated one.
 
-import { hostOf, isHostAlias, isIpAddress, isLocalhost, isPublicAddress } from '../addresses/addresses';
+import { hostOf, isDockerHostAlias, isIpAddress, isLocalhost, isPublicAddress } from '../addresses/addresses';
 import { isInSubnet } from '../addresses/subnets';
 import { allPeerReports } from '../answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
@@ -24,10 +24,12 @@ const hostsOf = (node: NodeSnapshot): (string | undefined)[] => {
 
 const knownHosts = memoizeByObject(({ nodes, hostAddresses = [] }: TopologySnapshot) => {
   const containers = nodes.flatMap(({ container }) => container ?? []);
-  const listed = nodes.filter(({ container, pod }) => container ?? pod);
+  const nodesWithContainerOrPod = nodes.filter(({ container, pod }) => container ?? pod);
   return {
     // Nodes that share one network meet at 127.0.0.1, which means something else to everybody outside it.
-    containers: new Set(listed.flatMap(hostsOf).filter((host) => host && host !== '127.0.0.1')),
+    containers: new Set(
+      nodesWithContainerOrPod.flatMap(hostsOf).filter((host) => host && host !== '127.0.0.1'),
+    ),
     subnets: [...new Set(containers.flatMap(({ subnets = [] }) => subnets))],
     host: new Set([...hostAddresses, ...containers.flatMap(({ gateways = [] }) => gateways)]),
   };
@@ -35,22 +37,24 @@ const knownHosts = memoizeByObject(({ nodes, hostAddresses = [] }: TopologySnaps
 
 /** The hosts of the servers that are not ours to ask, and to which some node is connected. */
 const reachableExternalHosts = memoizeByObject(({ nodes }: TopologySnapshot): ReadonlySet<string> => {
-  const outside = nodes.filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === 'elsewhere');
-  const reports = outside.length > 0 ? allPeerReports(nodes) : [];
+  const externalNodes = nodes.filter(
+    ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'elsewhere',
+  );
+  const reports = externalNodes.length > 0 ? allPeerReports(nodes) : [];
   return new Set(
     reports.flatMap(({ ip, port, isUp }) =>
-      isUp && outside.some((node) => node.host === ip && node.port === port) ? ip : [],
+      isUp && externalNodes.some((node) => node.host === ip && node.port === port) ? ip : [],
     ),
   );
 });
 
 /** @param host an IP address or a name, as a node of the topology uses it */
 export function classifyAddress(host: string, snapshot: TopologySnapshot): AddressKind {
-  const known = knownHosts(snapshot);
-  if (known.containers.has(host)) return 'container';
+  const hosts = knownHosts(snapshot);
+  if (hosts.containers.has(host)) return 'container';
   if (isLocalhost(host)) return 'loopback';
-  if (known.host.has(host) || isHostAlias(host)) return 'host';
-  if (known.subnets.some((subnet) => isInSubnet(host, subnet))) return 'container';
+  if (hosts.host.has(host) || isDockerHostAlias(host)) return 'host';
+  if (hosts.subnets.some((subnet) => isInSubnet(host, subnet))) return 'container';
   const isRemote = (isIpAddress(host) && isPublicAddress(host)) || reachableExternalHosts(snapshot).has(host);
   return isRemote ? 'elsewhere' : 'unknown';
 }

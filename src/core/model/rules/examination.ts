@@ -4,7 +4,7 @@ import type { Finding, RuleInput } from './rule';
 import type { RuleId } from './rule-id';
 
 /** Something that could not be checked. */
-export interface CheckGap {
+export interface UncheckedInput {
   /** `findings`: all of them are hidden from the user. */
   readonly input: RuleInput | 'findings';
   /** Says what could not be checked, and why. */
@@ -39,10 +39,10 @@ export interface FailoverCondition {
 }
 
 /** A topology with its evidence, and everything that is wrong with it. */
-export interface Examination {
+export interface TopologyExamination {
   readonly topology: TopologySnapshot;
   readonly findings: readonly Finding[];
   /** What could not be checked. */
-  readonly gaps?: readonly CheckGap[];
+  readonly uncheckedInputs?: readonly UncheckedInput[];
   readonly conditions?: readonly FailoverCondition[];
 }

@@ -7,7 +7,7 @@ import { OWNER_CHOICE_SETTINGS, type StartupChoices } from '../observed/evidence
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import type { Finding } from './rule';
 
-export const isOwnersChoice = ({ isChoice }: Finding): boolean => isChoice === true;
+export const isAboutDeliberateSetting = ({ isChoice }: Finding): boolean => isChoice === true;
 
 /**
  * Picks the settings that may be the owner's choice from the lines of a configuration. Undefined if an included file

@@ -1,7 +1,7 @@
 import { maskSecrets } from '../mask';
 import type { NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { userAction } from '../user-actions';
+import { userActionTitle } from '../user-actions';
 import { memoizeByObject } from '../util/collections';
 import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairRemedy } from './remedy';
 import type { RuleId } from './rule-id';
@@ -16,7 +16,7 @@ export interface EvidenceLine {
 }
 
 /** Findings of other rules that follow from a problem. */
-export interface Symptoms {
+export interface SymptomRules {
   readonly rules: readonly RuleId[];
   /** Node ids. If given, only findings that concern no other nodes are meant. */
   readonly on?: readonly string[];
@@ -39,7 +39,7 @@ export interface RuleMatch {
   readonly remedy: Remedy;
   /** The commands that the advice tells the user to run, for a POSIX shell. A command may take several lines. */
   readonly commands?: readonly string[];
-  readonly explains?: readonly Symptoms[];
+  readonly explains?: readonly SymptomRules[];
   /** A repair that is made only if it is asked for by name: another finding explains this one, or the user chose it. */
   readonly withheld?: Repair;
   /** Set if it is about a setting that works, and that the owner chose (owners-choice.ts). */
@@ -82,9 +82,9 @@ export type RuleInput =
 export interface FindingRule {
   readonly id: RuleId;
   /** Where one of these is missing, the rule counts as not checked. */
-  readonly needs: readonly RuleInput[];
+  readonly requiredInputs: readonly RuleInput[];
   /** Further inputs that the rule reads, to name a cause or a repair. */
-  readonly uses?: readonly RuleInput[];
+  readonly optionalInputs?: readonly RuleInput[];
   /** What is wrong, for docs/findings.md. Keep it short: the extension carries it, but shows each match's own words. */
   readonly summary: string;
   /** The severities that a match can have, worst first. */
@@ -92,7 +92,7 @@ export interface FindingRule {
   /** The repairs that a match can offer; none if only the user can act. */
   readonly repairs: readonly RepairKind[];
   /** How long a problem must persist before it is reported, ms. Problems that resolve by themselves are no findings. */
-  readonly afterMs: number;
+  readonly reportAfterMs: number;
   /** How long a single diagnosis waits for a match to pass, if healthy topologies have one now and then. */
   readonly settleMs?: number;
   /** Pure: everything it needs is in the snapshot. */
@@ -100,13 +100,13 @@ export interface FindingRule {
 }
 
 /** Quotes fields of a reply, or a line of a log or file. `…` marks what is left out. */
-export const evidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
+export const quotedEvidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
   words: maskSecrets(message),
 });
 
 /** An evidence line for something that we saw or worked out ourselves. It must not read like a server's reply. */
-export const observationLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
+export const inferredEvidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
   words: `(${maskSecrets(message)})`,
 });
@@ -115,7 +115,7 @@ export const observationLine = (node: NodeSnapshot, message: string): EvidenceLi
 export const formatMasterLinkFields = ({ masterHost, masterPort, link }: ReplicaFacts): string =>
   `master_host:${masterHost}, master_port:${masterPort}, master_link_status:${link}`;
 
-export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
+export const nodeIdsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
 
 /**
  * A repair or advice that reconnects nodes that are cut off. A running container cannot join the network of another
@@ -123,27 +123,27 @@ export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => node
  */
 export const reconnectRemedy = (nodes: readonly NodeSnapshot[], network: string): RepairOrAdvice =>
   nodes.some(({ container }) => container?.sharedNetwork)
-    ? text('Stop all nodes, then use {0}.', userAction('startAll'))
-    : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
+    ? text('Stop all nodes, then use {0}.', userActionTitle('startAll'))
+    : { kind: 'joinNetwork', nodes: nodeIdsOf(nodes), network };
 
 /**
  * A repair that starts the stopped nodes, else unpauses the paused ones, else reconnects those that are cut off;
  * undefined if there are none. Nodes whose machine does not respond are up to the user.
  */
-export function bringBackRemedy(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
+export function remedyForDownNodes(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
   const onRespondingMachines = nodes.filter((n) => !n.container?.machineIsAway);
   const stopped = onRespondingMachines.filter((n) => n.container?.state === 'exited');
-  if (stopped.length > 0) return { kind: 'startNodes', nodes: idsOf(stopped) };
+  if (stopped.length > 0) return { kind: 'startNodes', nodes: nodeIdsOf(stopped) };
   const paused = onRespondingMachines.filter((n) => n.container?.state === 'paused');
-  if (paused.length > 0) return { kind: 'unpauseNodes', nodes: idsOf(paused) };
+  if (paused.length > 0) return { kind: 'unpauseNodes', nodes: nodeIdsOf(paused) };
   const network = onRespondingMachines.find((n) => n.container?.cutOffFrom !== undefined)?.container
     ?.cutOffFrom;
   if (network !== undefined) {
     const cutOff = onRespondingMachines.filter((n) => n.container?.cutOffFrom === network);
     return reconnectRemedy(cutOff, network);
   }
-  const silentMachine = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
-  return silentMachine === undefined ? undefined : text('Start the machine {0}', silentMachine);
+  const unresponsiveMachine = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
+  return unresponsiveMachine === undefined ? undefined : text('Start the machine {0}', unresponsiveMachine);
 }
 
 /** For servers that do not respond, if nothing tells us whether they run. */
@@ -161,9 +161,9 @@ export const oncePerSnapshot: <T>(compute: (s: TopologySnapshot) => T) => (s: To
   memoizeByObject;
 
 /** The `about` of a match for several nodes, in place of all their ids, which would be too long to type. */
-export const SEVERAL_NODES = 'nodes';
+export const SEVERAL_NODES_SUBJECT_KEY = 'nodes';
 
-const withParts = <F extends Finding>(findings: readonly F[]): F[] =>
+const withPerNodeFindings = <F extends Finding>(findings: readonly F[]): F[] =>
   findings.flatMap((f) => [
     f,
     ...(f.parts ?? []).map((part) => ({ ...f, withheld: undefined, ...part, id: `${f.rule}/${part.about}` })),
@@ -179,7 +179,7 @@ export const repairableFindings = (findings: readonly Finding[]): RepairableFind
 
 /** The finding that a caller named by its id, if it can be repaired. Naming a symptom overrides the advice to leave it. */
 export function findingToRepair(findings: readonly Finding[], id: string): RepairableFinding | undefined {
-  const matching = withParts(findings).filter((f) => f.id === id);
+  const matching = withPerNodeFindings(findings).filter((f) => f.id === id);
   return repairableFindings(
     matching.map((f) => (f.withheld ? { ...f, remedy: repairRemedy(f.withheld) } : f)),
   )[0];
@@ -197,10 +197,10 @@ export const symptomsOf = ({ id }: Finding, findings: readonly Finding[]): Findi
  * nodes it concerns do (say, a third sentinel turns out to have the same problem), so any overlap counts.
  */
 export function findCurrentFinding<F extends Finding>(findings: readonly F[], id: string): F | undefined {
-  const exact = withParts(findings).find((f) => f.id === id);
+  const exact = withPerNodeFindings(findings).find((f) => f.id === id);
   if (exact) return exact;
   const [rule = ''] = id.split('/', 1);
   const subjects = new Set(id.slice(rule.length + 1).split(' '));
-  if (subjects.has(SEVERAL_NODES)) return findings.find((f) => f.rule === rule);
+  if (subjects.has(SEVERAL_NODES_SUBJECT_KEY)) return findings.find((f) => f.rule === rule);
   return findings.find((f) => f.rule === rule && f.about.split(' ').some((word) => subjects.has(word)));
 }

@@ -3,12 +3,12 @@ import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { type Text, type TextArg, text } from '../text';
 import { masterOf, observedRole } from '../topology';
 import { groupBy } from '../util/collections';
-import { type Finding, idsOf, type Symptoms } from './rule';
+import { type Finding, nodeIdsOf, type SymptomRules } from './rule';
 
 // The findings that follow from kinds of problems which several rules detect.
 
 /** Sentinels find each other and the replicas through the master. */
-export const SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER: Symptoms = {
+export const SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER: SymptomRules = {
   rules: [
     'ghost-failover',
     'sentinel-cannot-reach',
@@ -19,12 +19,12 @@ export const SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER: Symptoms = {
   ],
 };
 
-export const SYMPTOMS_OF_MISSING_SENTINELS: Symptoms = {
+export const SYMPTOMS_OF_MISSING_SENTINELS: SymptomRules = {
   rules: ['no-quorum', 'quorum-too-large', 'sentinels-apart'],
 };
 
 /** The symptoms of a replica that does not keep up with its master. */
-export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologySnapshot): Symptoms[] {
+export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologySnapshot): SymptomRules[] {
   const master = masterOf(replica, snapshot);
   return [
     { rules: ['too-few-good-replicas'], ...(master && { on: [master.id] }) },
@@ -39,11 +39,14 @@ export const replicasOfMasters = (
   snapshot.nodes.filter((node) => masters.some((master) => masterOf(node, snapshot) === master));
 
 /** The symptoms of nodes that do not respond. */
-export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
+export function symptomsOfUnresponsiveNodes(
+  nodes: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+): SymptomRules[] {
   const replicas = replicasOfMasters(nodes, snapshot);
   const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intended !== 'sentinel');
   return [
-    { rules: ['no-master', 'owner-away', 'lost-majority'], on: idsOf(nodes) },
+    { rules: ['no-master', 'owner-away', 'lost-majority'], on: nodeIdsOf(nodes) },
     ...(replicas.length > 0 ? [{ rules: ['no-master', 'unresolved-name'] as const }] : []),
     ...(hasReplicas ? [{ rules: ['too-few-good-replicas'] as const }] : []),
     ...(nodes.some((node) => node.intended === 'sentinel') ? [SYMPTOMS_OF_MISSING_SENTINELS] : []),
@@ -51,23 +54,26 @@ export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: Topo
 }
 
 /** The symptoms of nodes that refuse the other nodes. */
-export function symptomsOfRefusal(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
+export function symptomsOfRefusingNodes(
+  nodes: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+): SymptomRules[] {
   const replicas = replicasOfMasters(nodes, snapshot);
   const hasMaster = replicas.length > 0 || nodes.some((node) => observedRole(node) === 'master');
   return [
-    { rules: ['link-unexplained', 'link-protected-mode'], on: idsOf(replicas) },
-    { rules: ['unreachable-replica', 'sentinel-cannot-reach'], on: idsOf(nodes) },
+    { rules: ['link-unexplained', 'link-protected-mode'], on: nodeIdsOf(replicas) },
+    { rules: ['unreachable-replica', 'sentinel-cannot-reach'], on: nodeIdsOf(nodes) },
     ...(hasMaster ? [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER] : []),
   ];
 }
 
 /** For a problem that makes these nodes exit. */
-export const symptomsOfExit = (nodes: readonly NodeSnapshot[]): Symptoms[] => [
-  { rules: ['exited', 'restarting'], on: idsOf(nodes) },
+export const symptomsOfExit = (nodes: readonly NodeSnapshot[]): SymptomRules[] => [
+  { rules: ['exited', 'restarting'], on: nodeIdsOf(nodes) },
 ];
 
 /** The symptoms of cluster nodes that respond, but cannot reach each other. */
-export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly Symptoms[] = [
+export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly SymptomRules[] = [
   {
     rules: [
       'link-refused',
@@ -83,7 +89,7 @@ export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly Symptoms[] = [
 ];
 
 /** The symptoms of a setting that keeps cluster nodes apart. */
-export const SYMPTOMS_OF_UNJOINED_CLUSTER: Symptoms = {
+export const SYMPTOMS_OF_UNJOINED_CLUSTER: SymptomRules = {
   rules: [
     'not-in-cluster',
     'cluster-never-created',

@@ -5,14 +5,14 @@ export type ByteString = string;
 
 const bytesOf = (key: ByteString): Uint8Array => Uint8Array.from(key, (char) => char.charCodeAt(0));
 
-export const slotOf = (key: ByteString): number => keySlotOfBytes(key);
+export const slotOfByteString = (key: ByteString): number => keySlotOfBytes(key);
 
 /** The first key that is not in the slot of the first one. */
 export function findCrossSlotKey(keys: readonly ByteString[]): ByteString | undefined {
   const [first = ''] = keys;
   if (keys.length < 2) return undefined;
-  const slot = slotOf(first);
-  return keys.find((key) => key !== first && slotOf(key) !== slot);
+  const slot = slotOfByteString(first);
+  return keys.find((key) => key !== first && slotOfByteString(key) !== slot);
 }
 
 const MAX_NAME_LENGTH = 200;
@@ -64,7 +64,7 @@ export function keyPrefixPatternOf(name: string): string {
 }
 
 /** Whether a name fits a pattern in which `*` stands for anything. */
-export function fitsPattern(name: string, pattern: string): boolean {
+export function fitsKeyPattern(name: string, pattern: string): boolean {
   const [first = '', ...middle] = pattern.split('*');
   const last = middle.pop();
   if (last === undefined) return name === first;
@@ -78,7 +78,7 @@ export function fitsPattern(name: string, pattern: string): boolean {
   return name.slice(from).endsWith(last);
 }
 
-export interface HashTag {
+export interface SuggestedHashTag {
   readonly tag: string;
   /** Whether it is an id, so that the keys of other ids go to other slots. */
   readonly spreads: boolean;
@@ -87,18 +87,18 @@ export interface HashTag {
 const withoutTag = (name: string): string => name.replace(/[{}]/g, '');
 
 /** The part that all these names have, preferably an id. */
-export function suggestHashTag(names: readonly string[]): HashTag {
+export function suggestHashTag(names: readonly string[]): SuggestedHashTag {
   const [first = [], ...others] = names.map((name) =>
     splitKeyName(withoutTag(name)).filter((part, i) => i % 2 === 0 && /^[^*]+$/.test(part)),
   );
   const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
   // If the keys also have ids that differ, a shared one may be a constant, such as `s3` or the id of a test run.
-  const hasOwnIds = [first, ...others].every((parts) =>
+  const hasDifferingIds = [first, ...others].every((parts) =>
     parts.some((part) => isId(part) && !shared.includes(part)),
   );
   const id = shared.findLast((part) => isId(part) && (/^\d+$/.test(part) || part !== first[0]));
   const leading = first.filter((part, i) => shared[i] === part);
-  return { tag: id ?? leading.at(-1) ?? shared[0] ?? 'app', spreads: id !== undefined && !hasOwnIds };
+  return { tag: id ?? leading.at(-1) ?? shared[0] ?? 'app', spreads: id !== undefined && !hasDifferingIds };
 }
 
 /** The name with this hash tag in place of any other: around the part that equals it, or else in front. */

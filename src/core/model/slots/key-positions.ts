@@ -1,8 +1,8 @@
-import type { SentCommand } from '../parse/monitor';
+import type { MonitorFeedCommand } from '../parse/monitor';
 import { asArray } from '../util/json';
 import type { ByteString } from './key-names';
 
-export type CommandArgs = Pick<SentCommand, 'name' | 'length' | 'word'>;
+export type CommandArgs = Pick<MonitorFeedCommand, 'name' | 'length' | 'argAt'>;
 
 /** By command, or command and subcommand. `last` counts from the end if it is negative. */
 export type KeyPositionTable = ReadonlyMap<string, KeyPositionSpec>;
@@ -24,7 +24,8 @@ export function parseKeyPositions(reply: unknown): KeyPositionTable {
   return positions;
 }
 
-export const callsScript = (name: string): boolean => /^(?:EVAL|EVALSHA|FCALL)(?:_RO)?$/.test(name);
+export const isScriptOrFunctionCall = (name: string): boolean =>
+  /^(?:EVAL|EVALSHA|FCALL)(?:_RO)?$/.test(name);
 
 export function sliceArgs(
   command: CommandArgs,
@@ -33,7 +34,7 @@ export function sliceArgs(
   step = 1,
 ): ByteString[] {
   const args: ByteString[] = [];
-  for (let i = first; i <= last && i < command.length; i += step) args.push(command.word(i));
+  for (let i = first; i <= last && i < command.length; i += step) args.push(command.argAt(i));
   return args;
 }
 
@@ -44,7 +45,7 @@ function moduleKeys(command: CommandArgs): ByteString[] | undefined {
       return sliceArgs(command, 1, command.length - 2);
     case 'CMS.MERGE':
     case 'TDIGEST.MERGE':
-      return [command.word(1), ...sliceArgs(command, 3, 2 + Number(command.word(2)))];
+      return [command.argAt(1), ...sliceArgs(command, 3, 2 + Number(command.argAt(2)))];
     case 'TS.CREATERULE':
     case 'TS.DELETERULE':
       return sliceArgs(command, 1, 2);
@@ -57,13 +58,13 @@ function moduleKeys(command: CommandArgs): ByteString[] | undefined {
 export function commandKeysOf(command: CommandArgs, table: KeyPositionTable): ByteString[] | undefined {
   const { name, length } = command;
   // Asking would send every script and its values back to the server.
-  if (callsScript(name)) return sliceArgs(command, 3, 2 + Number(command.word(2)));
+  if (isScriptOrFunctionCall(name)) return sliceArgs(command, 3, 2 + Number(command.argAt(2)));
   if (name === 'COMMAND') return [];
   const keysOfModuleCommand = moduleKeys(command);
   if (keysOfModuleCommand) return keysOfModuleCommand;
   const commandSpec = table.get(name);
   const spec =
-    commandSpec === 'container' ? table.get(`${name}|${command.word(1).toUpperCase()}`) : commandSpec;
+    commandSpec === 'container' ? table.get(`${name}|${command.argAt(1).toUpperCase()}`) : commandSpec;
   if (typeof spec !== 'object') return undefined;
   return spec.first === 0
     ? []

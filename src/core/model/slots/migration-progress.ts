@@ -1,5 +1,5 @@
 import { formatCount, formatDuration } from '../format';
-import { joinFirstNames } from '../node-names';
+import { joinFirstThreeNames } from '../node-names';
 import { SLOT_COUNT, type SlotRange } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
@@ -67,7 +67,7 @@ export interface MigrationProgress {
 }
 
 /** How the last migration of a topology ended, as it was reported to the user. */
-export interface MigrationEnd {
+export interface LastMigrationOutcome {
   /** ms since 1970. */
   readonly at: number;
   readonly outcome: MigrationResult['outcome'] | 'failed';
@@ -129,7 +129,7 @@ export function describeMigrationResult(
       ? text('Moved 1 slot with {0} keys in {1}.', keys, duration)
       : text('Moved {0} slots with {1} keys in {2}.', slots, keys, duration);
   const owners = nodes.filter(({ id }) => moves.some(({ to }) => to === id));
-  const ownerTexts = owners.length > 0 ? [text('Now served by {0}.', joinFirstNames(owners))] : [];
+  const ownerTexts = owners.length > 0 ? [text('Now served by {0}.', joinFirstThreeNames(owners))] : [];
   // Without keys, no command could block a master.
   const blockingTexts =
     longestCallMs === undefined || keysMoved === 0

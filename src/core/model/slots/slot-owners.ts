@@ -1,4 +1,4 @@
-import { clusterViewOf, ownSlots, peersOf, slotsReportedByPeer } from '../cluster-facts';
+import { claimedSlotsOf, clusterPeersOf, clusterViewOf, slotsReportedByPeer } from '../cluster-facts';
 import {
   countSlots,
   mergeSlotRanges,
@@ -47,16 +47,16 @@ export function slotOwners(snapshot: TopologySnapshot): SlotOwners {
 }
 
 /** The unserved slots, except those of masters outside this engine that are up. */
-export function lostSlots(snapshot: TopologySnapshot): readonly SlotRange[] {
-  const elsewhere = snapshot.nodes.flatMap((n) => slotsReportedByPeer(n, snapshot) ?? []);
-  return subtractSlots(slotOwners(snapshot).unserved, mergeSlotRanges(elsewhere, []));
+export function slotsWithoutLiveMaster(snapshot: TopologySnapshot): readonly SlotRange[] {
+  const externalSlots = snapshot.nodes.flatMap((n) => slotsReportedByPeer(n, snapshot) ?? []);
+  return subtractSlots(slotOwners(snapshot).unserved, mergeSlotRanges(externalSlots, []));
 }
 
 function computeSlotOwners(snapshot: TopologySnapshot): SlotOwners {
   const owner = new Array<string | undefined>(SLOT_COUNT).fill(undefined);
   const disputed = new Uint8Array(SLOT_COUNT);
   for (const node of mastersOf(snapshot)) {
-    for (const [first, last] of ownSlots(node)) {
+    for (const [first, last] of claimedSlotsOf(node)) {
       for (let slot = first; slot <= last; slot++) {
         if (owner[slot] !== undefined) disputed[slot] = 1;
         owner[slot] = node.id;
@@ -80,7 +80,7 @@ function markDisagreements(
 ) {
   const claims = claimsByClusterId(snapshot);
   for (const node of snapshot.nodes) {
-    for (const peer of peersOf(node)) {
+    for (const peer of clusterPeersOf(node)) {
       const claim = peer.slots.length > 0 ? claims.get(peer.id) : undefined;
       // The node lists the same slots as that master itself, so there can be no disagreement.
       if (!claim || deepEqual(claim.slots, peer.slots)) continue;
@@ -98,7 +98,7 @@ function claimsByClusterId(snapshot: TopologySnapshot) {
   const claims = new Map<string, { readonly id: string; readonly slots: readonly SlotRange[] }>();
   for (const node of snapshot.nodes) {
     if (node.answer.kind !== 'data' || !node.answer.cluster) continue;
-    const slots = observedRole(node) === 'master' ? ownSlots(node) : [];
+    const slots = observedRole(node) === 'master' ? claimedSlotsOf(node) : [];
     claims.set(node.answer.cluster.myId, { id: node.id, slots });
   }
   return claims;

@@ -1,4 +1,4 @@
-import { supports } from '../images/server-capabilities';
+import { serverSupports } from '../images/server-capabilities';
 import { flatReplyToMap } from '../parse/sentinel';
 import { SLOT_COUNT } from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
@@ -31,7 +31,10 @@ export interface SlotStats {
 export function supportsSlotStats({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster') return false;
   return nodes.some(
-    (n) => n.answer.kind === 'data' && observedRole(n) === 'master' && supports(n.answer.server, 'slotStats'),
+    (n) =>
+      n.answer.kind === 'data' &&
+      observedRole(n) === 'master' &&
+      serverSupports(n.answer.server, 'slotStats'),
   );
 }
 

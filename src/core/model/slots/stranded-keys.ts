@@ -1,5 +1,5 @@
 import { clusterViewOf } from '../cluster-facts';
-import type { FoundStrandedKeys } from '../observed/evidence/cluster';
+import type { StrandedKeyCounts } from '../observed/evidence/cluster';
 import { includesSlot } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { observedRole } from '../topology';
@@ -8,14 +8,16 @@ import { observedRole } from '../topology';
  * The keys that a master has in slots of other masters; undefined if none are known. They were counted up to a minute
  * ago, so slots that it now owns or imports are left out.
  */
-export function strandedKeysOn(node: NodeSnapshot): FoundStrandedKeys | undefined {
+export function strandedKeysOn(node: NodeSnapshot): StrandedKeyCounts | undefined {
   const stranded = node.evidence?.strandedKeys;
   const view = clusterViewOf(node);
   if (stranded?.kind !== 'found' || !view || observedRole(node) !== 'master') return undefined;
   if (!stranded.slots) return stranded;
-  const foreign = view.peers.flatMap(({ id, slots }) => (id === view.myId ? [] : slots));
-  const open = new Set(view.open.map(({ slot }) => slot));
-  const slots = stranded.slots.filter(({ slot }) => includesSlot(foreign, slot) && !open.has(slot));
+  const foreignSlots = view.peers.flatMap(({ id, slots }) => (id === view.myId ? [] : slots));
+  const openSlotSet = new Set(view.open.map(({ slot }) => slot));
+  const slots = stranded.slots.filter(
+    ({ slot }) => includesSlot(foreignSlots, slot) && !openSlotSet.has(slot),
+  );
   const keys = slots.reduce((sum, one) => sum + one.keys, 0);
   return keys > 0 ? { ...stranded, keys, slots } : undefined;
 }

@@ -14,7 +14,7 @@ export const decodeText = (bytes: Uint8Array): string =>
   new TextDecoder(bomEncodingOf(bytes)?.replace('utf', 'utf-')).decode(bytes);
 
 /** @throws Failure if {@link decodeText} made this text of another encoding, which leaves zeros or replacement characters */
-export function checkEncoding(content: string, file: string): void {
+export function assertSupportedEncoding(content: string, file: string): void {
   if (/[\0\uFFFD]/.test(content))
     throw new Failure(text('{0} is neither UTF-8 nor UTF-16 with a byte order mark', file), {
       next: text('Save the file as UTF-8, without a byte order mark.'),

@@ -17,7 +17,7 @@ export function oneOf(values: readonly unknown[]): Guard {
   return (value) => values.includes(value);
 }
 
-export function matching(pattern: RegExp): Guard {
+export function stringMatching(pattern: RegExp): Guard {
   return (value) => isString(value) && pattern.test(value);
 }
 

@@ -1,21 +1,21 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import type { Store, StoreChange } from '../store';
-import { certainOutage, OutageLog, type OutagePeriod } from './outage-log';
+import type { StoreChange, TopologyStore } from '../store';
+import { findConfirmedOutage, OutageLog, type OutagePeriod } from './outage-log';
 import {
-  type HistoryData,
+  HISTORY_SERIES_NAMES,
+  type HistorySeriesByNode,
+  type HistorySeriesName,
   historySampleOf,
-  type OffsetMark,
-  offsetMark,
-  SERIES_NAMES,
-  type SeriesName,
+  type OffsetReading,
+  toOffsetReading,
 } from './replication-history';
-import { RingBuffer, type SeriesData } from './ring-buffer';
+import { type SerializedSeries, TimeSeriesBuffer } from './ring-buffer';
 
 interface NodeHistory {
-  readonly series: Map<SeriesName, RingBuffer>;
+  readonly series: Map<HistorySeriesName, TimeSeriesBuffer>;
   /** The time of the latest point, ms. */
   lastPointAt: number;
-  mark?: OffsetMark | undefined;
+  mark?: OffsetReading | undefined;
   /** The replication id in its latest answer, however old. */
   replicationId?: string;
 }
@@ -31,12 +31,12 @@ const PER_NODE_OUTAGE_CHECK_INTERVAL_MS = 5;
  * there is a gap for any time when no one was viewing the topology.
  */
 export class ReplicationHistory {
-  readonly #topologies = new Map<string, Map<string, NodeHistory>>();
-  readonly #outages = new Map<string, OutageLog>();
+  readonly #nodeHistoriesByTopology = new Map<string, Map<string, NodeHistory>>();
+  readonly #outageLogs = new Map<string, OutageLog>();
   readonly #unsubscribe: () => void;
 
   constructor(
-    private readonly store: Store,
+    private readonly store: TopologyStore,
     private readonly now: () => number = Date.now,
     private readonly intervalMs: () => number = () => 1000,
   ) {
@@ -45,26 +45,29 @@ export class ReplicationHistory {
 
   /**
    * A topology's points: either all of them or only those newer than what the reader has.
-   * @param newestKnown for each node id, the time of the newest point that the reader has, ms
+   * @param newestReceivedAtByNode for each node id, the time of the newest point that the reader has, ms
    */
-  read(topologyId: string, newestKnown: ReadonlyMap<string, number> = new Map()): HistoryData {
-    const data: Record<string, Partial<Record<SeriesName, SeriesData>>> = {};
-    for (const [node, { series, lastPointAt }] of this.#topologies.get(topologyId) ?? []) {
-      const after = newestKnown.get(node);
+  read(
+    topologyId: string,
+    newestReceivedAtByNode: ReadonlyMap<string, number> = new Map(),
+  ): HistorySeriesByNode {
+    const data: Record<string, Partial<Record<HistorySeriesName, SerializedSeries>>> = {};
+    for (const [nodeId, { series, lastPointAt }] of this.#nodeHistoriesByTopology.get(topologyId) ?? []) {
+      const after = newestReceivedAtByNode.get(nodeId);
       if (after !== undefined && after >= lastPointAt) continue;
-      data[node] = Object.fromEntries([...series].map(([name, ring]) => [name, ring.toJSON(after)]));
+      data[nodeId] = Object.fromEntries([...series].map(([name, ring]) => [name, ring.toJSON(after)]));
     }
     return data;
   }
 
   outages(topologyId: string): readonly OutagePeriod[] {
-    return this.#outages.get(topologyId)?.periods ?? [];
+    return this.#outageLogs.get(topologyId)?.periods ?? [];
   }
 
   dispose(): void {
     this.#unsubscribe();
-    this.#topologies.clear();
-    this.#outages.clear();
+    this.#nodeHistoriesByTopology.clear();
+    this.#outageLogs.clear();
   }
 
   #onStoreChange(change: StoreChange): void {
@@ -75,55 +78,55 @@ export class ReplicationHistory {
       if (!topology) continue;
       const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
       for (const node of nodes) this.#recordSample(node, topology);
-      const outageLog = this.#outages.get(topology.id) ?? new OutageLog();
+      const outageLog = this.#outageLogs.get(topology.id) ?? new OutageLog();
       // This runs for every answer, and finding an outage takes all nodes into account.
       if (this.now() - outageLog.observedAt < topology.nodes.length * PER_NODE_OUTAGE_CHECK_INTERVAL_MS)
         continue;
-      outageLog.observe(certainOutage(topology), this.now(), MAX_MISSED_INTERVALS * this.intervalMs());
-      this.#outages.set(topology.id, outageLog);
+      outageLog.observe(findConfirmedOutage(topology), this.now(), MAX_MISSED_INTERVALS * this.intervalMs());
+      this.#outageLogs.set(topology.id, outageLog);
     }
   }
 
   #recordSample(node: NodeSnapshot, topology: TopologySnapshot): void {
     const { answer } = node;
     if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
-    const nodes = this.#topologies.get(topology.id) ?? new Map<string, NodeHistory>();
-    const history: NodeHistory = nodes.get(node.id) ?? { series: new Map(), lastPointAt: 0 };
+    const nodeHistories = this.#nodeHistoriesByTopology.get(topology.id) ?? new Map<string, NodeHistory>();
+    const history: NodeHistory = nodeHistories.get(node.id) ?? { series: new Map(), lastPointAt: 0 };
     const at = answer.kind === 'data' ? answer.at : this.now();
     if (at <= history.lastPointAt || (answer.kind !== 'data' && history.series.size === 0)) return;
     const hasGap = at - history.lastPointAt > MAX_MISSED_INTERVALS * this.intervalMs();
     const sample = {
       ...historySampleOf(node, topology, hasGap ? undefined : history.mark),
-      historyBegan: offsetAtIdChange(history, answer),
+      historyBegan: offsetAtReplicationIdChange(history, answer),
     };
-    for (const name of SERIES_NAMES) {
-      const ring = history.series.get(name) ?? new RingBuffer();
+    for (const name of HISTORY_SERIES_NAMES) {
+      const buffer = history.series.get(name) ?? new TimeSeriesBuffer();
       const isUnknown = Number.isNaN(sample[name]);
       // An unchanged replication history is not recorded, whereas a missing measurement ends a curve.
       if (isUnknown && (name === 'historyBegan' || !history.series.has(name))) continue;
-      if (hasGap && ring.last && name !== 'historyBegan') ring.push(ring.last.at + 1, Number.NaN);
-      ring.push(at, sample[name]);
-      history.series.set(name, ring);
+      if (hasGap && buffer.last && name !== 'historyBegan') buffer.push(buffer.last.at + 1, Number.NaN);
+      buffer.push(at, sample[name]);
+      history.series.set(name, buffer);
     }
     const master = answer.kind === 'data' && answer.replication.role === 'master' && answer.replication;
-    history.mark = master ? offsetMark(master, at) : undefined;
+    history.mark = master ? toOffsetReading(master, at) : undefined;
     if (answer.kind === 'data') history.replicationId = answer.replication.replicationId;
     history.lastPointAt = at;
-    this.#topologies.set(topology.id, nodes.set(node.id, history));
+    this.#nodeHistoriesByTopology.set(topology.id, nodeHistories.set(node.id, history));
   }
 
   #forgetRemoved(): void {
-    for (const id of this.#outages.keys()) if (!this.store.get(id)) this.#outages.delete(id);
-    for (const [id, nodes] of this.#topologies) {
+    for (const id of this.#outageLogs.keys()) if (!this.store.get(id)) this.#outageLogs.delete(id);
+    for (const [id, nodeHistories] of this.#nodeHistoriesByTopology) {
       const nodeIds = new Set(this.store.get(id)?.nodes.map((n) => n.id));
-      for (const node of nodes.keys()) if (!nodeIds.has(node)) nodes.delete(node);
-      if (nodes.size === 0) this.#topologies.delete(id);
+      for (const nodeId of nodeHistories.keys()) if (!nodeIds.has(nodeId)) nodeHistories.delete(nodeId);
+      if (nodeHistories.size === 0) this.#nodeHistoriesByTopology.delete(id);
     }
   }
 }
 
 /** The offset at which a node's replication id changed, or NaN if it did not. */
-function offsetAtIdChange({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
+function offsetAtReplicationIdChange({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
   if (answer.kind !== 'data' || replicationId === undefined) return Number.NaN;
   return answer.replication.replicationId === replicationId ? Number.NaN : answer.replication.offset;
 }

@@ -12,7 +12,7 @@ const MAX_OUTAGE_AGE_MS = 300_000;
  * An outage in which a master is down or the cluster says that it is. Nodes answer one after another, so slots that
  * move, or a planned failover, can look like an outage in the middle of a round.
  */
-export function certainOutage(snapshot: TopologySnapshot): Outage | undefined {
+export function findConfirmedOutage(snapshot: TopologySnapshot): Outage | undefined {
   const outage = outageOf(toDisplaySnapshot(snapshot));
   const isClusterDown = snapshot.nodes.some(
     ({ answer }) => answer.kind === 'data' && answer.cluster?.state === 'fail',
@@ -35,10 +35,10 @@ export class OutageLog {
     return this.#periods;
   }
 
-  /** @param gapMs if the previous observation is older than this, what happened in between is unknown */
-  observe(outage: Pick<Outage, 'since'> | undefined, now: number, gapMs: number): void {
+  /** @param maxGapMs if the previous observation is older than this, what happened in between is unknown */
+  observe(outage: Pick<Outage, 'since'> | undefined, now: number, maxGapMs: number): void {
     const periods = this.#periods.filter(([, to]) => now - to <= MAX_OUTAGE_AGE_MS);
-    const ongoingPeriod = this.#wasDown && now - this.#observedAt <= gapMs ? periods.pop() : undefined;
+    const ongoingPeriod = this.#wasDown && now - this.#observedAt <= maxGapMs ? periods.pop() : undefined;
     if (ongoingPeriod) periods.push([ongoingPeriod[0], now]);
     else if (outage) periods.push([Math.max(outage.since ?? now, this.#observedAt), now]);
     this.#periods = periods;

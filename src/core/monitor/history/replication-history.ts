@@ -1,6 +1,6 @@
 import type { MasterFacts, NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../../model/snapshot';
 import { lagBytes, masterOf, replicaEntryOnMaster } from '../../model/topology';
-import type { SeriesData } from './ring-buffer';
+import type { SerializedSeries } from './ring-buffer';
 
 /** The kind of sync a replica would get if it reconnected now. */
 export type ResyncKind = 'partial' | 'full';
@@ -9,15 +9,15 @@ export type ResyncKind = 'partial' | 'full';
  * For how many seconds a replica could be disconnected at the current write rate and still get a partial sync. Infinity
  * if nothing is being written; undefined without a backlog or a known rate.
  * @param bytesPerSecond the master's current write rate, NaN if unknown
- * @param behind bytes that the replica already lacks
+ * @param bytesBehind bytes that the replica already lacks
  */
 export function backlogCoverageSeconds(
   master: MasterFacts,
   bytesPerSecond: number,
-  behind = 0,
+  bytesBehind = 0,
 ): number | undefined {
-  if (master.backlogSize <= 0 || Number.isNaN(bytesPerSecond) || Number.isNaN(behind)) return undefined;
-  const spareBytes = Math.max(0, master.backlogSize - behind);
+  if (master.backlogSize <= 0 || Number.isNaN(bytesPerSecond) || Number.isNaN(bytesBehind)) return undefined;
+  const spareBytes = Math.max(0, master.backlogSize - bytesBehind);
   return bytesPerSecond <= 0 ? (spareBytes > 0 ? Number.POSITIVE_INFINITY : 0) : spareBytes / bytesPerSecond;
 }
 
@@ -27,26 +27,26 @@ export function backlogCoverageSeconds(
  * (replication.c, masterTryPartialResynchronization).
  */
 export function predictResync(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
-  if (!sharesHistory(replica, master)) return 'full';
-  const behind = master.offset - replica.offset;
-  return behind >= 0 && behind <= master.backlogHeld ? 'partial' : 'full';
+  if (!sharesReplicationHistory(replica, master)) return 'full';
+  const bytesBehind = master.offset - replica.offset;
+  return bytesBehind >= 0 && bytesBehind <= master.backlogHeld ? 'partial' : 'full';
 }
 
-function sharesHistory({ replicationId, offset }: ReplicaFacts, master: MasterFacts): boolean {
+function sharesReplicationHistory({ replicationId, offset }: ReplicaFacts, master: MasterFacts): boolean {
   if (replicationId === master.replicationId) return true;
   const { former } = master;
   return former !== undefined && replicationId === former.id && offset < former.until;
 }
 
 /** A master's replication offset at one point in time. Two of these give a rate. */
-export interface OffsetMark {
+export interface OffsetReading {
   readonly replicationId: string;
   readonly offset: number;
   /** ms since 1970. */
   readonly at: number;
 }
 
-const UNKNOWN_SAMPLE: Sample = {
+const UNKNOWN_SAMPLE: HistorySample = {
   lagBytes: Number.NaN,
   lagSeconds: Number.NaN,
   bytesPerSecond: Number.NaN,
@@ -54,7 +54,7 @@ const UNKNOWN_SAMPLE: Sample = {
   historyBegan: Number.NaN,
 };
 
-export function offsetMark(master: MasterFacts, at: number): OffsetMark {
+export function toOffsetReading(master: MasterFacts, at: number): OffsetReading {
   return { replicationId: master.replicationId, offset: master.offset, at };
 }
 
@@ -62,7 +62,7 @@ export function offsetMark(master: MasterFacts, at: number): OffsetMark {
  * Bytes per second written to a master's replication stream between two marks. NaN if they belong to different
  * histories: after a failover or restart, the offset starts over under a new replication id.
  */
-export function offsetRate(earlier: OffsetMark | undefined, later: OffsetMark): number {
+export function replicationBytesPerSecond(earlier: OffsetReading | undefined, later: OffsetReading): number {
   if (!earlier || earlier.replicationId !== later.replicationId) return Number.NaN;
   const elapsedMs = later.at - earlier.at;
   if (elapsedMs <= 0 || later.offset < earlier.offset) return Number.NaN;
@@ -73,7 +73,7 @@ export function offsetRate(earlier: OffsetMark | undefined, later: OffsetMark): 
  * How many bytes a replica is behind: as seen by its master while the link is up, otherwise the difference of their
  * offsets if both belong to the same history. NaN if unknown.
  */
-export function behindBytes(node: NodeSnapshot, snapshot: TopologySnapshot): number {
+export function bytesBehindMaster(node: NodeSnapshot, snapshot: TopologySnapshot): number {
   const reportedLag = lagBytes(node, snapshot);
   if (reportedLag !== undefined) return reportedLag;
   const master = masterOf(node, snapshot);
@@ -88,7 +88,7 @@ export function behindBytes(node: NodeSnapshot, snapshot: TopologySnapshot): num
  * Seconds since a replica was last in contact: since its last acknowledgment as seen by its master, otherwise since it
  * last heard from its master or since the link broke. NaN if unknown.
  */
-export function secondsSinceContact(node: NodeSnapshot, snapshot: TopologySnapshot): number {
+export function secondsSinceMasterContact(node: NodeSnapshot, snapshot: TopologySnapshot): number {
   const { answer } = node;
   if (answer.kind !== 'data' || answer.replication.role !== 'replica') return Number.NaN;
   const { link, linkDownSeconds, lastIoSeconds } = answer.replication;
@@ -102,25 +102,28 @@ export function secondsSinceContact(node: NodeSnapshot, snapshot: TopologySnapsh
 
 /**
  * The sample that a node's last answer adds to its history.
- * @param previousMark the master's mark from the previous round
+ * @param previousReading the master's mark from the previous round
  */
 export function historySampleOf(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-  previousMark: OffsetMark | undefined,
-): Sample {
+  previousReading: OffsetReading | undefined,
+): HistorySample {
   const { answer } = node;
   if (answer.kind !== 'data') return UNKNOWN_SAMPLE;
   const opsPerSecond = answer.server.opsPerSecond;
   const { replication } = answer;
   if (replication.role === 'master') {
-    const bytesPerSecond = offsetRate(previousMark, offsetMark(replication, answer.at));
+    const bytesPerSecond = replicationBytesPerSecond(
+      previousReading,
+      toOffsetReading(replication, answer.at),
+    );
     return { ...UNKNOWN_SAMPLE, bytesPerSecond, opsPerSecond };
   }
   return {
     ...UNKNOWN_SAMPLE,
-    lagBytes: behindBytes(node, snapshot),
-    lagSeconds: secondsSinceContact(node, snapshot),
+    lagBytes: bytesBehindMaster(node, snapshot),
+    lagSeconds: secondsSinceMasterContact(node, snapshot),
     opsPerSecond,
   };
 }
@@ -133,7 +136,7 @@ export function historySampleOf(
  * - Both: `opsPerSecond` (commands), and `historyBegan`, a point for each change of the replication id, whose value is
  *   the offset at that time.
  */
-export const SERIES_NAMES = [
+export const HISTORY_SERIES_NAMES = [
   'lagBytes',
   'lagSeconds',
   'bytesPerSecond',
@@ -141,10 +144,12 @@ export const SERIES_NAMES = [
   'historyBegan',
 ] as const;
 
-export type SeriesName = (typeof SERIES_NAMES)[number];
+export type HistorySeriesName = (typeof HISTORY_SERIES_NAMES)[number];
 
 /** One value per series of a node at one point in time; NaN if unknown or not applicable. */
-type Sample = Readonly<Record<SeriesName, number>>;
+type HistorySample = Readonly<Record<HistorySeriesName, number>>;
 
 /** Series by node id. A series without any known value is left out. */
-export type HistoryData = Readonly<Record<string, Readonly<Partial<Record<SeriesName, SeriesData>>>>>;
+export type HistorySeriesByNode = Readonly<
+  Record<string, Readonly<Partial<Record<HistorySeriesName, SerializedSeries>>>>
+>;

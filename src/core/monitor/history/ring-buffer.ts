@@ -9,14 +9,14 @@ export interface SeriesPoint {
 }
 
 /** Serialized series, oldest point first. JSON has no NaN, so a gap is `null`. */
-export interface SeriesData {
+export interface SerializedSeries {
   /** ms since 1970. */
   readonly at: readonly number[];
   readonly value: readonly (number | null)[];
 }
 
 /** The newest {@link MAX_SERIES_POINTS} points of a value over time. Used by both the extension and the dashboard. */
-export class RingBuffer implements Iterable<SeriesPoint> {
+export class TimeSeriesBuffer implements Iterable<SeriesPoint> {
   readonly #times: number[] = [];
   readonly #values: number[] = [];
 
@@ -32,7 +32,7 @@ export class RingBuffer implements Iterable<SeriesPoint> {
   }
 
   /** Adds the points of a serialized series. */
-  append({ at, value }: SeriesData): void {
+  append({ at, value }: SerializedSeries): void {
     for (const [i, time] of at.entries()) this.push(time, value[i] ?? Number.NaN);
   }
 
@@ -41,7 +41,7 @@ export class RingBuffer implements Iterable<SeriesPoint> {
   }
 
   /** Undefined if no value is known. */
-  highest(): number | undefined {
+  maxValue(): number | undefined {
     const knownValues = this.#values.filter((value) => !Number.isNaN(value));
     return knownValues.length > 0 ? Math.max(...knownValues) : undefined;
   }
@@ -62,7 +62,7 @@ export class RingBuffer implements Iterable<SeriesPoint> {
   }
 
   /** Serializes the series, or only the points after a given time. @param after ms since 1970 */
-  toJSON(after?: unknown): SeriesData {
+  toJSON(after?: unknown): SerializedSeries {
     // JSON.stringify passes the property name here.
     const points = typeof after === 'number' ? this.pointsAfter(after) : [...this];
     return {

@@ -1,49 +1,53 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
-import { readAppliedCopy } from '../../docker/records/applied-records';
+import { readAppliedSpecFromNode } from '../../docker/records/applied-records';
 import { warnOnError } from '../../model/failure';
 import type { Log } from '../../model/log';
-import type { AppliedRecord } from '../../model/observed/applied-record';
+import type { AppliedSpecRecord } from '../../model/observed/applied-record';
 
-type AppliedRecordsById = ReadonlyMap<string, AppliedRecord>;
+type AppliedRecordsById = ReadonlyMap<string, AppliedSpecRecord>;
 
 /** Finds the changed specs whose records a prune has deleted, from the copies in the nodes' volumes. */
-export class AppliedCopies {
+export class AppliedSpecCache {
   /** The copy that was found, by topology id. A copy changes only together with a new record, so it is read once. */
-  readonly #copies = new Map<string, AppliedRecord | undefined>();
+  readonly #specCopiesByTopology = new Map<string, AppliedSpecRecord | undefined>();
 
   constructor(private readonly log: Log) {}
 
   /**
    * The records, and the copies of those that are missing. Never rejects: a copy that cannot be read is tried again next time.
-   * @param isUnchanged whether a topology is known to have the spec of its labels
+   * @param isSpecUnchanged whether a topology is known to have the spec of its labels
    */
-  async addTo(
+  async fillMissingRecords(
     engine: Engine,
     records: AppliedRecordsById,
     rows: readonly ContainerRow[],
-    isUnchanged: (topologyId: string) => boolean,
+    isSpecUnchanged: (topologyId: string) => boolean,
   ): Promise<AppliedRecordsById> {
     const nodes = rows.flatMap(({ labels, facts }) =>
       labels && !facts.machineIsAway ? { ...labels, facts } : [],
     );
     const nodesByTopology = Map.groupBy(nodes, ({ topology }) => topology);
-    for (const id of this.#copies.keys())
-      if (records.has(id) || !nodesByTopology.has(id)) this.#copies.delete(id);
-    const unread = [...nodesByTopology].filter(([id]) => !records.has(id) && !this.#copies.has(id));
+    for (const id of this.#specCopiesByTopology.keys())
+      if (records.has(id) || !nodesByTopology.has(id)) this.#specCopiesByTopology.delete(id);
+    const topologiesToRead = [...nodesByTopology].filter(
+      ([id]) => !records.has(id) && !this.#specCopiesByTopology.has(id),
+    );
     await Promise.all(
-      unread.map(async ([id, topologyNodes]) => {
+      topologiesToRead.map(async ([id, topologyNodes]) => {
         // The engine handles one request for a container's files at a time, and the first is asked for its completion mark.
         const [first, second] = topologyNodes.toSorted((a, b) => a.index - b.index);
         const node = second && second.addition === undefined ? second : first;
-        if (!node || isUnchanged(id)) return void this.#copies.set(id, undefined);
-        await readAppliedCopy(engine, node.facts.id).then(
-          (copy) => this.#copies.set(id, copy),
+        if (!node || isSpecUnchanged(id)) return void this.#specCopiesByTopology.set(id, undefined);
+        await readAppliedSpecFromNode(engine, node.facts.id).then(
+          (copy) => this.#specCopiesByTopology.set(id, copy),
           warnOnError(this.log, `the spec in the volume of ${node.facts.name} could not be read`),
         );
       }),
     );
-    const copies = [...this.#copies].flatMap(([id, copy]) => (copy ? [[id, copy] as const] : []));
+    const copies = [...this.#specCopiesByTopology].flatMap(([id, copy]) =>
+      copy ? [[id, copy] as const] : [],
+    );
     return new Map([...copies, ...records]);
   }
 }

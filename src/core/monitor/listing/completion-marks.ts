@@ -1,6 +1,6 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
-import { readContainerFile, statFile } from '../../docker/files/files';
+import { readContainerFile, statContainerFile } from '../../docker/files/files';
 import {
   COMPLETION_MARKER_CONTENT,
   COMPLETION_MARKER_FILE,
@@ -10,84 +10,84 @@ import {
 import { debugOnError } from '../../model/failure';
 import type { Log } from '../../model/log';
 import type { NodeLabels } from '../../stored/labels';
-import { type LabeledNode, nodesWithCompletionMark } from './topologies-from-labels';
+import { type LabeledNode, nodesHoldingCompletionMarker } from './topologies-from-labels';
 
 /**
  * How long a missing marker file is not looked for again, ms: the engine mounts a container's files to find one, and
  * every event of a creation causes a listing.
  */
-const MISSING_MARK_RECHECK_DELAY_MS = 1500;
+const MISSING_MARKER_RECHECK_DELAY_MS = 1500;
 
 /**
  * Knows which creations and additions were finished. Labels cannot change after a container is created, so completion
  * is recorded in a marker file in the node's volume.
  */
-export class CompletionMarks {
+export class CompletionTracker {
   /** Ids of the topologies that were created completely. */
-  readonly complete = new Set<string>();
+  readonly completeTopologyIds = new Set<string>();
   /** Ids of the containers that joined later. */
-  readonly joined = new Set<string>();
+  readonly joinedContainerIds = new Set<string>();
   /** Ids of the topologies that this window is creating. */
-  readonly creating = new Set<string>();
+  readonly creatingTopologyIds = new Set<string>();
   /** Ids of the additions that are in progress in this window. */
-  readonly adding = new Set<string>();
+  readonly runningAdditionIds = new Set<string>();
   /** Ids of the topologies and additions that this window has abandoned. */
-  readonly failed = new Set<string>();
+  readonly abandonedIds = new Set<string>();
   /** Ids of the topologies whose marker file may also have the record of a partition. */
-  readonly mayBePartitioned = new Set<string>();
+  readonly possiblyPartitionedIds = new Set<string>();
   /** When the marker file of a container was last found to be missing, ms. */
-  readonly #missingMarkTimes = new Map<string, number>();
+  readonly #markerMissingAtByContainer = new Map<string, number>();
 
   constructor(private readonly log: Log) {}
 
   /** Forgets all that was read from an engine. */
   clear(): void {
-    this.complete.clear();
-    this.joined.clear();
-    this.mayBePartitioned.clear();
-    this.#missingMarkTimes.clear();
+    this.completeTopologyIds.clear();
+    this.joinedContainerIds.clear();
+    this.possiblyPartitionedIds.clear();
+    this.#markerMissingAtByContainer.clear();
   }
 
   /** Makes the next {@link read} look for the files that were missing, however recently. */
-  retryMissing(): void {
-    this.#missingMarkTimes.clear();
+  recheckMissingMarkers(): void {
+    this.#markerMissingAtByContainer.clear();
   }
 
   /** The labels of the nodes that another window may still be creating or adding. */
-  unfinished(rows: readonly ContainerRow[]): NodeLabels[] {
+  unfinishedNodeLabels(rows: readonly ContainerRow[]): NodeLabels[] {
     return labeledNodes(rows)
-      .filter((node) => this.#needsMarkCheck(node))
+      .filter((node) => this.#needsMarkerCheck(node))
       .map(({ labels }) => labels);
   }
 
   /** Reads the marker files of creations and additions not yet known to be complete. */
   async read(engine: Engine, rows: readonly ContainerRow[]): Promise<void> {
     const now = Date.now();
-    for (const [id, at] of this.#missingMarkTimes)
-      if (now - at >= MISSING_MARK_RECHECK_DELAY_MS) this.#missingMarkTimes.delete(id);
-    const nodesToCheck = nodesWithCompletionMark(labeledNodes(rows)).filter(
-      (node) => this.#needsMarkCheck(node) && !this.#missingMarkTimes.has(node.facts.id),
+    for (const [id, at] of this.#markerMissingAtByContainer)
+      if (now - at >= MISSING_MARKER_RECHECK_DELAY_MS) this.#markerMissingAtByContainer.delete(id);
+    const nodesToCheck = nodesHoldingCompletionMarker(labeledNodes(rows)).filter(
+      (node) => this.#needsMarkerCheck(node) && !this.#markerMissingAtByContainer.has(node.facts.id),
     );
     await Promise.all(
       nodesToCheck.map(async ({ labels, facts }) => {
         const logReadError = debugOnError(this.log, `the marker file of ${facts.name} could not be read`);
-        const bytes = await readMarkSize(engine, labels, facts.id).catch(logReadError);
+        const bytes = await readMarkerFileSize(engine, labels, facts.id).catch(logReadError);
         if (bytes === undefined) {
-          this.#missingMarkTimes.set(facts.id, now);
+          this.#markerMissingAtByContainer.set(facts.id, now);
           return;
         }
-        this.complete.add(labels.topology);
-        if (bytes > COMPLETION_MARKER_CONTENT.length) this.mayBePartitioned.add(labels.topology);
-        if (labels.addition !== undefined) this.joined.add(facts.id);
+        this.completeTopologyIds.add(labels.topology);
+        if (bytes > COMPLETION_MARKER_CONTENT.length) this.possiblyPartitionedIds.add(labels.topology);
+        if (labels.addition !== undefined) this.joinedContainerIds.add(facts.id);
       }),
     );
   }
 
   /** Whether a node's marker has not been read, and is not one that this window is about to write. */
-  #needsMarkCheck({ labels, facts }: LabeledNode): boolean {
-    if (this.creating.has(labels.topology)) return false;
-    if (labels.addition === undefined) return !this.complete.has(labels.topology);
-    return !this.joined.has(facts.id) && !this.adding.has(labels.addition);
+  #needsMarkerCheck({ labels, facts }: LabeledNode): boolean {
+    if (this.creatingTopologyIds.has(labels.topology)) return false;
+    if (labels.addition === undefined) return !this.completeTopologyIds.has(labels.topology);
+    return !this.joinedContainerIds.has(facts.id) && !this.runningAdditionIds.has(labels.addition);
   }
 }
 
@@ -99,15 +99,15 @@ const labeledNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
  * first node is gone with the mark, the creation counts as finished if the next node was connected to the others: only
  * seeding comes after that, and then every node has the mark.
  */
-async function readMarkSize(
+async function readMarkerFileSize(
   engine: Engine,
   labels: NodeLabels,
   containerId: string,
 ): Promise<number | undefined> {
-  const mark = await statFile(engine, containerId, `${DATA_DIR}/${COMPLETION_MARKER_FILE}`);
-  if (mark) return mark.bytes;
+  const markerFile = await statContainerFile(engine, containerId, `${DATA_DIR}/${COMPLETION_MARKER_FILE}`);
+  if (markerFile) return markerFile.bytes;
   if (labels.addition !== undefined || labels.index === 0 || labels.spec?.seeded) return undefined;
-  return wasRewrittenByServer(
+  return hasConfigRewriteHeader(
     (await readContainerFile(engine, containerId, DATA_CONF_PATH))?.toString() ?? '',
   )
     ? 0
@@ -115,5 +115,5 @@ async function readMarkSize(
 }
 
 /** Whether a node's configuration was saved by its server, which first happens when the nodes are connected. */
-export const wasRewrittenByServer = (configuration: string): boolean =>
+export const hasConfigRewriteHeader = (configuration: string): boolean =>
   /^# Generated by CONFIG REWRITE/m.test(configuration);

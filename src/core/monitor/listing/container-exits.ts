@@ -1,4 +1,4 @@
-import { type ContainerRow, isRunningOrPaused } from '../../docker/containers/container-row';
+import { type ContainerRow, isContainerRunningOrPaused } from '../../docker/containers/container-row';
 import type { EngineEvent } from '../../docker/events';
 
 /** If the engine still lists a container as running this long after reporting its exit, the list is believed. ms */
@@ -16,10 +16,10 @@ interface ContainerExit {
  * later (measured with 20.10 and six containers at once). A list requested right after the event would show the
  * container as running until the next event, however long that takes.
  */
-export class ContainerExits {
+export class ContainerExitTracker {
   readonly #exits = new Map<string, ContainerExit>();
 
-  /** @param now ms, by the same clock as in {@link applyTo} */
+  /** @param now ms, by the same clock as in {@link withExitsApplied} */
   onEngineEvent({ action, containerId, exitCode }: EngineEvent, now: number): void {
     if (action === 'die') this.#exits.set(containerId, { exitCode, at: now });
     else if (action === 'start' || action === 'destroy') this.#exits.delete(containerId);
@@ -29,9 +29,9 @@ export class ContainerExits {
    * Returns the engine's list with known exits applied. Forgets exits that the list already shows.
    * @param requestedAt when the list was requested, ms: it does not cover later exits
    */
-  applyTo(rows: readonly ContainerRow[], requestedAt: number): readonly ContainerRow[] {
+  withExitsApplied(rows: readonly ContainerRow[], requestedAt: number): readonly ContainerRow[] {
     if (this.#exits.size === 0) return rows;
-    const runningIds = new Set(rows.filter(isRunningOrPaused).map(({ facts }) => facts.id));
+    const runningIds = new Set(rows.filter(isContainerRunningOrPaused).map(({ facts }) => facts.id));
     for (const [id, { at }] of this.#exits) {
       const isListedAsExited = at < requestedAt && !runningIds.has(id);
       if (isListedAsExited || requestedAt - at > MAX_EXIT_EVENT_AGE_MS) this.#exits.delete(id);
@@ -43,7 +43,7 @@ export class ContainerExits {
   }
 
   /** Whether the list lags behind the events and should be read again. */
-  get hasPending(): boolean {
+  get hasUnlistedExits(): boolean {
     return this.#exits.size > 0;
   }
 

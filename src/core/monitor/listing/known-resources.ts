@@ -1,13 +1,13 @@
 import {
   type ContainerRow,
-  findNetworkHolder,
-  isInFormerNetwork,
+  findSharedNetworkContainer,
+  isAttachedToReplacedNetwork,
 } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { listTopologyNetworks, type NetworkRow } from '../../docker/networks/networks';
 import { listTopologyVolumes } from '../../docker/volumes/volumes';
-import type { MissingParts } from '../../model/snapshot';
-import { sharesNetwork } from '../../model/spec';
+import type { MissingTopologyParts } from '../../model/snapshot';
+import { sharesNetworkNamespace } from '../../model/spec';
 import { LABEL, readTopologyLabels, type TopologyLabels } from '../../stored/labels';
 import { type NodeVolume, readNodeVolume, type VolumeRow } from '../../stored/node-volumes';
 
@@ -25,7 +25,7 @@ type ContainerRows = readonly ContainerRow[];
 const NO_RESOURCES: TopologyResources = { networks: [], volumes: [] };
 
 /** Keeps the networks and volumes between listings, to tell what is left of topologies whose containers were removed. */
-export class KnownResources {
+export class TopologyResourceCache {
   #resources: TopologyResources = NO_RESOURCES;
   /** The volumes of nodes that had no container in the last listing. */
   #orphanedVolumes: readonly string[] = [];
@@ -36,11 +36,11 @@ export class KnownResources {
   constructor(
     private readonly creatingIds: ReadonlySet<string>,
     private readonly now: () => number,
-    private readonly listAgain: (afterMs: number) => void,
+    private readonly scheduleListing: (afterMs: number) => void,
   ) {}
 
-  update(listed: Partial<TopologyResources>): void {
-    this.#resources = { ...this.#resources, ...listed };
+  update(listedResources: Partial<TopologyResources>): void {
+    this.#resources = { ...this.#resources, ...listedResources };
   }
 
   clear(): void {
@@ -54,20 +54,22 @@ export class KnownResources {
   async findMissingResources(engine: Engine, rows: ContainerRows): Promise<Map<string, MissingResources>> {
     const allMachinesRespond =
       engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
-    const find = () => {
+    const findMissing = () => {
       const missing = findMissingResources(rows, this.#resources, allMachinesRespond);
       for (const id of this.creatingIds) missing.delete(id);
       return missing;
     };
-    if (find().size > 0 || this.#labelsWithoutContainers(rows).length > 0)
+    if (findMissing().size > 0 || this.#labelsWithoutContainers(rows).length > 0)
       this.#resources = await listTopologyResources(engine);
-    const gaps = find();
+    const missingById = findMissing();
     // A volume may be removed just after its container. No event makes us list again then, so we schedule that here.
-    const volumes = [...gaps.values()].flatMap((one) => one.volumes.map(({ volume }) => volume));
-    if (volumes.some((volume) => !this.#orphanedVolumes.includes(volume)))
-      this.listAgain(VOLUME_REMOVAL_DELAY_MS);
-    this.#orphanedVolumes = volumes;
-    return gaps;
+    const orphanedVolumes = [...missingById.values()].flatMap((one) =>
+      one.volumes.map(({ volume }) => volume),
+    );
+    if (orphanedVolumes.some((volume) => !this.#orphanedVolumes.includes(volume)))
+      this.scheduleListing(VOLUME_REMOVAL_DELAY_MS);
+    this.#orphanedVolumes = orphanedVolumes;
+    return missingById;
   }
 
   /** The labels of the networks and volumes whose topologies have no containers. */
@@ -82,7 +84,10 @@ export class KnownResources {
   }
 
   /** Remains of topologies without containers: at once if they may hold data, otherwise after a while. */
-  withoutContainers(rows: ContainerRows, missing: ReadonlyMap<string, MissingResources>): TopologyLabels[] {
+  findTopologiesWithoutContainers(
+    rows: ContainerRows,
+    missing: ReadonlyMap<string, MissingResources>,
+  ): TopologyLabels[] {
     const candidates = this.#labelsWithoutContainers(rows);
     const now = Date.now();
     this.#withoutContainersSince = new Map(
@@ -93,7 +98,7 @@ export class KnownResources {
         missing.has(topology) ||
         now - (this.#withoutContainersSince.get(topology) ?? now) >= NO_CONTAINERS_GRACE_MS,
     );
-    if (confirmed.length < candidates.length) this.listAgain(NO_CONTAINERS_GRACE_MS);
+    if (confirmed.length < candidates.length) this.scheduleListing(NO_CONTAINERS_GRACE_MS);
     return confirmed;
   }
 }
@@ -111,7 +116,7 @@ export async function listTopologyResources(engine: Engine): Promise<TopologyRes
 }
 
 /** The parts that were removed from a topology, with the volumes that its missing nodes have left. */
-export interface MissingResources extends Omit<MissingParts, 'nodes'> {
+export interface MissingResources extends Omit<MissingTopologyParts, 'nodes'> {
   readonly volumes: readonly NodeVolume[];
 }
 
@@ -130,16 +135,18 @@ export function findMissingResources(
   const missingById = new Map<string, MissingResources>();
   for (const id of ids) {
     const nodes = rows.filter(({ labels }) => labels?.topology === id);
-    const holder = findNetworkHolder(rows, id);
+    const networkHolder = findSharedNetworkContainer(rows, id);
     const network = resources.networks.find(({ labels }) => labels[LABEL.topology] === id);
-    const networkSharingNodes = nodes.filter(({ labels }) => sharesNetwork(labels?.spec));
+    const networkSharingNodes = nodes.filter(({ labels }) => sharesNetworkNamespace(labels?.spec));
     const missing = {
       volumes: volumes.filter(
         ({ topology, node }) => topology === id && !nodes.some(({ labels }) => labels?.node === node),
       ),
-      network: allMachinesRespond && lacksNetwork(holder ? [holder] : nodes, network),
+      network: allMachinesRespond && lacksNetwork(networkHolder ? [networkHolder] : nodes, network),
       holder: networkSharingNodes.some(
-        ({ joins }) => !holder || (joins !== undefined && joins !== holder.facts.id),
+        ({ networkContainerId }) =>
+          !networkHolder ||
+          (networkContainerId !== undefined && networkContainerId !== networkHolder.facts.id),
       ),
     };
     if (missing.volumes.length > 0 || missing.network || missing.holder) missingById.set(id, missing);
@@ -149,5 +156,5 @@ export function findMissingResources(
 
 function lacksNetwork(containers: ContainerRows, network: NetworkRow | undefined): boolean {
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
-  return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
+  return !network || containers.some(({ facts }) => isAttachedToReplacedNetwork(facts, network));
 }

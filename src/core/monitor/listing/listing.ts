@@ -3,15 +3,15 @@ import { listAllContainers, listTopologyContainers } from '../../docker/containe
 import type { Engine } from '../../docker/engine';
 import type { EngineEvent } from '../../docker/events';
 import { listTopologyNetworks } from '../../docker/networks/networks';
-import { markStrandedNodes } from '../../docker/networks/shared-network';
-import { appliedRecordsIn } from '../../docker/records/applied-records';
+import { markNodesThatLostSharedNetwork } from '../../docker/networks/shared-network';
+import { appliedSpecRecordsIn } from '../../docker/records/applied-records';
 import { changeNotesIn } from '../../docker/records/change-notes';
-import { readPartitions, withPartition } from '../../docker/records/partition-records';
+import { readPartitions, withPartitionState } from '../../docker/records/partition-records';
 import { type RestoreRecord, restoreRecordsIn } from '../../docker/records/restore-records';
 import {
   readTemporaryTopologies,
-  type TemporaryStatus,
-  wasCreatedForRun,
+  type TemporaryTopologyStatus,
+  wasCreatedByRunCommand,
 } from '../../docker/records/temporary-marks';
 import {
   listAllVolumes,
@@ -20,8 +20,8 @@ import {
   volumesWithLabel,
 } from '../../docker/volumes/volumes';
 import { warnOnError } from '../../model/failure';
-import type { AppliedRecord } from '../../model/observed/applied-record';
-import type { ChangeNote } from '../../model/observed/change-note';
+import type { AppliedSpecRecord } from '../../model/observed/applied-record';
+import type { TemporaryChangeNote } from '../../model/observed/change-note';
 import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
@@ -29,12 +29,12 @@ import { LABEL } from '../../stored/labels';
 import type { VolumeRow } from '../../stored/node-volumes';
 import { CoalescingQueue } from '../coalescing-queue';
 import type { MonitorContext } from '../monitor-context';
-import { AppliedCopies } from './applied-copies';
-import { CompletionMarks } from './completion-marks';
-import { ContainerExits } from './container-exits';
-import { KnownResources } from './known-resources';
+import { AppliedSpecCache } from './applied-copies';
+import { CompletionTracker } from './completion-marks';
+import { ContainerExitTracker } from './container-exits';
+import { TopologyResourceCache } from './known-resources';
 import { topologiesFromLabels } from './topologies-from-labels';
-import { WorkInProgress } from './work-in-progress';
+import { UnfinishedWorkTracker } from './work-in-progress';
 
 interface ListingOptions extends MonitorContext {
   /** Called each time the store has been updated with a new list. */
@@ -66,86 +66,89 @@ type ContainerRows = readonly ContainerRow[];
 
 /** Lists the topologies on one engine and puts them into the store. Only one listing runs at a time. */
 export class TopologyLister {
-  readonly marks: CompletionMarks;
-  readonly work: WorkInProgress;
-  readonly #resources: KnownResources;
-  readonly #appliedCopies: AppliedCopies;
-  readonly #exits = new ContainerExits();
+  readonly completionTracker: CompletionTracker;
+  readonly work: UnfinishedWorkTracker;
+  readonly #resourceCache: TopologyResourceCache;
+  readonly #appliedSpecCache: AppliedSpecCache;
+  readonly #exitTracker = new ContainerExitTracker();
   #engine: Engine | undefined;
-  #appliedRecords: ReadonlyMap<string, AppliedRecord> = new Map();
-  #restores: readonly RestoreRecord[] = [];
-  #changeNotes: readonly ChangeNote[] = [];
+  #appliedRecords: ReadonlyMap<string, AppliedSpecRecord> = new Map();
+  #restoreRecords: readonly RestoreRecord[] = [];
+  #changeNotes: readonly TemporaryChangeNote[] = [];
   #partitionVolumes: readonly VolumeRow[] = [];
   /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
-  #areVolumesDue = true;
+  #mustReadVolumes = true;
   /** Whether the next listing has to look for the topologies of runs, even if no container suggests that there are any. */
-  #mayHaveTemporary = true;
+  #mayHaveTemporaryTopologies = true;
   #timer: NodeJS.Timeout | undefined;
   /** When the timer fires, ms since 1970. */
-  #dueAt = Number.POSITIVE_INFINITY;
+  #nextListingAt = Number.POSITIVE_INFINITY;
   #catchUpTimer: NodeJS.Timeout | undefined;
   #unviewedTimer: NodeJS.Timeout | undefined;
   /** The containers that this window has been creating or removing since the last listing. */
-  readonly #ownContainers = new Set<string>();
+  readonly #containersChangedByThisWindow = new Set<string>();
   readonly #listQueue = new CoalescingQueue(() => this.#listOnce());
   /** Whether the next listing may examine containers even if nothing is being viewed. */
-  #mayExamine = false;
+  #mayExamineContainers = false;
 
   constructor(private readonly options: ListingOptions) {
-    this.marks = new CompletionMarks(options.log);
-    this.work = new WorkInProgress(options.log);
-    this.#appliedCopies = new AppliedCopies(options.log);
-    this.#resources = new KnownResources(this.marks.creating, options.now, (afterMs) =>
-      this.schedule(afterMs),
+    this.completionTracker = new CompletionTracker(options.log);
+    this.work = new UnfinishedWorkTracker(options.log);
+    this.#appliedSpecCache = new AppliedSpecCache(options.log);
+    this.#resourceCache = new TopologyResourceCache(
+      this.completionTracker.creatingTopologyIds,
+      options.now,
+      (afterMs) => this.scheduleListing(afterMs),
     );
   }
 
   /** Sets the engine to list. Undefined for none, which also drops everything known. */
   setEngine(engine: Engine | undefined): void {
     clearTimeout(this.#timer);
-    this.#clearPending();
-    this.#dueAt = Number.POSITIVE_INFINITY;
+    this.#clearPendingRequests();
+    this.#nextListingAt = Number.POSITIVE_INFINITY;
     this.#engine = engine;
-    this.marks.clear();
-    this.#exits.clear();
-    this.#resources.clear();
-    this.#areVolumesDue = true;
+    this.completionTracker.clear();
+    this.#exitTracker.clear();
+    this.#resourceCache.clear();
+    this.#mustReadVolumes = true;
     this.options.discovery.setEngine(engine);
   }
 
   /** Handles an engine event: its effects are listed soon. */
   onEngineEvent(event: EngineEvent): void {
-    this.#exits.onEngineEvent(event, Date.now());
+    this.#exitTracker.onEngineEvent(event, Date.now());
     // A creation or removal causes dozens of events, and ends with a listing of its own.
-    if (this.options.viewers.hasAny || !this.#isCausedByThisWindow(event)) this.schedule();
-    else this.#unviewedTimer ??= setTimeout(() => this.schedule(0), UNVIEWED_LIST_DELAY_MS);
+    if (this.options.viewers.hasAny || !this.#isCausedByThisWindow(event)) this.scheduleListing();
+    else this.#unviewedTimer ??= setTimeout(() => this.scheduleListing(0), UNVIEWED_LIST_DELAY_MS);
   }
 
   #isCausedByThisWindow({ topology = '', containerId, action }: EngineEvent): boolean {
     // Network events name no topology, but follow an event of their container.
-    if (action.startsWith('network')) return this.#ownContainers.has(containerId);
-    const isOwn =
-      this.marks.creating.has(topology) || this.options.store.runningOperations.isRemoving(topology);
-    if (isOwn) this.#ownContainers.add(containerId);
-    return isOwn;
+    if (action.startsWith('network')) return this.#containersChangedByThisWindow.has(containerId);
+    const isChangedByThisWindow =
+      this.completionTracker.creatingTopologyIds.has(topology) ||
+      this.options.store.runningOperations.isRemoving(topology);
+    if (isChangedByThisWindow) this.#containersChangedByThisWindow.add(containerId);
+    return isChangedByThisWindow;
   }
 
   /** Forgets the requests that any listing fulfills. */
-  #clearPending(): void {
+  #clearPendingRequests(): void {
     clearTimeout(this.#catchUpTimer);
     clearTimeout(this.#unviewedTimer);
     this.#catchUpTimer = undefined;
     this.#unviewedTimer = undefined;
-    this.#ownContainers.clear();
+    this.#containersChangedByThisWindow.clear();
   }
 
   /** Lists the containers and the changed specs soon, unless a listing begins before then. */
   scheduleCatchUp(): void {
-    this.#areVolumesDue = true;
-    this.marks.retryMissing();
+    this.#mustReadVolumes = true;
+    this.completionTracker.recheckMissingMarkers();
     this.#catchUpTimer ??= setTimeout(() => {
       this.#catchUpTimer = undefined;
-      this.schedule(0);
+      this.scheduleListing(0);
     }, DEBOUNCE_DELAY_MS);
   }
 
@@ -153,13 +156,13 @@ export class TopologyLister {
    * Schedules a listing that all requests in the meantime share. Later requests never postpone it, because events may
    * keep coming for minutes.
    */
-  schedule(afterMs = DEBOUNCE_DELAY_MS): void {
+  scheduleListing(afterMs = DEBOUNCE_DELAY_MS): void {
     const dueAt = Date.now() + afterMs;
-    if (dueAt >= this.#dueAt) return;
+    if (dueAt >= this.#nextListingAt) return;
     clearTimeout(this.#timer);
-    this.#dueAt = dueAt;
+    this.#nextListingAt = dueAt;
     this.#timer = setTimeout(() => {
-      this.#dueAt = Number.POSITIVE_INFINITY;
+      this.#nextListingAt = Number.POSITIVE_INFINITY;
       this.containers().catch(warnOnError(this.options.log, 'list'));
     }, afterMs);
   }
@@ -173,11 +176,11 @@ export class TopologyLister {
     const engine = this.#engine;
     if (!engine) return;
     const networks = await listTopologyNetworks(engine);
-    if (this.#engine === engine) this.#resources.update({ networks });
-    this.#mayExamine ||= mayExamine;
-    this.#mayHaveTemporary = true;
-    this.#areVolumesDue = true;
-    this.marks.retryMissing();
+    if (this.#engine === engine) this.#resourceCache.update({ networks });
+    this.#mayExamineContainers ||= mayExamine;
+    this.#mayHaveTemporaryTopologies = true;
+    this.#mustReadVolumes = true;
+    this.completionTracker.recheckMissingMarkers();
     await this.containers();
     if (await this.options.discovery.waitForExaminations(EXAMINATION_TIMEOUT_MS)) await this.containers();
   }
@@ -196,7 +199,8 @@ export class TopologyLister {
    * @throws Failure
    */
   async waitForUncertainWork(topologies: readonly TopologySnapshot[]): Promise<void> {
-    if (this.#engine && (await this.work.waitUntilKnown(this.#engine, topologies))) await this.containers();
+    if (this.#engine && (await this.work.waitForUncertainLeases(this.#engine, topologies)))
+      await this.containers();
   }
 
   async #listOnce(): Promise<void> {
@@ -204,120 +208,133 @@ export class TopologyLister {
     if (!engine) return;
     const { store, now, onListed, discovery, viewers } = this.options;
     const requestedAt = Date.now();
-    this.#clearPending();
-    const list = discovery.enabled ? listAllContainers : listTopologyContainers;
-    const containers = await list(engine);
+    this.#clearPendingRequests();
+    const listContainerRows = discovery.enabled ? listAllContainers : listTopologyContainers;
+    const containers = await listContainerRows(engine);
     // One list serves all that is read from volumes. It comes after the containers, whose marks exist before they do.
     let volumes: Promise<VolumeRow[]> | undefined;
     // A restore or a temporary change may end without any event, so volumes are read each time while one is recorded.
-    if (this.#areVolumesDue || this.#restores.length + this.#changeNotes.length > 0) {
+    if (this.#mustReadVolumes || this.#restoreRecords.length + this.#changeNotes.length > 0) {
       volumes = this.#readVolumes(engine);
       await volumes;
     }
     const listVolumes = (): Promise<VolumeRow[]> => (volumes ??= listTopologyVolumes(engine));
-    const listedRows = await markStrandedNodes(engine, containers, this.marks.creating);
-    const temporary = await this.#readTemporary(engine, listedRows, listVolumes);
+    const listedRows = await markNodesThatLostSharedNetwork(
+      engine,
+      containers,
+      this.completionTracker.creatingTopologyIds,
+    );
+    const temporaryById = await this.#readTemporaryTopologies(engine, listedRows, listVolumes);
     // Leases are read before marks. A creation writes its mark and then releases its lease,
     // so in the other order we could miss both, and take a finished creation for a killed one.
     const unfinishedChanges = [...this.#appliedRecords].flatMap(([topology, { unfinished }]) =>
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );
-    const unfinished = [...this.marks.unfinished(listedRows), ...unfinishedChanges];
-    if (await this.work.update(engine, unfinished, this.#restores, this.#changeNotes))
-      this.marks.retryMissing();
+    const unfinished = [...this.completionTracker.unfinishedNodeLabels(listedRows), ...unfinishedChanges];
+    if (await this.work.update(engine, unfinished, this.#restoreRecords, this.#changeNotes))
+      this.completionTracker.recheckMissingMarkers();
     // Likewise, a change may have finished since its record was read.
     if (unfinishedChanges.some(({ creator }) => this.work.hasEnded(creator))) await this.#readVolumes(engine);
-    const isUnchanged = (id: string): boolean => this.marks.creating.has(id) || temporary.has(id);
-    const [applied] = await Promise.all([
-      this.#appliedCopies.addTo(engine, this.#appliedRecords, listedRows, isUnchanged),
-      this.marks.read(engine, listedRows),
+    const isSpecUnchanged = (id: string): boolean =>
+      this.completionTracker.creatingTopologyIds.has(id) || temporaryById.has(id);
+    const [appliedRecords] = await Promise.all([
+      this.#appliedSpecCache.fillMissingRecords(engine, this.#appliedRecords, listedRows, isSpecUnchanged),
+      this.completionTracker.read(engine, listedRows),
     ]);
     const topologyIds = listedRows.flatMap(({ labels }) => (labels ? [labels.topology] : []));
     await store.annotator.readRecords(topologyIds, listVolumes);
-    const missingResources = await this.#resources.findMissingResources(engine, listedRows);
+    const missingResources = await this.#resourceCache.findMissingResources(engine, listedRows);
     const partitions = await readPartitions(
       engine,
       this.#partitionVolumes,
       listedRows,
-      this.marks.mayBePartitioned,
+      this.completionTracker.possiblyPartitionedIds,
     );
     if (this.#engine !== engine) return;
-    const rows = this.#exits.applyTo(listedRows, requestedAt);
+    const rows = this.#exitTracker.withExitsApplied(listedRows, requestedAt);
     // New containers are examined only if someone wants to know.
-    discovery.updateContainers(discovery.enabled ? rows : [], this.#mayExamine || viewers.hasAny);
-    this.#mayExamine = false;
+    discovery.updateContainers(discovery.enabled ? rows : [], this.#mayExamineContainers || viewers.hasAny);
+    this.#mayExamineContainers = false;
     const previous = new Map(store.topologies.map((t) => [t.id, t]));
     const { absentMachines } = engine;
     const topologies = topologiesFromLabels(rows, {
-      previous,
-      complete: this.marks.complete,
-      creating: this.marks.creating,
-      joined: this.marks.joined,
-      adding: this.marks.adding,
+      previousTopologies: previous,
+      completeTopologyIds: this.completionTracker.completeTopologyIds,
+      creatingTopologyIds: this.completionTracker.creatingTopologyIds,
+      joinedContainerIds: this.completionTracker.joinedContainerIds,
+      runningAdditionIds: this.completionTracker.runningAdditionIds,
       isAbandoned: ({ topology, addition, creator }) =>
-        this.marks.failed.has(addition ?? topology) || this.work.hasEnded(creator),
+        this.completionTracker.abandonedIds.has(addition ?? topology) || this.work.hasEnded(creator),
       engine: engine.id,
-      unseenMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
+      unreachableMachines: absentMachines.flatMap(({ name, state }) => (state === 'down' ? [name] : [])),
       now: now(),
-      resourceLabels: this.#resources.withoutContainers(listedRows, missingResources),
+      leftoverResourceLabels: this.#resourceCache.findTopologiesWithoutContainers(
+        listedRows,
+        missingResources,
+      ),
       missingResources,
-      applied,
+      appliedRecords,
       isCreatorActive: (creator) => !this.work.hasEnded(creator),
-      temporary,
+      temporary: temporaryById,
     });
     const allTopologies = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
       allTopologies.map((topology) => ({
-        ...this.work.withUnfinishedWork(withPartition(topology, partitions.get(topology.id))),
+        ...this.work.withUnfinishedWork(withPartitionState(topology, partitions.get(topology.id))),
         ...(absentMachines.length > 0 && { absentMachines }),
       })),
-      !discovery.busy,
+      !discovery.isExamining,
     );
     const running = rows.filter(({ facts }) => facts.state === 'running');
-    store.setDrills(drillsIn(rows.filter(hasExitedByItself)), drillsIn(running));
+    store.setDrills(drillRecordsIn(rows.filter(hasExitedByItself)), drillRecordsIn(running));
     onListed();
-    if (this.#exits.hasPending) this.schedule(STALE_LIST_DELAY_MS);
-    if (allTopologies.some((t) => this.#isBeingCreatedElsewhere(t) || this.work.isPending(t)))
-      this.schedule(OTHER_WORK_POLL_INTERVAL_MS);
+    if (this.#exitTracker.hasUnlistedExits) this.scheduleListing(STALE_LIST_DELAY_MS);
+    if (allTopologies.some((t) => this.#isBeingCreatedElsewhere(t) || this.work.hasRunningWork(t)))
+      this.scheduleListing(OTHER_WORK_POLL_INTERVAL_MS);
     const hasAbsentMachine = rows.some(({ facts }) => facts.machineIsAway);
-    if (viewers.hasAny && (hasAbsentMachine || temporary.size > 0)) this.schedule(RECHECK_INTERVAL_MS);
+    if (viewers.hasAny && (hasAbsentMachine || temporaryById.size > 0))
+      this.scheduleListing(RECHECK_INTERVAL_MS);
   }
 
   /** @returns the volumes that belong to topologies */
   async #readVolumes(engine: Engine): Promise<VolumeRow[]> {
-    this.#areVolumesDue = false;
+    this.#mustReadVolumes = false;
     const allVolumes = await listAllVolumes(engine).catch((error: unknown) => {
-      this.#areVolumesDue = true;
+      this.#mustReadVolumes = true;
       throw error;
     });
     const volumes = volumesWithLabel(allVolumes, LABEL.topology);
     if (this.#engine !== engine) return volumes;
     const { saved, unfinished } = readBackupList(allVolumes);
     this.options.store.setBackups(saved, unfinished.length > 0);
-    this.#resources.update({ volumes });
-    this.#appliedRecords = appliedRecordsIn(allVolumes);
-    this.#restores = restoreRecordsIn(allVolumes);
+    this.#resourceCache.update({ volumes });
+    this.#appliedRecords = appliedSpecRecordsIn(allVolumes);
+    this.#restoreRecords = restoreRecordsIn(allVolumes);
     this.#changeNotes = changeNotesIn(allVolumes);
     this.#partitionVolumes = volumesWithLabel(allVolumes, LABEL.partition);
     return volumes;
   }
 
-  async #readTemporary(
+  async #readTemporaryTopologies(
     engine: Engine,
     rows: ContainerRows,
     listVolumes: () => Promise<VolumeRow[]>,
-  ): Promise<ReadonlyMap<string, TemporaryStatus>> {
-    if (!this.#mayHaveTemporary && !rows.some(wasCreatedForRun)) return new Map();
-    this.#mayHaveTemporary = false;
+  ): Promise<ReadonlyMap<string, TemporaryTopologyStatus>> {
+    if (!this.#mayHaveTemporaryTopologies && !rows.some(wasCreatedByRunCommand)) return new Map();
+    this.#mayHaveTemporaryTopologies = false;
     const temporaryById = await readTemporaryTopologies(engine, rows, listVolumes);
-    this.#mayHaveTemporary ||= temporaryById.size > 0;
+    this.#mayHaveTemporaryTopologies ||= temporaryById.size > 0;
     return temporaryById;
   }
 
   /** Whether another window is creating a topology or adding nodes to it. */
   #isBeingCreatedElsewhere({ id, state, joining }: TopologySnapshot): boolean {
-    if (state === 'creating' && !this.marks.creating.has(id)) return true;
-    return joining?.some((n) => n.state === 'joining' && !this.marks.adding.has(n.addition)) ?? false;
+    if (state === 'creating' && !this.completionTracker.creatingTopologyIds.has(id)) return true;
+    return (
+      joining?.some(
+        (n) => n.state === 'joining' && !this.completionTracker.runningAdditionIds.has(n.addition),
+      ) ?? false
+    );
   }
 }
 
@@ -328,7 +345,7 @@ export class TopologyLister {
 const hasExitedByItself = ({ facts }: ContainerRow): boolean =>
   facts.state === 'exited' && /^Exited \(0\)/.test(facts.status);
 
-const drillsIn = (rows: ContainerRows): InterruptedDrill[] =>
+const drillRecordsIn = (rows: ContainerRows): InterruptedDrill[] =>
   rows.flatMap(({ facts, rawLabels }) => {
     const record = readDrillRecord(rawLabels[LABEL.drill]);
     return record ? [{ ...record, id: facts.id }] : [];

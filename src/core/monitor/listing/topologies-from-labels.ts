@@ -1,16 +1,16 @@
 import { type ContainerRow, isDuplicateDuringReplacement } from '../../docker/containers/container-row';
 import { answerWithoutPolling } from '../../model/answers/node-answers';
-import { type AppliedRecord, recordedSpec } from '../../model/observed/applied-record';
-import { withCurrentSizes } from '../../model/sizes';
+import { type AppliedSpecRecord, specFromAppliedRecord } from '../../model/observed/applied-record';
+import { withCurrentNodeCounts } from '../../model/sizes';
 import type {
   ContainerFacts,
   JoiningNode,
-  MissingParts,
+  MissingTopologyParts,
   NodeSnapshot,
-  TemporaryState,
+  TemporaryTopologyState,
   TopologySnapshot,
 } from '../../model/snapshot';
-import { nodeCount, type Shape, type Spec } from '../../model/spec';
+import { nodeCount, type Spec, type TopologyShape } from '../../model/spec';
 import type { NodeLabels, TopologyLabels } from '../../stored/labels';
 import { toMissingNode } from '../../stored/node-volumes';
 import type { MissingResources } from './known-resources';
@@ -18,32 +18,32 @@ import type { MissingResources } from './known-resources';
 type LabeledRow = ContainerRow & { readonly labels: NodeLabels };
 
 interface ListingContext {
-  readonly previous: ReadonlyMap<string, TopologySnapshot>;
+  readonly previousTopologies: ReadonlyMap<string, TopologySnapshot>;
   /** Topologies that were verified to be ready when they were created. */
-  readonly complete: ReadonlySet<string>;
+  readonly completeTopologyIds: ReadonlySet<string>;
   /** Topologies being created by this window. */
-  readonly creating: ReadonlySet<string>;
+  readonly creatingTopologyIds: ReadonlySet<string>;
   /** Ids of containers that were added later and verified to have joined. */
-  readonly joined: ReadonlySet<string>;
+  readonly joinedContainerIds: ReadonlySet<string>;
   /** Additions in progress in this window. */
-  readonly adding: ReadonlySet<string>;
+  readonly runningAdditionIds: ReadonlySet<string>;
   /** Whether the topology or addition that a container was created for is known to have been abandoned. */
   readonly isAbandoned: (labels: NodeLabels) => boolean;
   readonly engine: string;
   /** Machines of a Swarm whose containers are unknown. */
-  readonly unseenMachines: readonly string[];
+  readonly unreachableMachines: readonly string[];
   /** ms since 1970. */
   readonly now: number;
   /** Topologies that still have networks or volumes. Without containers, that is all that is left of them. */
-  readonly resourceLabels: readonly TopologyLabels[];
+  readonly leftoverResourceLabels: readonly TopologyLabels[];
   /** The parts that were removed from topologies, by id. */
   readonly missingResources?: ReadonlyMap<string, MissingResources>;
   /** The specs of topologies that were changed since their creation, by id. */
-  readonly applied?: ReadonlyMap<string, AppliedRecord>;
+  readonly appliedRecords?: ReadonlyMap<string, AppliedSpecRecord>;
   /** Whether the holder of a lease has not been seen to end. */
   readonly isCreatorActive?: (creator: string | undefined) => boolean;
   /** The topologies that belong to runs, by id. */
-  readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryState }>;
+  readonly temporary?: ReadonlyMap<string, { readonly state: TemporaryTopologyState }>;
 }
 
 /**
@@ -54,14 +54,19 @@ export function topologiesFromLabels(
   rows: readonly ContainerRow[],
   context: ListingContext,
 ): TopologySnapshot[] {
-  const labeled = rows.flatMap((row): LabeledRow[] => (row.labels ? [{ ...row, labels: row.labels }] : []));
-  const rowsByTopology = Map.groupBy(labeled, ({ labels }) => labels.topology);
+  const labeledRows = rows.flatMap((row): LabeledRow[] =>
+    row.labels ? [{ ...row, labels: row.labels }] : [],
+  );
+  const rowsByTopology = Map.groupBy(labeledRows, ({ labels }) => labels.topology);
   // Not every volume of a topology names its file.
   const labelsByTopology = new Map(
-    [...context.resourceLabels, ...context.resourceLabels.filter((r) => r.file)].map((r) => [r.topology, r]),
+    [...context.leftoverResourceLabels, ...context.leftoverResourceLabels.filter((r) => r.file)].map((r) => [
+      r.topology,
+      r,
+    ]),
   );
   const withoutContainers = [...labelsByTopology.values()].filter(
-    (r) => !rowsByTopology.has(r.topology) && !context.creating.has(r.topology),
+    (r) => !rowsByTopology.has(r.topology) && !context.creatingTopologyIds.has(r.topology),
   );
   return [
     ...[...rowsByTopology].map(([id, topologyRows]) =>
@@ -86,23 +91,23 @@ function buildTopology(
   topologyRows: readonly LabeledRow[],
   context: ListingContext,
 ): TopologySnapshot {
-  const previous = context.previous.get(id);
-  const { members, joining } = splitByMembership(topologyRows, context.joined);
+  const previous = context.previousTopologies.get(id);
+  const { members, joining } = splitByMembership(topologyRows, context.joinedContainerIds);
   const [firstMember] = members;
-  const { shape, spec } = currentShapeAndSpec(members, context.complete.has(id));
-  const state = context.creating.has(id)
+  const { shape, spec } = currentShapeAndSpec(members, context.completeTopologyIds.has(id));
+  const state = context.creatingTopologyIds.has(id)
     ? 'creating'
-    : context.complete.has(id)
+    : context.completeTopologyIds.has(id)
       ? 'complete'
       : members.some(({ labels }) => !context.isAbandoned(labels))
         ? 'creating'
         : spec && members.length >= nodeCount(spec)
           ? 'incomplete'
           : 'partial';
-  const isMissingSome = state === 'complete' && members.length < createdCount(members);
-  const record = context.applied?.get(id);
+  const hasFewerNodesThanCreated = state === 'complete' && members.length < createdNodeCount(members);
+  const record = context.appliedRecords?.get(id);
   const nodeNames = members.map(({ labels }) => labels.node);
-  const missing = state === 'creating' ? undefined : missingParts(id, joining, context);
+  const missing = state === 'creating' ? undefined : findMissingParts(id, joining, context);
   return {
     id,
     name: firstMember?.labels.name ?? joining[0]?.labels.name ?? id,
@@ -110,36 +115,40 @@ function buildTopology(
     shape: shape ?? 'replication',
     engine: context.engine,
     file: topologyRows.find(({ labels }) => labels.file)?.labels.file,
-    spec: spec && record ? recordedSpec(spec, nodeNames, record) : spec,
+    spec: spec && record ? specFromAppliedRecord(spec, nodeNames, record) : spec,
     ...(record?.unfinished && { unfinishedChange: record.unfinished }),
     ...(context.isCreatorActive?.(record?.unfinished?.creator) && { isBeingChanged: true }),
     state,
     nodes: members.map((row) => buildNode(id, row, context)),
     ...(missing && { missing }),
-    ...(isMissingSome && context.unseenMachines.length > 0 && { unseenMachines: context.unseenMachines }),
-    ...(joining.length === 0 ? {} : { joining: joining.map((row) => joiningNode(id, row, context)) }),
+    ...(hasFewerNodesThanCreated &&
+      context.unreachableMachines.length > 0 && { unseenMachines: context.unreachableMachines }),
+    ...(joining.length === 0 ? {} : { joining: joining.map((row) => buildJoiningNode(id, row, context)) }),
     revision: (previous?.revision ?? 0) + 1,
   };
 }
 
 /** Nodes that are being added or removed have volumes without containers too, but are not missing. */
-function missingParts(
+function findMissingParts(
   id: string,
   joining: readonly LabeledRow[],
-  { missingResources, adding, applied }: ListingContext,
-): MissingParts | undefined {
+  { missingResources, runningAdditionIds, appliedRecords }: ListingContext,
+): MissingTopologyParts | undefined {
   const { volumes = [], network = false, holder = false } = missingResources?.get(id) ?? {};
-  const unfinishedAdditions = new Set([...adding, ...joining.map(({ labels }) => labels.addition)]);
-  const leaving = applied?.get(id)?.unfinished?.leaving ?? [];
+  const unfinishedAdditions = new Set([
+    ...runningAdditionIds,
+    ...joining.map(({ labels }) => labels.addition),
+  ]);
+  const leavingVolumes = appliedRecords?.get(id)?.unfinished?.leaving ?? [];
   const nodes = volumes
-    .filter(({ addition, volume }) => !unfinishedAdditions.has(addition) && !leaving.includes(volume))
+    .filter(({ addition, volume }) => !unfinishedAdditions.has(addition) && !leavingVolumes.includes(volume))
     .sort((a, b) => a.volume.localeCompare(b.volume, 'en', { numeric: true }))
     .map(toMissingNode);
   return nodes.length > 0 || network || holder ? { nodes, network, holder } : undefined;
 }
 
 /** How many nodes were created for a topology, including those that were removed from it later. */
-function createdCount(members: readonly LabeledRow[]): number {
+function createdNodeCount(members: readonly LabeledRow[]): number {
   const countByAddition = new Map(members.map(({ labels }) => [labels.addition, labels.nodes]));
   return [...countByAddition.values()].reduce((sum, nodes) => sum + nodes, 0);
 }
@@ -149,12 +158,13 @@ function topologyWithoutContainers(
   { topology, name, file }: TopologyLabels,
   context: ListingContext,
 ): TopologySnapshot {
-  const revision = (context.previous.get(topology)?.revision ?? 0) + 1;
-  const missing = missingParts(topology, [], context);
-  const labeled = context.missingResources
+  const revision = (context.previousTopologies.get(topology)?.revision ?? 0) + 1;
+  const missing = findMissingParts(topology, [], context);
+  const labeledVolumes = context.missingResources
     ?.get(topology)
     ?.volumes.flatMap(({ labels }) => (labels ? [{ labels }] : []));
-  const spec = context.applied?.get(topology)?.spec ?? currentShapeAndSpec(labeled ?? [], true).spec;
+  const spec =
+    context.appliedRecords?.get(topology)?.spec ?? currentShapeAndSpec(labeledVolumes ?? [], true).spec;
   return {
     id: topology,
     name,
@@ -171,12 +181,12 @@ function topologyWithoutContainers(
 }
 
 /** A node that was added but not yet verified to have joined. */
-function joiningNode(topology: string, row: LabeledRow, context: ListingContext): JoiningNode {
+function buildJoiningNode(topologyId: string, row: LabeledRow, context: ListingContext): JoiningNode {
   const { labels, facts } = row;
   const addition = labels.addition ?? '';
-  const isInProgress = context.adding.has(addition) || !context.isAbandoned(labels);
+  const isInProgress = context.runningAdditionIds.has(addition) || !context.isAbandoned(labels);
   return {
-    ...nodeIdentityOf(topology, row),
+    ...nodeIdentityOf(topologyId, row),
     container: facts,
     addition,
     planned: labels.nodes,
@@ -184,9 +194,13 @@ function joiningNode(topology: string, row: LabeledRow, context: ListingContext)
   };
 }
 
-function buildNode(topology: string, row: LabeledRow, { previous, now }: ListingContext): NodeSnapshot {
-  const identity = nodeIdentityOf(topology, row);
-  const previousNode = previous.get(topology)?.nodes.find((n) => n.id === identity.id);
+function buildNode(
+  topologyId: string,
+  row: LabeledRow,
+  { previousTopologies, now }: ListingContext,
+): NodeSnapshot {
+  const identity = nodeIdentityOf(topologyId, row);
+  const previousNode = previousTopologies.get(topologyId)?.nodes.find((n) => n.id === identity.id);
   const isSameContainer =
     previousNode?.container?.id === row.facts.id && previousNode.container.state === 'running';
   const answer =
@@ -195,8 +209,8 @@ function buildNode(topology: string, row: LabeledRow, { previous, now }: Listing
   return { ...identity, container: row.facts, answer };
 }
 
-const nodeIdentityOf = (topology: string, { labels }: LabeledRow) => ({
-  id: `${topology}/${labels.node}`,
+const nodeIdentityOf = (topologyId: string, { labels }: LabeledRow) => ({
+  id: `${topologyId}/${labels.node}`,
   name: labels.node,
   intended: labels.role,
   shard: labels.shard,
@@ -215,10 +229,11 @@ export interface LabeledNode {
  */
 export function splitByMembership<T extends LabeledNode>(
   topologyRows: readonly T[],
-  joined: ReadonlySet<string>,
+  joinedContainerIds: ReadonlySet<string>,
 ): { members: T[]; joining: T[] } {
   const sorted = [...topologyRows].sort((a, b) => a.labels.index - b.labels.index);
-  const isMember = ({ labels, facts }: T) => labels.addition === undefined || joined.has(facts.id);
+  const isMember = ({ labels, facts }: T) =>
+    labels.addition === undefined || joinedContainerIds.has(facts.id);
   return { members: sorted.filter(isMember), joining: sorted.filter((one) => !isMember(one)) };
 }
 
@@ -230,7 +245,7 @@ export function splitByMembership<T extends LabeledNode>(
 export function currentShapeAndSpec(
   members: readonly Pick<LabeledNode, 'labels'>[],
   isComplete: boolean,
-): { shape: Shape | undefined; spec: Spec | undefined } {
+): { shape: TopologyShape | undefined; spec: Spec | undefined } {
   // Not by creation time, which changes when a container is replaced.
   const sorted = [...members].sort((a, b) => a.labels.index - b.labels.index);
   const latest = sorted.filter((m) => m.labels.addition !== undefined).at(-1) ?? sorted[0];
@@ -238,7 +253,7 @@ export function currentShapeAndSpec(
   const roles = members.map((m) => m.labels.role);
   return {
     shape: latest?.labels.shape,
-    spec: labeledSpec && isComplete ? withCurrentSizes(labeledSpec, roles) : labeledSpec,
+    spec: labeledSpec && isComplete ? withCurrentNodeCounts(labeledSpec, roles) : labeledSpec,
   };
 }
 
@@ -246,7 +261,7 @@ export function currentShapeAndSpec(
  * The containers whose volumes hold completion markers: the first original container of each topology, and all added
  * ones.
  */
-export function nodesWithCompletionMark<T extends LabeledNode>(rows: readonly T[]): T[] {
+export function nodesHoldingCompletionMarker<T extends LabeledNode>(rows: readonly T[]): T[] {
   const firstIndexByTopology = new Map<string, number>();
   for (const { labels } of rows) {
     if (labels.addition !== undefined) continue;

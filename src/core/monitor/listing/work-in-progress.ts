@@ -1,14 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { Engine } from '../../docker/engine';
-import { isCreatorAlive } from '../../docker/holder-process';
+import { isVolumeCreatorAlive } from '../../docker/holder-process';
 import type { RestoreRecord } from '../../docker/records/restore-records';
 import { listAllLeaseVolumes, listAllVolumes } from '../../docker/volumes/volumes';
-import { LeaseWatch } from '../../locks/lease-watch';
+import { LeaseWatcher } from '../../locks/lease-watch';
 import { isWorkLeaseOf } from '../../locks/work-lease';
 import { errorMessage } from '../../model/failure';
 import type { Log } from '../../model/log';
-import { type ChangedNode, type ChangeNote, isChangeOf, isNoteOf } from '../../model/observed/change-note';
+import {
+  type ChangedNode,
+  isChangeNoteOfTopology,
+  isChangeOfNode,
+  type TemporaryChangeNote,
+} from '../../model/observed/change-note';
 import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
 import type { NodeLabels } from '../../stored/labels';
 
@@ -18,12 +23,12 @@ const LEASE_POLL_INTERVAL_MS = 200;
 type UnfinishedWork = Pick<NodeLabels, 'topology' | 'creator'>;
 
 /** Knows by their leases whether unfinished creations, additions, changes, restores and temporary changes are still running. */
-export class WorkInProgress {
-  readonly #leases = new LeaseWatch();
-  readonly #oneAtATime = pLimit(1);
-  #nodes: readonly UnfinishedWork[] = [];
-  #restores: readonly RestoreRecord[] = [];
-  #notes: readonly ChangeNote[] = [];
+export class UnfinishedWorkTracker {
+  readonly #leaseWatcher = new LeaseWatcher();
+  readonly #leaseReadQueue = pLimit(1);
+  #unfinishedNodeWork: readonly UnfinishedWork[] = [];
+  #restoreRecords: readonly RestoreRecord[] = [];
+  #changeNotes: readonly TemporaryChangeNote[] = [];
 
   constructor(private readonly log: Log) {}
 
@@ -37,40 +42,40 @@ export class WorkInProgress {
     engine: Engine,
     nodes: readonly UnfinishedWork[],
     restores: readonly RestoreRecord[],
-    notes: readonly ChangeNote[],
+    notes: readonly TemporaryChangeNote[],
   ): Promise<boolean> {
     const hasRecords = restores.length + notes.length > 0;
     if (hasRecords || nodes.length > 0) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
       await this.#readLeases(engine).catch((error: unknown) => {
         this.log.debug(`the leases could not be read: ${errorMessage(error)}`);
-        this.#leases.observe([], Date.now());
+        this.#leaseWatcher.observe([], Date.now());
       });
     }
     // Work that has finished since its record was read has no lease any more, like work that was killed.
     const volumes = hasRecords ? await listAllVolumes(engine) : [];
-    const isPresent = ({ volume }: { readonly volume: string }): boolean =>
+    const volumeExists = ({ volume }: { readonly volume: string }): boolean =>
       volumes.some(({ name }) => name === volume);
-    this.#restores = restores.filter(isPresent);
-    this.#notes = notes.filter(isPresent);
-    const hasEnded = this.#nodes.some(({ creator }) => this.hasEnded(creator));
-    this.#nodes = nodes.filter(({ creator }) => !this.hasEnded(creator));
-    return hasEnded;
+    this.#restoreRecords = restores.filter(volumeExists);
+    this.#changeNotes = notes.filter(volumeExists);
+    const hasSomeWorkEnded = this.#unfinishedNodeWork.some(({ creator }) => this.hasEnded(creator));
+    this.#unfinishedNodeWork = nodes.filter(({ creator }) => !this.hasEnded(creator));
+    return hasSomeWorkEnded;
   }
 
   /** Work that names no lease has ended. */
-  hasEnded(creator: string | undefined): boolean {
-    return creator === undefined || this.#leases.stateOf(creator) === 'gone';
+  hasEnded(leaseName: string | undefined): boolean {
+    return leaseName === undefined || this.#leaseWatcher.holderStateOf(leaseName) === 'gone';
   }
 
   /** Adds a topology's unfinished restores and temporary changes to its snapshot. */
   withUnfinishedWork(topology: TopologySnapshot): TopologySnapshot {
-    const notes = this.#notesOn(topology);
+    const notes = this.#changeNotesOf(topology);
     const abandonedNotes = notes.filter(({ creator }) => this.hasEnded(creator));
     const canBeUndone = abandonedNotes.some(({ changes }) =>
       changes.some((change) => isChangedNodeRunning(change, topology)),
     );
-    const mayBeAbandoned = abandonedNotes.length > 0 || notes.some(mustBeWatched);
+    const mayBeAbandoned = abandonedNotes.length > 0 || notes.some(needsLeaseCheck);
     const temporaryChanges = canBeUndone ? 'left' : mayBeAbandoned ? 'noted' : undefined;
     const unfinishedRestore = this.#interruptedRestoreOf(topology, abandonedNotes);
     const isAffected =
@@ -78,16 +83,16 @@ export class WorkInProgress {
     return isAffected ? { ...topology, unfinishedRestore, temporaryChanges } : topology;
   }
 
-  #notesOn(topology: TopologySnapshot): ChangeNote[] {
-    return this.#notes.filter((note) => isNoteOf(note, topology));
+  #changeNotesOf(topology: TopologySnapshot): TemporaryChangeNote[] {
+    return this.#changeNotes.filter((note) => isChangeNoteOfTopology(note, topology));
   }
 
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
   #interruptedRestoreOf(
     topology: TopologySnapshot,
-    abandonedNotes: readonly ChangeNote[],
+    abandonedNotes: readonly TemporaryChangeNote[],
   ): UnfinishedRestore | undefined {
-    const dataRestore = this.#restores.find(
+    const dataRestore = this.#restoreRecords.find(
       (one) => one.topology === topology.id && this.hasEnded(one.creator),
     );
     for (const { changes, volume } of abandonedNotes)
@@ -100,10 +105,10 @@ export class WorkInProgress {
   }
 
   /** Whether any work on a topology has not been seen to end. */
-  isPending(topology: TopologySnapshot): boolean {
+  hasRunningWork(topology: TopologySnapshot): boolean {
     return (
-      this.#leasesOn(topology).some((lease) => !this.hasEnded(lease)) ||
-      this.#notesOn(topology).some(({ creator }) => !this.hasEnded(creator))
+      this.#leaseNamesOf(topology).some((lease) => !this.hasEnded(lease)) ||
+      this.#changeNotesOf(topology).some(({ creator }) => !this.hasEnded(creator))
     );
   }
 
@@ -112,9 +117,9 @@ export class WorkInProgress {
    * @returns whether that was in doubt
    * @throws Failure
    */
-  waitUntilKnown(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {
-    const leases = topologies.flatMap((topology) => this.#leasesOn(topology));
-    return this.#waitUntilKnown(engine, leases);
+  waitForUncertainLeases(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {
+    const leases = topologies.flatMap((topology) => this.#leaseNamesOf(topology));
+    return this.#pollWhileUncertain(engine, leases);
   }
 
   /**
@@ -124,43 +129,50 @@ export class WorkInProgress {
    */
   async readWorkEndedCheck(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
     await this.#readLeases(engine);
-    const leases = this.#leases.names.filter((name) => isWorkLeaseOf(topologyId, name));
-    await this.#waitUntilKnown(engine, leases);
+    const leases = this.#leaseWatcher.leaseNames.filter((name) => isWorkLeaseOf(topologyId, name));
+    await this.#pollWhileUncertain(engine, leases);
     return (lease) => this.hasEnded(lease);
   }
 
-  async #waitUntilKnown(engine: Engine, leases: readonly string[]): Promise<boolean> {
-    const isInDoubt = (): boolean => leases.some((name) => this.#leases.stateOf(name) === 'unsure');
-    const wasInDoubt = isInDoubt();
-    while (isInDoubt()) {
+  async #pollWhileUncertain(engine: Engine, leases: readonly string[]): Promise<boolean> {
+    const hasUncertainLease = (): boolean =>
+      leases.some((name) => this.#leaseWatcher.holderStateOf(name) === 'unsure');
+    const hadUncertainLease = hasUncertainLease();
+    while (hasUncertainLease()) {
       await sleep(LEASE_POLL_INTERVAL_MS);
       await this.#readLeases(engine);
     }
-    return wasInDoubt;
+    return hadUncertainLease;
   }
 
   /** Readings take turns, so that an older one never replaces a newer one. */
   #readLeases(engine: Engine): Promise<void> {
-    return this.#oneAtATime(async () => {
+    return this.#leaseReadQueue(async () => {
       const now = Date.now();
-      this.#leases.observe(await listAllLeaseVolumes(engine), now);
+      this.#leaseWatcher.observe(await listAllLeaseVolumes(engine), now);
     });
   }
 
-  #leasesOn(topology: TopologySnapshot): string[] {
+  #leaseNamesOf(topology: TopologySnapshot): string[] {
     const isOnTopology = (one: { readonly topology: string }): boolean => one.topology === topology.id;
-    const work = [...this.#nodes, ...this.#restores, ...this.#notes.filter(hasLockout)];
+    const work = [
+      ...this.#unfinishedNodeWork,
+      ...this.#restoreRecords,
+      ...this.#changeNotes.filter(hasLockout),
+    ];
     return work.filter(isOnTopology).flatMap(({ creator }) => creator ?? []);
   }
 }
 
 const isChangedNodeRunning = (change: ChangedNode, { nodes }: TopologySnapshot): boolean =>
-  nodes.some((node) => isChangeOf(change, node) && node.container?.state === 'running');
+  nodes.some((node) => isChangeOfNode(change, node) && node.container?.state === 'running');
 
-const hasLockout = ({ changes }: ChangeNote): boolean => changes.some(({ kind }) => kind === 'lockout');
+const hasLockout = ({ changes }: TemporaryChangeNote): boolean =>
+  changes.some(({ kind }) => kind === 'lockout');
 
 /**
  * Whether a note's lease has to be watched for a sign of life. That takes seconds, so it is skipped if the process is
  * known to exist. Only a lockout is too harmful to leave with a process that may have just been suspended.
  */
-const mustBeWatched = (note: ChangeNote): boolean => !isCreatorAlive(note) || hasLockout(note);
+const needsLeaseCheck = (note: TemporaryChangeNote): boolean =>
+  !isVolumeCreatorAlive(note) || hasLockout(note);

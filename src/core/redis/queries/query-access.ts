@@ -1,14 +1,14 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseServerAccess } from '../../model/config/acl';
-import { aclPermits } from '../../model/config/acl-rules';
-import { lacks, supports } from '../../model/images/server-capabilities';
+import { parseServerAuthRules } from '../../model/config/acl';
+import { aclPermitsCommand } from '../../model/config/acl-rules';
+import { serverLacks, serverSupports } from '../../model/images/server-capabilities';
 import type { DeniedCommands } from '../../model/observed/evidence/access';
 import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
 import {
-  REPLICA_COMMANDS,
-  SENTINEL_COMMANDS,
-  WRITE_COMMANDS,
+  REPLICA_TO_MASTER_COMMANDS,
+  SAMPLE_WRITE_COMMANDS,
+  SENTINEL_TO_DATA_NODE_COMMANDS,
 } from '../../model/observed/evidence/required-commands';
 import { NodeConnection } from '../connection';
 import type { ServerTarget } from '../dial';
@@ -28,18 +28,23 @@ export const passwordFingerprint = (password: string): string | undefined =>
     ? undefined
     : fingerprintOfHash(createHash('sha256').update(password).digest('hex'));
 
-/** @param acl the lines of ACL LIST */
-export function readServerAccess(acl: readonly string[]): ServerAuthRules {
-  const passwords = acl.flatMap((line) => {
+/** @param aclLines the lines of ACL LIST */
+export function parseAuthRulesWithFingerprints(aclLines: readonly string[]): ServerAuthRules {
+  const passwords = aclLines.flatMap((line) => {
     const [, user = '', ...rules] = line.split(' ');
     return rules
       .filter((rule) => rule.startsWith('#'))
       .map((rule) => ({ user, fingerprint: fingerprintOfHash(rule.slice(1)) }));
   });
-  return { ...parseServerAccess(acl), passwords };
+  return { ...parseServerAuthRules(aclLines), passwords };
 }
 
-const DATA_COMMANDS = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS, ...WRITE_COMMANDS, 'failover'];
+const DATA_COMMANDS = [
+  ...SENTINEL_TO_DATA_NODE_COMMANDS,
+  ...REPLICA_TO_MASTER_COMMANDS,
+  ...SAMPLE_WRITE_COMMANDS,
+  'failover',
+];
 
 /** ACL DRYRUN checks the number of arguments and the channels, but runs nothing. */
 const DRYRUN_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
@@ -55,7 +60,7 @@ const DRYRUN_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   xadd: ['key', '*', '', ''],
 };
 
-const MAX_USERS = 50;
+const MAX_USERS_CHECKED = 50;
 
 const commandInfoCommand = (commands: readonly string[]): string[] => [
   'COMMAND',
@@ -77,10 +82,10 @@ export async function queryDeniedCommands(
   commands: readonly string[] = DATA_COMMANDS,
   version = '',
 ): Promise<DeniedCommands[] | undefined> {
-  const restricted = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
-  const users = (parseServerAccess(restricted).users ?? []).slice(0, MAX_USERS);
+  const restrictedAclLines = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
+  const users = (parseServerAuthRules(restrictedAclLines).users ?? []).slice(0, MAX_USERS_CHECKED);
   const server = { product: 'redis', version } as const;
-  if (supports(server, 'acl') && lacks(server, 'aclDryRun') && users.length > 0) {
+  if (serverSupports(server, 'acl') && serverLacks(server, 'aclDryRun') && users.length > 0) {
     const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
     if (!Array.isArray(commandEntries)) return undefined;
     return users.map((user) => {
@@ -90,13 +95,18 @@ export async function queryDeniedCommands(
         const categories = Array.isArray(entry) ? entry[ACL_CATEGORIES_INDEX] : undefined;
         return (
           Array.isArray(categories) &&
-          !aclPermits(rules.slice(2), command, categories.map(String), supports(server, 'aclChannels'))
+          !aclPermitsCommand(
+            rules.slice(2),
+            command,
+            categories.map(String),
+            serverSupports(server, 'aclChannels'),
+          )
         );
       };
       return { user, commands: commands.filter(isDenied) };
     });
   }
-  const denied = await Promise.all(
+  const deniedByUser = await Promise.all(
     users.map(async (user) => {
       const replies = await connection.batch(
         commands.map((command) => [
@@ -114,12 +124,14 @@ export async function queryDeniedCommands(
       return { user, commands: commands.filter((_, i) => isDenied(replies[i])) };
     }),
   );
-  return denied.every((one) => one !== undefined) ? denied : undefined;
+  return deniedByUser.every((one) => one !== undefined) ? deniedByUser : undefined;
 }
 
 /** The commands for failovers that rename-command has removed; undefined if it does not say. @throws NoRoute, NoReply */
-export async function queryMissingCommands(connection: NodeConnection): Promise<string[] | undefined> {
-  const commands = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS];
+export async function queryDisabledFailoverCommands(
+  connection: NodeConnection,
+): Promise<string[] | undefined> {
+  const commands = [...SENTINEL_TO_DATA_NODE_COMMANDS, ...REPLICA_TO_MASTER_COMMANDS];
   const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
   return Array.isArray(commandEntries) ? commands.filter((_, i) => commandEntries[i] === null) : undefined;
 }
@@ -140,9 +152,9 @@ export async function areWritesPaused(
   using probeConnection = new NodeConnection(target);
   await probeConnection.batch([['PING']]);
   const reply = probeConnection.batch([['PFCOUNT', key]], 10_000);
-  const isLate = (): Promise<boolean> =>
+  const isReplyHeldBack = (): Promise<boolean> =>
     Promise.race([reply.then(() => false), sleep(PAUSE_PROBE_TIMEOUT_MS, true, { ref: false })]);
-  if (!(await isLate())) {
+  if (!(await isReplyHeldBack())) {
     const [result] = await reply;
     return result instanceof ServerError && /^NOPERM|unknown command/.test(result.message)
       ? 'unknown'
@@ -150,5 +162,5 @@ export async function areWritesPaused(
   }
   // A server that is merely slow answers in order.
   await sharedConnection.batch([['PING']]);
-  return await isLate();
+  return await isReplyHeldBack();
 }

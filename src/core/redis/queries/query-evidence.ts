@@ -1,4 +1,4 @@
-import { lacks } from '../../model/images/server-capabilities';
+import { serverLacks } from '../../model/images/server-capabilities';
 import type { AccessEvidence } from '../../model/observed/evidence/access';
 import type { ServerAuthRules } from '../../model/observed/evidence/auth-rules';
 import type { SlotKeys } from '../../model/observed/evidence/cluster';
@@ -11,43 +11,43 @@ import { SENTINEL_PEER_COMMANDS } from '../../model/observed/evidence/required-c
 import type { MonitoredMasterEvidence, SentinelEvidence } from '../../model/observed/evidence/sentinel';
 import type { ServerEvidence } from '../../model/observed/evidence/server';
 import { pickObservedSettings } from '../../model/observed/evidence/settings';
-import { needsClusterRefresh, parseTimeSeriesUse } from '../../model/observed/time-series';
-import { commandCounts } from '../../model/parse/client-list';
-import { type Info, parseInfo } from '../../model/parse/info';
+import { parseTimeSeriesUse, timeSeriesNeedsClusterRefresh } from '../../model/observed/time-series';
+import { parseCommandCounts } from '../../model/parse/client-list';
+import { type InfoFields, parseInfo } from '../../model/parse/info';
 import { flatRepliesToMaps, flatReplyToMap } from '../../model/parse/sentinel';
 import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
 import { ServerError } from '../reply';
-import { passwordFingerprint, queryDeniedCommands, readServerAccess } from './query-access';
+import { parseAuthRulesWithFingerprints, passwordFingerprint, queryDeniedCommands } from './query-access';
 import {
   ACL_LOG_COMMAND,
   errorCountsIn,
+  misdirectedCommandCountsIn,
   parseAclLog,
   querySentinelUsers,
-  wrongClientsIn,
 } from './query-records';
 
 /** @param replies the replies to ACL LIST and ACL LOG */
 async function queryAccessEvidence(
   connection: NodeConnection,
   kind: 'data' | 'sentinel',
-  info: Info,
+  info: InfoFields,
   replies: { readonly acl: unknown; readonly aclLog: unknown },
 ): Promise<AccessEvidence> {
   const acl = Array.isArray(replies.acl) ? replies.acl.map(String) : undefined;
   const version = info.get('redis_version') ?? '';
-  const lacksAcl = lacks({ product: 'redis', version }, kind === 'data' ? 'acl' : 'sentinelAcl');
+  const lacksAcl = serverLacks({ product: 'redis', version }, kind === 'data' ? 'acl' : 'sentinelAcl');
   const deniedWithoutAcl = lacksAcl ? [] : undefined;
   const commands = kind === 'sentinel' ? SENTINEL_PEER_COMMANDS : undefined;
   const deniedCommands = acl
     ? await queryDeniedCommands(connection, acl, commands, version)
     : deniedWithoutAcl;
   const isRestricted = deniedCommands?.some(({ commands }) => commands.length > 0);
-  const isMonitored = isRestricted && info.get('cluster_enabled') !== '1';
+  const needsSentinelUsers = isRestricted && info.get('cluster_enabled') !== '1';
   return {
-    access: acl && readServerAccess(acl),
+    access: acl && parseAuthRulesWithFingerprints(acl),
     deniedCommands,
-    sentinelUsers: isMonitored ? await querySentinelUsers(connection, kind) : undefined,
+    sentinelUsers: needsSentinelUsers ? await querySentinelUsers(connection, kind) : undefined,
     aclLog: parseAclLog(replies.aclLog),
     errors: errorCountsIn(info),
     isCertificateForServersOnly: await connection.isCertificateForServersOnly(),
@@ -87,11 +87,11 @@ export async function queryDataEvidence(
     numberField('instantaneous_output_repl_kbps') / Math.max(1, numberField('connected_slaves')),
   );
   return {
-    config: config && configEvidence(config, accessEvidence.access ?? accessWithoutAcl(config)),
+    config: config && toConfigEvidence(config, accessEvidence.access ?? authRulesWithoutAcl(config)),
     settings: config && pickObservedSettings(config),
     configFile: fields.get('config_file'),
-    changedSinceStart: stats && changesIn(stats),
-    wrongClients: stats && wrongClientsIn(fields, stats),
+    changedSinceStart: stats && runtimeChangesIn(stats),
+    wrongClients: stats && misdirectedCommandCountsIn(fields, stats),
     ...accessEvidence,
     counters: {
       at: now(),
@@ -109,15 +109,15 @@ export async function queryDataEvidence(
       : undefined,
     searchVersion: searchVersionIn(modules),
     timeSeries:
-      needsClusterRefresh(String(info)) && typeof commandStatsReply === 'string'
+      timeSeriesNeedsClusterRefresh(String(info)) && typeof commandStatsReply === 'string'
         ? parseTimeSeriesUse(commandStatsReply)
         : undefined,
   };
 }
 
 /** Before Redis 7.0, all subcommands of CONFIG count as one, so our own CONFIG GET looks like a change. */
-function changesIn(commandStats: Info): DataNodeEvidence['changedSinceStart'] {
-  const counts = commandCounts(commandStats);
+function runtimeChangesIn(commandStats: InfoFields): DataNodeEvidence['changedSinceStart'] {
+  const counts = parseCommandCounts(commandStats);
   const hasRun = (...commands: string[]) =>
     ['config', 'config|resetstat', ...commands].some((command) => (counts.get(command)?.done ?? 0) > 0);
   return { settings: hasRun('config|set'), role: hasRun('replicaof', 'slaveof', 'failover') };
@@ -129,18 +129,18 @@ export function searchVersionIn(reply: unknown): number | undefined {
   return module && Number(module.get('ver'));
 }
 
-function accessWithoutAcl(config: ReadonlyMap<string, string>): ServerAuthRules {
+function authRulesWithoutAcl(config: ReadonlyMap<string, string>): ServerAuthRules {
   return { unnamed: config.get('requirepass') ? 'password' : 'open', users: undefined };
 }
 
 /** The addresses announced to clients and replicas; the cluster bus has its own port. Unset ones are empty or 0. */
 const ANNOUNCE_SETTING_PATTERN = /^cluster-announce-(client-)?(ip|ipv4|ipv6|port|tls-port)$/;
 
-function configEvidence(config: ReadonlyMap<string, string>, access: ServerAuthRules): ConfigEvidence {
+function toConfigEvidence(config: ReadonlyMap<string, string>, access: ServerAuthRules): ConfigEvidence {
   const setting = (name: string) => config.get(name) ?? '';
   const numberSetting = (...names: string[]) => Number(names.map(setting).find((w) => w !== '') ?? 0) || 0;
   const password = setting('masterauth') || setting('primaryauth');
-  const buffers = / ?(?:slave|replica) (\d+ \d+ \d+)/.exec(setting('client-output-buffer-limit'));
+  const bufferLimitMatch = / ?(?:slave|replica) (\d+ \d+ \d+)/.exec(setting('client-output-buffer-limit'));
   return {
     persistent: setting('save') !== '' || setting('appendonly') === 'yes',
     dir: setting('dir'),
@@ -162,7 +162,7 @@ function configEvidence(config: ReadonlyMap<string, string>, access: ServerAuthR
         ([name, value]) => ANNOUNCE_SETTING_PATTERN.test(name) && !['', '0'].includes(value),
       ),
     ),
-    replicaBufferLimit: buffers?.[1] ?? '',
+    replicaBufferLimit: bufferLimitMatch?.[1] ?? '',
   };
 }
 
@@ -210,17 +210,17 @@ export async function queryMayHideHostnames(connection: NodeConnection): Promise
 }
 
 /** How many keys a cluster node holds in each of the slots. Empty slots are omitted. @throws NoRoute, NoReply */
-export async function countKeysInSlots(
+export async function querySlotKeyCounts(
   connection: NodeConnection,
   slots: readonly number[],
 ): Promise<SlotKeys[]> {
   if (slots.length === 0) return [];
-  const counts = sumOverDatabases(await countSlotKeysByDatabase(connection, slots, timeLimits.reply));
+  const counts = sumSlotKeysOverDatabases(await countSlotKeysByDatabase(connection, slots, timeLimits.reply));
   return slots.flatMap((slot, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
 }
 
 /** The number of keys in each of the requested slots, by database. */
-export type DatabaseCounts = ReadonlyMap<number, readonly number[]>;
+export type SlotKeyCountsByDatabase = ReadonlyMap<number, readonly number[]>;
 
 /**
  * Counts the keys that a cluster node has in slots, whether it owns them or not. CLUSTER COUNTKEYSINSLOT only counts
@@ -231,10 +231,10 @@ export async function countSlotKeysByDatabase(
   connection: NodeConnection,
   slots: readonly number[],
   timeoutMs: number,
-): Promise<DatabaseCounts> {
+): Promise<SlotKeyCountsByDatabase> {
   const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]);
-  const runCounts = async (before: string[], after: string[][] = []) => {
-    const replies = await connection.batch([before, ...commands, ...after], timeoutMs);
+  const runCounts = async (commandBefore: string[], commandsAfter: string[][] = []) => {
+    const replies = await connection.batch([commandBefore, ...commands, ...commandsAfter], timeoutMs);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     return { first: String(replies[0]), counts: replies.slice(1, commands.length + 1).map(Number) };
   };
@@ -246,7 +246,7 @@ export async function countSlotKeysByDatabase(
 }
 
 /** The number of keys in each slot, in all databases together. */
-export function sumOverDatabases(counts: DatabaseCounts): number[] {
+export function sumSlotKeysOverDatabases(counts: SlotKeyCountsByDatabase): number[] {
   const [first = [], ...others] = counts.values();
   return first.map((count, i) => others.reduce((sum, more) => sum + (more[i] ?? 0), count));
 }

@@ -7,7 +7,7 @@ import type { NodeConnection } from '../connection';
 import { NoRoute } from '../dial';
 import { ConnectionLost, isReplyTimeout, NoReply, type RedisReply, ServerError } from '../reply';
 import { isTlsTrustError } from '../tls';
-import { type SendCommands, UsageMeter } from '../usage-meter';
+import { ClientUsageMeter, type SendCommands } from '../usage-meter';
 
 /** The kind of server, which determines the commands to send. */
 export type ServerKind =
@@ -16,14 +16,14 @@ export type ServerKind =
   /** Not known yet, so the server is asked first. */
   | { readonly kind: 'unknown' };
 
-type KnownKind = Exclude<ServerKind, { kind: 'unknown' }>;
+type DetectedServerKind = Exclude<ServerKind, { kind: 'unknown' }>;
 
-const meters = new WeakMap<NodeConnection, UsageMeter>();
+const meters = new WeakMap<NodeConnection, ClientUsageMeter>();
 
 /** The usage meter of a connection. A restarted server gets a new one, because its counters start again. */
-function meterOf(connection: NodeConnection, runId: string): UsageMeter {
+function meterOf(connection: NodeConnection, runId: string): ClientUsageMeter {
   const existing = meters.get(connection);
-  const meter = existing?.runId === runId ? existing : new UsageMeter(runId);
+  const meter = existing?.runId === runId ? existing : new ClientUsageMeter(runId);
   meters.set(connection, meter);
   return meter;
 }
@@ -53,9 +53,11 @@ export async function queryNode(
   try {
     const kind =
       serverKind.kind === 'unknown'
-        ? await connection.sentinelStalls.runUnlessStalled(() => findKind(connection, send, timeoutMs))
+        ? await connection.sentinelStallDetector.runUnlessStalled(() =>
+            detectServerKind(connection, send, timeoutMs),
+          )
         : serverKind;
-    const replies = await send(commandsFor(kind));
+    const replies = await send(pollCommandsFor(kind));
     const info = replies[0];
     if (info instanceof ServerError) throw info;
     const times = { at: now(), tookMs: now() - startedAt };
@@ -64,18 +66,18 @@ export async function queryNode(
     const meter = meterOf(connection, server.runId);
     const poll = { at: times.at, info: fields, server };
     if (kind.kind === 'sentinel') {
-      connection.sentinelStalls.observe(fields.get('sentinel_tilt') === '1');
+      connection.sentinelStallDetector.observe(fields.get('sentinel_tilt') === '1');
       return {
         kind: 'sentinel',
         ...times,
         server: await meter.measure(poll, send),
-        ...sentinelFacts(fields, replies, kind.masters),
+        ...parseSentinelReplies(fields, replies, kind.masters),
       };
     }
     if (server.loading) return unreachable('loading', loadingCause(fields));
     const replication = parseReplicationFacts(fields);
     if (!replication) return unreachable('protocol', 'its reply to INFO names no role');
-    connection.lookupStalls.observe(replication);
+    connection.dnsStallDetector.observe(replication);
     const [, stats, nodes, clusterInfo] = replies;
     const cluster =
       typeof nodes === 'string' && typeof clusterInfo === 'string'
@@ -85,14 +87,17 @@ export async function queryNode(
     return {
       kind: 'data',
       ...times,
-      server: { ...(await meter.measure({ ...poll, stats, cluster }, send)), ...diskError },
+      server: {
+        ...(await meter.measure({ ...poll, commandStatsReply: stats, cluster }, send)),
+        ...diskError,
+      },
       replication,
       cluster,
       ...(kind.cluster && !cluster && { refused: 'CLUSTER' }),
     };
   } catch (error) {
     return {
-      ...unreachable(reasonFor(error), errorMessage(error)),
+      ...unreachable(unreachableReasonOf(error), errorMessage(error)),
       ...(isUnanswered(error) && { unanswered: { forMs: now() - startedAt } }),
       ...(error instanceof Failure && { failure: { what: error.what, why: error.why, next: error.next } }),
     };
@@ -106,11 +111,11 @@ async function queryDiskError(send: SendCommands): Promise<{ diskError?: string 
 }
 
 /** Asks the server for its kind, and a sentinel for the masters it monitors. */
-async function findKind(
+async function detectServerKind(
   connection: NodeConnection,
   send: SendCommands,
   timeoutMs: number,
-): Promise<KnownKind> {
+): Promise<DetectedServerKind> {
   const [info] = await send([['INFO', 'server']]);
   if (info instanceof ServerError) throw info;
   const fields = parseInfo(String(info));
@@ -127,7 +132,7 @@ async function findKind(
 /** The SENTINEL subcommands to send for each monitored master. */
 const MASTER_SUBCOMMANDS = ['MASTER', 'REPLICAS', 'SENTINELS', 'CKQUORUM'] as const;
 
-function commandsFor(kind: KnownKind): string[][] {
+function pollCommandsFor(kind: DetectedServerKind): string[][] {
   if (kind.kind === 'data') {
     const info = [['INFO'], ['INFO', 'commandstats']];
     return kind.cluster ? [...info, ['CLUSTER', 'NODES'], ['CLUSTER', 'INFO']] : info;
@@ -138,7 +143,7 @@ function commandsFor(kind: KnownKind): string[][] {
   return [['INFO'], ['SENTINEL', 'MYID'], ...masterCommands];
 }
 
-function sentinelFacts(
+function parseSentinelReplies(
   fields: ReadonlyMap<string, string>,
   [, myId, ...masterReplies]: readonly (RedisReply | ServerError | undefined)[],
   masters: readonly string[],
@@ -154,8 +159,8 @@ function sentinelFacts(
     const from = i * MASTER_SUBCOMMANDS.length;
     const [master, replicas, sentinels, quorum] = masterReplies.slice(from, from + MASTER_SUBCOMMANDS.length);
     const masterFields = flatReplyToMap(master);
-    const verdict = quorum instanceof ServerError ? quorum.message : String(quorum ?? '');
-    return masterFields ? [parseSentinelView(masterFields, replicas, sentinels, verdict)] : [];
+    const ckquorumReply = quorum instanceof ServerError ? quorum.message : String(quorum ?? '');
+    return masterFields ? [parseSentinelView(masterFields, replicas, sentinels, ckquorumReply)] : [];
   });
   return {
     myId: typeof myId === 'string' ? myId : '',
@@ -173,7 +178,7 @@ function loadingCause(fields: ReadonlyMap<string, string>): string {
 const isUnanswered = (error: unknown): boolean =>
   error instanceof NoRoute ? error.how === 'unreachable' && !isTlsTrustError(error) : isReplyTimeout(error);
 
-function reasonFor(error: unknown): UnreachableReason {
+function unreachableReasonOf(error: unknown): UnreachableReason {
   if (isTlsTrustError(error)) return 'trust';
   if (error instanceof NoRoute) return error.how === 'refused' ? 'refused' : 'route';
   if (error instanceof NoReply) return 'timeout';

@@ -1,7 +1,7 @@
 import type { AclLogEntry, ErrorCounts } from '../../model/observed/evidence/access';
 import type { MisdirectedCommandCounts } from '../../model/observed/evidence/data-node';
-import { commandCounts, parseClientList } from '../../model/parse/client-list';
-import type { Info } from '../../model/parse/info';
+import { parseClientList, parseCommandCounts } from '../../model/parse/client-list';
+import type { InfoFields } from '../../model/parse/info';
 import { flatRepliesToMaps } from '../../model/parse/sentinel';
 import type { NodeConnection } from '../connection';
 
@@ -30,7 +30,7 @@ export function parseAclLog(reply: unknown): AclLogEntry[] | undefined {
 
 const ERROR_COUNTER_PATTERN = /^(rejected_connections|errorstat_(NOAUTH|WRONGPASS|NOPERM|EXECABORT))$/;
 
-export const errorCountsIn = (info: Info): ErrorCounts =>
+export const errorCountsIn = (info: InfoFields): ErrorCounts =>
   Object.fromEntries(
     [...info].flatMap(([name, value]) =>
       ERROR_COUNTER_PATTERN.test(name) ? [[name, Number(/\d+/.exec(value)?.[0])]] : [],
@@ -40,8 +40,11 @@ export const errorCountsIn = (info: Info): ErrorCounts =>
 /** Before Redis 7.0, all subcommands count as one. */
 const SLOT_MAP_COMMANDS = ['cluster', 'cluster|slots', 'cluster|shards', 'cluster|nodes', 'cluster|info'];
 
-export function wrongClientsIn(info: Info, commandStats: Info): MisdirectedCommandCounts {
-  const counts = commandCounts(commandStats);
+export function misdirectedCommandCountsIn(
+  info: InfoFields,
+  commandStats: InfoFields,
+): MisdirectedCommandCounts {
+  const counts = parseCommandCounts(commandStats);
   const errorCount = (code: string): number =>
     Number(/\d+/.exec(info.get(`errorstat_${code}`) ?? '')?.[0] ?? 0);
   const slotMapCommands = info.get('cluster_enabled') === '1' ? [] : SLOT_MAP_COMMANDS;

@@ -1,117 +1,133 @@
 /** The commands that a shell carries out itself. */
 import { contentChars, contentLength } from '../content';
-import { unsupportedSyntaxError, wouldFailError } from '../unknown';
-import { hasUnknownChars, isKnownWord, isSingleValue, unknownText, unknownValue } from '../unknown-text';
+import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
+import {
+  hasUnknownChars,
+  isFullyKnownWord,
+  isSingleValue,
+  unknownArbitraryText,
+  unknownSingleValue,
+} from '../unknown-text';
 import { testBuiltin } from './conditions';
-import { sourceScript } from './launch';
+import { sourceBuiltin } from './launch';
 import { parseShellOptions } from './options';
-import { echo, printf } from './printing';
-import { type CommandCall, type CommandHandler, type ExitCollector, outcomeWithOutput } from './run';
-import { type CommandOutcome, commandOutcomeOf, type ShellState } from './state';
+import { echoBuiltin, printfBuiltin } from './printing';
+import {
+  type ExitCollector,
+  outcomeWithOutput,
+  type ShellCommandCall,
+  type ShellCommandHandler,
+} from './run';
+import { outcomeOfStatus, type ShellCommandOutcome, type ShellState } from './state';
 
-const unsupportedUse = ({ name, span }: CommandCall) => unsupportedSyntaxError(name, span);
+const unsupportedUseError = ({ name, span }: ShellCommandCall) => unsupportedSyntaxError(name, span);
 
 const VARIABLE_NAME_PATTERN = /^[a-z_]\w*$/i;
 
-const set: CommandHandler = (call) => {
+const setBuiltin: ShellCommandHandler = (call) => {
   const options = parseShellOptions(call.args, call.state, call.context.dialect);
-  if (!options || call.args.length === 0) throw unsupportedUse(call);
-  const { state, rest, hasDoubleDash } = options;
-  if (!hasDoubleDash && rest.length === 0) return { ok: state };
-  if (!hasDoubleDash && !rest.slice(0, 1).every(isKnownWord)) throw unsupportedUse(call);
-  return { ok: { ...state, args: [...state.args.slice(0, 1), ...rest] } };
+  if (!options || call.args.length === 0) throw unsupportedUseError(call);
+  const { state, operands, hasDoubleDash } = options;
+  if (!hasDoubleDash && operands.length === 0) return { ok: state };
+  if (!hasDoubleDash && !operands.slice(0, 1).every(isFullyKnownWord)) throw unsupportedUseError(call);
+  return { ok: { ...state, args: [...state.args.slice(0, 1), ...operands] } };
 };
 
-const shift: CommandHandler = (call) => {
+const shiftBuiltin: ShellCommandHandler = (call) => {
   const { args, state } = call;
   const count = args[0]?.value ?? '1';
-  if (args.length > 1 || !/^\d$/.test(count) || !state.args.slice(1).every(isKnownWord))
-    throw unsupportedUse(call);
-  if (Number(count) >= state.args.length) throw wouldFailError(call.span);
+  if (args.length > 1 || !/^\d$/.test(count) || !state.args.slice(1).every(isFullyKnownWord))
+    throw unsupportedUseError(call);
+  if (Number(count) >= state.args.length) throw commandWouldFailError(call.span);
   return { ok: { ...state, args: state.args.toSpliced(1, Number(count)) } };
 };
 
-const unset: CommandHandler = (call) => {
+const unsetBuiltin: ShellCommandHandler = (call) => {
   let { state } = call;
   for (const { value } of call.args) {
     // bash would remove a function of that name.
-    if (!VARIABLE_NAME_PATTERN.test(value) || state.functions.has(value)) throw unsupportedUse(call);
+    if (!VARIABLE_NAME_PATTERN.test(value) || state.functions.has(value)) throw unsupportedUseError(call);
     state = call.run.withVariable(state, value, undefined, call.span);
   }
   return { ok: state };
 };
 
-const read: CommandHandler = (call) => {
-  const { args, context, run, span } = call;
+const readBuiltin: ShellCommandHandler = (call) => {
+  const { args, context, run: simulation, span } = call;
   const names = args.slice(args[0]?.value === '-r' ? 1 : 0).map(({ value }) => value);
   if (names.length === 0 || !names.every((name) => VARIABLE_NAME_PATTERN.test(name)))
-    throw unsupportedUse(call);
+    throw unsupportedUseError(call);
   const firstLine = context.input?.slice(0, 1);
-  run.budget.spend(contentLength(firstLine ?? []));
+  simulation.budget.spend(contentLength(firstLine ?? []));
   const line = firstLine && contentChars(firstLine).filter(({ char }) => char !== '\n');
   const isValue = line !== undefined && ((line.length === 1 && hasUnknownChars(line)) || isSingleValue(line));
   let { state } = call;
   for (const name of names)
-    state = run.withVariable(state, name, { value: isValue ? unknownValue() : unknownText() }, span);
-  return commandOutcomeOf(state, undefined);
+    state = simulation.withVariable(
+      state,
+      name,
+      { value: isValue ? unknownSingleValue() : unknownArbitraryText() },
+      span,
+    );
+  return outcomeOfStatus(state, undefined);
 };
 
-const cd: CommandHandler = (call) => {
-  const { args, state, run } = call;
+const cdBuiltin: ShellCommandHandler = (call) => {
+  const { args, state, run: simulation } = call;
   const [target] = args;
-  if (!target || args.length > 1 || target.value.startsWith('-')) throw unsupportedUse(call);
-  const folder = run.resolvePath(state, target);
-  const kind = run.kindOf(state, folder);
-  if (kind === 'absent' || kind === 'text') throw wouldFailError(call.span);
+  if (!target || args.length > 1 || target.value.startsWith('-')) throw unsupportedUseError(call);
+  const folder = simulation.resolvePath(state, target);
+  const kind = simulation.entryKindAt(state, folder);
+  if (kind === 'absent' || kind === 'text') throw commandWouldFailError(call.span);
   // Like a command that writes a file, `cd` is assumed to succeed unless the files say otherwise.
   return { ok: { ...state, folder } };
 };
 
 /** `exit` and `return`. */
-function exitOrReturn(call: CommandCall, exit: ExitCollector | undefined): CommandOutcome {
+function exitOrReturn(call: ShellCommandCall, exit: ExitCollector | undefined): ShellCommandOutcome {
   const [status] = call.args;
   const isNumber = status !== undefined && /^\d{1,2}$/.test(status.value);
-  if (!exit || call.args.length > 1 || (status && isKnownWord(status) && !isNumber))
-    throw unsupportedUse(call);
-  return call.run.leave(
+  if (!exit || call.args.length > 1 || (status && isFullyKnownWord(status) && !isNumber))
+    throw unsupportedUseError(call);
+  return call.run.recordEarlyExit(
     exit,
-    commandOutcomeOf(call.state, isNumber ? Number(status.value) === 0 : undefined),
+    outcomeOfStatus(call.state, isNumber ? Number(status.value) === 0 : undefined),
   );
 }
 
 /** `break` and `continue`. */
-function breakOrContinue(call: CommandCall, exit: ExitCollector | undefined): CommandOutcome {
-  if (!exit || call.args.length > 0) throw unsupportedUse(call);
-  return call.run.leave(exit, { ok: call.state });
+function breakOrContinue(call: ShellCommandCall, exit: ExitCollector | undefined): ShellCommandOutcome {
+  if (!exit || call.args.length > 0) throw unsupportedUseError(call);
+  return call.run.recordEarlyExit(exit, { ok: call.state });
 }
 
-const lookUpProgram: CommandHandler = (call) => {
-  if (call.args[0]?.value !== '-v') throw unsupportedUse(call);
-  return outcomeWithOutput(call, unknownText(), undefined);
+const commandBuiltin: ShellCommandHandler = (call) => {
+  if (call.args[0]?.value !== '-v') throw unsupportedUseError(call);
+  return outcomeWithOutput(call, unknownArbitraryText(), undefined);
 };
 
-const succeed = ({ state }: { readonly state: ShellState }): CommandOutcome => ({ ok: state });
+const succeed = ({ state }: { readonly state: ShellState }): ShellCommandOutcome => ({ ok: state });
 
-export const BUILTINS: ReadonlyMap<string, CommandHandler> = new Map<string, CommandHandler>([
+export const SHELL_BUILTINS: ReadonlyMap<string, ShellCommandHandler> = new Map<string, ShellCommandHandler>([
   [':', succeed],
   ['true', succeed],
   ['false', ({ state }) => ({ failed: state })],
-  ['echo', echo],
-  ['printf', printf],
+  ['echo', echoBuiltin],
+  ['printf', printfBuiltin],
   ['test', testBuiltin],
   ['[', testBuiltin],
-  ['set', set],
-  ['shift', shift],
-  ['unset', unset],
-  ['read', read],
-  ['cd', cd],
-  ['.', sourceScript],
-  ['source', sourceScript],
+  ['set', setBuiltin],
+  ['shift', shiftBuiltin],
+  ['unset', unsetBuiltin],
+  ['read', readBuiltin],
+  ['cd', cdBuiltin],
+  ['.', sourceBuiltin],
+  ['source', sourceBuiltin],
   ['exit', (call) => exitOrReturn(call, call.context.exit)],
   ['return', (call) => exitOrReturn(call, call.context.functionExit)],
   ['break', (call) => breakOrContinue(call, call.context.loop?.break)],
   ['continue', (call) => breakOrContinue(call, call.context.loop?.continue)],
-  ['command', lookUpProgram],
-  ['umask', (call) => outcomeWithOutput(call, call.args.length > 0 ? [] : unknownText(), undefined)],
-  ['ulimit', (call) => outcomeWithOutput(call, unknownText(), undefined)],
+  ['command', commandBuiltin],
+  ['umask', (call) => outcomeWithOutput(call, call.args.length > 0 ? [] : unknownArbitraryText(), undefined)],
+  ['ulimit', (call) => outcomeWithOutput(call, unknownArbitraryText(), undefined)],
 ]);

@@ -1,16 +1,16 @@
 /** `test` and patterns. They change nothing, so that any form that is not listed merely has an unknown result. */
-import { type TracedText, textOf, type Word, wordOf } from '../traced';
+import { type TracedText, type TracedWord, toTracedWord, tracedTextToString } from '../traced';
 import { unsupportedSyntaxError } from '../unknown';
-import { hasUnknownChars, isKnownWord } from '../unknown-text';
-import type { ExpandedPiece, Expander } from './expand';
-import type { CommandCall, CommandHandler } from './run';
-import { type CommandOutcome, commandOutcomeOf, type MaybeBoolean } from './state';
+import { hasUnknownChars, isFullyKnownWord } from '../unknown-text';
+import type { ExpandedPiece, WordExpander } from './expand';
+import type { ShellCommandCall, ShellCommandHandler } from './run';
+import { type MaybeBoolean, outcomeOfStatus, type ShellCommandOutcome } from './state';
 import type { SimpleCommand } from './syntax';
 
 const not = (result: MaybeBoolean): MaybeBoolean => (result === undefined ? undefined : !result);
 
 /** Whether a value matches a shell pattern. Supports plain text with a `*` at either end. */
-export function matchesPattern(value: TracedText, pattern: readonly ExpandedPiece[]): MaybeBoolean {
+export function matchesShellPattern(value: TracedText, pattern: readonly ExpandedPiece[]): MaybeBoolean {
   const atoms = pattern.flatMap(({ chars, kind }) =>
     chars.flatMap(({ char }) =>
       char === '' ? [] : { char, isSpecial: kind !== 'quoted' && '*?[\\~'.includes(char) },
@@ -21,37 +21,40 @@ export function matchesPattern(value: TracedText, pattern: readonly ExpandedPiec
   if (atoms.length === 1 && isStar(0)) return true;
   const inner = atoms.slice(isStar(0) ? 1 : 0, isStar(-1) ? -1 : undefined);
   if (hasUnknownChars(value) || inner.some(({ isSpecial }) => isSpecial)) return undefined;
-  const valueText = textOf(value);
+  const valueText = tracedTextToString(value);
   const literal = inner.map(({ char }) => char).join('');
   if (isStar(0)) return isStar(-1) ? valueText.includes(literal) : valueText.endsWith(literal);
   return isStar(-1) ? valueText.startsWith(literal) : valueText === literal;
 }
 
-export const testBuiltin: CommandHandler = (call) => {
+export const testBuiltin: ShellCommandHandler = (call) => {
   const { name, args, state } = call;
   if (name === '[' && args.at(-1)?.value !== ']')
-    return commandOutcomeOf(state, args.every(isKnownWord) ? false : undefined);
-  return commandOutcomeOf(state, evaluateCondition(name === '[' ? args.slice(0, -1) : args, call));
+    return outcomeOfStatus(state, args.every(isFullyKnownWord) ? false : undefined);
+  return outcomeOfStatus(state, evaluateCondition(name === '[' ? args.slice(0, -1) : args, call));
 };
 
 /** bash's `[[ … ]]` with a single condition. Its words are not split, and the right side of `==` is a pattern. */
-export function evaluateDoubleBrackets({ words, span }: SimpleCommand, expander: Expander): CommandOutcome {
-  if (words.at(-1)?.plainText !== ']]') throw unsupportedSyntaxError('[[', span);
-  const isNegated = words[1]?.plainText === '!';
+export function evaluateDoubleBrackets(
+  { words, span }: SimpleCommand,
+  expander: WordExpander,
+): ShellCommandOutcome {
+  if (words.at(-1)?.literalText !== ']]') throw unsupportedSyntaxError('[[', span);
+  const isNegated = words[1]?.literalText === '!';
   const inner = words.slice(isNegated ? 2 : 1, -1);
   const pieces = inner.map(({ parts }) => expander.expandPieces(parts));
-  const values = pieces.map((one) => wordOf(one.flatMap(({ chars }) => chars)));
-  const operator = inner.at(-2)?.plainText ?? '';
-  const { state, context, run } = expander;
+  const values = pieces.map((one) => toTracedWord(one.flatMap(({ chars }) => chars)));
+  const operator = inner.at(-2)?.literalText ?? '';
+  const { state, context, run: simulation } = expander;
   let result: MaybeBoolean;
   if (inner.some(({ source }) => source[0]?.char === '~')) result = undefined;
   else if (inner.length === 3 && /^(?:==?|!=)$/.test(operator)) {
-    const isSame = matchesPattern(values[0]?.chars ?? [], pieces[2] ?? []);
+    const isSame = matchesShellPattern(values[0]?.chars ?? [], pieces[2] ?? []);
     result = operator === '!=' ? not(isSame) : isSame;
   } else if (inner.length === 1 || (inner.length <= 3 && /^-[a-z]+$/.test(operator)))
-    result = evaluateCondition(values, { name: '[[', args: values, state, context, span, run });
+    result = evaluateCondition(values, { name: '[[', args: values, state, context, span, run: simulation });
   else if (operator !== '=~') throw unsupportedSyntaxError('[[', span);
-  return commandOutcomeOf(state, isNegated ? not(result) : result);
+  return outcomeOfStatus(state, isNegated ? not(result) : result);
 }
 
 const COMPARISONS = new Map<string, (a: number, b: number) => boolean>([
@@ -63,9 +66,9 @@ const COMPARISONS = new Map<string, (a: number, b: number) => boolean>([
   ['-ge', (a, b) => a >= b],
 ]);
 
-function evaluateCondition(words: readonly Word[], call: CommandCall): MaybeBoolean {
+function evaluateCondition(words: readonly TracedWord[], call: ShellCommandCall): MaybeBoolean {
   const [first = '', second = '', third = ''] = words.map(({ value }) => value);
-  if (words.length > 4 || !words.every(isKnownWord)) return undefined;
+  if (words.length > 4 || !words.every(isFullyKnownWord)) return undefined;
   if (words.length <= 1) return first !== '';
   if (
     words.length === 3 &&
@@ -83,19 +86,23 @@ function evaluateCondition(words: readonly Word[], call: CommandCall): MaybeBool
   return /^-[defrswx]$/.test(first) ? evaluateFileCondition(first, operand, call) : undefined;
 }
 
-function evaluateFileCondition(operator: string, word: Word, { state, run }: CommandCall): MaybeBoolean {
+function evaluateFileCondition(
+  operator: string,
+  word: TracedWord,
+  { state, run: simulation }: ShellCommandCall,
+): MaybeBoolean {
   if (word.value === '') return false;
   if (state.folder === undefined || word.value.endsWith('/') || word.value.startsWith('/dev/'))
     return undefined;
-  const path = run.resolvePath(state, word);
-  const kind = run.kindOf(state, path);
+  const path = simulation.resolvePath(state, word);
+  const kind = simulation.entryKindAt(state, path);
   const mayBeFolder = operator !== '-f' && operator !== '-s' && kind !== 'text';
-  const file = mayBeFolder ? { kind } : run.fileState(state, path);
+  const file = mayBeFolder ? { kind } : simulation.fileState(state, path);
   if (file.kind === 'unseen') return undefined;
   if (file.kind === 'absent') return false;
   if (operator === '-e') return true;
   if (operator === '-d' || operator === '-f') return (file.kind === 'folder') === (operator === '-d');
-  if (operator !== '-s' || file.kind !== 'text' || !file.content.every((line) => line.isKnown))
+  if (operator !== '-s' || file.kind !== 'text' || !file.content.every((line) => line.isFullyKnown))
     return undefined;
   return file.content.some((line) => line.text !== '');
 }

@@ -1,104 +1,122 @@
 /** Follows the control flow of a script. Nothing is run. */
 
 import { text } from '../../model/text';
-import { type FileContent, toFileContent } from '../content';
-import { spanOf, type TracedText } from '../traced';
-import { UnknownStart, unsupportedSyntaxError } from '../unknown';
-import { isKnownWord, isSingleValue, unknownText, unknownValue } from '../unknown-text';
-import { matchesPattern } from './conditions';
-import { Expander } from './expand';
+import { type TracedFileContent, toTracedFileContent } from '../content';
+import { sourceSpanOf, type TracedText } from '../traced';
+import { UnknownStartError, unsupportedSyntaxError } from '../unknown';
+import { isFullyKnownWord, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import { matchesShellPattern } from './conditions';
+import { WordExpander } from './expand';
 import { applyRedirections } from './redirect';
 import {
-  childContext,
-  type Evaluate,
+  childProcessContext,
   type ExitCollector,
   evaluateInChildProcess,
+  type ShellCommandEvaluator,
   type ShellContext,
-  type ShellRun,
+  type ShellSimulation,
 } from './run';
 import { evaluateSimpleCommand } from './simple-command';
-import { type CommandOutcome, mapOutcome, type ShellState } from './state';
-import type { ShellCommand } from './syntax';
+import { mapOutcomeStates, type ShellCommandOutcome, type ShellState } from './state';
+import type { ShellSyntaxNode } from './syntax';
 
-type CommandOfKind<Kind extends ShellCommand['kind']> = ShellCommand & { readonly kind: Kind };
+type CommandOfKind<Kind extends ShellSyntaxNode['kind']> = ShellSyntaxNode & { readonly kind: Kind };
 
 /** @throws UnknownStart */
-export const evaluate: Evaluate = (command, state, outerContext, run) => {
-  run.budget.spend(1);
+export const evaluateShellCommand: ShellCommandEvaluator = (command, state, outerContext, simulation) => {
+  simulation.budget.spend(1);
   // Which of several commands reads the input is not followed.
   const context =
     command.kind === 'simple' || !outerContext.input ? outerContext : { ...outerContext, input: undefined };
   switch (command.kind) {
     case 'simple':
-      return applyErrexit(evaluateSimpleCommand(command, state, context, run), context, run);
+      return applyErrexit(evaluateSimpleCommand(command, state, context, simulation), context, simulation);
     case 'pipeline':
-      return applyErrexit(evaluatePipeline(command.commands, state, context, run), context, run);
+      return applyErrexit(
+        evaluatePipeline(command.commands, state, context, simulation),
+        context,
+        simulation,
+      );
     case 'subshell':
-      return applyErrexit(evaluateSubshell(command.body, state, context, run), context, run);
+      return applyErrexit(evaluateSubshell(command.body, state, context, simulation), context, simulation);
     case 'list':
-      return evaluateList(command.commands, state, context, run);
+      return evaluateList(command.commands, state, context, simulation);
     case 'chain':
-      return evaluateChain(command, state, context, run);
+      return evaluateChain(command, state, context, simulation);
     case 'not': {
-      const { ok, failed } = evaluate(command.body, state, asCondition(context), run);
+      const { ok, failed } = evaluateShellCommand(command.body, state, asCondition(context), simulation);
       return { ok: failed, failed: ok };
     }
     case 'redirected': {
-      const inner = applyRedirections(command.redirections, state, context, run);
-      return evaluate(command.body, inner.state, { ...inner.context, input: undefined }, run);
+      const redirected = applyRedirections(command.redirections, state, context, simulation);
+      return evaluateShellCommand(
+        command.body,
+        redirected.state,
+        { ...redirected.context, input: undefined },
+        simulation,
+      );
     }
     case 'if': {
-      const { ok, failed } = evaluate(command.condition, state, asCondition(context), run);
-      return run.merge.outcomes(
-        evaluateIfReached(ok, command.body, context, run),
-        evaluateIfReached(failed, command.otherwise, context, run),
+      const { ok, failed } = evaluateShellCommand(command.condition, state, asCondition(context), simulation);
+      return simulation.merger.mergeOutcomes(
+        evaluateIfReached(ok, command.body, context, simulation),
+        evaluateIfReached(failed, command.otherwise, context, simulation),
       );
     }
     case 'while':
-      return evaluateWhile(command, state, context, run);
+      return evaluateWhile(command, state, context, simulation);
     case 'for':
-      return evaluateFor(command, state, context, run);
+      return evaluateFor(command, state, context, simulation);
     case 'case':
-      return evaluateCase(command, state, context, run);
+      return evaluateCase(command, state, context, simulation);
     case 'function':
-      run.budget.spend(state.functions.size);
+      simulation.budget.spend(state.functions.size);
       return { ok: { ...state, functions: new Map(state.functions).set(command.name, command.body) } };
   }
 };
 
 const evaluateIfReached = (
   state: ShellState | undefined,
-  command: ShellCommand,
+  command: ShellSyntaxNode,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome => (state ? evaluate(command, state, context, run) : {});
+  simulation: ShellSimulation,
+): ShellCommandOutcome => (state ? evaluateShellCommand(command, state, context, simulation) : {});
 
 const asCondition = (context: ShellContext): ShellContext => ({
   ...context,
   isCondition: true,
-  isLast: false,
+  isLastCommand: false,
 });
 
 /** Applies `set -e`. */
-function applyErrexit(outcome: CommandOutcome, context: ShellContext, run: ShellRun): CommandOutcome {
+function applyErrexit(
+  outcome: ShellCommandOutcome,
+  context: ShellContext,
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
   const { ok, failed } = outcome;
   if (!failed || context.isCondition || failed.exitsOnError === false) return outcome;
-  run.leave(context.exit, { failed });
+  simulation.recordEarlyExit(context.exit, { failed });
   return failed.exitsOnError ? { ok } : outcome;
 }
 
 function evaluateList(
-  commands: readonly ShellCommand[],
+  commands: readonly ShellSyntaxNode[],
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
-  const nonFinalContext: ShellContext = { ...context, isLast: false };
-  let outcome: CommandOutcome = { ok: state };
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
+  const nonFinalContext: ShellContext = { ...context, isLastCommand: false };
+  let outcome: ShellCommandOutcome = { ok: state };
   for (const [i, command] of commands.entries()) {
-    const next = run.merge.okOrFailed(outcome);
+    const next = simulation.merger.mergeOkAndFailed(outcome);
     if (!next) break;
-    outcome = evaluate(command, next, i === commands.length - 1 ? context : nonFinalContext, run);
+    outcome = evaluateShellCommand(
+      command,
+      next,
+      i === commands.length - 1 ? context : nonFinalContext,
+      simulation,
+    );
   }
   return outcome;
 }
@@ -107,60 +125,62 @@ function evaluateChain(
   { first, rest }: CommandOfKind<'chain'>,
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
-  let outcome = evaluate(first, state, asCondition(context), run);
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
+  let outcome = evaluateShellCommand(first, state, asCondition(context), simulation);
   for (const [i, { after, command }] of rest.entries()) {
-    const skippedOutcome: CommandOutcome = after === 'ok' ? { failed: outcome.failed } : { ok: outcome.ok };
+    const skippedOutcome: ShellCommandOutcome =
+      after === 'ok' ? { failed: outcome.failed } : { ok: outcome.ok };
     const commandOutcome = evaluateIfReached(
       outcome[after],
       command,
       i === rest.length - 1 ? context : asCondition(context),
-      run,
+      simulation,
     );
-    outcome = run.merge.outcomes(commandOutcome, skippedOutcome);
+    outcome = simulation.merger.mergeOutcomes(commandOutcome, skippedOutcome);
   }
   return outcome;
 }
 
 const evaluateSubshell = (
-  body: ShellCommand,
+  body: ShellSyntaxNode,
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome => evaluateInChildProcess(body, state, { ...childContext(context), isLast: true }, run);
+  simulation: ShellSimulation,
+): ShellCommandOutcome =>
+  evaluateInChildProcess(body, state, { ...childProcessContext(context), isLastCommand: true }, simulation);
 
 /** The commands of a pipeline run at the same time, so none may write a file that another one uses. */
 function evaluatePipeline(
-  commands: readonly ShellCommand[],
+  commands: readonly ShellSyntaxNode[],
   start: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
   const isWrittenByPath = new Map<string, boolean>();
-  let outcome: CommandOutcome = { ok: start };
-  let input: FileContent | undefined;
+  let outcome: ShellCommandOutcome = { ok: start };
+  let input: TracedFileContent | undefined;
   let mayHaveFailed = false;
   for (const [i, command] of commands.entries()) {
-    const state = run.merge.okOrFailed(outcome);
+    const state = simulation.merger.mergeOkAndFailed(outcome);
     if (!state) return {};
-    const pipe = i < commands.length - 1 ? run.openPipe(state, 'pipe') : undefined;
-    const firstAccess = run.fileAccesses.length;
+    const pipe = i < commands.length - 1 ? simulation.openPipe(state, 'pipe') : undefined;
+    const firstAccess = simulation.fileAccesses.length;
     const commandContext: ShellContext = {
       ...context,
       input,
       output: pipe?.name ?? context.output,
       isInPipeline: true,
     };
-    outcome = evaluateSubshell(command, pipe?.state ?? state, commandContext, run);
-    const accesses = run.fileAccesses.slice(firstAccess);
-    run.budget.spend(accesses.length);
+    outcome = evaluateSubshell(command, pipe?.state ?? state, commandContext, simulation);
+    const accesses = simulation.fileAccesses.slice(firstAccess);
+    simulation.budget.spend(accesses.length);
     if (
       accesses.some(
         ({ path, isWrite }) => isWrittenByPath.has(path) && (isWrite || isWrittenByPath.get(path)),
       )
     )
-      throw new UnknownStart(
+      throw new UnknownStartError(
         text('the commands of a pipeline read and write the same file'),
         spanIn(command),
       );
@@ -169,34 +189,34 @@ function evaluatePipeline(
     if (!pipe) break;
     // A command also fails if the next one stops reading.
     mayHaveFailed = state.mayHavePipefail;
-    const printed = run.merge.okOrFailed(outcome)?.files.get(pipe.name);
-    input = printed?.kind === 'text' ? printed.content : toFileContent(unknownText());
-    outcome = mapOutcome(outcome, (after) => run.withFile(after, pipe.name, undefined));
+    const pipedOutput = simulation.merger.mergeOkAndFailed(outcome)?.files.get(pipe.name);
+    input = pipedOutput?.kind === 'text' ? pipedOutput.content : toTracedFileContent(unknownArbitraryText());
+    outcome = mapOutcomeStates(outcome, (after) => simulation.withFile(after, pipe.name, undefined));
   }
-  return mayHaveFailed ? { ok: outcome.ok, failed: run.merge.okOrFailed(outcome) } : outcome;
+  return mayHaveFailed ? { ok: outcome.ok, failed: simulation.merger.mergeOkAndFailed(outcome) } : outcome;
 }
 
-const spanIn = (command: ShellCommand) => (command.kind === 'simple' ? command.span : undefined);
+const spanIn = (command: ShellSyntaxNode) => (command.kind === 'simple' ? command.span : undefined);
 
 /**
  * One iteration of a loop.
  * @returns the outcome with which the next iteration begins
  */
 function evaluateIteration(
-  body: ShellCommand,
+  body: ShellSyntaxNode,
   state: ShellState | undefined,
   context: ShellContext,
-  run: ShellRun,
+  simulation: ShellSimulation,
   breakExit: ExitCollector,
-): CommandOutcome {
+): ShellCommandOutcome {
   const continueExit: ExitCollector = { outcome: {} };
-  const inner: ShellContext = {
+  const bodyContext: ShellContext = {
     ...context,
-    isLast: false,
+    isLastCommand: false,
     loop: { break: breakExit, continue: continueExit },
   };
-  const outcome = evaluateIfReached(state, body, inner, run);
-  return run.merge.outcomes(outcome, continueExit.outcome);
+  const outcome = evaluateIfReached(state, body, bodyContext, simulation);
+  return simulation.merger.mergeOutcomes(outcome, continueExit.outcome);
 }
 
 /**
@@ -205,12 +225,12 @@ function evaluateIteration(
  */
 function iterateToFixpoint(
   start: ShellState,
-  run: ShellRun,
+  simulation: ShellSimulation,
   iterate: (state: ShellState) => ShellState | undefined,
 ): void {
   let state = iterate(start);
   while (state) {
-    const merged = run.merge.states(state, iterate(state));
+    const merged = simulation.merger.mergeStates(state, iterate(state));
     state = merged === state ? undefined : merged;
   }
 }
@@ -219,23 +239,28 @@ function evaluateWhile(
   { condition, body }: CommandOfKind<'while'>,
   start: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
   const breakExit: ExitCollector = { outcome: {} };
   let mayFail = false;
-  iterateToFixpoint(start, run, (state) => {
-    const conditionOutcome = evaluate(condition, state, { ...asCondition(context), loop: undefined }, run);
+  iterateToFixpoint(start, simulation, (state) => {
+    const conditionOutcome = evaluateShellCommand(
+      condition,
+      state,
+      { ...asCondition(context), loop: undefined },
+      simulation,
+    );
     // The status of a loop is that of its last iteration.
-    run.leave(breakExit, {
+    simulation.recordEarlyExit(breakExit, {
       ok: conditionOutcome.failed,
       failed: mayFail ? conditionOutcome.failed : undefined,
     });
-    const outcome = evaluateIteration(body, conditionOutcome.ok, context, run, breakExit);
+    const outcome = evaluateIteration(body, conditionOutcome.ok, context, simulation, breakExit);
     mayFail ||= outcome.failed !== undefined;
-    return run.merge.okOrFailed(outcome);
+    return simulation.merger.mergeOkAndFailed(outcome);
   });
   return mayFail
-    ? { ok: breakExit.outcome.ok, failed: run.merge.okOrFailed(breakExit.outcome) }
+    ? { ok: breakExit.outcome.ok, failed: simulation.merger.mergeOkAndFailed(breakExit.outcome) }
     : breakExit.outcome;
 }
 
@@ -243,45 +268,56 @@ function evaluateFor(
   { name, words, body }: CommandOfKind<'for'>,
   start: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
-  const expander = new Expander(start, context, run);
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
+  const expander = new WordExpander(start, context, simulation);
   const values = words.flatMap((word) => expander.expandFields(word));
-  const span = spanOf(words[0]?.source ?? []);
+  const span = sourceSpanOf(words[0]?.source ?? []);
   const breakExit: ExitCollector = { outcome: {} };
-  let outcome: CommandOutcome = { ok: expander.state };
-  const iterateWith = (value: TracedText, state: ShellState | undefined): CommandOutcome =>
-    evaluateIteration(body, state && run.withVariable(state, name, { value }, span), context, run, breakExit);
-  if (values.every(isKnownWord)) {
-    for (const { chars } of values) outcome = iterateWith(chars, run.merge.okOrFailed(outcome));
-    return run.merge.outcomes(outcome, breakExit.outcome);
+  let outcome: ShellCommandOutcome = { ok: expander.state };
+  const iterateWith = (value: TracedText, state: ShellState | undefined): ShellCommandOutcome =>
+    evaluateIteration(
+      body,
+      state && simulation.withVariable(state, name, { value }, span),
+      context,
+      simulation,
+      breakExit,
+    );
+  if (values.every(isFullyKnownWord)) {
+    for (const { chars } of values) outcome = iterateWith(chars, simulation.merger.mergeOkAndFailed(outcome));
+    return simulation.merger.mergeOutcomes(outcome, breakExit.outcome);
   }
-  const value = values.every(({ chars }) => isSingleValue(chars)) ? unknownValue() : unknownText();
-  iterateToFixpoint(expander.state, run, (state) => {
+  const value = values.every(({ chars }) => isSingleValue(chars))
+    ? unknownSingleValue()
+    : unknownArbitraryText();
+  iterateToFixpoint(expander.state, simulation, (state) => {
     const iterationOutcome = iterateWith(value, state);
-    outcome = run.merge.outcomes(outcome, iterationOutcome);
-    return run.merge.okOrFailed(iterationOutcome);
+    outcome = simulation.merger.mergeOutcomes(outcome, iterationOutcome);
+    return simulation.merger.mergeOkAndFailed(iterationOutcome);
   });
-  return run.merge.outcomes(outcome, breakExit.outcome);
+  return simulation.merger.mergeOutcomes(outcome, breakExit.outcome);
 }
 
 function evaluateCase(
   { word, branches }: CommandOfKind<'case'>,
   start: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
-  const expander = new Expander(start, context, run);
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
+  const expander = new WordExpander(start, context, simulation);
   const value = expander.expandValue(word.parts);
   const { state } = expander;
-  let outcome: CommandOutcome = {};
+  let outcome: ShellCommandOutcome = {};
   for (const { patterns, body } of branches) {
-    const results = patterns.map(({ parts }) => matchesPattern(value, expander.expandPieces(parts)));
-    run.budget.spend(value.length * patterns.length);
-    if (expander.state !== state) throw unsupportedSyntaxError('case', spanOf(word.source));
+    const results = patterns.map(({ parts }) => matchesShellPattern(value, expander.expandPieces(parts)));
+    simulation.budget.spend(value.length * patterns.length);
+    if (expander.state !== state) throw unsupportedSyntaxError('case', sourceSpanOf(word.source));
     if (results.every((result) => result === false)) continue;
-    outcome = run.merge.outcomes(outcome, evaluate(body, state, context, run));
+    outcome = simulation.merger.mergeOutcomes(
+      outcome,
+      evaluateShellCommand(body, state, context, simulation),
+    );
     if (results.includes(true)) return outcome;
   }
-  return run.merge.outcomes(outcome, { ok: state });
+  return simulation.merger.mergeOutcomes(outcome, { ok: state });
 }

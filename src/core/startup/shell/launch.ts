@@ -1,42 +1,48 @@
 /** Programs that start others: shells, scripts, wrappers and the entry points of images. And the servers themselves. */
 import { text } from '../../model/text';
 import { containerBaseName, resolveContainerPath } from '../container';
-import { contentChars, contentLength, type FileContent } from '../content';
+import { contentChars, contentLength, type TracedFileContent } from '../content';
 import {
-  BITNAMI_SCRIPT,
+  BITNAMI_SCRIPT_PATTERN,
   isClientProgram,
   isServerProgram,
   type KnownImage,
   OFFICIAL_ENTRY_POINT,
-  STACK_COMMAND,
+  REDIS_STACK_COMMAND,
 } from '../images';
-import { plainWord, spanOf, type TracedText, textOf, type Word } from '../traced';
+import {
+  sourceSpanOf,
+  type TracedText,
+  type TracedWord,
+  toUntracedWord,
+  tracedTextToString,
+} from '../traced';
 import {
   SCRIPT_LIMITS,
-  tooComplexError,
-  UnknownStart,
+  scriptTooComplexError,
+  UnknownStartError,
   unsupportedCommandError,
   unsupportedSyntaxError,
 } from '../unknown';
-import { isKnownWord, unknownText } from '../unknown-text';
+import { isFullyKnownWord, unknownArbitraryText } from '../unknown-text';
 import { parseShellOptions } from './options';
-import { parseScript } from './parse';
+import { parseShellScript } from './parse';
 import { PROGRAM_HANDLERS, unknownValueLine } from './programs';
 import {
-  type CommandCall,
-  type CommandHandler,
   evaluateInChildProcess,
   evaluateUntilReturn,
   outcomeWithOutput,
   type ServerLaunch,
+  type ShellCommandCall,
+  type ShellCommandHandler,
   type ShellContext,
 } from './run';
-import { type CommandOutcome, exportedVariables, mapOutcome, newShellState } from './state';
-import type { ShellDialect } from './syntax';
+import { exportedVariables, mapOutcomeStates, newShellState, type ShellCommandOutcome } from './state';
+import type { ScriptDialect } from './syntax';
 
 const SYSTEM_PROGRAM_PATTERN = /^(?:(?:\/usr)?(?:\/local)?\/s?bin\/)?[^/]+$/;
 
-const SHELLS = new Map<string, ShellDialect>([
+const SHELLS = new Map<string, ScriptDialect>([
   ['sh', 'sh'],
   ['dash', 'sh'],
   ['ash', 'sh'],
@@ -45,56 +51,60 @@ const SHELLS = new Map<string, ShellDialect>([
 
 /** Runs a program in the present process. @param hasExtraFlags whether the image appends its variable @throws UnknownStart */
 export function evaluateProgram(
-  words: readonly Word[],
-  outerCall: CommandCall,
+  words: readonly TracedWord[],
+  outerCall: ShellCommandCall,
   hasExtraFlags = false,
-): CommandOutcome {
+): ShellCommandOutcome {
   const [program, ...args] = words;
-  const { run, context } = outerCall;
-  const span = outerCall.span ?? program?.outerSpan;
-  if (!program || !isKnownWord(program)) throw unsupportedCommandError(span);
-  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
-  run.budget.spend(words.length);
+  const { run: simulation, context } = outerCall;
+  const span = outerCall.span ?? program?.spanWithQuotes;
+  if (!program || !isFullyKnownWord(program)) throw unsupportedCommandError(span);
+  if (context.callDepth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(span);
+  simulation.budget.spend(words.length);
   const name = containerBaseName(program.value);
-  const call: CommandCall = {
+  const call: ShellCommandCall = {
     ...outerCall,
     name,
     args,
     span,
-    context: { ...context, depth: context.depth + 1 },
+    context: { ...context, callDepth: context.callDepth + 1 },
   };
-  if (isServerProgram(name)) return startServer({ startedBy: 'command', words, hasExtraFlags }, call);
-  const { image } = run.container;
-  const flags = hasExtraFlags ? call.state.variables.get(image?.extraFlagsVariable ?? '')?.value : undefined;
+  if (isServerProgram(name))
+    return recordServerLaunch({ startedBy: 'command', words, appendsExtraFlags: hasExtraFlags }, call);
+  const { image } = simulation.container;
+  const extraFlags = hasExtraFlags
+    ? call.state.variables.get(image?.extraFlagsVariable ?? '')?.value
+    : undefined;
   const isScriptInline = SHELLS.has(name) && args[0]?.value === '-c' && args.length === 2;
   // They would become arguments of a program that is not the server.
-  if (textOf(flags ?? []).trim() !== '' && !isScriptInline)
+  if (tracedTextToString(extraFlags ?? []).trim() !== '' && !isScriptInline)
     throw unsupportedSyntaxError(image?.extraFlagsVariable ?? '', span);
   if (/^--\w|^[\w.-]+:\d+$/.test(program.value))
-    throw new UnknownStart(text('a line break cuts a command short'), program.outerSpan, {
+    throw new UnknownStartError(text('a line break cuts a command short'), program.spanWithQuotes, {
       kind: 'lineBreak',
     });
-  run.hasWaited ||= /^(?:sleep|nc|ping|getent|nslookup|dig)$/.test(name);
+  simulation.hasRunWaitingCommand ||= /^(?:sleep|nc|ping|getent|nslookup|dig)$/.test(name);
   const imageOutcome = image && evaluateImageScript(program, image, call);
   if (imageOutcome) return imageOutcome;
   if (isClientProgram(name)) return evaluateRedisCli(words, call);
   if (SYSTEM_PROGRAM_PATTERN.test(program.value)) {
     const dialect = SHELLS.get(name);
-    if (dialect) return evaluateShell(dialect, args, call, flags);
-    const handler = WRAPPERS.get(name) ?? PROGRAM_HANDLERS.get(name);
+    if (dialect) return evaluateShell(dialect, args, call, extraFlags);
+    const handler = WRAPPER_HANDLERS.get(name) ?? PROGRAM_HANDLERS.get(name);
     if (handler) return handler(call);
   }
   return evaluateScript(program, call);
 }
 
-function startServer(
-  launch: Pick<ServerLaunch, 'startedBy' | 'words' | 'hasExtraFlags'>,
-  call: CommandCall,
-): CommandOutcome {
-  const { state, context, run, span } = call;
-  if (state.hasStartedServer !== false) throw new UnknownStart(text('it may start several servers'), span);
+function recordServerLaunch(
+  launch: Pick<ServerLaunch, 'startedBy' | 'words' | 'appendsExtraFlags'>,
+  call: ShellCommandCall,
+): ShellCommandOutcome {
+  const { state, context, run: simulation, span } = call;
+  if (state.hasStartedServer !== false)
+    throw new UnknownStartError(text('it may start several servers'), span);
   if (context.isInPipeline) throw unsupportedSyntaxError('|', span);
-  run.servers.push({
+  simulation.servers.push({
     ...launch,
     environment: exportedVariables(state),
     state,
@@ -102,7 +112,7 @@ function startServer(
   });
   return outcomeWithOutput(
     { ...call, state: { ...state, hasStartedServer: true } },
-    unknownText(),
+    unknownArbitraryText(),
     undefined,
   );
 }
@@ -118,8 +128,8 @@ const READ_ONLY_CLI_COMMANDS =
  * redis-cli may query a server, or create a cluster. The effect of any other command would be missing from a server's
  * settings.
  */
-function evaluateRedisCli(words: readonly Word[], call: CommandCall): CommandOutcome {
-  const { args, context, run, span } = call;
+function evaluateRedisCli(words: readonly TracedWord[], call: ShellCommandCall): ShellCommandOutcome {
+  const { args, context, run: simulation, span } = call;
   let index = 0;
   for (let option = args[0]?.value ?? ''; ; option = args[index]?.value ?? '') {
     if (!CLI_OPTIONS_WITH_VALUE.test(option) && !CLI_FLAGS.test(option)) break;
@@ -127,158 +137,184 @@ function evaluateRedisCli(words: readonly Word[], call: CommandCall): CommandOut
   }
   const command = args.slice(index, index + 2).map(({ value }) => value);
   if (READ_ONLY_CLI_COMMANDS.test(command.join(' '))) {
-    run.hasWaited = true;
+    simulation.hasRunWaitingCommand = true;
     return outcomeWithOutput(call, unknownValueLine(), undefined);
   }
   if (!args.some(({ value }, i) => value === 'create' && args[i - 1]?.value === '--cluster'))
     throw unsupportedSyntaxError(call.name, span);
-  run.clusterCreators.push({ words, input: context.input?.[0]?.text, isAfterWait: run.hasWaited });
-  return outcomeWithOutput(call, unknownText(), run.doesCreationSucceed);
+  simulation.clusterCreators.push({
+    words,
+    input: context.input?.[0]?.text,
+    isAfterWait: simulation.hasRunWaitingCommand,
+  });
+  return outcomeWithOutput(call, unknownArbitraryText(), simulation.doesClusterCreationSucceed);
 }
 
 /** Undefined unless the program is one of the image's own scripts. */
 function evaluateImageScript(
-  program: Word,
+  program: TracedWord,
   image: KnownImage,
-  call: CommandCall,
-): CommandOutcome | undefined {
-  const { args, state, run } = call;
+  call: ShellCommandCall,
+): ShellCommandOutcome | undefined {
+  const { args, state, run: simulation } = call;
   const path = program.value.includes('/')
-    ? run.resolvePath(state, program)
+    ? simulation.resolvePath(state, program)
     : `/usr/local/bin/${program.value}`;
-  const isStockScript = (script: string) => path === script && !run.container.isReplaced(path);
-  const imageLaunch = { startedBy: 'image', words: [program, ...args], hasExtraFlags: true } as const;
+  const isStockScript = (script: string) => path === script && !simulation.container.isReplaced(path);
+  const imageLaunch = { startedBy: 'image', words: [program, ...args], appendsExtraFlags: true } as const;
   if (image.family === 'official') {
     if (!isStockScript(OFFICIAL_ENTRY_POINT)) return undefined;
     const isServerImplied = /^-|\.conf$/.test(args[0]?.value ?? '');
-    const words = isServerImplied ? [plainWord(`${image.product}-server`), ...args] : args;
+    const words = isServerImplied ? [toUntracedWord(`${image.product}-server`), ...args] : args;
     return evaluateProgram(words, call, image.extraFlagsVariable !== undefined);
   }
   if (image.family === 'stack')
-    return isStockScript(STACK_COMMAND)
-      ? startServer(imageLaunch, { ...call, context: { ...call.context, isBehindShell: true } })
+    return isStockScript(REDIS_STACK_COMMAND)
+      ? recordServerLaunch(imageLaunch, { ...call, context: { ...call.context, isBehindShell: true } })
       : undefined;
-  const name = run.container.isReplaced(path) ? undefined : BITNAMI_SCRIPT.exec(path)?.[1];
+  const name = simulation.container.isReplaced(path) ? undefined : BITNAMI_SCRIPT_PATTERN.exec(path)?.[1];
   if (name === 'entrypoint') {
     // It writes the configuration only if its arguments mention the script that starts the server.
-    const mentions = image.kind === 'sentinel' ? ['/opt/bitnami/', '/run.sh'] : ['/run.sh'];
-    const isEntered = args.some(({ value }) => mentions.every((one) => value.includes(one)));
-    return evaluateProgram(args, { ...call, context: { ...call.context, isViaEntryPoint: isEntered } });
+    const requiredSubstrings = image.kind === 'sentinel' ? ['/opt/bitnami/', '/run.sh'] : ['/run.sh'];
+    const writesConfiguration = args.some(({ value }) =>
+      requiredSubstrings.every((one) => value.includes(one)),
+    );
+    return evaluateProgram(args, {
+      ...call,
+      context: { ...call.context, isViaEntryPoint: writesConfiguration },
+    });
   }
   if (name !== 'run') return undefined;
   if (!call.context.isViaEntryPoint) throw unsupportedCommandError(call.span);
-  return startServer(imageLaunch, call);
+  return recordServerLaunch(imageLaunch, call);
 }
 
-/** @param skip how many arguments come before the program; undefined if there is an option that is not listed */
-const wrapperHandler =
-  (skip: (args: readonly string[]) => number | undefined): CommandHandler =>
+/** @param countLeadingArgs how many arguments come before the program; undefined if there is an option that is not listed */
+const createWrapperHandler =
+  (countLeadingArgs: (args: readonly string[]) => number | undefined): ShellCommandHandler =>
   (call) => {
-    const count = skip(call.args.map(({ value }) => value));
-    if (count === undefined || !call.args.slice(0, count).every(isKnownWord))
+    const count = countLeadingArgs(call.args.map(({ value }) => value));
+    if (count === undefined || !call.args.slice(0, count).every(isFullyKnownWord))
       throw unsupportedSyntaxError(call.name, call.span);
     return evaluateProgram(call.args.slice(count), call);
   };
 
-const initWrapper = wrapperHandler((args) => {
+const initWrapperHandler = createWrapperHandler((args) => {
   const index = args.findIndex((one) => !/^-[gsv]+$/.test(one));
   return args[index] === '--' ? index + 1 : Math.max(index, 0);
 });
 
-const setpriv = wrapperHandler((args) => {
+const setprivHandler = createWrapperHandler((args) => {
   let index = 0;
   while (/^--(?:re[ug]id(?:=.+)?|(?:clear|init|keep)-groups)$/.test(args[index] ?? ''))
     index += /^--re[ug]id$/.test(args[index] ?? '') ? 2 : 1;
   return args[index] === '--' ? index + 1 : index;
 });
 
-const env: CommandHandler = (call) => {
-  const { args, run, span } = call;
+const envHandler: ShellCommandHandler = (call) => {
+  const { args, run: simulation, span } = call;
   let { state } = call;
   let index = 0;
   for (let word = args[0]; word && /^[a-z_]\w*=/i.test(word.value); word = args[++index]) {
     const value = word.chars.slice(word.chars.findIndex(({ char }) => char === '=') + 1);
-    state = run.withVariable(state, word.value.split('=', 1)[0] ?? '', { value, isExported: true }, span);
+    state = simulation.withVariable(
+      state,
+      word.value.split('=', 1)[0] ?? '',
+      { value, isExported: true },
+      span,
+    );
   }
   const outcome = evaluateProgram(args.slice(index), { ...call, state });
-  return mapOutcome(outcome, (after) => ({ ...after, variables: call.state.variables }));
+  return mapOutcomeStates(outcome, (after) => ({ ...after, variables: call.state.variables }));
 };
 
-const WRAPPERS = new Map<string, CommandHandler>([
-  ['tini', initWrapper],
-  ['dumb-init', initWrapper],
-  ['gosu', wrapperHandler(() => 1)],
-  ['su-exec', wrapperHandler(() => 1)],
-  ['setpriv', setpriv],
-  ['env', env],
+const WRAPPER_HANDLERS = new Map<string, ShellCommandHandler>([
+  ['tini', initWrapperHandler],
+  ['dumb-init', initWrapperHandler],
+  ['gosu', createWrapperHandler(() => 1)],
+  ['su-exec', createWrapperHandler(() => 1)],
+  ['setpriv', setprivHandler],
+  ['env', envHandler],
 ]);
 
 /** @param extraFlags the text that the image appends to the shell's own arguments */
 function evaluateShell(
-  dialect: ShellDialect,
-  args: readonly Word[],
-  call: CommandCall,
+  dialect: ScriptDialect,
+  args: readonly TracedWord[],
+  call: ShellCommandCall,
   extraFlags?: TracedText,
-): CommandOutcome {
-  const { state, context, run, span } = call;
+): ShellCommandOutcome {
+  const { state, context, run: simulation, span } = call;
   const environment = exportedVariables(state);
   const controlVariable = ['BASH_ENV', 'CDPATH', 'POSIXLY_CORRECT', 'SHELLOPTS'].find((name) =>
     environment.has(name),
   );
   if (controlVariable) throw unsupportedSyntaxError(controlVariable, span);
-  run.budget.spend(environment.size);
+  simulation.budget.spend(environment.size);
   const options = parseShellOptions(args, { ...state, ...newShellState(environment) }, dialect, true);
-  const [source, ...rest] = options?.rest ?? [];
+  const [source, ...rest] = options?.operands ?? [];
   if (!options || !source) throw unsupportedSyntaxError(call.name, span);
-  const { hasCommand } = options;
-  const chars = hasCommand ? source.chars : scriptText(run.resolvePath(state, source), call);
-  const hasFlags = textOf(extraFlags ?? []).trim() !== '';
-  const unknownArg = { ...plainWord('?'), chars: unknownText() };
+  const { hasCommandFlag } = options;
+  const chars = hasCommandFlag ? source.chars : readScriptText(simulation.resolvePath(state, source), call);
+  const hasFlags = tracedTextToString(extraFlags ?? []).trim() !== '';
+  const unknownArg = { ...toUntracedWord('?'), chars: unknownArbitraryText() };
   const positionalArgs = hasFlags ? [unknownArg, unknownArg] : rest.length > 0 ? rest : [unknownArg];
-  run.budget.spend(chars.length);
-  const body = parseScript(chars, dialect);
-  const inner: ShellContext = {
+  simulation.budget.spend(chars.length);
+  const body = parseShellScript(chars, dialect);
+  const scriptContext: ShellContext = {
     ...context,
     dialect,
     input: undefined,
     isCondition: false,
-    isLast: hasCommand,
+    isLastCommand: hasCommandFlag,
   };
   return evaluateInChildProcess(
     body,
-    { ...options.state, args: hasCommand ? positionalArgs : [source, ...rest] },
-    inner,
-    run,
+    { ...options.state, args: hasCommandFlag ? positionalArgs : [source, ...rest] },
+    scriptContext,
+    simulation,
     state,
   );
 }
 
-function scriptContent(path: string, { state, run, span }: CommandCall): FileContent {
-  const file = run.fileState(state, path);
+function readScriptContent(
+  path: string,
+  { state, run: simulation, span }: ShellCommandCall,
+): TracedFileContent {
+  const file = simulation.fileState(state, path);
   if (file.kind !== 'text')
-    throw new UnknownStart(text('it runs a script that cannot be read'), span, { kind: 'unreadFile', path });
-  if (contentLength(file.content) > SCRIPT_LIMITS.script) throw tooComplexError(span);
+    throw new UnknownStartError(text('it runs a script that cannot be read'), span, {
+      kind: 'unreadFile',
+      path,
+    });
+  if (contentLength(file.content) > SCRIPT_LIMITS.script) throw scriptTooComplexError(span);
   return file.content;
 }
 
-const scriptText = (path: string, call: CommandCall): TracedText => contentChars(scriptContent(path, call));
+const readScriptText = (path: string, call: ShellCommandCall): TracedText =>
+  contentChars(readScriptContent(path, call));
 
 /** A script that is called by its name. Its first line says which shell runs it. */
-function evaluateScript(program: Word, call: CommandCall): CommandOutcome {
-  const { args, state, run, span } = call;
+function evaluateScript(program: TracedWord, call: ShellCommandCall): ShellCommandOutcome {
+  const { args, state, run: simulation, span } = call;
   const isPath = program.value.includes('/');
 
   const path = isPath
-    ? run.resolvePath(state, program)
+    ? simulation.resolvePath(state, program)
     : resolveContainerPath('/usr/local/bin', program.value);
   // Any other program may be a large binary, which is not worth fetching.
-  if (!path.endsWith('.sh') && run.kindOf(state, path) !== 'text') throw unsupportedCommandError(span);
-  const [line] = scriptContent(path, call);
+  if (!path.endsWith('.sh') && simulation.entryKindAt(state, path) !== 'text')
+    throw unsupportedCommandError(span);
+  const [line] = readScriptContent(path, call);
   const firstLine = line?.text ?? '';
   if (line && /^#!\S+(?: \w+)?\r\n/.test(firstLine))
-    throw new UnknownStart(text('its script has Windows line ends'), spanOf(line.chars.slice(0, -2)), {
-      kind: 'carriageReturn',
-    });
+    throw new UnknownStartError(
+      text('its script has Windows line ends'),
+      sourceSpanOf(line.chars.slice(0, -2)),
+      {
+        kind: 'carriageReturn',
+      },
+    );
   const shebang = firstLine.startsWith('#!') ? firstLine.slice(2).trim() : '/bin/sh';
   const shebangWords = shebang.split(/[ \t]+/);
   const isThroughEnv = shebangWords[0] === '/usr/bin/env' && shebangWords.length === 2;
@@ -290,19 +326,24 @@ function evaluateScript(program: Word, call: CommandCall): CommandOutcome {
     throw unsupportedCommandError(span);
   return evaluateShell(
     dialect,
-    [...options.map(plainWord), isPath ? program : plainWord(path), ...args],
+    [...options.map(toUntracedWord), isPath ? program : toUntracedWord(path), ...args],
     call,
   );
 }
 
 /** `.` and bash's `source`, with a path and without arguments. */
-export function sourceScript(call: CommandCall): CommandOutcome {
-  const { name, args, state, context, run, span } = call;
+export function sourceBuiltin(call: ShellCommandCall): ShellCommandOutcome {
+  const { name, args, state, context, run: simulation, span } = call;
   const [file] = args;
   if (!file?.value.includes('/') || args.length > 1 || (name === 'source' && context.dialect !== 'bash'))
     throw unsupportedSyntaxError(name, span);
-  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
-  const chars = scriptText(run.resolvePath(state, file), call);
-  run.budget.spend(chars.length);
-  return evaluateUntilReturn(parseScript(chars, context.dialect), state, { ...context, isLast: false }, run);
+  if (context.callDepth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(span);
+  const chars = readScriptText(simulation.resolvePath(state, file), call);
+  simulation.budget.spend(chars.length);
+  return evaluateUntilReturn(
+    parseShellScript(chars, context.dialect),
+    state,
+    { ...context, isLastCommand: false },
+    simulation,
+  );
 }

@@ -1,16 +1,16 @@
 /** Reads the options of shells and programs. One that is not listed makes the command unknown. */
-import type { Word } from '../traced';
-import { isKnownWord } from '../unknown-text';
+import type { TracedWord } from '../traced';
+import { isFullyKnownWord } from '../unknown-text';
 import type { ShellState } from './state';
-import type { ShellDialect } from './syntax';
+import type { ScriptDialect } from './syntax';
 
-export interface ShellOptions {
+export interface ParsedShellOptions {
   readonly state: ShellState;
-  readonly rest: readonly Word[];
+  readonly operands: readonly TracedWord[];
   /** Whether `--` has ended the options. */
   readonly hasDoubleDash: boolean;
   /** `-c`. */
-  readonly hasCommand: boolean;
+  readonly hasCommandFlag: boolean;
 }
 
 const LETTER_BY_LONG_OPTION: Readonly<Record<string, string>> = {
@@ -25,39 +25,43 @@ const LETTER_BY_LONG_OPTION: Readonly<Record<string, string>> = {
  * @returns undefined if there is another one
  */
 export function parseShellOptions(
-  words: readonly Word[],
+  words: readonly TracedWord[],
   startState: ShellState,
-  dialect: ShellDialect,
-  mayHaveCommand = false,
-): ShellOptions | undefined {
+  dialect: ScriptDialect,
+  allowsCommandFlag = false,
+): ParsedShellOptions | undefined {
   let state = startState;
   let hasCommand = false;
   let index = 0;
   for (; /^[-+]/.test(words[index]?.value ?? ''); index++) {
     const option = words[index]?.value ?? '';
-    if (option === '--') return { state, rest: words.slice(index + 1), hasDoubleDash: true, hasCommand };
+    if (option === '--')
+      return { state, operands: words.slice(index + 1), hasDoubleDash: true, hasCommandFlag: hasCommand };
     if (!/^[-+](?:[ceux]+o?|o)$/.test(option)) return undefined;
     const name = option.endsWith('o') ? (words[++index]?.value ?? '') : undefined;
     if (name !== undefined && !Object.hasOwn(LETTER_BY_LONG_OPTION, name)) return undefined;
     const letters = option + (LETTER_BY_LONG_OPTION[name ?? ''] ?? '');
     const isOn = option.startsWith('-');
     // dash exits at `pipefail`, depending on its version.
-    if ((letters.includes('c') && !(mayHaveCommand && isOn)) || (letters.includes('P') && dialect !== 'bash'))
+    if (
+      (letters.includes('c') && !(allowsCommandFlag && isOn)) ||
+      (letters.includes('P') && dialect !== 'bash')
+    )
       return undefined;
     hasCommand ||= letters.includes('c');
     if (letters.includes('e')) state = { ...state, exitsOnError: isOn };
     if (letters.includes('u')) state = { ...state, mayHaveNounset: isOn };
     if (letters.includes('P')) state = { ...state, mayHavePipefail: isOn };
   }
-  return { state, rest: words.slice(index), hasDoubleDash: false, hasCommand };
+  return { state, operands: words.slice(index), hasDoubleDash: false, hasCommandFlag: hasCommand };
 }
 
-export interface ProgramOptions {
+export interface ParsedProgramOptions {
   /** The letters that were given. */
   readonly flags: string;
   /** The values of the options that take one, in order. */
-  readonly values: readonly Word[];
-  readonly operands: readonly Word[];
+  readonly values: readonly TracedWord[];
+  readonly operands: readonly TracedWord[];
 }
 
 /**
@@ -66,18 +70,18 @@ export interface ProgramOptions {
  * @returns undefined if there is another option
  */
 export function parseProgramOptions(
-  words: readonly Word[],
+  words: readonly TracedWord[],
   flagLetters: string,
   valueLetters = '',
-): ProgramOptions | undefined {
-  const values: Word[] = [];
+): ParsedProgramOptions | undefined {
+  const values: TracedWord[] = [];
   let flags = '';
   let index = 0;
   for (let word = words[index]; word?.value.startsWith('-'); word = words[++index]) {
     const letters = word.value.slice(1).split('');
     const end = letters.findIndex((letter) => !flagLetters.includes(letter));
     const last = letters[end] ?? '';
-    if (letters.length === 0 || !isKnownWord(word) || (end >= 0 && !valueLetters.includes(last)))
+    if (letters.length === 0 || !isFullyKnownWord(word) || (end >= 0 && !valueLetters.includes(last)))
       return undefined;
     flags += letters.slice(0, end < 0 ? undefined : end + 1).join('');
     if (end < 0) continue;

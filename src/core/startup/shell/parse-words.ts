@@ -1,47 +1,47 @@
 /** Reads the words of a script, from left to right and without going back. */
 import {
-  emptyMarkAfter,
+  emptyValuePlaceholderAfter,
   type SourceSpan,
-  spanOf,
+  sourceSpanOf,
   type TracedChar,
   type TracedText,
-  textOf,
+  tracedTextToString,
   unescapedChar,
 } from '../traced';
-import { invalidSyntaxError, SCRIPT_LIMITS, tooComplexError, unsupportedSyntaxError } from '../unknown';
-import type { ScriptWord, ShellCommand, ShellDialect, WordPart } from './syntax';
+import { invalidSyntaxError, SCRIPT_LIMITS, scriptTooComplexError, unsupportedSyntaxError } from '../unknown';
+import type { ScriptDialect, ScriptWord, ShellSyntaxNode, WordPart } from './syntax';
 
 const WORD_END_CHARS = ' \t\n;&|<>()';
 
 /** The characters before which a backslash escapes in double quotes and here-documents; otherwise it stays. */
 const ESCAPABLE_CHARS = '$`\\';
 
-export abstract class WordParser {
+export abstract class ShellWordParser {
   protected position = 0;
   protected readonly code: string;
 
   /** @param chars one for each character, without marks of empty values */
   constructor(
     protected readonly chars: TracedText,
-    protected readonly dialect: ShellDialect,
+    protected readonly dialect: ScriptDialect,
     protected depth: number,
   ) {
-    this.code = textOf(chars);
+    this.code = tracedTextToString(chars);
   }
 
   /** The commands after `$(`, with the closing parenthesis. */
-  protected abstract parseSubstitution(): ShellCommand;
+  protected abstract parseSubstitution(): ShellSyntaxNode;
 
   /** The commands between backquotes. */
-  protected abstract parseBackquoted(chars: TracedText): ShellCommand;
+  protected abstract parseBackquoted(chars: TracedText): ShellSyntaxNode;
 
-  protected get span(): SourceSpan | undefined {
+  protected get currentSpan(): SourceSpan | undefined {
     return (this.chars[this.position] ?? this.chars.at(-1))?.spans[0];
   }
 
-  protected nested<T>(read: () => T): T {
-    if (++this.depth > SCRIPT_LIMITS.nesting) throw tooComplexError(this.span);
-    const result = read();
+  protected withNestingLimit<T>(parse: () => T): T {
+    if (++this.depth > SCRIPT_LIMITS.maxNestingDepth) throw scriptTooComplexError(this.currentSpan);
+    const result = parse();
     this.depth--;
     return result;
   }
@@ -52,7 +52,7 @@ export abstract class WordParser {
     return pattern.exec(this.code)?.[0];
   }
 
-  protected take(pattern: RegExp): string | undefined {
+  protected consume(pattern: RegExp): string | undefined {
     const match = this.peek(pattern);
     this.position += match?.length ?? 0;
     return match;
@@ -68,7 +68,7 @@ export abstract class WordParser {
     return {
       parts,
       source: this.chars.slice(from, this.position),
-      plainText: isPlain ? textOf(firstPart.chars) : undefined,
+      literalText: isPlain ? tracedTextToString(firstPart.chars) : undefined,
     };
   }
 
@@ -89,7 +89,7 @@ export abstract class WordParser {
 
   #parseEscape(parts: WordPartsBuilder): void {
     const escaped = this.code[this.position + 1];
-    if (escaped === undefined) throw invalidSyntaxError(this.span);
+    if (escaped === undefined) throw invalidSyntaxError(this.currentSpan);
     if (escaped !== '\n')
       parts.addChar(unescapedChar(escaped, this.chars.slice(this.position, this.position + 2)), true);
     this.position += 2;
@@ -98,14 +98,16 @@ export abstract class WordParser {
   #parseSingleQuoted(): TracedText {
     const from = this.position;
     const end = this.code.indexOf("'", from + 1);
-    if (end < 0) throw invalidSyntaxError(this.span);
+    if (end < 0) throw invalidSyntaxError(this.currentSpan);
     this.position = end + 1;
-    return end === from + 1 ? [emptyMarkAfter(this.chars[from])] : this.chars.slice(from + 1, end);
+    return end === from + 1
+      ? [emptyValuePlaceholderAfter(this.chars[from])]
+      : this.chars.slice(from + 1, end);
   }
 
   #parseDoubleQuoted(parts: WordPartsBuilder): void {
     const openingQuote = this.chars[this.position++];
-    if (this.code[this.position] === '"') parts.addChar(emptyMarkAfter(openingQuote), true);
+    if (this.code[this.position] === '"') parts.addChar(emptyValuePlaceholderAfter(openingQuote), true);
     for (const part of this.parseQuoted('"')) parts.add(part);
     if (this.code[this.position++] !== '"') throw invalidSyntaxError(openingQuote?.spans[0]);
   }
@@ -140,43 +142,45 @@ export abstract class WordParser {
     const from = this.position;
     const source = () => this.chars.slice(from, this.position);
     if (next === '`') {
-      const inner = this.take(/`[^`\\]*`/y);
-      if (!inner) throw unsupportedSyntaxError('`', this.span);
-      const body = this.nested(() => this.parseBackquoted(this.chars.slice(from + 1, this.position - 1)));
+      const inner = this.consume(/`[^`\\]*`/y);
+      if (!inner) throw unsupportedSyntaxError('`', this.currentSpan);
+      const body = this.withNestingLimit(() =>
+        this.parseBackquoted(this.chars.slice(from + 1, this.position - 1)),
+      );
       return { kind: 'output', body, source: source(), isQuoted };
     }
     if (this.peek(/\$\(\(/y)) {
       // Arithmetic that assigns, or that runs a command, has effects.
-      const arithmetic = this.take(/\$\(\([\w $+*/%{}-]*\)\)/y);
+      const arithmetic = this.consume(/\$\(\([\w $+*/%{}-]*\)\)/y);
       if (!arithmetic || /\+\+|--/.test(arithmetic))
         throw unsupportedSyntaxError('$((', this.chars[from]?.spans[0]);
       return { kind: 'number', source: source(), isQuoted };
     }
-    if (this.take(/\$\(/y)) {
-      const body = this.nested(() => this.parseSubstitution());
+    if (this.consume(/\$\(/y)) {
+      const body = this.withNestingLimit(() => this.parseSubstitution());
       return { kind: 'output', body, source: source(), isQuoted };
     }
-    if (this.take(/\$\{#\w+\}/y)) return { kind: 'number', source: source(), isQuoted };
-    if (this.take(/\$\{/y)) return this.nested(() => this.#parseBraced(from, isQuoted));
+    if (this.consume(/\$\{#\w+\}/y)) return { kind: 'number', source: source(), isQuoted };
+    if (this.consume(/\$\{/y)) return this.withNestingLimit(() => this.#parseBraced(from, isQuoted));
     const unsupportedForm = this.peek(isQuoted ? /\$[[\\]/y : /\$['"[\\]/y);
-    if (unsupportedForm) throw unsupportedSyntaxError(unsupportedForm, this.span);
-    const name = this.take(/\$(?:[a-z_]\w*|[\d@*#?$!-])/iy)?.slice(1);
+    if (unsupportedForm) throw unsupportedSyntaxError(unsupportedForm, this.currentSpan);
+    const name = this.consume(/\$(?:[a-z_]\w*|[\d@*#?$!-])/iy)?.slice(1);
     if (name === undefined) return undefined;
     // A line that is continued could continue the name.
-    if (this.peek(/\\\n\w/y)) throw invalidSyntaxError(this.span);
+    if (this.peek(/\\\n\w/y)) throw invalidSyntaxError(this.currentSpan);
     return { kind: 'parameter', name, operator: '', operand: [], source: source(), isQuoted };
   }
 
   #parseBraced(from: number, isQuoted: boolean): WordPart {
-    const name = this.take(/[a-z_]\w*|\d+|[@*]/iy);
-    const operator = this.take(/:?[-=+?]|##?|%%?|(?=\})/y);
+    const name = this.consume(/[a-z_]\w*|\d+|[@*]/iy);
+    const operator = this.consume(/:?[-=+?]|##?|%%?|(?=\})/y);
     if (name === undefined || operator === undefined || (operator !== '' && /[@*]/.test(name)))
-      throw unsupportedSyntaxError('${', spanOf(this.chars.slice(from, this.position)));
+      throw unsupportedSyntaxError('${', sourceSpanOf(this.chars.slice(from, this.position)));
     const operand = new WordPartsBuilder();
     while (this.code[this.position] !== '}') {
       const next = this.code[this.position];
       // Shells disagree on what \, ', { and ~ mean inside the braces, as in "${A:-'b'}", so we do not guess.
-      if (next === undefined || "\\'{~".includes(next)) throw unsupportedSyntaxError('${', this.span);
+      if (next === undefined || "\\'{~".includes(next)) throw unsupportedSyntaxError('${', this.currentSpan);
       if (next === '"') this.#parseDoubleQuoted(operand);
       else this.#parseExpansionOrChar(operand, isQuoted);
     }

@@ -1,24 +1,24 @@
 /** The output of echo, printf and envsubst. */
-import { type FileContent, TracedLine, toFileContent } from '../content';
+import { type TracedFileContent, TracedLine, toTracedFileContent } from '../content';
 import {
   substituteVariable,
   type TracedChar,
   type TracedText,
-  textOf,
+  type TracedWord,
+  toUntracedText,
+  tracedTextToString,
   unescapedChar,
-  untraced,
-  type Word,
-  withoutEmptyMarks,
+  withoutEmptyValuePlaceholders,
 } from '../traced';
-import { unsupportedSyntaxError, wouldFailError } from '../unknown';
-import { hasUnknownChars, isKnownWord, isOpenEnded, unknownText } from '../unknown-text';
-import { type CommandCall, type CommandHandler, outcomeWithOutput } from './run';
+import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
+import { hasUnknownChars, isFullyKnownWord, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
+import { outcomeWithOutput, type ShellCommandCall, type ShellCommandHandler } from './run';
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };
 
 /** Replaces `\n`, `\t` and `\\`. Undefined if there is another escape. */
 function replaceEscapes(source: TracedText): TracedText | undefined {
-  const chars = withoutEmptyMarks(source);
+  const chars = withoutEmptyValuePlaceholders(source);
   const result: TracedChar[] = [];
   for (let index = 0; index < chars.length; index++) {
     const current = chars[index];
@@ -32,32 +32,32 @@ function replaceEscapes(source: TracedText): TracedText | undefined {
   return result;
 }
 
-export const echo: CommandHandler = (call) => {
+export const echoBuiltin: ShellCommandHandler = (call) => {
   const { args, context, span } = call;
-  const isOption = (word: Word | undefined) => /^-[neE]+$/.test(word?.value ?? '');
+  const isOption = (word: TracedWord | undefined) => /^-[neE]+$/.test(word?.value ?? '');
   const option = isOption(args[0]) ? (args[0]?.value ?? '') : '';
   const words = args.slice(option === '' ? 0 : 1);
-  const line = words.flatMap(({ chars }, i) => (i > 0 ? untraced(' ').concat(chars) : chars));
+  const line = words.flatMap(({ chars }, i) => (i > 0 ? toUntracedText(' ').concat(chars) : chars));
   // dash takes -e for text and always replaces escapes; bash and BusyBox do the opposite.
   const isPortable =
     context.dialect === 'bash'
       ? !option.includes('E')
-      : /^(?:-n)?$/.test(option) && !textOf(line).includes('\\');
-  const printed = isPortable && !isOption(words[0]) && (option.includes('e') ? replaceEscapes(line) : line);
-  if (!printed) return outcomeWithOutput(call, unknownText(line), true);
+      : /^(?:-n)?$/.test(option) && !tracedTextToString(line).includes('\\');
+  const output = isPortable && !isOption(words[0]) && (option.includes('e') ? replaceEscapes(line) : line);
+  if (!output) return outcomeWithOutput(call, unknownArbitraryText(line), true);
   const newline: TracedChar = { char: '\n', spans: [], printedBy: span && { span, isCommand: true } };
-  return outcomeWithOutput(call, option.includes('n') ? printed : printed.concat(newline), true);
+  return outcomeWithOutput(call, option.includes('n') ? output : output.concat(newline), true);
 };
 
-export const printf: CommandHandler = (call) => {
+export const printfBuiltin: ShellCommandHandler = (call) => {
   const [format, ...values] = call.args;
   // bash's -v assigns, and so does %n.
-  if (!format || !isKnownWord(format) || /^-|%[^sd%]/.test(format.value.replaceAll('%%', '')))
+  if (!format || !isFullyKnownWord(format) || /^-|%[^sd%]/.test(format.value.replaceAll('%%', '')))
     throw unsupportedSyntaxError('printf', call.span);
-  const printed = values.some(({ chars }) => isOpenEnded(chars))
+  const output = values.some(({ chars }) => mayBeSeveralValues(chars))
     ? undefined
     : applyFormat(format, values, call);
-  return outcomeWithOutput(call, printed ?? unknownText(format.chars), true);
+  return outcomeWithOutput(call, output ?? unknownArbitraryText(format.chars), true);
 };
 
 /**
@@ -65,28 +65,32 @@ export const printf: CommandHandler = (call) => {
  * are values.
  */
 function applyFormat(
-  format: Word,
-  values: readonly Word[],
-  { run, span }: CommandCall,
+  format: TracedWord,
+  values: readonly TracedWord[],
+  { run: simulation, span }: ShellCommandCall,
 ): TracedText | undefined {
   const chars = replaceEscapes(format.chars);
   if (!chars) return undefined;
-  if (textOf(chars) === '%s\n' && values.length > 0)
-    return values.flatMap(({ chars: valueChars, outerSpan }) =>
+  if (tracedTextToString(chars) === '%s\n' && values.length > 0)
+    return values.flatMap(({ chars: valueChars, spanWithQuotes }) =>
       valueChars.concat({
         char: '\n',
         spans: [],
-        printedBy: outerSpan && { span: outerSpan, isCommand: false },
+        printedBy: spanWithQuotes && { span: spanWithQuotes, isCommand: false },
       }),
     );
   const parts: TracedText[] = [];
   let nextValue = 0;
   do {
-    run.budget.spend(chars.length);
+    simulation.budget.spend(chars.length);
     for (let index = 0; index < chars.length; index++) {
       const kind = chars[index]?.char === '%' ? chars[++index]?.char : '%';
       const value = kind === '%' ? chars.slice(index, index + 1) : (values[nextValue++]?.chars ?? []);
-      if (kind !== '%' && kind !== 's' && !(kind === 'd' && /^(?:0|[1-9]\d{0,8})$/.test(textOf(value))))
+      if (
+        kind !== '%' &&
+        kind !== 's' &&
+        !(kind === 'd' && /^(?:0|[1-9]\d{0,8})$/.test(tracedTextToString(value)))
+      )
         throw unsupportedSyntaxError('printf', span);
       parts.push(value);
     }
@@ -97,45 +101,48 @@ function applyFormat(
 const VARIABLE_REFERENCE = /\$(?:([a-z_]\w*)|\{([a-z_]\w*)\})/gi;
 
 /** GNU's envsubst, which sees only exported variables. Its argument names those to replace. */
-export const envsubst: CommandHandler = (call) => {
-  const { args, state, context, run, span } = call;
+export const envsubstHandler: ShellCommandHandler = (call) => {
+  const { args, state, context, run: simulation, span } = call;
   const [shellFormat] = args;
-  if (args.length > 1 || (shellFormat && (!isKnownWord(shellFormat) || shellFormat.value.startsWith('-'))))
+  if (
+    args.length > 1 ||
+    (shellFormat && (!isFullyKnownWord(shellFormat) || shellFormat.value.startsWith('-')))
+  )
     throw unsupportedSyntaxError('envsubst', span);
-  if (run.container.kindOf('/usr/bin/envsubst') === 'absent') throw wouldFailError(span);
+  if (simulation.container.entryKindAt('/usr/bin/envsubst') === 'absent') throw commandWouldFailError(span);
   const names =
     shellFormat &&
     new Set([...shellFormat.value.matchAll(VARIABLE_REFERENCE)].map(([, bare, braced]) => bare ?? braced));
   const exportedValue = (name: string): TracedText => {
-    const isHidden = state.variables.get(name)?.isExported === false;
-    return (!isHidden && run.readVariable(state, name)) || [];
+    const isUnexported = state.variables.get(name)?.isExported === false;
+    return (!isUnexported && simulation.readVariable(state, name)) || [];
   };
-  const substituteLine = (line: TracedLine): FileContent => {
-    run.budget.spend(1);
+  const substituteLine = (line: TracedLine): TracedFileContent => {
+    simulation.budget.spend(1);
     if (!line.text.includes('$')) return [line];
-    const chars = withoutEmptyMarks(line.chars);
-    if (hasUnknownChars(chars)) return [TracedLine.of(unknownText(chars))];
+    const chars = withoutEmptyValuePlaceholders(line.chars);
+    if (hasUnknownChars(chars)) return [TracedLine.of(unknownArbitraryText(chars))];
     const parts: TracedText[] = [];
     let copiedUntil = 0;
     for (const { 0: reference, 1: bare, 2: braced = '', index } of line.text.matchAll(VARIABLE_REFERENCE)) {
       const name = bare ?? braced;
       if (names && !names.has(name)) continue;
       const value = exportedValue(name);
-      run.budget.spend(value.length * (value[0]?.spans.length || 1));
+      simulation.budget.spend(value.length * (value[0]?.spans.length || 1));
       parts.push(
         chars.slice(copiedUntil, index),
         substituteVariable(value, chars.slice(index, index + reference.length), name),
       );
       copiedUntil = index + reference.length;
     }
-    run.budget.spend(chars.length);
-    return toFileContent(parts.flat().concat(chars.slice(copiedUntil)));
+    simulation.budget.spend(chars.length);
+    return toTracedFileContent(parts.flat().concat(chars.slice(copiedUntil)));
   };
   return {
-    ok: run.print(
+    ok: simulation.appendOutput(
       state,
       context.output,
-      (context.input ?? toFileContent(unknownText())).flatMap(substituteLine),
+      (context.input ?? toTracedFileContent(unknownArbitraryText())).flatMap(substituteLine),
     ),
   };
 };

@@ -1,9 +1,9 @@
-import { toFileContent } from '../content';
-import { spanOf, type Word } from '../traced';
-import { unsupportedSyntaxError, wouldFailError } from '../unknown';
-import { unknownText } from '../unknown-text';
-import { Expander } from './expand';
-import type { ShellContext, ShellRun } from './run';
+import { toTracedFileContent } from '../content';
+import { sourceSpanOf, type TracedWord } from '../traced';
+import { commandWouldFailError, unsupportedSyntaxError } from '../unknown';
+import { unknownArbitraryText } from '../unknown-text';
+import { WordExpander } from './expand';
+import type { ShellContext, ShellSimulation } from './run';
 import type { ShellState } from './state';
 import type { ShellRedirection } from './syntax';
 
@@ -15,30 +15,31 @@ export function applyRedirections(
   redirections: readonly ShellRedirection[],
   startState: ShellState,
   outerContext: ShellContext,
-  run: ShellRun,
+  simulation: ShellSimulation,
 ): { readonly state: ShellState; readonly context: ShellContext } {
   let state = startState;
   let context = outerContext;
   let inputPath: string | undefined;
   for (const { descriptor, operator, target } of redirections) {
-    const span = spanOf(target.source);
-    const expander = new Expander(state, context, run);
-    const document = operator === '<<' ? expander.expandValue(target.parts) : undefined;
-    const words = document || operator === '>&' ? [] : expander.expandFields(target);
+    const span = sourceSpanOf(target.source);
+    const expander = new WordExpander(state, context, simulation);
+    const hereDocument = operator === '<<' ? expander.expandValue(target.parts) : undefined;
+    const words = hereDocument || operator === '>&' ? [] : expander.expandFields(target);
     // Whether an assignment in here lasts depends on the shell.
     if (expander.state !== state || words.length > 1) throw unsupportedSyntaxError(operator, span);
     const stream = descriptor === 1 ? 'output' : 'errors';
     const [word] = words;
-    if (document) context = { ...context, input: toFileContent(document) };
+    if (hereDocument) context = { ...context, input: toTracedFileContent(hereDocument) };
     else if (operator === '>&') {
-      if (target.plainText !== '1' && target.plainText !== '2') throw unsupportedSyntaxError(operator, span);
-      context = { ...context, [stream]: target.plainText === '1' ? context.output : context.errors };
-    } else if (!word) throw wouldFailError(span);
+      if (target.literalText !== '1' && target.literalText !== '2')
+        throw unsupportedSyntaxError(operator, span);
+      context = { ...context, [stream]: target.literalText === '1' ? context.output : context.errors };
+    } else if (!word) throw commandWouldFailError(span);
     else if (operator === '<') {
-      inputPath = run.resolvePath(state, word);
-      context = { ...context, input: run.readFile(state, word) };
+      inputPath = simulation.resolvePath(state, word);
+      context = { ...context, input: simulation.readFile(state, word) };
     } else {
-      const path = run.resolvePath(state, word);
+      const path = simulation.resolvePath(state, word);
       if (path === '/dev/stdout' || path === '/dev/stderr') {
         // Opening them again would empty a file to which they lead.
         if ((path === '/dev/stdout' ? context.output : context.errors) !== undefined)
@@ -46,7 +47,7 @@ export function applyRedirections(
         context = { ...context, [stream]: undefined };
       } else if (DISCARD_PATHS.test(path)) context = { ...context, [stream]: undefined };
       else {
-        state = openForWriting(word, operator === '>>', state, context, run);
+        state = openForWriting(word, operator === '>>', state, context, simulation);
         context = { ...context, [stream]: path, open: [...context.open, path] };
       }
     }
@@ -54,21 +55,23 @@ export function applyRedirections(
   if (inputPath !== undefined && context.open.includes(inputPath))
     throw unsupportedSyntaxError('<', undefined);
   // Error messages are not known.
-  if (context.errors !== undefined) state = run.print(state, context.errors, toFileContent(unknownText()));
+  if (context.errors !== undefined)
+    state = simulation.appendOutput(state, context.errors, toTracedFileContent(unknownArbitraryText()));
   return { state, context };
 }
 
 function openForWriting(
-  word: Word,
+  word: TracedWord,
   appends: boolean,
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
+  simulation: ShellSimulation,
 ): ShellState {
-  const path = run.resolvePath(state, word);
-  const existingKind = run.kindOf(state, path);
-  if (existingKind === 'folder' || word.value.endsWith('/')) throw wouldFailError(word.outerSpan);
-  const call = { name: '>', args: [], state, context, span: word.outerSpan, run };
-  if (!appends || existingKind === 'absent') return run.writeFile(call, path, { kind: 'text', content: [] });
-  return run.writeFile(call, path, { kind: 'text', content: run.readFile(state, word) });
+  const path = simulation.resolvePath(state, word);
+  const existingKind = simulation.entryKindAt(state, path);
+  if (existingKind === 'folder' || word.value.endsWith('/')) throw commandWouldFailError(word.spanWithQuotes);
+  const call = { name: '>', args: [], state, context, span: word.spanWithQuotes, run: simulation };
+  if (!appends || existingKind === 'absent')
+    return simulation.writeFile(call, path, { kind: 'text', content: [] });
+  return simulation.writeFile(call, path, { kind: 'text', content: simulation.readFile(state, word) });
 }

@@ -6,28 +6,33 @@
 import { text } from '../../model/text';
 import {
   type ContainerDefinition,
-  type Environment,
-  type FileState,
+  type ContainerFileState,
   resolveContainerPath,
+  type TracedEnvironment,
 } from '../container';
-import { appendContent, type FileContent, toFileContent } from '../content';
-import { type SourceSpan, type TracedText, textOf, type Word } from '../traced';
-import { type StepBudget, UnknownStart, unsupportedSyntaxError, wouldFailError } from '../unknown';
-import { isKnownWord, unknownText, unknownValue } from '../unknown-text';
+import { appendContent, type TracedFileContent, toTracedFileContent } from '../content';
+import { type SourceSpan, type TracedText, type TracedWord, tracedTextToString } from '../traced';
 import {
-  type CommandOutcome,
-  commandOutcomeOf,
+  commandWouldFailError,
+  type StepBudget,
+  UnknownStartError,
+  unsupportedSyntaxError,
+} from '../unknown';
+import { isFullyKnownWord, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import {
   type MaybeBoolean,
+  outcomeOfStatus,
+  type ShellCommandOutcome,
   type ShellState,
+  ShellStateMerger,
   type ShellVariable,
-  StateMerger,
 } from './state';
-import type { ShellCommand, ShellDialect } from './syntax';
+import type { ScriptDialect, ShellSyntaxNode } from './syntax';
 
 /** A server that is started, or the client that creates a cluster. */
 export interface ProgramLaunch {
   /** The program, and its arguments. */
-  readonly words: readonly Word[];
+  readonly words: readonly TracedWord[];
   /** The text on its standard input, if any. */
   readonly input: string | undefined;
   /** Whether a command that waits or queries a server has run before it. */
@@ -37,26 +42,26 @@ export interface ProgramLaunch {
 export interface ServerLaunch {
   /** `image`: the image's own script starts it, and the words are that script's. */
   readonly startedBy: 'command' | 'image';
-  readonly words: readonly Word[];
+  readonly words: readonly TracedWord[];
   /** Whether the image's entry point appends its variable to these words. */
-  readonly hasExtraFlags: boolean;
-  readonly environment: Environment;
+  readonly appendsExtraFlags: boolean;
+  readonly environment: TracedEnvironment;
   readonly state: ShellState;
   readonly isBehindShell: MaybeBoolean;
 }
 
 /** Collects the states in which a shell, a function or a loop is left early. */
 export interface ExitCollector {
-  outcome: CommandOutcome;
+  outcome: ShellCommandOutcome;
 }
 
 /**
  * Where a command stands. Unlike a {@link ShellState}, this does not depend on the way by which the script got there.
  */
 export interface ShellContext {
-  readonly dialect: ShellDialect;
+  readonly dialect: ScriptDialect;
   /** The standard input; undefined unless it is given to this very command. */
-  readonly input?: FileContent;
+  readonly input?: TracedFileContent;
   /** A path or a pipe; undefined for the container's log, and for /dev/null. */
   readonly output?: string;
   readonly errors?: string;
@@ -65,36 +70,36 @@ export interface ShellContext {
   /** Whether its status is tested, so that `set -e` does not apply. */
   readonly isCondition: boolean;
   /** Whether it is the last command of `sh -c`, by which some shells replace themselves. */
-  readonly isLast: boolean;
+  readonly isLastCommand: boolean;
   /** Whether a shell stays between the present process and the stop signal. */
   readonly isBehindShell: MaybeBoolean;
   readonly isInPipeline: boolean;
   /** Whether the command was started through the entry point of the image. */
   readonly isViaEntryPoint: boolean;
-  readonly depth: number;
+  readonly callDepth: number;
   readonly exit: ExitCollector;
   readonly functionExit?: ExitCollector;
   readonly loop?: { readonly break: ExitCollector; readonly continue: ExitCollector };
 }
 
 /** A command, after its words have been expanded. */
-export interface CommandCall {
+export interface ShellCommandCall {
   readonly name: string;
-  readonly args: readonly Word[];
+  readonly args: readonly TracedWord[];
   readonly state: ShellState;
   readonly context: ShellContext;
   readonly span: SourceSpan | undefined;
-  readonly run: ShellRun;
+  readonly run: ShellSimulation;
 }
 
-export type CommandHandler = (call: CommandCall) => CommandOutcome;
+export type ShellCommandHandler = (call: ShellCommandCall) => ShellCommandOutcome;
 
-export type Evaluate = (
-  command: ShellCommand,
+export type ShellCommandEvaluator = (
+  command: ShellSyntaxNode,
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
-) => CommandOutcome;
+  simulation: ShellSimulation,
+) => ShellCommandOutcome;
 
 /** The engine or a shell gives these variables a value if nobody else does. */
 const PRESET_VARIABLES = /^(?:HOSTNAME|HOME|PATH|TERM|SHELL|HOSTTYPE|OSTYPE|MACHTYPE)$/;
@@ -103,38 +108,38 @@ const PRESET_VARIABLES = /^(?:HOSTNAME|HOME|PATH|TERM|SHELL|HOSTTYPE|OSTYPE|MACH
 const SPECIAL_VARIABLES =
   /^(?:_|BASH\w*|CDPATH|DIRSTACK|EPOCH\w+|E?UID|FUNCNAME|GLOBIGNORE|GROUPS|HISTCMD|IFS|LINENO|(?:OLD)?PWD|OPT(?:IND|ERR)|PIPESTATUS|POSIXLY_CORRECT|PPID|PS\d|S?RANDOM|SECONDS|SHELLOPTS|SHLVL)$/;
 
-export class ShellRun {
+export class ShellSimulation {
   readonly servers: ServerLaunch[] = [];
   readonly clusterCreators: ProgramLaunch[] = [];
   /** The paths that were read or written, in order. */
   readonly fileAccesses: { readonly path: string; readonly isWrite: boolean }[] = [];
-  readonly merge: StateMerger;
-  hasWaited = false;
+  readonly merger: ShellStateMerger;
+  hasRunWaitingCommand = false;
   /** False to follow a start at which the cluster exists already. */
-  doesCreationSucceed: MaybeBoolean;
+  doesClusterCreationSucceed: MaybeBoolean;
   #pipeCount = 0;
 
   constructor(
     readonly container: ContainerDefinition,
     readonly budget: StepBudget,
-    readonly evaluate: Evaluate,
+    readonly evaluate: ShellCommandEvaluator,
   ) {
-    this.merge = new StateMerger(budget);
+    this.merger = new ShellStateMerger(budget);
   }
 
   /** Undefined if it is not set. */
   readVariable(state: ShellState, name: string): TracedText | undefined {
-    if (/^(?:E?UID|PPID|S?RANDOM|SECONDS|PWD)$/.test(name)) return unknownValue();
-    if (SPECIAL_VARIABLES.test(name)) return unknownText();
+    if (/^(?:E?UID|PPID|S?RANDOM|SECONDS|PWD)$/.test(name)) return unknownSingleValue();
+    if (SPECIAL_VARIABLES.test(name)) return unknownArbitraryText();
     const variable = state.variables.get(name);
     const { image, environment } = this.container;
     // Bitnami's entry point exports its own defaults, and the contents of the files that variables name.
     const isBitnamiVariable =
       image?.family === 'bitnami' && /^(?:REDIS_|VALKEY_|BITNAMI_|ALLOW_EMPTY_PASSWORD$)/.test(name);
-    const isFromOutside = variable?.value === environment.get(name);
-    const isOverridden = textOf(variable?.value ?? []) === '' || environment.has(`${name}_FILE`);
-    if (isBitnamiVariable && isFromOutside && isOverridden) return unknownValue();
-    return variable?.value ?? (PRESET_VARIABLES.test(name) ? unknownValue() : undefined);
+    const isInherited = variable?.value === environment.get(name);
+    const isOverridden = tracedTextToString(variable?.value ?? []) === '' || environment.has(`${name}_FILE`);
+    if (isBitnamiVariable && isInherited && isOverridden) return unknownSingleValue();
+    return variable?.value ?? (PRESET_VARIABLES.test(name) ? unknownSingleValue() : undefined);
   }
 
   /** @param change undefined to unset it @throws UnknownStart */
@@ -155,31 +160,34 @@ export class ShellRun {
   }
 
   /** @throws UnknownStart */
-  resolvePath({ folder }: ShellState, word: Word): string {
+  resolvePath({ folder }: ShellState, word: TracedWord): string {
     const isAbsolute = word.value.startsWith('/');
-    if (!isKnownWord(word) || (folder === undefined && !isAbsolute))
-      throw new UnknownStart(text('the name of a file is known only when the script runs'), word.outerSpan);
-    if (word.value === '') throw wouldFailError(word.outerSpan);
+    if (!isFullyKnownWord(word) || (folder === undefined && !isAbsolute))
+      throw new UnknownStartError(
+        text('the name of a file is known only when the script runs'),
+        word.spanWithQuotes,
+      );
+    if (word.value === '') throw commandWouldFailError(word.spanWithQuotes);
     return resolveContainerPath(folder ?? '/', word.value);
   }
 
-  fileState({ files }: ShellState, path: string): FileState {
+  fileState({ files }: ShellState, path: string): ContainerFileState {
     this.fileAccesses.push({ path, isWrite: false });
     if (path === '/dev/null') return { kind: 'text', content: [] };
     // A server's data can be huge.
     return files.get(path) ?? (/\.(?:rdb|aof)$/.test(path) ? { kind: 'unseen' } : this.container.file(path));
   }
 
-  kindOf({ files }: ShellState, path: string): FileState['kind'] {
+  entryKindAt({ files }: ShellState, path: string): ContainerFileState['kind'] {
     this.fileAccesses.push({ path, isWrite: false });
-    return files.get(path)?.kind ?? this.container.kindOf(path);
+    return files.get(path)?.kind ?? this.container.entryKindAt(path);
   }
 
   /** @throws UnknownStart if there is no such file */
-  readFile(state: ShellState, word: Word): FileContent {
+  readFile(state: ShellState, word: TracedWord): TracedFileContent {
     const file = this.fileState(state, this.resolvePath(state, word));
-    if (file.kind === 'absent' || file.kind === 'folder') throw wouldFailError(word.outerSpan);
-    return file.kind === 'text' ? file.content : toFileContent(unknownText(word.chars));
+    if (file.kind === 'absent' || file.kind === 'folder') throw commandWouldFailError(word.spanWithQuotes);
+    return file.kind === 'text' ? file.content : toTracedFileContent(unknownArbitraryText(word.chars));
   }
 
   /**
@@ -188,24 +196,24 @@ export class ShellRun {
    * @throws UnknownStart
    */
   writeFile(
-    { state, context, span }: CommandCall,
+    { state, context, span }: ShellCommandCall,
     path: string,
-    file: FileState,
+    file: ContainerFileState,
     mode?: 'replace',
   ): ShellState {
     const mount = this.container.mountAt(path);
     if (mode === 'replace' && mount?.target === path)
-      throw wouldFailError(span, { kind: 'replacedMount', path });
+      throw commandWouldFailError(span, { kind: 'replacedMount', path });
     const isOpen = context.open.includes(path);
     const folder = resolveContainerPath(path, '..');
-    const parent = state.files.get(folder)?.kind ?? this.container.kindOf(folder);
-    const isInFolder = parent !== 'absent' && parent !== 'text';
+    const parentKind = state.files.get(folder)?.kind ?? this.container.entryKindAt(folder);
+    const isInFolder = parentKind !== 'absent' && parentKind !== 'text';
     if (mount?.isReadOnly || isOpen || !isInFolder || /^\/(?:dev|proc|sys)\//.test(path))
-      throw wouldFailError(span);
+      throw commandWouldFailError(span);
     return this.withFile(state, path, file);
   }
 
-  withFile(state: ShellState, path: string, file: FileState | undefined): ShellState {
+  withFile(state: ShellState, path: string, file: ContainerFileState | undefined): ShellState {
     this.budget.spend(state.files.size + 1);
     if (path.startsWith('/')) this.fileAccesses.push({ path, isWrite: true });
     const files = new Map(state.files);
@@ -215,7 +223,7 @@ export class ShellRun {
   }
 
   /** Appends to a file or a pipe that is open. */
-  print(state: ShellState, output: string | undefined, content: FileContent): ShellState {
+  appendOutput(state: ShellState, output: string | undefined, content: TracedFileContent): ShellState {
     const file = output === undefined ? undefined : state.files.get(output);
     if (output === undefined || file?.kind !== 'text') return state;
     this.budget.spend(file.content.length + content.length + (file.content.at(-1)?.text.length ?? 0));
@@ -228,67 +236,70 @@ export class ShellRun {
     return { name, state: this.withFile(state, name, { kind: 'text', content: [] }) };
   }
 
-  leave(exit: ExitCollector, outcome: CommandOutcome): CommandOutcome {
-    exit.outcome = this.merge.outcomes(exit.outcome, outcome);
+  recordEarlyExit(exit: ExitCollector, outcome: ShellCommandOutcome): ShellCommandOutcome {
+    exit.outcome = this.merger.mergeOutcomes(exit.outcome, outcome);
     return {};
   }
 }
 
 /** Ends a command that has printed something. */
 export function outcomeWithOutput(
-  { run, state, context }: CommandCall,
-  printed: TracedText,
+  { run: simulation, state, context }: ShellCommandCall,
+  output: TracedText,
   succeeds: MaybeBoolean,
-): CommandOutcome {
-  run.budget.spend(printed.length);
-  return commandOutcomeOf(run.print(state, context.output, toFileContent(printed)), succeeds);
+): ShellCommandOutcome {
+  simulation.budget.spend(output.length);
+  return outcomeOfStatus(
+    simulation.appendOutput(state, context.output, toTracedFileContent(output)),
+    succeeds,
+  );
 }
 
 /** The context of a program that a shell starts without `exec`. */
-export const childContext = (context: ShellContext): ShellContext => ({
+export const childProcessContext = (context: ShellContext): ShellContext => ({
   ...context,
-  isBehindShell: context.isBehindShell === true || !context.isLast ? true : undefined,
+  isBehindShell: context.isBehindShell === true || !context.isLastCommand ? true : undefined,
 });
 
 /** Runs a function or a sourced script, which `return` leaves. */
 export function evaluateUntilReturn(
-  body: ShellCommand,
+  body: ShellSyntaxNode,
   state: ShellState,
   context: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
   const returnExit: ExitCollector = { outcome: {} };
-  const inner: ShellContext = {
+  const functionContext: ShellContext = {
     ...context,
-    depth: context.depth + 1,
+    callDepth: context.callDepth + 1,
     functionExit: returnExit,
     loop: undefined,
   };
-  const outcome = run.evaluate(body, state, inner, run);
-  return run.merge.outcomes(outcome, returnExit.outcome);
+  const outcome = simulation.evaluate(body, state, functionContext, simulation);
+  return simulation.merger.mergeOutcomes(outcome, returnExit.outcome);
 }
 
 /** Runs commands in another process. Of its state, only the files and the servers get back to its parent. */
 export function evaluateInChildProcess(
-  body: ShellCommand,
-  start: ShellState,
+  body: ShellSyntaxNode,
+  startState: ShellState,
   context: ShellContext,
-  run: ShellRun,
-  parent = start,
-): CommandOutcome {
+  simulation: ShellSimulation,
+  parentState = startState,
+): ShellCommandOutcome {
   const exit: ExitCollector = { outcome: {} };
-  const outcome = run.evaluate(
+  const outcome = simulation.evaluate(
     body,
-    start,
+    startState,
     { ...context, exit, functionExit: undefined, loop: undefined },
-    run,
+    simulation,
   );
-  const { ok, failed } = run.merge.outcomes(outcome, exit.outcome);
+  const { ok, failed } = simulation.merger.mergeOutcomes(outcome, exit.outcome);
   const toParentState = (child: ShellState | undefined): ShellState | undefined => {
     if (!child) return undefined;
     const { files, hasStartedServer } = child;
-    const isSame = files === parent.files && hasStartedServer === parent.hasStartedServer;
-    return isSame ? parent : { ...parent, files, hasStartedServer };
+    const isSame = files === parentState.files && hasStartedServer === parentState.hasStartedServer;
+    return isSame ? parentState : { ...parentState, files, hasStartedServer };
   };
   return { ok: toParentState(ok), failed: toParentState(failed) };
 }

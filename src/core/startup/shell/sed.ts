@@ -1,10 +1,15 @@
 /** sed, as far as it replaces plain text or deletes lines. GNU's and BusyBox's agree on that. */
-import { appendContent, type FileContent, TracedLine, toFileContent } from '../content';
-import { substituteVariable, type TracedText, textOf, withoutEmptyMarks } from '../traced';
+import { appendContent, type TracedFileContent, TracedLine, toTracedFileContent } from '../content';
+import {
+  substituteVariable,
+  type TracedText,
+  tracedTextToString,
+  withoutEmptyValuePlaceholders,
+} from '../traced';
 import { type StepBudget, unsupportedSyntaxError } from '../unknown';
-import { isOpenEnded, isSingleValue, unknownText } from '../unknown-text';
+import { isSingleValue, mayBeSeveralValues, unknownArbitraryText } from '../unknown-text';
 import { parseProgramOptions } from './options';
-import type { CommandHandler } from './run';
+import type { ShellCommandHandler } from './run';
 
 interface SedPattern {
   /** A regular expression for each character. */
@@ -24,8 +29,8 @@ interface SedEdit {
 
 const MAX_PATTERN_LENGTH = 256;
 
-export const sed: CommandHandler = (call) => {
-  const { args, context, run, span } = call;
+export const sedHandler: ShellCommandHandler = (call) => {
+  const { args, context, run: simulation, span } = call;
   const options = parseProgramOptions(args, 'i', 'e');
   // In `-ie`, the e would be the suffix of a backup.
   const hasSuffix = args.some(({ value }) => /^-i./.test(value));
@@ -33,24 +38,29 @@ export const sed: CommandHandler = (call) => {
   const { flags, values, operands } = options;
   const scripts = values.length > 0 ? values : operands.slice(0, 1);
   const files = operands.slice(values.length > 0 ? 0 : 1);
-  const parsed = scripts.map(({ chars }) => parseSedScript(withoutEmptyMarks(chars)));
+  const parsedScripts = scripts.map(({ chars }) => parseSedScript(withoutEmptyValuePlaceholders(chars)));
   const isInPlace = flags.includes('i');
   const hasRightFiles = isInPlace ? files.length > 0 : files.length <= 1;
-  if (scripts.length === 0 || parsed.includes(undefined) || !hasRightFiles)
+  if (scripts.length === 0 || parsedScripts.includes(undefined) || !hasRightFiles)
     throw unsupportedSyntaxError('sed', span);
-  const edits = parsed.flatMap((one) => one ?? []);
+  const edits = parsedScripts.flatMap((one) => one ?? []);
   let { state } = call;
   if (!isInPlace) {
     const [file] = files;
-    if (file && run.resolvePath(state, file) === context.output) throw unsupportedSyntaxError('sed', span);
-    const content = file ? run.readFile(state, file) : (context.input ?? toFileContent(unknownText()));
-    return { ok: run.print(state, context.output, applyEdits(content, edits, run.budget)) };
+    if (file && simulation.resolvePath(state, file) === context.output)
+      throw unsupportedSyntaxError('sed', span);
+    const content = file
+      ? simulation.readFile(state, file)
+      : (context.input ?? toTracedFileContent(unknownArbitraryText()));
+    return {
+      ok: simulation.appendOutput(state, context.output, applyEdits(content, edits, simulation.budget)),
+    };
   }
   for (const file of files) {
-    const content = applyEdits(run.readFile(state, file), edits, run.budget);
-    state = run.writeFile(
+    const content = applyEdits(simulation.readFile(state, file), edits, simulation.budget);
+    state = simulation.writeFile(
       { ...call, state },
-      run.resolvePath(state, file),
+      simulation.resolvePath(state, file),
       { kind: 'text', content },
       'replace',
     );
@@ -60,33 +70,33 @@ export const sed: CommandHandler = (call) => {
 
 /** Reads `s/a/b/`, `s/a/b/g`, `/a/d` and `\|a|d`, separated by semicolons. Other commands may write files. */
 function parseSedScript(script: TracedText): SedEdit[] | undefined {
-  const code = textOf(script);
+  const code = tracedTextToString(script);
   const edits: SedEdit[] = [];
   let position = 0;
-  const take = (pattern: RegExp): string | undefined => {
+  const consume = (pattern: RegExp): string | undefined => {
     pattern.lastIndex = position;
     const match = pattern.exec(code)?.[0];
     position += match?.length ?? 0;
     return match;
   };
-  const takeUntil = (delimiter: string): TracedText | undefined => {
+  const consumeUntil = (delimiter: string): TracedText | undefined => {
     const from = position;
     while (position < code.length && code[position] !== delimiter)
       position += code[position] === '\\' ? 2 : 1;
     return position < code.length ? script.slice(from, position++) : undefined;
   };
-  if (isOpenEnded(script) || code.includes('\n')) return undefined;
-  for (take(/[ ;]*/y); position < code.length; take(/[ ;]*/y)) {
-    const start = take(/[s\\][/|#@,:!%~]|\//y);
+  if (mayBeSeveralValues(script) || code.includes('\n')) return undefined;
+  for (consume(/[ ;]*/y); position < code.length; consume(/[ ;]*/y)) {
+    const start = consume(/[s\\][/|#@,:!%~]|\//y);
     const delimiter = start?.at(-1);
-    const patternChars = delimiter && takeUntil(delimiter);
+    const patternChars = delimiter && consumeUntil(delimiter);
     if (!start || !delimiter || !patternChars) return undefined;
-    const replacement = start.startsWith('s') ? takeUntil(delimiter) : undefined;
-    const end = take(start.startsWith('s') ? /g?(?= *(?:;|$))/y : /d(?= *(?:;|$))/y);
+    const replacement = start.startsWith('s') ? consumeUntil(delimiter) : undefined;
+    const end = consume(start.startsWith('s') ? /g?(?= *(?:;|$))/y : /d(?= *(?:;|$))/y);
     if (end === undefined || (start.startsWith('s') && !replacement)) return undefined;
-    const isPlain = !replacement || !/[&\\]/.test(textOf(replacement));
+    const isLiteralReplacement = !replacement || !/[&\\]/.test(tracedTextToString(replacement));
     edits.push({
-      pattern: isPlain ? parsePattern(patternChars) : undefined,
+      pattern: isLiteralReplacement ? parsePattern(patternChars) : undefined,
       replacement,
       isGlobal: end === 'g',
     });
@@ -95,7 +105,7 @@ function parseSedScript(script: TracedText): SedEdit[] | undefined {
 }
 
 function parsePattern(chars: TracedText): SedPattern | undefined {
-  const code = textOf(chars);
+  const code = tracedTextToString(chars);
   if (code.length > MAX_PATTERN_LENGTH || chars.some(({ isUnknown }) => isUnknown) || /[^ -~]/.test(code))
     return undefined;
   const tokens: string[] = code.match(/\\.|\[[\w.$]\]|\.\*|./g) ?? [];
@@ -113,11 +123,15 @@ function parsePattern(chars: TracedText): SedPattern | undefined {
   return atoms.length > 0 ? { atoms, isAtStart, end } : undefined;
 }
 
-function applyEdits(content: FileContent, edits: readonly SedEdit[], budget: StepBudget): FileContent {
+function applyEdits(
+  content: TracedFileContent,
+  edits: readonly SedEdit[],
+  budget: StepBudget,
+): TracedFileContent {
   let result = content;
   for (const edit of edits) {
     const { pattern } = edit;
-    if (!pattern) return toFileContent(unknownText());
+    if (!pattern) return toTracedFileContent(unknownArbitraryText());
     const expression = new RegExp(
       `${pattern.isAtStart ? '^' : ''}${pattern.atoms.join('')}${pattern.end}`,
       'gs',
@@ -125,16 +139,16 @@ function applyEdits(content: FileContent, edits: readonly SedEdit[], budget: Ste
     const lines: TracedLine[] = [];
     for (const line of result) {
       budget.spend(1 + (line.text.length >> 6));
-      if (!areMatchesKnown(line, pattern, edit)) return toFileContent(unknownText());
+      if (!areMatchesKnown(line, pattern, edit)) return toTracedFileContent(unknownArbitraryText());
       lines.push(...applyEditToLine(line, expression, edit, budget));
     }
     result = lines;
   }
   // After deleting a last line without a line break, GNU's and BusyBox's sed end differently.
-  const isEndLost =
+  const mayDeleteUnterminatedLine =
     content.at(-1)?.text.endsWith('\n') === false && edits.some(({ replacement }) => !replacement);
-  return isEndLost && result.at(-1)?.text.endsWith('\n')
-    ? appendContent(result, toFileContent(unknownText()))
+  return mayDeleteUnterminatedLine && result.at(-1)?.text.endsWith('\n')
+    ? appendContent(result, toTracedFileContent(unknownArbitraryText()))
     : result;
 }
 
@@ -146,9 +160,9 @@ function areMatchesKnown(
 ): boolean {
   const isComment = line.text.startsWith('#') && isAtStart && atoms[0] !== '.' && atoms[0] !== '\\x23';
   if (atoms.includes('.') && !isComment && /[\u0080-\uffff]/.test(line.text)) return false;
-  if (line.isKnown) return true;
-  const chars = withoutEmptyMarks(line.chars);
-  if (isOpenEnded(chars)) return false;
+  if (line.isFullyKnown) return true;
+  const chars = withoutEmptyValuePlaceholders(line.chars);
+  if (mayBeSeveralValues(chars)) return false;
   const knownLength = chars.findIndex(({ isUnknown }) => isUnknown);
   if (isAtStart)
     return (
@@ -159,7 +173,9 @@ function areMatchesKnown(
   const isPlaceholder =
     /\\x(?:24|25|3c|5f|7b)/.test(atoms.join('')) && !/\.|\\x20|\\x3f/.test(atoms.join(''));
   return (
-    isPlaceholder && replacement !== undefined && (isSingleValue(replacement) || textOf(replacement) === '')
+    isPlaceholder &&
+    replacement !== undefined &&
+    (isSingleValue(replacement) || tracedTextToString(replacement) === '')
   );
 }
 
@@ -173,7 +189,7 @@ function applyEditToLine(
   if (lineText.search(expression) < 0) return [line];
   if (!replacement) return [];
   budget.spend(lineText.length);
-  const chars = withoutEmptyMarks(line.chars);
+  const chars = withoutEmptyValuePlaceholders(line.chars);
   const parts: TracedText[] = [];
   let copiedUntil = 0;
   for (const { 0: match, index } of lineText.matchAll(expression)) {

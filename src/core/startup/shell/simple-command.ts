@@ -1,31 +1,47 @@
 /** A command with its assignments and redirections: a function, a builtin or a program. */
 
-import { spanOf, type TracedText, type Word, wordOf } from '../traced';
-import { SCRIPT_LIMITS, tooComplexError, unsupportedCommandError, unsupportedSyntaxError } from '../unknown';
-import { unknownText } from '../unknown-text';
-import { BUILTINS } from './builtins';
+import { sourceSpanOf, type TracedText, type TracedWord, toTracedWord } from '../traced';
+import {
+  SCRIPT_LIMITS,
+  scriptTooComplexError,
+  unsupportedCommandError,
+  unsupportedSyntaxError,
+} from '../unknown';
+import { unknownArbitraryText } from '../unknown-text';
+import { SHELL_BUILTINS } from './builtins';
 import { evaluateDoubleBrackets } from './conditions';
-import { Expander, splitFields } from './expand';
+import { splitFields, WordExpander } from './expand';
 import { evaluateProgram } from './launch';
 import { applyRedirections } from './redirect';
-import { type CommandCall, childContext, evaluateUntilReturn, type ShellContext, type ShellRun } from './run';
-import { type CommandOutcome, commandOutcomeOf, mapOutcome, type ShellState } from './state';
-import { type Assignment, assignmentOf, type ShellCommand, type SimpleCommand } from './syntax';
+import {
+  childProcessContext,
+  evaluateUntilReturn,
+  type ShellCommandCall,
+  type ShellContext,
+  type ShellSimulation,
+} from './run';
+import { mapOutcomeStates, outcomeOfStatus, type ShellCommandOutcome, type ShellState } from './state';
+import {
+  parseShellAssignment,
+  type ShellAssignment,
+  type ShellSyntaxNode,
+  type SimpleCommand,
+} from './syntax';
 
 /** @throws UnknownStart */
 export function evaluateSimpleCommand(
   command: SimpleCommand,
   startState: ShellState,
   outerContext: ShellContext,
-  run: ShellRun,
-): CommandOutcome {
+  simulation: ShellSimulation,
+): ShellCommandOutcome {
   const { assignments, words: shellWords, redirections, span } = command;
-  const expander = new Expander(startState, outerContext, run);
-  const keyword = shellWords[0]?.plainText;
+  const expander = new WordExpander(startState, outerContext, simulation);
+  const keyword = shellWords[0]?.literalText;
   if (keyword === 'export' || keyword === '[[') {
-    const isPlain =
+    const isSupportedForm =
       assignments.length === 0 && redirections.length === 0 && !startState.functions.has(keyword);
-    if (!isPlain || (keyword === '[[' && outerContext.dialect !== 'bash'))
+    if (!isSupportedForm || (keyword === '[[' && outerContext.dialect !== 'bash'))
       throw unsupportedSyntaxError(keyword, span);
     return keyword === 'export'
       ? evaluateExport(command, expander)
@@ -36,56 +52,58 @@ export function evaluateSimpleCommand(
   if (!program) {
     if (assignments.length > 0 && redirections.length > 0) throw unsupportedSyntaxError('>', span);
     for (const assignment of assignments) assign(assignment, expander, false, command);
-    return commandOutcomeOf(
-      applyRedirections(redirections, expander.state, outerContext, run).state,
+    return outcomeOfStatus(
+      applyRedirections(redirections, expander.state, outerContext, simulation).state,
       expander.lastSubstitutionSucceeds,
     );
   }
-  const { state, context } = applyRedirections(redirections, expander.state, outerContext, run);
-  const call: CommandCall = { name: program.value, args, state, context, span, run };
+  const { state, context } = applyRedirections(redirections, expander.state, outerContext, simulation);
+  const call: ShellCommandCall = { name: program.value, args, state, context, span, run: simulation };
   if (program.chars.some(({ isUnknown }) => isUnknown)) throw unsupportedCommandError(span);
   const body = state.functions.get(call.name);
-  const builtin = BUILTINS.get(call.name);
+  const builtin = SHELL_BUILTINS.get(call.name);
   if (body || builtin) {
     // Whether such assignments last depends on the shell, and so does whether a function can replace a builtin.
     if (assignments.length > 0 || (body && builtin))
       throw unsupportedSyntaxError(body ? '()' : call.name, span);
     return body ? callFunction(body, call) : (builtin?.(call) ?? {});
   }
-  const prefixExpander = new Expander(state, context, run);
+  const prefixExpander = new WordExpander(state, context, simulation);
   for (const assignment of assignments) assign(assignment, prefixExpander, true, command);
-  const programCall: CommandCall = { ...call, state: prefixExpander.state };
+  const programCall: ShellCommandCall = { ...call, state: prefixExpander.state };
   const outcome =
     call.name === 'exec'
-      ? replaceShell(args, programCall)
-      : evaluateProgram(words, { ...programCall, context: childContext(context) });
-  return mapOutcome(outcome, (after) =>
+      ? evaluateExec(args, programCall)
+      : evaluateProgram(words, { ...programCall, context: childProcessContext(context) });
+  return mapOutcomeStates(outcome, (after) =>
     assignments.length > 0 ? { ...after, variables: state.variables } : after,
   );
 }
 
 function assign(
-  { name, appends, value }: Assignment,
-  expander: Expander,
+  { name, appends, value }: ShellAssignment,
+  expander: WordExpander,
   isPrefix: boolean,
   { span }: SimpleCommand,
 ): void {
   const { variables } = expander.state;
-  const added = expander.expandValue(value);
-  const { state, run } = expander;
+  const assignedValue = expander.expandValue(value);
+  const { state, run: simulation } = expander;
   if (isPrefix && state.variables !== variables) throw unsupportedSyntaxError('${', span);
-  const chars: TracedText = appends ? (run.readVariable(state, name) ?? []).concat(added) : added;
-  run.budget.spend(chars.length);
+  const chars: TracedText = appends
+    ? (simulation.readVariable(state, name) ?? []).concat(assignedValue)
+    : assignedValue;
+  simulation.budget.spend(chars.length);
   const change = { value: chars, ...(isPrefix && { isExported: true }) };
-  expander.state = run.withVariable(state, name, change, span);
+  expander.state = simulation.withVariable(state, name, change, span);
 }
 
-function evaluateExport({ words, span }: SimpleCommand, expander: Expander): CommandOutcome {
-  const { run, context } = expander;
+function evaluateExport({ words, span }: SimpleCommand, expander: WordExpander): ShellCommandOutcome {
+  const { run: simulation, context } = expander;
   // All words are expanded before the first is assigned.
   const changes = words.slice(1).map((word) => {
-    const assignment = assignmentOf(word);
-    const name = assignment?.name ?? word.plainText ?? '';
+    const assignment = parseShellAssignment(word);
+    const name = assignment?.name ?? word.literalText ?? '';
     if (assignment?.appends || !/^[a-z_]\w*$/i.test(name)) throw unsupportedSyntaxError('export', span);
     if (!assignment) return { name, change: { isExported: true } };
     const pieces = expander.expandPieces(assignment.value);
@@ -95,26 +113,29 @@ function evaluateExport({ words, span }: SimpleCommand, expander: Expander): Com
     // Before version 0.5.11, dash splits the value.
     if (context.dialect === 'sh' && splitFields(pieces).length > 1)
       throw unsupportedSyntaxError('export', span);
-    const value = hasTilde ? unknownText(word.source) : pieces.flatMap(({ chars }) => chars);
+    const value = hasTilde ? unknownArbitraryText(word.source) : pieces.flatMap(({ chars }) => chars);
     return { name, change: { value, isExported: true } };
   });
   if (changes.length === 0) throw unsupportedSyntaxError('export', span);
   let { state } = expander;
-  for (const { name, change } of changes) state = run.withVariable(state, name, change, span);
+  for (const { name, change } of changes) state = simulation.withVariable(state, name, change, span);
   return { ok: state };
 }
 
-function callFunction(body: ShellCommand, { args, state, context, span, run }: CommandCall): CommandOutcome {
-  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
-  const calleeState: ShellState = { ...state, args: [state.args[0] ?? wordOf([]), ...args] };
-  return mapOutcome(evaluateUntilReturn(body, calleeState, context, run), (after) => ({
+function callFunction(
+  body: ShellSyntaxNode,
+  { args, state, context, span, run: simulation }: ShellCommandCall,
+): ShellCommandOutcome {
+  if (context.callDepth >= SCRIPT_LIMITS.maxCallDepth) throw scriptTooComplexError(span);
+  const calleeState: ShellState = { ...state, args: [state.args[0] ?? toTracedWord([]), ...args] };
+  return mapOutcomeStates(evaluateUntilReturn(body, calleeState, context, simulation), (after) => ({
     ...after,
     args: state.args,
   }));
 }
 
-function replaceShell(words: readonly Word[], call: CommandCall): CommandOutcome {
+function evaluateExec(words: readonly TracedWord[], call: ShellCommandCall): ShellCommandOutcome {
   if (words.length === 0 || words[0]?.value.startsWith('-'))
-    throw unsupportedSyntaxError('exec', call.span ?? spanOf(words[0]?.chars ?? []));
-  return call.run.leave(call.context.exit, evaluateProgram(words, call));
+    throw unsupportedSyntaxError('exec', call.span ?? sourceSpanOf(words[0]?.chars ?? []));
+  return call.run.recordEarlyExit(call.context.exit, evaluateProgram(words, call));
 }

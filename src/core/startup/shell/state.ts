@@ -2,12 +2,12 @@
  * The effects of a script so far. Where a condition is unknown, both branches are followed and then merged, and
  * whatever they disagree on becomes unknown.
  */
-import type { Environment, FileState } from '../container';
-import type { FileContent } from '../content';
-import { type TracedText, textOf, type Word, wordOf } from '../traced';
+import type { ContainerFileState, TracedEnvironment } from '../container';
+import type { TracedFileContent } from '../content';
+import { type TracedText, type TracedWord, toTracedWord, tracedTextToString } from '../traced';
 import { type StepBudget, unsupportedSyntaxError } from '../unknown';
-import { hasUnknownChars, isSingleValue, unknownText, unknownValue } from '../unknown-text';
-import type { ShellCommand } from './syntax';
+import { hasUnknownChars, isSingleValue, unknownArbitraryText, unknownSingleValue } from '../unknown-text';
+import type { ShellSyntaxNode } from './syntax';
 
 export interface ShellVariable {
   /** Undefined if it is exported, but not set. */
@@ -20,9 +20,9 @@ export type MaybeBoolean = boolean | undefined;
 
 export interface ShellState {
   readonly variables: ReadonlyMap<string, ShellVariable>;
-  readonly functions: ReadonlyMap<string, ShellCommand>;
+  readonly functions: ReadonlyMap<string, ShellSyntaxNode>;
   /** `$0`, `$1` and so on. */
-  readonly args: readonly Word[];
+  readonly args: readonly TracedWord[];
   /** Undefined if it is not known. */
   readonly folder: string | undefined;
   /** `set -e`. */
@@ -32,30 +32,30 @@ export interface ShellState {
   /** Whether `set -o pipefail` may be on. */
   readonly mayHavePipefail: boolean;
   /** The files that the script has changed, and the pipes that are open. */
-  readonly files: ReadonlyMap<string, FileState>;
+  readonly files: ReadonlyMap<string, ContainerFileState>;
   readonly hasStartedServer: MaybeBoolean;
 }
 
 /** The states after a command has succeeded, and after it has failed. Each is undefined if that cannot happen. */
-export interface CommandOutcome {
+export interface ShellCommandOutcome {
   readonly ok?: ShellState | undefined;
   readonly failed?: ShellState | undefined;
 }
 
-export const commandOutcomeOf = (state: ShellState, succeeds: MaybeBoolean): CommandOutcome => ({
+export const outcomeOfStatus = (state: ShellState, succeeds: MaybeBoolean): ShellCommandOutcome => ({
   ok: succeeds === false ? undefined : state,
   failed: succeeds === true ? undefined : state,
 });
 
-export const mapOutcome = (
-  { ok, failed }: CommandOutcome,
+export const mapOutcomeStates = (
+  { ok, failed }: ShellCommandOutcome,
   change: (state: ShellState) => ShellState,
-): CommandOutcome => {
+): ShellCommandOutcome => {
   const changed = ok && change(ok);
   return { ok: changed, failed: failed === ok ? changed : failed && change(failed) };
 };
 
-export function exportedVariables({ variables }: ShellState): Environment {
+export function exportedVariables({ variables }: ShellState): TracedEnvironment {
   const environment = new Map<string, TracedText>();
   for (const [name, { value, isExported }] of variables)
     if (isExported && value) environment.set(name, value);
@@ -63,29 +63,29 @@ export function exportedVariables({ variables }: ShellState): Environment {
 }
 
 /** The part of the state that a new shell does not inherit. */
-export const newShellState = (environment: Environment) => ({
+export const newShellState = (environment: TracedEnvironment) => ({
   variables: new Map([...environment].map(([name, value]) => [name, { value, isExported: true }])),
-  functions: new Map<string, ShellCommand>(),
+  functions: new Map<string, ShellSyntaxNode>(),
   exitsOnError: false,
   mayHaveNounset: false,
   mayHavePipefail: false,
 });
 
-const UNSEEN_FILE: FileState = { kind: 'unseen' };
+const UNSEEN_FILE: ContainerFileState = { kind: 'unseen' };
 
 /** Merges states. The result is the first itself if that already covers the second, which is how loops end. */
-export class StateMerger {
+export class ShellStateMerger {
   constructor(readonly budget: StepBudget) {}
 
-  outcomes(a: CommandOutcome, b: CommandOutcome): CommandOutcome {
-    return { ok: this.states(a.ok, b.ok), failed: this.states(a.failed, b.failed) };
+  mergeOutcomes(a: ShellCommandOutcome, b: ShellCommandOutcome): ShellCommandOutcome {
+    return { ok: this.mergeStates(a.ok, b.ok), failed: this.mergeStates(a.failed, b.failed) };
   }
 
-  okOrFailed({ ok, failed }: CommandOutcome): ShellState | undefined {
-    return this.states(ok, failed);
+  mergeOkAndFailed({ ok, failed }: ShellCommandOutcome): ShellState | undefined {
+    return this.mergeStates(ok, failed);
   }
 
-  states(a: ShellState | undefined, b: ShellState | undefined): ShellState | undefined {
+  mergeStates(a: ShellState | undefined, b: ShellState | undefined): ShellState | undefined {
     if (!a || !b || a === b) return a ?? b;
     const merged: ShellState = {
       variables: this.#mergeMaps(a.variables, b.variables, (x, y) => this.#mergeVariables(x, y)),
@@ -132,16 +132,16 @@ export class StateMerger {
   }
 
   #mergeValues(a: TracedText | undefined, b: TracedText | undefined): TracedText | undefined {
-    if (a === b || (a && b && this.#isSame(a, b))) return a;
-    const both = [a ?? [], b ?? []];
+    if (a === b || (a && b && this.#isSameText(a, b))) return a;
+    const bothValues = [a ?? [], b ?? []];
     // A value that is looked up may be empty anyway, as it is before the first attempt.
-    const isLookedUp = both.some(hasUnknownChars);
-    if (!both.every((one) => isSingleValue(one) && (isLookedUp || textOf(one) !== '')))
+    const isLookedUp = bothValues.some(hasUnknownChars);
+    if (!bothValues.every((one) => isSingleValue(one) && (isLookedUp || tracedTextToString(one) !== '')))
       return toUnknownText(a);
-    return a?.length === 1 && hasUnknownChars(a) ? a : unknownValue();
+    return a?.length === 1 && hasUnknownChars(a) ? a : unknownSingleValue();
   }
 
-  #isSame(a: TracedText, b: TracedText): boolean {
+  #isSameText(a: TracedText, b: TracedText): boolean {
     this.budget.spend(a.length);
     return (
       a.length === b.length &&
@@ -152,13 +152,14 @@ export class StateMerger {
     );
   }
 
-  #mergeArgs(a: readonly Word[], b: readonly Word[]): readonly Word[] {
+  #mergeArgs(a: readonly TracedWord[], b: readonly TracedWord[]): readonly TracedWord[] {
     if (a === b || (a.length === 2 && a[1]?.chars[0]?.isOpenEnded)) return a;
-    const isSame = a.length === b.length && a.every(({ chars }, i) => this.#isSame(chars, b[i]?.chars ?? []));
-    return isSame ? a : [...a.slice(0, 1), wordOf(unknownText())];
+    const isSame =
+      a.length === b.length && a.every(({ chars }, i) => this.#isSameText(chars, b[i]?.chars ?? []));
+    return isSame ? a : [...a.slice(0, 1), toTracedWord(unknownArbitraryText())];
   }
 
-  #mergeFiles(a: FileState | undefined, b: FileState | undefined): FileState {
+  #mergeFiles(a: ContainerFileState | undefined, b: ContainerFileState | undefined): ContainerFileState {
     if (a?.kind === 'unseen') return a;
     if (!a || a.kind !== b?.kind) return UNSEEN_FILE;
     return a.kind !== 'text' || (b.kind === 'text' && this.#isSameContent(a.content, b.content))
@@ -166,14 +167,14 @@ export class StateMerger {
       : UNSEEN_FILE;
   }
 
-  #isSameContent(a: FileContent, b: FileContent): boolean {
+  #isSameContent(a: TracedFileContent, b: TracedFileContent): boolean {
     this.budget.spend(a.length);
     return (
       a.length === b.length &&
-      a.every((line, i) => line === b[i] || this.#isSame(line.chars, b[i]?.chars ?? []))
+      a.every((line, i) => line === b[i] || this.#isSameText(line.chars, b[i]?.chars ?? []))
     );
   }
 }
 
 const toUnknownText = (value: TracedText | undefined): TracedText =>
-  value?.length === 1 && value[0]?.isOpenEnded ? value : unknownText();
+  value?.length === 1 && value[0]?.isOpenEnded ? value : unknownArbitraryText();

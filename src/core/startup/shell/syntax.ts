@@ -2,14 +2,14 @@
 import type { SourceSpan, TracedText } from '../traced';
 
 /** `sh` may be dash, bash or BusyBox, so under it only what they agree on is known. */
-export type ShellDialect = 'sh' | 'bash';
+export type ScriptDialect = 'sh' | 'bash';
 
 export type WordPart =
   | { readonly kind: 'text'; readonly chars: TracedText; readonly isQuoted: boolean }
   | ParameterExpansion
   | {
       readonly kind: 'output';
-      readonly body: ShellCommand;
+      readonly body: ShellSyntaxNode;
       readonly source: TracedText;
       readonly isQuoted: boolean;
     }
@@ -31,10 +31,10 @@ export interface ScriptWord {
   /** As it is written, with quotes. */
   readonly source: TracedText;
   /** Its text, if it has neither quotes nor anything to expand. */
-  readonly plainText: string | undefined;
+  readonly literalText: string | undefined;
 }
 
-export interface Assignment {
+export interface ShellAssignment {
   readonly name: string;
   readonly appends: boolean;
   readonly value: readonly WordPart[];
@@ -49,7 +49,7 @@ export interface ShellRedirection {
 
 export interface SimpleCommand {
   readonly kind: 'simple';
-  readonly assignments: readonly Assignment[];
+  readonly assignments: readonly ShellAssignment[];
   readonly words: readonly ScriptWord[];
   readonly redirections: readonly ShellRedirection[];
   readonly span: SourceSpan | undefined;
@@ -57,42 +57,42 @@ export interface SimpleCommand {
 
 export interface CaseBranch {
   readonly patterns: readonly ScriptWord[];
-  readonly body: ShellCommand;
+  readonly body: ShellSyntaxNode;
 }
 
-export type ShellCommand =
+export type ShellSyntaxNode =
   | SimpleCommand
-  | { readonly kind: 'list' | 'pipeline'; readonly commands: readonly ShellCommand[] }
+  | { readonly kind: 'list' | 'pipeline'; readonly commands: readonly ShellSyntaxNode[] }
   /** Commands that `&&` and `||` join. */
   | {
       readonly kind: 'chain';
-      readonly first: ShellCommand;
-      readonly rest: readonly { readonly after: 'ok' | 'failed'; readonly command: ShellCommand }[];
+      readonly first: ShellSyntaxNode;
+      readonly rest: readonly { readonly after: 'ok' | 'failed'; readonly command: ShellSyntaxNode }[];
     }
-  | { readonly kind: 'not' | 'subshell'; readonly body: ShellCommand }
+  | { readonly kind: 'not' | 'subshell'; readonly body: ShellSyntaxNode }
   | {
       readonly kind: 'redirected';
-      readonly body: ShellCommand;
+      readonly body: ShellSyntaxNode;
       readonly redirections: readonly ShellRedirection[];
     }
   | {
       readonly kind: 'if';
-      readonly condition: ShellCommand;
-      readonly body: ShellCommand;
-      readonly otherwise: ShellCommand;
+      readonly condition: ShellSyntaxNode;
+      readonly body: ShellSyntaxNode;
+      readonly otherwise: ShellSyntaxNode;
     }
-  | { readonly kind: 'while'; readonly condition: ShellCommand; readonly body: ShellCommand }
+  | { readonly kind: 'while'; readonly condition: ShellSyntaxNode; readonly body: ShellSyntaxNode }
   | {
       readonly kind: 'for';
       readonly name: string;
       readonly words: readonly ScriptWord[];
-      readonly body: ShellCommand;
+      readonly body: ShellSyntaxNode;
     }
   | { readonly kind: 'case'; readonly word: ScriptWord; readonly branches: readonly CaseBranch[] }
-  | { readonly kind: 'function'; readonly name: string; readonly body: ShellCommand };
+  | { readonly kind: 'function'; readonly name: string; readonly body: ShellSyntaxNode };
 
 /** Reads a word as `NAME=value`, or as bash's `NAME+=value`. */
-export function assignmentOf({ parts }: ScriptWord): Assignment | undefined {
+export function parseShellAssignment({ parts }: ScriptWord): ShellAssignment | undefined {
   const [first, ...rest] = parts;
   if (first?.kind !== 'text' || first.isQuoted) return undefined;
   const equalsIndex = first.chars.findIndex(({ char }) => char === '=');

@@ -1,12 +1,12 @@
-import { isHostAlias, isIpAddress, isLocalhost } from '../../../core/model/addresses/addresses';
+import { isDockerHostAlias, isIpAddress, isLocalhost } from '../../../core/model/addresses/addresses';
 import type { ServerAddress } from '../../../core/model/addresses/server-url';
 import { composeProjectOf, composeServiceOf } from '../../../core/model/compose-labels';
-import { areInSameProject, shareNetwork } from './container-proximity';
+import { areInSameComposeProject, haveCommonNetwork } from './container-proximity';
 import {
   type AddressObservation,
   type ContainerObservation,
   isInContainer,
-  listensOn,
+  listensOnPort,
   networkNamespaceOf,
   replicationStateOf,
   type ServerObservation,
@@ -15,20 +15,20 @@ import {
 /** Finds the server behind an address. The result depends on who uses the address. */
 export class AddressResolver {
   readonly #servers: readonly ContainerObservation[];
-  readonly #byDialedAddress = new Map<string, AddressObservation>();
+  readonly #observationsByDialedAddress = new Map<string, AddressObservation>();
   readonly #hostAddresses: ReadonlySet<string>;
 
   /** @param hostAddresses additional addresses of the engine's host, if known */
   constructor(observations: readonly ServerObservation[], hostAddresses: readonly string[]) {
     const servers = observations.filter(isInContainer);
     // An address belongs to the server that answered there, even if it only asked for a password.
-    const responseRank = ({ liveAnswer, isLocked }: AddressObservation) =>
-      liveAnswer ? 2 : Number(isLocked === true);
+    const responseRank = ({ liveAnswer, rejectsOurLogin }: AddressObservation) =>
+      liveAnswer ? 2 : Number(rejectsOurLogin === true);
     for (const observation of observations.flatMap((s) => (s.row ? [] : s)))
       for (const address of observation.addresses) {
-        const existing = this.#byDialedAddress.get(address);
+        const existing = this.#observationsByDialedAddress.get(address);
         if (!existing || responseRank(observation) > responseRank(existing))
-          this.#byDialedAddress.set(address, observation);
+          this.#observationsByDialedAddress.set(address, observation);
       }
     // A running server takes precedence over one that had the same address or name earlier.
     const stalenessRank = ({ notRunSinceDiscovery, formerAddresses = [] }: ContainerObservation) =>
@@ -39,28 +39,35 @@ export class AddressResolver {
 
   /** The server that `reporter` refers to by an address, or undefined if it is unknown. */
   resolve(ip: string, port: number, reporter: ServerObservation): ServerObservation | undefined {
-    if (!reporter.row) return this.#byDialedAddress.get(`${hostToDial(ip, reporter.address)}:${port}`);
+    if (!reporter.row)
+      return this.#observationsByDialedAddress.get(`${hostToDial(ip, reporter.address)}:${port}`);
     if (isLocalhost(ip))
       return reporter.row.hostNetwork ? this.#findOnHost(port) : this.#findInNamespace(reporter, port);
     const isName = !isIpAddress(ip);
     const matches = this.#servers.filter(
-      (s) => listensOn(s, port) && (isName ? hasHostname(s, ip, reporter) : hasAddress(s, ip)),
+      (s) => listensOnPort(s, port) && (isName ? hasHostname(s, ip, reporter) : hasOrHadIpAddress(s, ip)),
     );
     // Projects that share a network may use the same service names.
-    const direct = matches.find((s) => isName && areInSameProject(s.row, reporter.row)) ?? matches[0];
-    return direct ?? (this.#hostAddresses.has(ip) || isHostAlias(ip) ? this.#findOnHost(port) : undefined);
+    const directMatch =
+      matches.find((s) => isName && areInSameComposeProject(s.row, reporter.row)) ?? matches[0];
+    return (
+      directMatch ??
+      (this.#hostAddresses.has(ip) || isDockerHostAlias(ip) ? this.#findOnHost(port) : undefined)
+    );
   }
 
   #findInNamespace({ row }: ContainerObservation, port: number): ContainerObservation | undefined {
     return this.#servers.find(
-      (s) => networkNamespaceOf(s.row) === networkNamespaceOf(row) && listensOn(s, port),
+      (s) => networkNamespaceOf(s.row) === networkNamespaceOf(row) && listensOnPort(s, port),
     );
   }
 
   #findOnHost(port: number): ContainerObservation | undefined {
     return (
-      this.#servers.find((s) => s.row.hostNetwork && listensOn(s, port)) ??
-      this.#servers.find((s) => s.row.ports.some((p) => p.outside === port && listensOn(s, p.inside)))
+      this.#servers.find((s) => s.row.hostNetwork && listensOnPort(s, port)) ??
+      this.#servers.find((s) =>
+        s.row.ports.some((p) => p.hostPort === port && listensOnPort(s, p.containerPort)),
+      )
     );
   }
 }
@@ -83,16 +90,17 @@ function hostAddressesUsedByReplicas(servers: readonly ContainerObservation[]): 
     const replication = replicationStateOf(replica);
     if (replication?.role !== 'replica' || replication.link !== 'up' || !isIpAddress(replication.masterHost))
       return [];
-    if (servers.some((s) => hasAddress(s, replication.masterHost))) return [];
+    if (servers.some((s) => hasOrHadIpAddress(s, replication.masterHost))) return [];
     // The replica's master may be on another machine, and another replica of that master may publish the same port
     // here.
-    const isSource = (server: ContainerObservation): boolean =>
+    const isMasterOfReplica = (server: ContainerObservation): boolean =>
       replicationStateOf(server)?.replicationId === replication.replicationId &&
       (replicationStateOf(server)?.replicas ?? []).some(({ port }) => port === replica.port) &&
       server.row.ports.some(
-        ({ inside, outside }) => outside === replication.masterPort && listensOn(server, inside),
+        ({ containerPort, hostPort }) =>
+          hostPort === replication.masterPort && listensOnPort(server, containerPort),
       );
-    return servers.some((s) => s !== replica && isSource(s)) ? replication.masterHost : [];
+    return servers.some((s) => s !== replica && isMasterOfReplica(s)) ? replication.masterHost : [];
   });
 }
 
@@ -106,7 +114,7 @@ export const hostToDial = (host: string, reporterAddress: ServerAddress): string
     : host;
 
 /** The engine lists an address of a server that is not running only if it was assigned a fixed one. */
-export const hasAddress = (
+export const hasOrHadIpAddress = (
   { row, notRunSinceDiscovery, formerAddresses }: ContainerObservation,
   ip: string,
 ): boolean =>
@@ -116,14 +124,14 @@ export const hasAddress = (
 
 /** Whether another server can reach this one by a name. Names are valid only within a shared network. */
 function hasHostname(server: ContainerObservation, name: string, reporter: ContainerObservation): boolean {
-  if (server.row.hostNetwork || !shareNetwork(server.row, reporter.row)) return false;
-  return hostnamesOf(server, reporter).includes(name);
+  if (server.row.hostNetwork || !haveCommonNetwork(server.row, reporter.row)) return false;
+  return hostnamesUsableByReporter(server, reporter).includes(name);
 }
 
 /**
  * The names that `reporter` may use for a server. The engine also resolves each with the network's name as its domain.
  */
-export function hostnamesOf(
+export function hostnamesUsableByReporter(
   { row, aliases }: ContainerObservation,
   reporter: ContainerObservation,
 ): string[] {

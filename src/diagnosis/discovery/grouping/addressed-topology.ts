@@ -1,5 +1,5 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { withMonitoredViews } from '../../../core/model/answers/node-answers';
+import { withViewsOfMasters } from '../../../core/model/answers/node-answers';
 import { bestPeerReport, type PeerReport, peerReportsIn } from '../../../core/model/answers/peer-reports';
 import { countSlots, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import type {
@@ -9,7 +9,7 @@ import type {
   NotAskedReason,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
-import { sourceCan } from '../../../core/model/sources';
+import { sourceHasAbility } from '../../../core/model/sources';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ServerGroup } from './group-servers';
 import { type AddressObservation, serverIdsIn } from './server-observation';
@@ -22,7 +22,7 @@ interface SurveyedTopologyInfo
 }
 
 /** A member, with every `host:port` that stands for it and the current report of its peers. */
-interface ReportedServer extends AddressObservation {
+interface ServerWithPeerReport extends AddressObservation {
   readonly peerReport: PeerReport | undefined;
   readonly monitors: readonly string[];
 }
@@ -55,7 +55,7 @@ export function toAddressTopology(
       const intended = roleOf(server);
       const shard = Math.max(
         0,
-        masters.findIndex((head) => head.id === (clusterPeer?.masterId ?? clusterPeer?.id)),
+        masters.findIndex((master) => master.id === (clusterPeer?.masterId ?? clusterPeer?.id)),
       );
       return {
         id: `${identity.id}/${server.name}`,
@@ -63,7 +63,7 @@ export function toAddressTopology(
         intended,
         shard: intended === 'sentinel' ? undefined : shard,
         index,
-        ...peerAddress(server, clusterPeer, servers),
+        ...addressUsedByPeers(server, clusterPeer, servers),
         addresses,
         ...(pod && { pod }),
         ...(intended === 'sentinel' && { monitors: masterNames }),
@@ -73,7 +73,7 @@ export function toAddressTopology(
     });
   const slotCount = countSlots(masters[0]?.slots ?? []);
   // Behind a port forward, a node without slots is more likely one of several than a cluster of its own.
-  const isLikelyFragment =
+  const isLikelyPartOfLargerCluster =
     servers.length === 1 && (slotCount % SLOT_COUNT > 0 || (slotCount === 0 && !nodes[0]?.host));
   const hasSentinels = nodes.some(({ intended }) => intended === 'sentinel');
   const shape = peersById.size > 0 ? 'cluster' : hasSentinels ? 'sentinel' : 'replication';
@@ -86,8 +86,8 @@ export function toAddressTopology(
     nodes,
     ...(deadSeeds.length > 0 && { silentAddresses: deadSeeds.map(({ name }) => name) }),
     ...(peersById.size === 1 &&
-      isLikelyFragment &&
-      !sourceCan(identity, 'members') && { doubt: { about: 'cluster', containers: [] } }),
+      isLikelyPartOfLargerCluster &&
+      !sourceHasAbility(identity, 'members') && { doubt: { about: 'cluster', containers: [] } }),
     maybeSentinels:
       maybeSentinels &&
       shape === 'replication' &&
@@ -97,10 +97,10 @@ export function toAddressTopology(
 }
 
 /** The address by which other servers reach a server. The one that we dial may be our end of a tunnel. */
-function peerAddress(
-  { pod, address, ownAddress, peerReport, liveAnswer }: ReportedServer,
+function addressUsedByPeers(
+  { pod, address, localAddress, peerReport, liveAnswer }: ServerWithPeerReport,
   clusterPeer: ClusterPeer | undefined,
-  servers: readonly ReportedServer[],
+  servers: readonly ServerWithPeerReport[],
 ): Pick<NodeSnapshot, 'host' | 'port'> {
   if (pod) return { host: pod.ip, port: address.port };
   if (peerReport && (peerReport.isUp || !liveAnswer)) return { host: peerReport.ip, port: peerReport.port };
@@ -109,9 +109,9 @@ function peerAddress(
   // What a cluster node has in common with peers that miss it is in its nodes.conf, and may be outdated.
   if (self?.ip && self.ip !== peerReport?.ip) return { host: self.ip, port: self.port };
   // CLUSTER MEET takes no host names.
-  if (!ownAddress || ownAddress.isDirect)
-    return { host: (view && ownAddress?.host) || address.host, port: address.port };
-  const { host, port } = ownAddress;
+  if (!localAddress || localAddress.isDirect)
+    return { host: (view && localAddress?.host) || address.host, port: address.port };
+  const { host, port } = localAddress;
   if (isLocalhost(address.host)) return { host, port };
   const networkPrefixOf = (ip = ''): string => ip.split(/[.:]/, 2).join();
   const isNetworkInUse = servers.some(({ answer }) =>
@@ -124,19 +124,22 @@ function peerAddress(
  * Sentinels and cluster nodes list every member. If they reach a member that we do not, then a seed that has never
  * answered is our broken route to that member, and not a further server.
  */
-function findDeadSeeds(servers: readonly ReportedServer[]): ReportedServer[] {
-  const areAllListed = servers.some(
+function findDeadSeeds(servers: readonly ServerWithPeerReport[]): ServerWithPeerReport[] {
+  const hasCompleteMemberList = servers.some(
     ({ liveAnswer }) => liveAnswer?.kind === 'sentinel' || liveAnswer?.cluster,
   );
-  if (!areAllListed || !servers.some(({ liveAnswer, peerReport }) => !liveAnswer && peerReport?.isUp))
+  if (
+    !hasCompleteMemberList ||
+    !servers.some(({ liveAnswer, peerReport }) => !liveAnswer && peerReport?.isUp)
+  )
     return [];
   return servers.filter(
-    ({ isSeed, peerReport, lastAnswer, answer, isLocked, pod }) =>
+    ({ isSeed, peerReport, lastAnswer, answer, rejectsOurLogin, pod }) =>
       isSeed &&
       !pod &&
       !peerReport &&
       !lastAnswer &&
-      !isLocked &&
+      !rejectsOurLogin &&
       answer.kind === 'unreachable' &&
       answer.reason !== 'trust',
   );
@@ -145,34 +148,36 @@ function findDeadSeeds(servers: readonly ReportedServer[]): ReportedServer[] {
 /** Every `host:port` that stands for a member: where it answered, and what the others call it. */
 export function memberAddressesOf(
   member: AddressObservation,
-  { addresses, duplicates }: ServerGroup<AddressObservation>,
+  { addresses, memberByDuplicate }: ServerGroup<AddressObservation>,
 ): string[] {
   const observations = [
     member,
-    ...[...duplicates].flatMap(([other, server]) => (server === member ? other : [])),
+    ...[...memberByDuplicate].flatMap(([other, server]) => (server === member ? other : [])),
   ];
   // A virtual address moves with the master.
   const hasMoved = (address: string): boolean =>
     address !== member.name &&
     [...addresses].some(([other, otherAddresses]) => other !== member && otherAddresses.has(address));
   const observedAddresses = observations
-    .flatMap((way) => way.addresses)
+    .flatMap((observation) => observation.addresses)
     .filter((address) => !hasMoved(address));
   return [...new Set([...observedAddresses, ...(addresses.get(member) ?? [])])];
 }
 
-function withPeerReports(group: ServerGroup<AddressObservation>): ReportedServer[] {
+function withPeerReports(group: ServerGroup<AddressObservation>): ServerWithPeerReport[] {
   const servers = group.members.map((member) => ({
     ...member,
     addresses: memberAddressesOf(member, group),
-    monitors: group.monitoredNames.get(member) ?? [],
+    monitors: group.masterNamesBySentinel.get(member) ?? [],
   }));
-  const byId = new Map(servers.flatMap((s) => s.ids.map((id) => [id, s] as const)));
-  const byAddress = new Map(servers.flatMap((s) => s.addresses.map((address) => [address, s] as const)));
+  const serversById = new Map(servers.flatMap((s) => s.ids.map((id) => [id, s] as const)));
+  const serversByAddress = new Map(
+    servers.flatMap((s) => s.addresses.map((address) => [address, s] as const)),
+  );
   const reportsByServer = new Map<AddressObservation, PeerReport[]>();
   for (const { answer, sentinelHellos = [] } of servers)
     for (const report of [...peerReportsIn(answer), ...sentinelHellos]) {
-      const server = byId.get(report.id ?? '') ?? byAddress.get(`${report.ip}:${report.port}`);
+      const server = serversById.get(report.id ?? '') ?? serversByAddress.get(`${report.ip}:${report.port}`);
       if (server) getOrCreate(reportsByServer, server, () => []).push(report);
     }
   return servers.map((server) => ({
@@ -182,22 +187,23 @@ function withPeerReports(group: ServerGroup<AddressObservation>): ReportedServer
 }
 
 /** A line of CLUSTER NODES for each id, from a server that answers if there is one. */
-function clusterPeersById(servers: readonly ReportedServer[]): ReadonlyMap<string, ClusterPeer> {
-  const answering = servers.filter(({ liveAnswer }) => liveAnswer);
-  const peers = (answering.length > 0 ? answering : servers).flatMap(
+function clusterPeersById(servers: readonly ServerWithPeerReport[]): ReadonlyMap<string, ClusterPeer> {
+  const answeringServers = servers.filter(({ liveAnswer }) => liveAnswer);
+  const peers = (answeringServers.length > 0 ? answeringServers : servers).flatMap(
     ({ lastAnswer }) => (lastAnswer?.kind === 'data' && lastAnswer.cluster?.peers) || [],
   );
   return new Map(peers.map((peer) => [peer.id, peer]));
 }
 
-function roleOf({ liveAnswer, lastAnswer: last, peerReport }: ReportedServer): NodeSnapshot['intended'] {
-  const selfReportedRole = last && (last.kind === 'sentinel' ? 'sentinel' : last.replication.role);
+function roleOf({ liveAnswer, lastAnswer, peerReport }: ServerWithPeerReport): NodeSnapshot['intended'] {
+  const selfReportedRole =
+    lastAnswer && (lastAnswer.kind === 'sentinel' ? 'sentinel' : lastAnswer.replication.role);
   return (liveAnswer ? selfReportedRole : (peerReport?.role ?? selfReportedRole)) ?? 'replica';
 }
 
 /** A server that we cannot query counts as unreachable only if its peers do not reach it either. */
 function effectiveAnswerOf(
-  { answer, peerReport, lacksConsent }: ReportedServer,
+  { answer, peerReport, lacksPasswordConsent }: ServerWithPeerReport,
   isAnyResponding: boolean,
 ): NodeAnswer {
   if (answer.kind !== 'unreachable' || answer.failure) return answer;
@@ -206,7 +212,7 @@ function effectiveAnswerOf(
     reason,
     cause: answer.cause,
   });
-  if (answer.reason === 'auth') return notAsked(lacksConsent ? 'noConsent' : 'noLogin');
+  if (answer.reason === 'auth') return notAsked(lacksPasswordConsent ? 'noConsent' : 'noLogin');
   if (answer.reason === 'trust') return notAsked('untrusted');
   const isCausedByServer =
     ['timeout', 'loading'].includes(answer.reason) || /^(BUSY|ERR max)/.test(answer.cause);
@@ -215,11 +221,11 @@ function effectiveAnswerOf(
 
 /** A port forward ends at the pod's loopback address, where a server that its peers reach need not listen. */
 function effectivePodAnswerOf(
-  { answer, peerReport, pod }: ReportedServer,
+  { answer, peerReport, pod }: ServerWithPeerReport,
   monitors: readonly string[],
 ): NodeAnswer {
   if (answer.kind === 'sentinel')
-    return answer.views.length > 1 ? withMonitoredViews(answer, monitors) : answer;
+    return answer.views.length > 1 ? withViewsOfMasters(answer, monitors) : answer;
   const isRefusedInRunningPod =
     answer.kind === 'unreachable' && answer.reason === 'refused' && pod?.state === 'running';
   return isRefusedInRunningPod && peerReport?.isUp

@@ -2,21 +2,22 @@ import type { ContainerNetworking } from '../../../core/model/addresses/addresse
 import { composeProjectOf } from '../../../core/model/compose-labels';
 import { networkNamespaceOf } from './server-observation';
 
-export const areInSameProject = (a: ContainerNetworking, b: ContainerNetworking): boolean =>
+export const areInSameComposeProject = (a: ContainerNetworking, b: ContainerNetworking): boolean =>
   composeProjectOf(a) !== undefined && composeProjectOf(a) === composeProjectOf(b);
 
 /** Containers end up in these networks without having anything to do with each other. */
 const DEFAULT_NETWORKS: readonly string[] = ['bridge', 'host', 'none', 'podman'];
 
 /** Whether somebody put two containers together: in one network namespace or Compose project, or without Compose in a network of their own. */
-export function areNeighbors(a: ContainerNetworking, b: ContainerNetworking): boolean {
+export function areDeployedTogether(a: ContainerNetworking, b: ContainerNetworking): boolean {
   if (a.facts.id === b.facts.id || (!a.hostNetwork && networkNamespaceOf(a) === networkNamespaceOf(b)))
     return true;
-  if (composeProjectOf(a) !== undefined || composeProjectOf(b) !== undefined) return areInSameProject(a, b);
+  if (composeProjectOf(a) !== undefined || composeProjectOf(b) !== undefined)
+    return areInSameComposeProject(a, b);
   return a.networks.some((network) => !DEFAULT_NETWORKS.includes(network) && b.networks.includes(network));
 }
 
-export const shareNetwork = (a: ContainerNetworking, b: ContainerNetworking): boolean =>
+export const haveCommonNetwork = (a: ContainerNetworking, b: ContainerNetworking): boolean =>
   a.networks.some((network) => b.networks.includes(network));
 
 /** Compose names a project's networks after it, unless the file gives them a name. */
@@ -30,10 +31,13 @@ export const projectNetworksOf = (row: ContainerNetworking): string[] =>
  * project, or on one that is named after Redis, Valkey or Sentinel. A network for all projects, such as a reverse
  * proxy's, shows nothing.
  */
-export const joinsProjectOf = (outsider: ContainerNetworking, projectMember: ContainerNetworking): boolean =>
+export const joinsProjectNetworkOf = (
+  outsider: ContainerNetworking,
+  projectMember: ContainerNetworking,
+): boolean =>
   composeProjectOf(outsider) !== undefined &&
   composeProjectOf(projectMember) !== undefined &&
-  !areInSameProject(outsider, projectMember) &&
+  !areInSameComposeProject(outsider, projectMember) &&
   outsider.networks.some(
     (network) =>
       projectMember.networks.includes(network) &&

@@ -1,12 +1,12 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { answerWithoutPolling, withMonitoredViews } from '../../../core/model/answers/node-answers';
+import { answerWithoutPolling, withViewsOfMasters } from '../../../core/model/answers/node-answers';
 import type {
   ContainerFacts,
   NodeAnswer,
   NodeSnapshot,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
-import type { Shape } from '../../../core/model/spec';
+import type { TopologyShape } from '../../../core/model/spec';
 import { memoizeByObject } from '../../../core/model/util/collections';
 import { inferHostAddresses } from './address-resolver';
 import type { MissingPeer, ServerGroup } from './group-servers';
@@ -17,7 +17,7 @@ interface DiscoveryContext {
   readonly engine: string;
   /** The addresses of the network interfaces of the engine's host, if they are known. */
   readonly hostAddresses?: readonly string[];
-  readonly previous: TopologySnapshot | undefined;
+  readonly previousSnapshot: TopologySnapshot | undefined;
   /** The server's latest answer, if it has been queried. */
   readonly answerOf: (server: ContainerObservation) => NodeAnswer | undefined;
   /** ms since 1970. */
@@ -50,7 +50,7 @@ export function toDiscoveredTopology(
     nodes,
     hostAddresses: inferHostAddresses(members, context.hostAddresses ?? []),
     ...(doubt && { doubt }),
-    revision: (context.previous?.revision ?? 0) + 1,
+    revision: (context.previousSnapshot?.revision ?? 0) + 1,
   };
 }
 
@@ -58,7 +58,7 @@ const sortRank = ({ kind }: ContainerObservation) => (kind === 'sentinel' ? 1 : 
 
 const compareNames = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true });
 
-function shapeOf({ members, missing }: ServerGroup): Shape {
+function shapeOf({ members, missing }: ServerGroup): TopologyShape {
   if (members.some((s) => s.kind === 'cluster')) return 'cluster';
   const hasSentinels = [...members, ...missing].some((m) => m.kind === 'sentinel');
   return hasSentinels ? 'sentinel' : 'replication';
@@ -74,10 +74,10 @@ function toMemberNode(
 ): NodeWithoutRole {
   const { row, port } = server;
   const id = `${topologyId}/${server.id}`;
-  const monitors = server.kind === 'sentinel' ? (group.monitoredNames.get(server) ?? []) : undefined;
+  const monitors = server.kind === 'sentinel' ? (group.masterNamesBySentinel.get(server) ?? []) : undefined;
   const facts = usesSharedLoopback(group) ? withLoopbackAddress(row.facts) : row.facts;
   const addresses = [...(group.addresses.get(server) ?? [])].filter((a) => a !== `${facts.ip}:${port}`);
-  const previousNode = context.previous?.nodes.find((n) => n.id === id);
+  const previousNode = context.previousSnapshot?.nodes.find((n) => n.id === id);
   const answerFromContainerState = answerWithoutPolling(row.facts, previousNode?.answer, context.now);
   const latestAnswer = context.answerOf(server) ?? server.liveAnswer;
   return {
@@ -90,14 +90,14 @@ function toMemberNode(
     ...(server.tls ? { tls: server.tls } : {}),
     answer:
       answerFromContainerState ??
-      (latestAnswer ? withMonitoredViews(latestAnswer, monitors) : { kind: 'pending' }),
+      (latestAnswer ? withViewsOfMasters(latestAnswer, monitors) : { kind: 'pending' }),
   };
 }
 
 /** Whether containers share one network namespace and know each other there by a loopback address. */
 const usesSharedLoopback = memoizeByObject(
   ({ members, addresses }: ServerGroup): boolean =>
-    members.some(({ row }) => row.joins !== undefined && !row.hostNetwork) &&
+    members.some(({ row }) => row.networkContainerId !== undefined && !row.hostNetwork) &&
     new Set(members.map(({ row }) => networkNamespaceOf(row))).size === 1 &&
     members.some((s) => [...(addresses.get(s) ?? [])].some((one) => isLocalhost(one.replace(/:\d+$/, '')))),
 );
@@ -124,26 +124,31 @@ const DEFAULT_ROLE: AssignedRole = { intended: 'replica', shard: 0 };
 type MemberOrMissingPeer = ContainerObservation | MissingPeer;
 
 /** The roles of a group's members and missing peers, in the given order. */
-function assignRoles(group: ServerGroup, ordered: readonly MemberOrMissingPeer[]): readonly AssignedRole[] {
+function assignRoles(
+  group: ServerGroup,
+  orderedNodes: readonly MemberOrMissingPeer[],
+): readonly AssignedRole[] {
   const peers = group.members.flatMap(({ liveAnswer }) =>
     liveAnswer?.kind === 'data' && liveAnswer.cluster ? liveAnswer.cluster.peers : [],
   );
-  if (peers.length === 0) return assignReplicationRoles(ordered);
+  if (peers.length === 0) return assignReplicationRoles(orderedNodes);
   const idOf = (m: MemberOrMissingPeer) =>
     'row' in m ? m.ids.find((id) => peers.some((p) => p.id === id)) : m.id;
-  const shards = new Map<string, number>();
-  return ordered.map((member) => {
+  const shardIndexByMasterId = new Map<string, number>();
+  return orderedNodes.map((member) => {
     const id = idOf(member);
-    const ownView =
+    const selfReportedView =
       'row' in member && member.liveAnswer?.kind === 'data' ? member.liveAnswer.cluster : undefined;
     // A node's own view of itself takes precedence over the views of others.
-    const clusterPeer = ownView?.peers.find((p) => p.id === ownView.myId) ?? peers.find((p) => p.id === id);
+    const clusterPeer =
+      selfReportedView?.peers.find((p) => p.id === selfReportedView.myId) ?? peers.find((p) => p.id === id);
     const shardMasterId = clusterPeer?.masterId ?? id ?? 'unknown';
-    if (!shards.has(shardMasterId)) shards.set(shardMasterId, shards.size);
+    if (!shardIndexByMasterId.has(shardMasterId))
+      shardIndexByMasterId.set(shardMasterId, shardIndexByMasterId.size);
     const hasFailedWithoutSlots = clusterPeer?.flags.includes('fail') && clusterPeer.slots.length === 0;
     return {
       intended: clusterPeer && !clusterPeer.masterId && !hasFailedWithoutSlots ? 'master' : 'replica',
-      shard: shards.get(shardMasterId),
+      shard: shardIndexByMasterId.get(shardMasterId),
     };
   });
 }
@@ -152,13 +157,13 @@ function assignRoles(group: ServerGroup, ordered: readonly MemberOrMissingPeer[]
  * Outside clusters, there is a single shard. A node that does not report its role counts as a replica if there is a
  * master.
  */
-function assignReplicationRoles(ordered: readonly MemberOrMissingPeer[]): AssignedRole[] {
+function assignReplicationRoles(orderedNodes: readonly MemberOrMissingPeer[]): AssignedRole[] {
   const isSentinel = (m: MemberOrMissingPeer) => m.kind === 'sentinel';
   const reportsMasterRole = (m: MemberOrMissingPeer) =>
     'row' in m && m.liveAnswer?.kind === 'data' && m.liveAnswer.replication.role === 'master';
-  const firstSilentNode = ordered.find((m) => !isSentinel(m) && !('row' in m && m.liveAnswer));
-  const presumedMaster = ordered.some(reportsMasterRole) ? undefined : firstSilentNode;
-  return ordered.map((m) =>
+  const firstSilentNode = orderedNodes.find((m) => !isSentinel(m) && !('row' in m && m.liveAnswer));
+  const presumedMaster = orderedNodes.some(reportsMasterRole) ? undefined : firstSilentNode;
+  return orderedNodes.map((m) =>
     isSentinel(m)
       ? { intended: 'sentinel', shard: undefined }
       : { intended: reportsMasterRole(m) || m === presumedMaster ? 'master' : 'replica', shard: 0 },

@@ -3,30 +3,30 @@ import { composeProjectOf } from '../../../core/model/compose-labels';
 import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
 import { getOrCreate, onlyItem } from '../../../core/model/util/collections';
 import { AddressResolver, hostToDial } from './address-resolver';
-import { areInSameProject, areNeighbors } from './container-proximity';
+import { areDeployedTogether, areInSameComposeProject } from './container-proximity';
 import { DisjointSets } from './disjoint-sets';
 import {
-  areMissingSamePeer,
   areUnrelatedMasters,
   findIntendedClusterPeers,
   findIntendedMaster,
   findMasterInOtherProject,
   findMasterOfSiblings,
   findProjectMaster,
-  findStoppedService,
-  hasCrashed,
-  hasLostAddress,
-  hasReplicaName,
-  isFormerPort,
+  findStoppedComposeService,
+  hasReplicaLikeName,
+  hasServerCrashed,
+  isStoppedWithoutAddress,
   type MissingPeerMention,
+  refersToFormerReplicaPort,
+  referToSameMissingPeer,
 } from './intended-peers';
 import { formatPeerAddress, PeerFinder } from './peer-finder';
 import { type PeerReference, peerReferencesIn, sentinelMentionsIn } from './peer-references';
-import { findDuplicates, withoutUnrelated } from './same-server';
+import { discardAnswersOfUnrelatedServers, findDuplicateObservations } from './same-server';
 import {
   type ContainerObservation,
   isInContainer,
-  listensOn,
+  listensOnPort,
   networkNamespaceOf,
   replicationStateOf,
   type ServerObservation,
@@ -44,17 +44,17 @@ export interface ServerGroup<S extends ServerObservation = ContainerObservation>
   readonly members: readonly S[];
   readonly missing: readonly MissingPeer[];
   /** For each sentinel, the names under which it monitors this group's master. */
-  readonly monitoredNames: ReadonlyMap<ServerObservation, readonly string[]>;
+  readonly masterNamesBySentinel: ReadonlyMap<ServerObservation, readonly string[]>;
   /** For each member, every `ip:port` that others use for it. */
   readonly addresses: ReadonlyMap<ServerObservation, ReadonlySet<string>>;
   /** The other observations of its members, each with the member that it leads to. */
-  readonly duplicates: ReadonlyMap<S, S>;
+  readonly memberByDuplicate: ReadonlyMap<S, S>;
 }
 
 interface GroupDraft {
   readonly members: Set<ServerObservation>;
   readonly missing: Map<string, MissingPeer>;
-  readonly monitoredNames: Map<ServerObservation, Set<string>>;
+  readonly masterNamesBySentinel: Map<ServerObservation, Set<string>>;
 }
 
 /**
@@ -71,7 +71,10 @@ export function groupServers<S extends ServerObservation>(
   hostAddresses: readonly string[] = [],
 ): ServerGroup<S>[] {
   // Every member is one of the observations, or a copy of one.
-  return new ServerGrouper(withoutUnrelated(observations), hostAddresses).buildGroups() as ServerGroup<S>[];
+  return new ServerGrouper(
+    discardAnswersOfUnrelatedServers(observations),
+    hostAddresses,
+  ).buildGroups() as ServerGroup<S>[];
 }
 
 const keyOf = (server: ServerObservation) => server.id;
@@ -80,24 +83,24 @@ const isIpAndPort = (address: string): boolean => /^[\d.]+:/.test(address);
 
 /** A running container in which nothing answers may just not listen on TCP. */
 const hasCrashedAndStopped = (server: ContainerObservation) =>
-  hasCrashed(server) && server.row.facts.state !== 'running';
+  hasServerCrashed(server) && server.row.facts.state !== 'running';
 
 class ServerGrouper {
-  readonly #sets = new DisjointSets();
+  readonly #groupSets = new DisjointSets();
   /** By their address, the mentions of data nodes that were not found. Each has a key of its own. */
   readonly #missingMentions = new Map<string, (MissingPeerMention & { readonly key: string })[]>();
   readonly #duplicates: ReadonlyMap<ServerObservation, ServerObservation>;
-  readonly #peers: PeerFinder;
+  readonly #peerFinder: PeerFinder;
   readonly #servers: readonly ServerObservation[];
   /** The servers in containers, whose commands, files and names may show what they were meant to be. */
   readonly #containerServers: readonly ContainerObservation[];
   readonly #masters: readonly ContainerObservation[];
 
   constructor(observations: readonly ServerObservation[], hostAddresses: readonly string[]) {
-    this.#duplicates = findDuplicates(observations);
+    this.#duplicates = findDuplicateObservations(observations);
     this.#servers = observations.filter((s) => !this.#duplicates.has(s));
     const resolver = new AddressResolver(observations, hostAddresses);
-    this.#peers = new PeerFinder(this.#servers, this.#duplicates, resolver);
+    this.#peerFinder = new PeerFinder(this.#servers, this.#duplicates, resolver);
     this.#containerServers = this.#servers.filter(isInContainer);
     this.#masters = this.#containerServers.filter(
       (s) => s.kind === 'data' && replicationStateOf(s)?.role === 'master',
@@ -125,12 +128,15 @@ class ServerGrouper {
     }
     const drafts = this.#createDrafts(dataNodes);
     for (const { sentinel, name, key, otherSentinels } of monitoredMasters) {
-      const draft = drafts.get(this.#sets.root(key));
+      const draft = drafts.get(this.#groupSets.root(key));
       if (!draft) continue;
       draft.members.add(sentinel);
-      draft.monitoredNames.set(sentinel, (draft.monitoredNames.get(sentinel) ?? new Set()).add(name));
+      draft.masterNamesBySentinel.set(
+        sentinel,
+        (draft.masterNamesBySentinel.get(sentinel) ?? new Set()).add(name),
+      );
       for (const reference of otherSentinels) {
-        const peer = this.#peers.find(reference, sentinel);
+        const peer = this.#peerFinder.find(reference, sentinel);
         const peerMasters = monitoredMasters.filter((one) => one.sentinel === peer);
         const isOfOtherTopology =
           peerMasters.length > 0 && peerMasters.every((one) => this.#areSeparateTopologies(one.key, key));
@@ -138,16 +144,16 @@ class ServerGrouper {
       }
     }
     for (const server of dataNodes) this.#addSentinelsFromHellos(drafts, server);
-    this.#placeLoneSentinels(drafts);
+    this.#assignLoneSentinels(drafts);
     for (const draft of drafts.values()) this.#matchMissingToStopped(draft);
     return [...drafts.values()]
       .filter(({ members }) => [...members].some((s) => !s.isCreatedByUs))
-      .map(({ members, missing, monitoredNames }) => ({
+      .map(({ members, missing, masterNamesBySentinel }) => ({
         members: [...members],
         missing: [...missing.values()],
-        monitoredNames: new Map([...monitoredNames].map(([s, names]) => [s, [...names]])),
-        addresses: this.#peers.addresses,
-        duplicates: new Map([...this.#duplicates].filter(([, server]) => members.has(server))),
+        masterNamesBySentinel: new Map([...masterNamesBySentinel].map(([s, names]) => [s, [...names]])),
+        addresses: this.#peerFinder.addressesByServer,
+        memberByDuplicate: new Map([...this.#duplicates].filter(([, server]) => members.has(server))),
       }));
   }
 
@@ -158,7 +164,7 @@ class ServerGrouper {
   #joinExplicitGroup(server: ServerObservation, masterKeys: readonly string[]): void {
     if (server.explicitGroupKey === undefined) return;
     const keys = [keyOf(server), ...(server.row && masterKeys.length > 1 ? [] : masterKeys)];
-    for (const key of keys) this.#sets.union(key, `together ${server.explicitGroupKey}`);
+    for (const key of keys) this.#groupSets.union(key, `together ${server.explicitGroupKey}`);
   }
 
   /** A server that rejects our login, and that no other mentions, belongs with a sentinel in its own container. */
@@ -166,7 +172,11 @@ class ServerGrouper {
     const masterKey = onlyItem(masterKeys);
     if (masterKey === undefined) return;
     for (const server of this.#containerServers)
-      if (server.isLocked && server.row.facts.id === row.facts.id && !this.#peers.referenced.has(server))
+      if (
+        server.rejectsOurLogin &&
+        server.row.facts.id === row.facts.id &&
+        !this.#peerFinder.referencedServers.has(server)
+      )
         this.#joinIfRelated(keyOf(server), masterKey);
   }
 
@@ -174,17 +184,17 @@ class ServerGrouper {
   #joinReferencedPeers(server: ServerObservation, isIncluded: (reference: PeerReference) => boolean): void {
     if (!server.liveAnswer || server.isCreatedByUs) return;
     for (const reference of peerReferencesIn(server.liveAnswer).filter(isIncluded))
-      this.#joinIfRelated(keyOf(server), this.#keyFor(reference, server));
+      this.#joinIfRelated(keyOf(server), this.#resolveReferenceKey(reference, server));
   }
 
   /** A reused address or name can make two topologies meet. They remain two. */
   #joinIfRelated(a: string, b: string): void {
-    if (!this.#areSeparateTopologies(a, b)) this.#sets.union(a, b);
+    if (!this.#areSeparateTopologies(a, b)) this.#groupSets.union(a, b);
   }
 
   #areSeparateTopologies(a: string, b: string): boolean {
     const [left = [], right = []] = [a, b].map((key) =>
-      this.#masters.filter((s) => this.#sets.root(keyOf(s)) === this.#sets.root(key)),
+      this.#masters.filter((s) => this.#groupSets.root(keyOf(s)) === this.#groupSets.root(key)),
     );
     const pairsUnrelated = left.flatMap((one) => right.map((other) => areUnrelatedMasters(one, other)));
     return pairsUnrelated.length > 0 && pairsUnrelated.every(Boolean);
@@ -196,12 +206,13 @@ class ServerGrouper {
    */
   #joinConfiguredMaster(server: ContainerObservation): void {
     const { notRunSinceDiscovery, configuredMaster } = server;
-    const isCrashedReplica = server.kind === 'data' && hasCrashed(server) && hasReplicaName(server);
+    const isCrashedReplica = server.kind === 'data' && hasServerCrashed(server) && hasReplicaLikeName(server);
     const master = configuredMaster
       ? this.#findConfiguredMaster(configuredMaster, server)
       : isCrashedReplica && findProjectMaster(server, this.#containerServers);
     // Outside Compose, an IP address in an old command may be another server's by now.
-    const areRelated = configuredMaster && isIpAddress(configuredMaster.ip) ? areInSameProject : areNeighbors;
+    const areRelated =
+      configuredMaster && isIpAddress(configuredMaster.ip) ? areInSameComposeProject : areDeployedTogether;
     if (!master) return;
     const wereLinked =
       master.liveAnswer &&
@@ -211,8 +222,8 @@ class ServerGrouper {
     if (
       notRunSinceDiscovery &&
       master.notRunSinceDiscovery &&
-      !this.#peers.referenced.has(master) &&
-      !hasCrashed(master)
+      !this.#peerFinder.referencedServers.has(master) &&
+      !hasServerCrashed(master)
     )
       return;
     this.#joinIfRelated(keyOf(server), keyOf(master));
@@ -220,7 +231,7 @@ class ServerGrouper {
     // group.
     for (const member of [server, master])
       if (server.liveAnswer || master.liveAnswer || member.lastTopologyId === undefined)
-        this.#peers.referenced.add(member);
+        this.#peerFinder.referencedServers.add(member);
   }
 
   /** The master in a server's command or file. That of a stopped server may be long outdated, so it must match exactly. */
@@ -229,11 +240,13 @@ class ServerGrouper {
     reporter: ContainerObservation,
   ): ContainerObservation | undefined {
     const reference: PeerReference = { kind: 'master', id: '', ...address };
-    const peer = this.#peers.find(reference, reporter);
+    const peer = this.#peerFinder.find(reference, reporter);
     // An address that leads back to the server, as 127.0.0.1 does, names no master.
     if (peer?.row && peer !== reporter) return peer;
-    const intended = hasCrashed(reporter) ? this.#findIntendedMaster(reference, reporter) : undefined;
-    return intended ?? this.#findStoppedServer(reference, reporter);
+    const intendedMaster = hasServerCrashed(reporter)
+      ? this.#findIntendedMaster(reference, reporter)
+      : undefined;
+    return intendedMaster ?? this.#findStoppedServer(reference, reporter);
   }
 
   /** The stopped service at an address, such as the master before a failover. */
@@ -241,17 +254,17 @@ class ServerGrouper {
     reference: PeerReference,
     reporter: ServerObservation,
   ): ContainerObservation | undefined {
-    if (!reporter.row || this.#peers.findByAddress(reference, reporter)) return undefined;
+    if (!reporter.row || this.#peerFinder.findByAddress(reference, reporter)) return undefined;
     const wasAtAddress = (s: ContainerObservation) =>
-      hasLostAddress(s) &&
-      areInSameProject(s.row, reporter.row) &&
-      this.#peers.addresses.get(s)?.has(formatPeerAddress(reference));
+      isStoppedWithoutAddress(s) &&
+      areInSameComposeProject(s.row, reporter.row) &&
+      this.#peerFinder.addressesByServer.get(s)?.has(formatPeerAddress(reference));
     const server =
       this.#containerServers.find(wasAtAddress) ??
-      findStoppedService(reference, reporter, this.#containerServers);
+      findStoppedComposeService(reference, reporter, this.#containerServers);
     if (!server) return undefined;
     // A container has one IP in a network. If peers know this one as 172.18.0.2, it was not also the server at 172.18.0.5.
-    const otherAddresses = [...(this.#peers.addresses.get(server) ?? [])].filter(
+    const otherAddresses = [...(this.#peerFinder.addressesByServer.get(server) ?? [])].filter(
       (a) => a !== formatPeerAddress(reference),
     );
     return server.row.hostNetwork || !otherAddresses.some(isIpAndPort) ? server : undefined;
@@ -264,22 +277,22 @@ class ServerGrouper {
         ? (server.liveAnswer.cluster?.peers ?? [])
         : [];
     for (const { id } of peers.filter(({ flags }) => flags.includes('noaddr'))) {
-      const peer = this.#peers.findById(id);
+      const peer = this.#peerFinder.findById(id);
       if (!peer) continue;
-      this.#sets.union(keyOf(server), keyOf(peer));
-      this.#peers.referenced.add(peer);
+      this.#groupSets.union(keyOf(server), keyOf(peer));
+      this.#peerFinder.referencedServers.add(peer);
     }
   }
 
   #joinIntendedClusters(dataNodes: readonly ContainerObservation[]): void {
-    const clusterOf = (server: ContainerObservation) => this.#sets.root(keyOf(server));
+    const clusterOf = (server: ContainerObservation) => this.#groupSets.root(keyOf(server));
     const pairs = dataNodes
-      .filter((node) => node.liveAnswer || !this.#peers.referenced.has(node))
+      .filter((node) => node.liveAnswer || !this.#peerFinder.referencedServers.has(node))
       .flatMap((node) => findIntendedClusterPeers(node, dataNodes, clusterOf).map((peer) => ({ node, peer })))
-      .filter(({ peer }) => !peer.isLocked || !this.#peers.referenced.has(peer));
+      .filter(({ peer }) => !peer.rejectsOurLogin || !this.#peerFinder.referencedServers.has(peer));
     for (const { node, peer } of pairs) {
-      this.#sets.union(keyOf(node), keyOf(peer));
-      this.#peers.referenced.add(node);
+      this.#groupSets.union(keyOf(node), keyOf(peer));
+      this.#peerFinder.referencedServers.add(node);
     }
   }
 
@@ -288,15 +301,15 @@ class ServerGrouper {
     if (sentinel.isCreatedByUs) return [];
     if (!sentinel.liveAnswer) return sentinel.row ? this.#findConfiguredMonitors(sentinel) : [];
     return sentinelMentionsIn(sentinel.liveAnswer).map(({ name, data: [master, ...replicas], sentinels }) => {
-      const key = this.#keyFor(master, sentinel);
+      const key = this.#resolveReferenceKey(master, sentinel);
       // A file with a wrong master, such as one from another machine, also lists replicas that were never here.
       const hasWrongMaster =
         master.id === '' &&
-        !this.#peers.find(master, sentinel) &&
+        !this.#peerFinder.find(master, sentinel) &&
         this.#servers.some((s) => s.liveAnswer && keyOf(s) === key);
       for (const replica of replicas)
-        if (!hasWrongMaster || this.#peers.find(replica, sentinel))
-          this.#joinIfRelated(key, this.#keyFor(replica, sentinel));
+        if (!hasWrongMaster || this.#peerFinder.find(replica, sentinel))
+          this.#joinIfRelated(key, this.#resolveReferenceKey(replica, sentinel));
       return { sentinel, name, key, otherSentinels: sentinels };
     });
   }
@@ -310,23 +323,23 @@ class ServerGrouper {
   }
 
   /** The key of the referenced server, or that of a missing peer in its place. */
-  #keyFor(reference: PeerReference, reporter: ServerObservation): string {
-    const server = this.#peers.find(reference, reporter);
-    const intended =
+  #resolveReferenceKey(reference: PeerReference, reporter: ServerObservation): string {
+    const server = this.#peerFinder.find(reference, reporter);
+    const intendedMaster =
       (!server || server === reporter) && reporter.row && this.#findIntendedMaster(reference, reporter);
-    if (intended) return keyOf(intended);
+    if (intendedMaster) return keyOf(intendedMaster);
     // A replica may announce the address of its master, which is then no further server.
     if (
       !server &&
       reference.kind === 'replica' &&
-      this.#peers.findByAddress(reference, reporter) === reporter
+      this.#peerFinder.findByAddress(reference, reporter) === reporter
     )
       return keyOf(reporter);
     const referencedServer =
       server ??
       (reference.kind === 'replica' && reference.gone && this.#findStoppedServer(reference, reporter));
     if (!referencedServer) return this.#addMissingPeer({ reference, from: reporter });
-    this.#peers.addReference(referencedServer, reference);
+    this.#peerFinder.addReference(referencedServer, reference);
     return keyOf(referencedServer);
   }
 
@@ -339,8 +352,8 @@ class ServerGrouper {
     const address = `missing ${formatPeerAddress(reference)} ${isLocalhost(reference.ip) ? loopbackScope : ''}`;
     const earlierMentions = getOrCreate(this.#missingMentions, address, () => []);
     const key = `${address} ${earlierMentions.length}`;
-    const samePeerMention = earlierMentions.find((other) => areMissingSamePeer(mention, other));
-    if (samePeerMention) this.#sets.union(key, samePeerMention.key);
+    const samePeerMention = earlierMentions.find((other) => referToSameMissingPeer(mention, other));
+    if (samePeerMention) this.#groupSets.union(key, samePeerMention.key);
     earlierMentions.push({ ...mention, key });
     return key;
   }
@@ -354,17 +367,24 @@ class ServerGrouper {
     const isInTilt = reporter.liveAnswer?.kind === 'sentinel' && reporter.liveAnswer.tilt;
     if (reference.kind !== 'master' || (reference.connected && !isInTilt)) return undefined;
     // A server that the sentinel still knows, maybe under another name, is not the master that it is missing.
-    const knownServers = (reporter.liveAnswer ? sentinelMentionsIn(reporter.liveAnswer) : [])
+    const serversListedBySentinel = (reporter.liveAnswer ? sentinelMentionsIn(reporter.liveAnswer) : [])
       .flatMap(({ data: dataNodes }) => dataNodes)
-      .flatMap((peer) => this.#peers.find(peer, reporter) ?? []);
-    const candidates = this.#containerServers.filter((s) => !knownServers.includes(s));
-    const intended = findIntendedMaster(reference, reporter, candidates, knownServers.length === 0);
-    if (intended?.ownsAddress) this.#peers.addReference(intended.master, reference);
+      .flatMap((peer) => this.#peerFinder.find(peer, reporter) ?? []);
+    const candidates = this.#containerServers.filter((s) => !serversListedBySentinel.includes(s));
+    const intendedMaster = findIntendedMaster(
+      reference,
+      reporter,
+      candidates,
+      serversListedBySentinel.length === 0,
+    );
+    if (intendedMaster?.ownsAddress) this.#peerFinder.addReference(intendedMaster.master, reference);
     const master =
-      intended?.master ??
+      intendedMaster?.master ??
       (reference.id === '' ? findMasterOfSiblings(reporter, candidates, reference.name) : undefined) ??
-      (knownServers.length === 0 ? findMasterInOtherProject(reference, reporter, candidates) : undefined);
-    if (master) this.#peers.referenced.add(master);
+      (serversListedBySentinel.length === 0
+        ? findMasterInOtherProject(reference, reporter, candidates)
+        : undefined);
+    if (master) this.#peerFinder.referencedServers.add(master);
     return master;
   }
 
@@ -376,23 +396,24 @@ class ServerGrouper {
         isResponding ||
         server.isCreatedByUs ||
         server.lastTopologyId === undefined ||
-        this.#peers.referenced.has(server)
+        this.#peerFinder.referencedServers.has(server)
       )
         continue;
       const wasInSameGroup = (s: ServerObservation) =>
         s !== server && s.lastTopologyId === server.lastTopologyId;
       const formerPeer =
         dataNodes.find((s) => wasInSameGroup(s) && s.liveAnswer) ?? dataNodes.find(wasInSameGroup);
-      if (formerPeer) this.#sets.union(keyOf(server), keyOf(formerPeer));
+      if (formerPeer) this.#groupSets.union(keyOf(server), keyOf(formerPeer));
     }
   }
 
   #createDrafts(dataNodes: readonly ServerObservation[]): Map<string, GroupDraft> {
     const drafts = new Map<string, GroupDraft>();
-    for (const s of dataNodes) if (!this.#isLeftOut(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
+    for (const s of dataNodes)
+      if (!this.#isUnclaimedSilentServer(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
     for (const [address, mentions] of this.#missingMentions)
       for (const { key, reference, from: reporter } of mentions)
-        if (!isFormerPort(reference, this.#containerServers))
+        if (!refersToFormerReplicaPort(reference, this.#containerServers))
           this.#draftFor(drafts, key).missing.set(address, {
             ...reference,
             kind: 'data',
@@ -402,16 +423,16 @@ class ServerGrouper {
   }
 
   #draftFor(drafts: Map<string, GroupDraft>, key: string): GroupDraft {
-    return getOrCreate(drafts, this.#sets.root(key), () => ({
+    return getOrCreate(drafts, this.#groupSets.root(key), () => ({
       members: new Set(),
       missing: new Map(),
-      monitoredNames: new Map(),
+      masterNamesBySentinel: new Map(),
     }));
   }
 
   /** Whether nothing shows that a silent server is part of a topology. */
-  #isLeftOut(server: ServerObservation): boolean {
-    if (server.liveAnswer || this.#peers.referenced.has(server)) return false;
+  #isUnclaimedSilentServer(server: ServerObservation): boolean {
+    if (server.liveAnswer || this.#peerFinder.referencedServers.has(server)) return false;
     if (server.row)
       return (
         server.notRunSinceDiscovery === true &&
@@ -428,21 +449,23 @@ class ServerGrouper {
   #matchMissingToStopped({ members, missing }: GroupDraft): void {
     const peers = [...missing].filter(([, { ip }]) => isIpAddress(ip) && !isLocalhost(ip));
     const hasNoAddress = (s: ContainerObservation) =>
-      hasLostAddress(s) && ![...(this.#peers.addresses.get(s) ?? [])].some(isIpAndPort);
-    const stopped = [...members].filter(isInContainer).filter(hasNoAddress);
+      isStoppedWithoutAddress(s) && ![...(this.#peerFinder.addressesByServer.get(s) ?? [])].some(isIpAndPort);
+    const stoppedMembers = [...members].filter(isInContainer).filter(hasNoAddress);
     for (const [key, peer] of peers) {
-      const server = onlyItem(stopped.filter((s) => s.kind === peer.kind && listensOn(s, peer.port)));
+      const server = onlyItem(
+        stoppedMembers.filter((s) => s.kind === peer.kind && listensOnPort(s, peer.port)),
+      );
       const similarPeers = peers.filter(([, { kind, port }]) => kind === peer.kind && port === peer.port);
       if (!server || !peer.gone || similarPeers.length > 1) continue;
-      this.#peers.addReference(server, { ...peer, kind: 'peer' });
+      this.#peerFinder.addReference(server, { ...peer, kind: 'peer' });
       missing.delete(key);
     }
   }
 
   #addSentinel(draft: GroupDraft, reporter: ServerObservation, reference: PeerReference): void {
-    const sentinel = this.#peers.find(reference, reporter);
+    const sentinel = this.#peerFinder.find(reference, reporter);
     if (sentinel) {
-      this.#peers.addReference(sentinel, reference);
+      this.#peerFinder.addReference(sentinel, reference);
       draft.members.add(sentinel);
     } else {
       draft.missing.set(`sentinel ${formatPeerAddress(reference)}`, {
@@ -463,17 +486,19 @@ class ServerGrouper {
    * Places sentinels that monitor nothing and that no one mentions: where the user put them, with the master of their
    * Compose project, in the group where they were last seen, or alone.
    */
-  #placeLoneSentinels(drafts: Map<string, GroupDraft>): void {
+  #assignLoneSentinels(drafts: Map<string, GroupDraft>): void {
     const groupedServers = new Set([...drafts.values()].flatMap(({ members }) => [...members]));
     const sentinels = this.#servers.filter((s) => s.kind === 'sentinel' && !s.isCreatedByUs);
-    for (const sentinel of sentinels.filter((s) => s.explicitGroupKey !== undefined && !this.#isLeftOut(s)))
+    for (const sentinel of sentinels.filter(
+      (s) => s.explicitGroupKey !== undefined && !this.#isUnclaimedSilentServer(s),
+    ))
       this.#draftFor(drafts, keyOf(sentinel)).members.add(sentinel);
     for (const sentinel of sentinels.filter(isInContainer)) {
       if (groupedServers.has(sentinel) || sentinel.explicitGroupKey !== undefined) continue;
       const master =
-        (sentinel.liveAnswer || sentinel.isLocked || hasCrashed(sentinel)) &&
+        (sentinel.liveAnswer || sentinel.rejectsOurLogin || hasServerCrashed(sentinel)) &&
         findProjectMaster(sentinel, this.#containerServers);
-      const masterDraft = master && drafts.get(this.#sets.root(keyOf(master)));
+      const masterDraft = master && drafts.get(this.#groupSets.root(keyOf(master)));
       if (masterDraft && !sentinel.configuredMonitors?.length) {
         masterDraft.members.add(sentinel);
         continue;
@@ -483,7 +508,7 @@ class ServerGrouper {
       const hasJustFailed = hasCrashedAndStopped(sentinel) && composeProjectOf(sentinel.row) === undefined;
       if (
         !sentinel.liveAnswer &&
-        !sentinel.isLocked &&
+        !sentinel.rejectsOurLogin &&
         sentinel.lastTopologyId === undefined &&
         !hasJustFailed
       )

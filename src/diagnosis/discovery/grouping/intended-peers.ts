@@ -1,5 +1,5 @@
 import {
-  isHostAlias,
+  isDockerHostAlias,
   isIpAddress,
   isLocalhost,
   isPublicAddress,
@@ -8,16 +8,16 @@ import { composeProjectOf, composeServiceOf } from '../../../core/model/compose-
 import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
 import { countSlots, mergeSlotRanges, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import { onlyItem } from '../../../core/model/util/collections';
-import { hasAddress, hostnamesOf } from './address-resolver';
+import { hasOrHadIpAddress, hostnamesUsableByReporter } from './address-resolver';
 import {
-  areInSameProject,
-  areNeighbors,
-  joinsProjectOf,
+  areDeployedTogether,
+  areInSameComposeProject,
+  haveCommonNetwork,
+  joinsProjectNetworkOf,
   projectNetworksOf,
-  shareNetwork,
 } from './container-proximity';
 import { type PeerReference, peerReferencesIn } from './peer-references';
-import { type ContainerObservation, listensOn, type ServerObservation } from './server-observation';
+import { type ContainerObservation, listensOnPort, type ServerObservation } from './server-observation';
 
 /** The server that an address was meant to lead to. */
 interface IntendedMaster {
@@ -45,45 +45,52 @@ export function findIntendedMaster(
   const wasConnected = id !== '';
   const addressOwner = onlyItem(
     neighbors.filter(
-      (candidate) => hasAddress(candidate, ip) || hostnamesOf(candidate, reporter).includes(ip),
+      (candidate) =>
+        hasOrHadIpAddress(candidate, ip) || hostnamesUsableByReporter(candidate, reporter).includes(ip),
     ),
   );
   if (addressOwner && !wasConnected)
-    return { master: addressOwner, ownsAddress: listensOn(addressOwner, port) };
+    return { master: addressOwner, ownsAddress: listensOnPort(addressOwner, port) };
 
   const masters = neighbors.filter(isMaster);
   const stoppedMaster = findStoppedOnHostNetwork({ ip, port }, reporter, masters);
   if (stoppedMaster) return { master: stoppedMaster, ownsAddress: true };
-  if (isInOwnNetwork(ip, reporter) && !masters.some(hasReplicas)) {
+  if (isInContainerSubnet(ip, reporter) && !masters.some(hasReplicas)) {
     const mayHaveHadAddress = (candidate: ContainerObservation): boolean =>
       candidate.row.facts.cutOffFrom !== undefined ||
-      (hasLostAddress(candidate) && areInSameProject(candidate.row, reporter.row));
-    const stopped = onlyItem(
-      masters.filter((candidate) => mayHaveHadAddress(candidate) && listensOn(candidate, port)),
+      (isStoppedWithoutAddress(candidate) && areInSameComposeProject(candidate.row, reporter.row));
+    const stoppedAddressOwner = onlyItem(
+      masters.filter((candidate) => mayHaveHadAddress(candidate) && listensOnPort(candidate, port)),
     );
-    if (stopped) return { master: stopped, ownsAddress: true };
+    if (stoppedAddressOwner) return { master: stoppedAddressOwner, ownsAddress: true };
   }
-  const mayHaveMoved = knowsNoDataNode && isInOwnNetwork(ip, reporter);
+  const mayHaveMoved = knowsNoDataNode && isInContainerSubnet(ip, reporter);
   if ((wasConnected && !mayHaveMoved) || mayBeOutsideEngine(ip)) return undefined;
 
-  const isLocal = isLocalhost(ip) || isHostAlias(ip);
+  const isLocal = isLocalhost(ip) || isDockerHostAlias(ip);
   const candidates = masters.filter((candidate) => {
-    if (candidate.notRunSinceDiscovery && !hasCrashed(candidate)) return false;
-    if (hasMasterName(candidate) || wasReplicatedBy(candidate, reporter)) return true;
-    if (isInOwnNetwork(ip, reporter) && listensOn(candidate, port) && hasReplacedMaster(candidate, reporter))
+    if (candidate.notRunSinceDiscovery && !hasServerCrashed(candidate)) return false;
+    if (hasMasterLikeName(candidate) || wasReplicatedBy(candidate, reporter)) return true;
+    if (
+      isInContainerSubnet(ip, reporter) &&
+      listensOnPort(candidate, port) &&
+      hasReplacedMaster(candidate, reporter)
+    )
       return true;
     // Keys that this server did not supply came from another master.
     if (reporter.liveAnswer?.kind === 'data' && reporter.liveAnswer.server.keys > 0) return false;
     return (
       isLocal ||
       hasReplicas(candidate) ||
-      (areInSameProject(candidate.row, reporter.row) && nameStemOf(candidate) === nameStemOf(reporter))
+      (areInSameComposeProject(candidate.row, reporter.row) &&
+        serverNameStemOf(candidate) === serverNameStemOf(reporter))
     );
   });
   const master = pickByPreferences(candidates, [
-    (candidate) => candidate.row.ports.some(({ outside }) => outside === port) || listensOn(candidate, port),
+    (candidate) =>
+      candidate.row.ports.some(({ hostPort }) => hostPort === port) || listensOnPort(candidate, port),
     hasReplicas,
-    hasMasterName,
+    hasMasterLikeName,
   ]);
   return master && { master, ownsAddress: false };
 }
@@ -99,22 +106,22 @@ export function findMasterInOtherProject(
   servers: readonly ContainerObservation[],
 ): ContainerObservation | undefined {
   const hasDataNodesInProject = servers.some(
-    (candidate) => candidate.kind !== 'sentinel' && areInSameProject(candidate.row, reporter.row),
+    (candidate) => candidate.kind !== 'sentinel' && areInSameComposeProject(candidate.row, reporter.row),
   );
   // A sentinel that has been connected had the right address, unless the servers were recreated since.
   if (
     reporter.kind !== 'sentinel' ||
     hasDataNodesInProject ||
     mayBeOutsideEngine(ip) ||
-    (id !== '' && !isInOwnNetwork(ip, reporter))
+    (id !== '' && !isInContainerSubnet(ip, reporter))
   )
     return undefined;
   const hasOtherSentinels = ({ liveAnswer: master, row }: ContainerObservation): boolean =>
     servers.some(
       (candidate) =>
         candidate.kind === 'sentinel' &&
-        !areInSameProject(candidate.row, reporter.row) &&
-        (areInSameProject(candidate.row, row) ||
+        !areInSameComposeProject(candidate.row, reporter.row) &&
+        (areInSameComposeProject(candidate.row, row) ||
           (candidate.liveAnswer?.kind === 'sentinel' &&
             candidate.liveAnswer.views.some((v) => v.masterRunId === master?.server.runId))),
     );
@@ -124,10 +131,11 @@ export function findMasterInOtherProject(
         candidate.kind === 'data' &&
         !candidate.isCreatedByUs &&
         hasReplicas(candidate) &&
-        joinsProjectOf(reporter.row, candidate.row),
+        joinsProjectNetworkOf(reporter.row, candidate.row),
     ),
   );
-  const hasPort = master && (listensOn(master, port) || master.row.ports.some((p) => p.outside === port));
+  const hasPort =
+    master && (listensOnPort(master, port) || master.row.ports.some((p) => p.hostPort === port));
   return hasPort && !hasOtherSentinels(master) ? master : undefined;
 }
 
@@ -144,31 +152,31 @@ function findStoppedOnHostNetwork(
     servers.filter(
       (candidate) =>
         candidate.row.hostNetwork &&
-        listensOn(candidate, port) &&
-        areInSameProject(candidate.row, reporter.row),
+        listensOnPort(candidate, port) &&
+        areInSameComposeProject(candidate.row, reporter.row),
     ),
   );
   return server && server.row.facts.state !== 'running' ? server : undefined;
 }
 
 /** The stopped data node of its Compose project that a server means by an address which the engine does not list. */
-export function findStoppedService(
+export function findStoppedComposeService(
   address: PeerAddress,
   reporter: ContainerObservation,
   servers: readonly ContainerObservation[],
 ): ContainerObservation | undefined {
   const projectServers = neighborsOf(reporter, servers).filter(
-    (candidate) => candidate.kind === 'data' && areInSameProject(candidate.row, reporter.row),
+    (candidate) => candidate.kind === 'data' && areInSameComposeProject(candidate.row, reporter.row),
   );
-  if (!isInOwnNetwork(address.ip, reporter))
+  if (!isInContainerSubnet(address.ip, reporter))
     return findStoppedOnHostNetwork(address, reporter, projectServers);
   // The project may also have a cache that is switched off.
   const hasFittingName = (candidate: ContainerObservation) =>
-    hasMasterName(candidate) || nameStemOf(candidate) === nameStemOf(reporter);
-  const stopped = projectServers.filter(
-    (candidate) => hasLostAddress(candidate) && listensOn(candidate, address.port),
+    hasMasterLikeName(candidate) || serverNameStemOf(candidate) === serverNameStemOf(reporter);
+  const stoppedServers = projectServers.filter(
+    (candidate) => isStoppedWithoutAddress(candidate) && listensOnPort(candidate, address.port),
   );
-  return onlyItem(stopped.filter((candidate) => isMaster(candidate) && hasFittingName(candidate)));
+  return onlyItem(stoppedServers.filter((candidate) => isMaster(candidate) && hasFittingName(candidate)));
 }
 
 /** The master of its Compose project for a sentinel or replica that names none, say because its file is missing. */
@@ -181,9 +189,9 @@ export function findProjectMaster(
       candidate.kind === 'data' &&
       !candidate.notRunSinceDiscovery &&
       isMaster(candidate) &&
-      areInSameProject(candidate.row, reporter.row),
+      areInSameComposeProject(candidate.row, reporter.row),
   );
-  return pickByPreferences(masters, [hasReplicas, hasMasterName]);
+  return pickByPreferences(masters, [hasReplicas, hasMasterLikeName]);
 }
 
 /**
@@ -196,10 +204,10 @@ export function findMasterOfSiblings(
   masterName?: string,
 ): ContainerObservation | undefined {
   const projectServers = neighborsOf(reporter, servers).filter((candidate) =>
-    areInSameProject(candidate.row, reporter.row),
+    areInSameComposeProject(candidate.row, reporter.row),
   );
   const hasNoData =
-    reporter.liveAnswer?.kind === 'data' ? reporter.liveAnswer.server.keys === 0 : hasCrashed(reporter);
+    reporter.liveAnswer?.kind === 'data' ? reporter.liveAnswer.server.keys === 0 : hasServerCrashed(reporter);
   const isMasterOfSibling = (
     { liveAnswer: master }: ContainerObservation,
     sibling: ContainerObservation,
@@ -210,10 +218,15 @@ export function findMasterOfSiblings(
       return liveAnswer.views.some(
         (view) => view.masterName === masterName && view.masterRunId === master.server.runId,
       );
-    const follows =
+    const siblingFollowsMaster =
       liveAnswer.replication.role === 'replica' &&
       shareReplicationHistory({ answer: liveAnswer }, { answer: master });
-    return follows && reporter.kind === 'data' && hasNoData && nameStemOf(sibling) === nameStemOf(reporter);
+    return (
+      siblingFollowsMaster &&
+      reporter.kind === 'data' &&
+      hasNoData &&
+      serverNameStemOf(sibling) === serverNameStemOf(reporter)
+    );
   };
   return onlyItem(
     projectServers.filter(
@@ -235,20 +248,27 @@ export function findIntendedClusterPeers(
   servers: readonly ContainerObservation[],
   clusterOf: (server: ContainerObservation) => string,
 ): readonly ContainerObservation[] {
-  if (!isUnjoined(node)) return [];
+  if (!isUnjoinedClusterNode(node)) return [];
   const neighbors = neighborsOf(node, servers).filter(
-    (candidate) => candidate.kind === 'cluster' && (!candidate.notRunSinceDiscovery || hasCrashed(candidate)),
+    (candidate) =>
+      candidate.kind === 'cluster' && (!candidate.notRunSinceDiscovery || hasServerCrashed(candidate)),
   );
   if (neighbors.length === 0) return findPeersOfInterruptedCreation(node, servers);
   // A project may hold several clusters, which are told apart by their networks or names.
-  const nearbyNodes = narrowByPreference(neighbors, (candidate) => shareNetwork(candidate.row, node.row));
-  const sameStemNodes = nearbyNodes.filter((candidate) => nameStemOf(candidate) === nameStemOf(node));
+  const nearbyNodes = narrowByPreference(neighbors, (candidate) =>
+    haveCommonNetwork(candidate.row, node.row),
+  );
+  const sameStemNodes = nearbyNodes.filter(
+    (candidate) => serverNameStemOf(candidate) === serverNameStemOf(node),
+  );
   const peers = sameStemNodes.length >= 2 ? sameStemNodes : nearbyNodes;
   const joinedNodes = peers.filter(
     (candidate) =>
-      candidate.liveAnswer && !isUnjoined(candidate) && peerReferencesIn(candidate.liveAnswer).length > 0,
+      candidate.liveAnswer &&
+      !isUnjoinedClusterNode(candidate) &&
+      peerReferencesIn(candidate.liveAnswer).length > 0,
   );
-  return new Set(joinedNodes.map(clusterOf)).size === 1 ? joinedNodes : peers.filter(isUnjoined);
+  return new Set(joinedNodes.map(clusterOf)).size === 1 ? joinedNodes : peers.filter(isUnjoinedClusterNode);
 }
 
 /**
@@ -267,9 +287,9 @@ function findPeersOfInterruptedCreation(
     (candidate) =>
       selfEntryOf(candidate)?.configEpoch &&
       composeProjectOf(candidate.row) === undefined &&
-      shareNetwork(candidate.row, node.row),
+      haveCommonNetwork(candidate.row, node.row),
   );
-  const isOneCreation = (nodes: readonly ContainerObservation[]): boolean => {
+  const formOneCluster = (nodes: readonly ContainerObservation[]): boolean => {
     const slots = nodes.flatMap((candidate) => selfEntryOf(candidate)?.slots ?? []);
     return (
       nodes.includes(node) &&
@@ -278,20 +298,29 @@ function findPeersOfInterruptedCreation(
       new Set(nodes.map((candidate) => selfEntryOf(candidate)?.configEpoch)).size === nodes.length
     );
   };
-  const sameStemNodes = nodesWithEpoch.filter((candidate) => nameStemOf(candidate) === nameStemOf(node));
-  return [sameStemNodes, nodesWithEpoch].find(isOneCreation)?.filter((candidate) => candidate !== node) ?? [];
+  const sameStemNodes = nodesWithEpoch.filter(
+    (candidate) => serverNameStemOf(candidate) === serverNameStemOf(node),
+  );
+  return (
+    [sameStemNodes, nodesWithEpoch].find(formOneCluster)?.filter((candidate) => candidate !== node) ?? []
+  );
 }
 
 /** Whether a cluster node knows no other, and does not serve all slots by itself. */
 export const isLoneClusterNode = (server: ContainerObservation): boolean =>
-  server.liveAnswer !== undefined && isUnjoined(server) && peerReferencesIn(server.liveAnswer).length === 0;
+  server.liveAnswer !== undefined &&
+  isUnjoinedClusterNode(server) &&
+  peerReferencesIn(server.liveAnswer).length === 0;
 
 /** A node that serves all slots by itself is a complete cluster. One with some of them is left from a failed creation. */
-function isUnjoined(server: ContainerObservation): boolean {
+function isUnjoinedClusterNode(server: ContainerObservation): boolean {
   const { kind, liveAnswer, isCreatedByUs } = server;
   if (kind !== 'cluster' || isCreatedByUs) return false;
   if (liveAnswer?.kind !== 'data')
-    return hasCrashed(server) || (server.isLocked === true && composeProjectOf(server.row) !== undefined);
+    return (
+      hasServerCrashed(server) ||
+      (server.rejectsOurLogin === true && composeProjectOf(server.row) !== undefined)
+    );
   const slots = liveAnswer.cluster?.slotsAssigned ?? 0;
   return slots === 0 || (slots < SLOT_COUNT && peerReferencesIn(liveAnswer).length === 0);
 }
@@ -301,7 +330,7 @@ function isUnjoined(server: ContainerObservation): boolean {
  * an engine collects many forgotten containers, so only those count that failed in the last hour. Cluster nodes count for
  * two days: since Redis 8.12, the `docker run` lines of most cluster tutorials end that way.
  */
-export function hasCrashed({ row, notRunSinceDiscovery, kind }: ContainerObservation): boolean {
+export function hasServerCrashed({ row, notRunSinceDiscovery, kind }: ContainerObservation): boolean {
   const { state, status } = row.facts;
   if (composeProjectOf(row) === undefined) {
     const [, unit] = /^(?:Exited|Restarting) \(1\) .*(second|minute|hour)/.exec(status) ?? [];
@@ -312,24 +341,24 @@ export function hasCrashed({ row, notRunSinceDiscovery, kind }: ContainerObserva
 }
 
 /** The engine does not remember which address it had assigned to a container that has stopped. */
-export const hasLostAddress = ({
+export const isStoppedWithoutAddress = ({
   notRunSinceDiscovery,
   row,
   formerAddresses = [],
 }: ContainerObservation): boolean =>
   notRunSinceDiscovery === true && !row.facts.ip && !row.hostNetwork && formerAddresses.length === 0;
 
-export const hasReplicaName = (server: ContainerObservation): boolean =>
+export const hasReplicaLikeName = (server: ContainerObservation): boolean =>
   /replica|slave/i.test(serviceOrContainerNameOf(server));
 
-const hasMasterName = (server: ContainerObservation): boolean =>
+const hasMasterLikeName = (server: ContainerObservation): boolean =>
   /master|primary|leader/i.test(serviceOrContainerNameOf(server));
 
 const serviceOrContainerNameOf = ({ row }: ContainerObservation): string =>
   composeServiceOf(row) ?? row.facts.name;
 
 /** A name without numbers and roles: `orders-redis-1` and `orders-replica-2` have the same stem. */
-export const nameStemOf = (server: ContainerObservation): string =>
+export const serverNameStemOf = (server: ContainerObservation): string =>
   serviceOrContainerNameOf(server)
     .toLowerCase()
     .replace(/redis|valkey|master|primary|replica|slave|sentinel|node|[^a-z]/g, '')
@@ -341,13 +370,13 @@ const neighborsOf = (
 ): ContainerObservation[] =>
   servers.filter(
     (candidate) =>
-      candidate !== server && !candidate.isCreatedByUs && areNeighbors(candidate.row, server.row),
+      candidate !== server && !candidate.isCreatedByUs && areDeployedTogether(candidate.row, server.row),
   );
 
 const isMaster = (server: ContainerObservation): boolean =>
   server.liveAnswer?.kind === 'data'
     ? server.liveAnswer.replication.role === 'master'
-    : !server.configuredMaster && !hasReplicaName(server);
+    : !server.configuredMaster && !hasReplicaLikeName(server);
 
 const hasReplicas = ({ liveAnswer }: ContainerObservation): boolean =>
   liveAnswer?.kind === 'data' &&
@@ -370,13 +399,13 @@ function hasReplacedMaster(master: ContainerObservation, replica: ContainerObser
   const replication = replica.liveAnswer.replication;
   const linkDownSeconds = (replication.role === 'replica' && replication.linkDownSeconds) || 0;
   // Both servers count whole seconds, and were not queried at the same moment.
-  const isYounger =
+  const startedAfterLinkLoss =
     linkDownSeconds > 0 && uptimeSeconds !== undefined && uptimeSeconds <= linkDownSeconds + 2;
-  return isYounger && keys > 0 && nameStemOf(master) === nameStemOf(replica);
+  return startedAfterLinkLoss && keys > 0 && serverNameStemOf(master) === serverNameStemOf(replica);
 }
 
 /** Whether a sentinel only remembers the port on which a replica used to listen. */
-export const isFormerPort = (
+export const refersToFormerReplicaPort = (
   { kind, gone, ip, port }: PeerReference,
   servers: readonly ContainerObservation[],
 ): boolean =>
@@ -386,8 +415,8 @@ export const isFormerPort = (
     (candidate) =>
       candidate.isOnlyServer &&
       candidate.liveAnswer?.kind === 'data' &&
-      hasAddress(candidate, ip) &&
-      !listensOn(candidate, port),
+      hasOrHadIpAddress(candidate, ip) &&
+      !listensOnPort(candidate, port),
   );
 
 /** Whether two masters have neither their Compose project nor any replication history in common. */
@@ -411,12 +440,17 @@ export interface MissingPeerMention {
 }
 
 /** Whether two servers that miss a peer at the same address miss the same one. Each network has its own `redis-master`. */
-export function areMissingSamePeer(mention: MissingPeerMention, otherMention: MissingPeerMention): boolean {
+export function referToSameMissingPeer(
+  mention: MissingPeerMention,
+  otherMention: MissingPeerMention,
+): boolean {
   const reporter = mention.from;
   const otherReporter = otherMention.from;
   const { ip, id, connected } = mention.reference;
-  if (!reporter.row || !otherReporter.row || areInSameProject(reporter.row, otherReporter.row)) return true;
-  if (mayBeOutsideEngine(ip) || isHostAlias(ip) || connected || otherMention.reference.connected) return true;
+  if (!reporter.row || !otherReporter.row || areInSameComposeProject(reporter.row, otherReporter.row))
+    return true;
+  if (mayBeOutsideEngine(ip) || isDockerHostAlias(ip) || connected || otherMention.reference.connected)
+    return true;
   if (id !== '' && id === otherMention.reference.id) return true;
   if (
     reporter.liveAnswer &&
@@ -427,20 +461,24 @@ export function areMissingSamePeer(mention: MissingPeerMention, otherMention: Mi
   const rows = [reporter.row, otherReporter.row];
   if (isIpAddress(ip) && rows.some((row) => composeProjectOf(row) === undefined)) return true;
   return (
-    shareNetwork(reporter.row, otherReporter.row) && rows.some((row) => projectNetworksOf(row).length === 0)
+    haveCommonNetwork(reporter.row, otherReporter.row) &&
+    rows.some((row) => projectNetworksOf(row).length === 0)
   );
 }
 
 /** Whether a host looks like a server outside this engine, which is merely unreachable now. */
 function mayBeOutsideEngine(host: string): boolean {
-  if (isLocalhost(host) || isHostAlias(host)) return false;
+  if (isLocalhost(host) || isDockerHostAlias(host)) return false;
   return isIpAddress(host) ? isPublicAddress(host) : host.includes('.');
 }
 
 /** Container lists do not include subnets; the engine's default ones have 16 bits. */
-const isInOwnNetwork = (ip: string, { row }: ContainerObservation): boolean =>
+const isInContainerSubnet = (ip: string, { row }: ContainerObservation): boolean =>
   isIpAddress(ip) &&
-  row.addresses.some((own) => own.gateway !== ip && own.ip.split('.', 2).join() === ip.split('.', 2).join());
+  row.addresses.some(
+    (containerAddress) =>
+      containerAddress.gateway !== ip && containerAddress.ip.split('.', 2).join() === ip.split('.', 2).join(),
+  );
 
 type ServerPreference = (server: ContainerObservation) => boolean;
 

@@ -1,12 +1,12 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { getOrCreate, onlyItem } from '../../../core/model/util/collections';
 import type { AddressResolver } from './address-resolver';
-import { areNeighbors } from './container-proximity';
+import { areDeployedTogether } from './container-proximity';
 import { type PeerReference, peerReferencesIn } from './peer-references';
 import {
   type ContainerObservation,
   isInContainer,
-  listensOn,
+  listensOnPort,
   replicationStateOf,
   type ServerObservation,
 } from './server-observation';
@@ -21,11 +21,11 @@ const hasNeverAnswered = (observation: ServerObservation): boolean =>
 /** Finds the server that another one means by an id or an address, and remembers which servers were mentioned. */
 export class PeerFinder {
   /** For each server, every `ip:port` that others use for it. */
-  readonly addresses = new Map<ServerObservation, Set<string>>();
+  readonly addressesByServer = new Map<ServerObservation, Set<string>>();
   /** The servers that others mention, or that a command or file ties to another. */
-  readonly referenced = new Set<ServerObservation>();
+  readonly referencedServers = new Set<ServerObservation>();
   /** A copied file gives several servers the same cluster node id or sentinel id. */
-  readonly #byId = new Map<string, ServerObservation[]>();
+  readonly #serversById = new Map<string, ServerObservation[]>();
   readonly #containerServers: readonly ContainerObservation[];
 
   constructor(
@@ -34,27 +34,30 @@ export class PeerFinder {
     private readonly resolver: AddressResolver,
   ) {
     this.#containerServers = servers.filter(isInContainer);
-    for (const s of servers) for (const id of s.ids) getOrCreate(this.#byId, id, () => []).push(s);
+    for (const s of servers) for (const id of s.ids) getOrCreate(this.#serversById, id, () => []).push(s);
   }
 
   findById(id: string): ServerObservation | undefined {
-    return this.#byId.get(id)?.[0];
+    return this.#serversById.get(id)?.[0];
   }
 
   addReference(server: ServerObservation, reference: PeerReference): void {
-    this.referenced.add(server);
-    this.addresses.set(server, (this.addresses.get(server) ?? new Set()).add(formatPeerAddress(reference)));
+    this.referencedServers.add(server);
+    this.addressesByServer.set(
+      server,
+      (this.addressesByServer.get(server) ?? new Set()).add(formatPeerAddress(reference)),
+    );
   }
 
   find(reference: PeerReference, reporter: ServerObservation): ServerObservation | undefined {
     const { kind, id, ip, port, replicationId, gone } = reference;
-    const serverWithId = this.#byId.get(id)?.find((s) => s !== reporter);
+    const serverWithId = this.#serversById.get(id)?.find((s) => s !== reporter);
     if (serverWithId) return serverWithId;
     const serverAtAddress = this.findByAddress(reference, reporter);
     // Nothing says what kind of server is at an address that has never answered.
-    const isUnknown = serverAtAddress && !serverAtAddress.row && !serverAtAddress.lastAnswer;
+    const isKindUnknown = serverAtAddress && !serverAtAddress.row && !serverAtAddress.lastAnswer;
     const hasMatchingRole =
-      serverAtAddress && (isUnknown || (serverAtAddress.kind === 'sentinel') === (kind === 'sentinel'));
+      serverAtAddress && (isKindUnknown || (serverAtAddress.kind === 'sentinel') === (kind === 'sentinel'));
     // A different id means a different node, unless it changed in a restart. Servers that are still connected to the
     // node would know its new id.
     const hasKnownId = serverAtAddress?.liveAnswer
@@ -64,19 +67,21 @@ export class PeerFinder {
       hasKnownId && id !== '' && (kind === 'peer' || kind === 'sentinel' || (gone && isIpAddress(ip)));
     const match = hasMatchingRole && !isDifferentNode ? serverAtAddress : undefined;
     if (kind === 'master' && reference.connected && match && hasNeverAnswered(match)) {
-      const monitored = this.#monitoredMasterOf(reporter);
-      if (monitored && hasNeverAnswered(monitored)) return monitored;
+      const monitoredMaster = this.#monitoredMasterOf(reporter);
+      if (monitoredMaster && hasNeverAnswered(monitoredMaster)) return monitoredMaster;
     }
     if (replicationId !== undefined && replicationStateOf(match)?.replicationId !== replicationId) {
-      const historyOwner = this.servers.find((s) => {
-        const history = replicationStateOf(s);
-        return s !== reporter && history?.role === 'master' && history.replicationId === replicationId;
+      const masterWithReplicationId = this.servers.find((s) => {
+        const replication = replicationStateOf(s);
+        return (
+          s !== reporter && replication?.role === 'master' && replication.replicationId === replicationId
+        );
       });
       // If C follows B and B follows A, all have A's replication id. A lists B as a replica, so C's master is B, not A.
-      const isInChain = replicationStateOf(historyOwner)?.replicas?.some(
+      const isInChain = replicationStateOf(masterWithReplicationId)?.replicas?.some(
         (one) => formatPeerAddress(one) === formatPeerAddress(reference),
       );
-      return historyOwner && !isInChain ? historyOwner : match;
+      return masterWithReplicationId && !isInChain ? masterWithReplicationId : match;
     }
     if (kind !== 'replica') return match;
     if (!reporter.row)
@@ -86,8 +91,8 @@ export class PeerFinder {
     // A sentinel repeats the address that a replica announces to its master, even if nothing is there.
     const announcesAddress = (s: ContainerObservation) =>
       replicationStateOf(s)?.role === 'replica' &&
-      areNeighbors(s.row, reporter.row) &&
-      this.addresses.get(s)?.has(formatPeerAddress(reference));
+      areDeployedTogether(s.row, reporter.row) &&
+      this.addressesByServer.get(s)?.has(formatPeerAddress(reference));
     return id === '' ? this.#containerServers.find(announcesAddress) : undefined;
   }
 
@@ -105,14 +110,14 @@ export class PeerFinder {
    */
   #findForwardedReplica(
     master: ServerObservation,
-    unreached: ServerObservation,
+    unreachedReplica: ServerObservation,
   ): ServerObservation | undefined {
     const listedReplicas = (replicationStateOf(master)?.replicas ?? []).map((one) =>
       this.findByAddress(one, master),
     );
     if (
-      !hasNeverAnswered(unreached) ||
-      onlyItem(listedReplicas.filter((one) => !one?.liveAnswer)) !== unreached
+      !hasNeverAnswered(unreachedReplica) ||
+      onlyItem(listedReplicas.filter((one) => !one?.liveAnswer)) !== unreachedReplica
     )
       return undefined;
     return onlyItem(
@@ -143,9 +148,11 @@ export class PeerFinder {
   /** Finds a replica whose connection comes from an address that is not its own, by the master it reports. */
   #findReplicaByMaster(master: ContainerObservation, port: number): ContainerObservation | undefined {
     const replicas = this.#containerServers.filter(
-      (s) => !this.referenced.has(s) && this.#isReplicaOf(s, master),
+      (s) => !this.referencedServers.has(s) && this.#isReplicaOf(s, master),
     );
     // The replica may announce its published port.
-    return replicas.find((s) => listensOn(s, port) || s.row.ports.some(({ outside }) => outside === port));
+    return replicas.find(
+      (s) => listensOnPort(s, port) || s.row.ports.some(({ hostPort }) => hostPort === port),
+    );
   }
 }

@@ -11,7 +11,7 @@ import {
  * Equal run ids are one server.
  * @returns for each observation that is merely another route to a server, the observation that stands for that server
  */
-export function findDuplicates(
+export function findDuplicateObservations(
   observations: readonly ServerObservation[],
 ): ReadonlyMap<ServerObservation, ServerObservation> {
   const servers = new Map<string, ServerObservation>();
@@ -51,24 +51,29 @@ function directnessRank(observation: ServerObservation): number {
  * Behind a port forward, an announced address may lead to an unrelated server. Such an address counts as one that does
  * not answer, so that nothing is followed from there.
  */
-export function withoutUnrelated(observations: readonly ServerObservation[]): readonly ServerObservation[] {
-  const isNew = (observation: ServerObservation): observation is AddressObservation =>
+export function discardAnswersOfUnrelatedServers(
+  observations: readonly ServerObservation[],
+): readonly ServerObservation[] {
+  const isNewlyAnnounced = (observation: ServerObservation): observation is AddressObservation =>
     !observation.row &&
     !observation.isSeed &&
     observation.lastTopologyId === undefined &&
     observation.liveAnswer !== undefined;
-  if (!observations.some(isNew)) return observations;
-  const knownServers = observations.filter((observation): boolean => !isNew(observation));
-  const reports = knownServers.flatMap((observation) => [
+  if (!observations.some(isNewlyAnnounced)) return observations;
+  const establishedServers = observations.filter((observation): boolean => !isNewlyAnnounced(observation));
+  const reports = establishedServers.flatMap((observation) => [
     ...(observation.liveAnswer ? peerReportsIn(observation.liveAnswer) : []),
     ...(observation.row ? [] : (observation.sentinelHellos ?? [])),
   ]);
   return observations.map((observation) => {
-    if (!isNew(observation) || !observation.liveAnswer) return observation;
-    const expected = bestPeerReport(
+    if (!isNewlyAnnounced(observation) || !observation.liveAnswer) return observation;
+    const expectedReport = bestPeerReport(
       reports.filter(({ ip, port }) => observation.addresses.includes(`${ip}:${port}`)),
     );
-    if (!expected?.isUp || matchesPeerReport(observation, observation.liveAnswer, expected, knownServers))
+    if (
+      !expectedReport?.isUp ||
+      matchesPeerReport(observation, observation.liveAnswer, expectedReport, establishedServers)
+    )
       return observation;
     const cause = 'from here, this address leads to another server';
     const answer = { kind: 'notAsked', reason: 'outOfReach', cause } as const;
@@ -79,22 +84,23 @@ export function withoutUnrelated(observations: readonly ServerObservation[]): re
 function matchesPeerReport(
   observation: ServerObservation,
   liveAnswer: LiveAnswer,
-  expected: PeerReport,
-  known: readonly ServerObservation[],
+  expectedReport: PeerReport,
+  establishedServers: readonly ServerObservation[],
 ): boolean {
-  if (liveAnswer.kind === 'sentinel' && liveAnswer.myId === '') return expected.role === 'sentinel';
+  if (liveAnswer.kind === 'sentinel' && liveAnswer.myId === '') return expectedReport.role === 'sentinel';
   // A cluster node that refuses to report its view does not report its id either.
-  if (expected.id && liveAnswer.refused !== 'CLUSTER') return observation.ids.includes(expected.id);
+  if (expectedReport.id && liveAnswer.refused !== 'CLUSTER')
+    return observation.ids.includes(expectedReport.id);
   if (liveAnswer.kind !== 'data') return false;
   const { replicationId, former } = liveAnswer.replication;
-  const histories = known.flatMap((other) => replicationStateOf(other) ?? []);
+  const replicationStates = establishedServers.flatMap((other) => replicationStateOf(other) ?? []);
   // While a replica loads its first copy, it has a history of its own.
-  const isSyncing = [liveAnswer.replication, ...histories].some(
+  const isSyncing = [liveAnswer.replication, ...replicationStates].some(
     (h) => h.role === 'replica' && h.link === 'down',
   );
   return (
     isSyncing ||
-    histories.length === 0 ||
-    histories.some((other) => [replicationId, former?.id].includes(other.replicationId))
+    replicationStates.length === 0 ||
+    replicationStates.some((other) => [replicationId, former?.id].includes(other.replicationId))
   );
 }

@@ -3,7 +3,7 @@ import type { ServerAddress } from '../../../core/model/addresses/server-url';
 import type { PeerReport } from '../../../core/model/answers/peer-reports';
 import type { PodFacts } from '../../../core/model/observed/pod-facts';
 import type { NodeAnswer } from '../../../core/model/snapshot';
-import type { ContainerAlias, MonitoredMaster } from '../../../core/startup/container';
+import type { ContainerLinkAlias, MonitoredMaster } from '../../../core/startup/container';
 
 /** The answer of a node that is able to report on itself and others. */
 export type LiveAnswer = Extract<NodeAnswer, { kind: 'data' | 'sentinel' }>;
@@ -29,7 +29,7 @@ interface ObservationBase {
   /** Created by this extension. Others may refer to it, but it already belongs to its own topology. */
   readonly isCreatedByUs?: boolean;
   /** The server has never accepted our login, so its kind is only a guess. */
-  readonly isLocked?: boolean;
+  readonly rejectsOurLogin?: boolean;
 }
 
 export interface ContainerObservation extends ObservationBase {
@@ -40,7 +40,7 @@ export interface ContainerObservation extends ObservationBase {
   readonly tls?: 'server' | 'mutual' | undefined;
   /** Its names in its networks. */
   readonly aliases: readonly string[];
-  readonly links?: readonly ContainerAlias[] | undefined;
+  readonly links?: readonly ContainerLinkAlias[] | undefined;
   /**
    * It has not run since it was first seen. Other servers, its files, or its command must show whether it belongs to a
    * group.
@@ -74,8 +74,8 @@ export interface AddressObservation extends ObservationBase {
   /** The sentinels that publish hello messages through this server. */
   readonly sentinelHellos?: readonly PeerReport[];
   /** Whether there are passwords that the user has not allowed us to send to this address. */
-  readonly lacksConsent?: boolean;
-  readonly ownAddress?: ServerLocalAddress | undefined;
+  readonly lacksPasswordConsent?: boolean;
+  readonly localAddress?: ServerLocalAddress | undefined;
   readonly pod?: PodFacts;
   /** Set if it uses TLS, unless all servers of its topology do. */
   readonly tls?: 'server';
@@ -85,7 +85,7 @@ export const isInContainer = (observation: ServerObservation): observation is Co
   observation.row !== undefined;
 
 /** Whether a port of the container belongs to this server. */
-export const listensOn = ({ port, otherPort }: ContainerObservation, containerPort: number): boolean =>
+export const listensOnPort = ({ port, otherPort }: ContainerObservation, containerPort: number): boolean =>
   port === containerPort || otherPort === containerPort;
 
 /** The ids by which others refer to the server that gave this answer. */
@@ -107,9 +107,12 @@ export function hostPortLeadingTo(
   { hostNetwork, ports }: ContainerNetworking,
   port: number,
 ): number | undefined {
-  return hostNetwork ? port : ports.find((p) => p.inside === port && p.outside)?.outside;
+  return hostNetwork ? port : ports.find((p) => p.containerPort === port && p.hostPort)?.hostPort;
 }
 
 /** Equal for containers in which a loopback address means the same. */
-export const networkNamespaceOf = ({ hostNetwork, joins, facts }: ContainerNetworking): string =>
-  hostNetwork ? 'host' : (joins ?? facts.id);
+export const networkNamespaceOf = ({
+  hostNetwork,
+  networkContainerId,
+  facts,
+}: ContainerNetworking): string => (hostNetwork ? 'host' : (networkContainerId ?? facts.id));

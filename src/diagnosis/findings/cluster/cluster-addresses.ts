@@ -1,8 +1,13 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
-import { ownSlots, peersById, selfPeer } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf, myselfEntryOf, peersById } from '../../../core/model/cluster-facts';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence/cluster';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
-import { evidenceLine, idsOf, observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
+import {
+  inferredEvidenceLine,
+  nodeIdsOf,
+  oncePerSnapshot,
+  quotedEvidenceLine,
+} from '../../../core/model/rules/rule';
 import {
   SYMPTOMS_OF_DISCONNECTED_CLUSTER,
   SYMPTOMS_OF_UNJOINED_CLUSTER,
@@ -17,17 +22,17 @@ import {
   clusterMembersIn,
   distinctPeerEntries,
   peerEntriesFor,
-  peerLine,
+  peerEvidenceLine,
 } from '../../cluster-views';
-import { announcementMismatch } from '../../links/route';
-import { hasFixedAddress, shareNoNetwork } from '../../networks';
+import { findAnnouncementMismatch } from '../../links/route';
+import { hasFixedIpAddress, nodesShareNoNetwork } from '../../networks';
 import { announcesPublishedPort } from '../../repair-plans/announcements';
 import { findWrongAnnouncement, sortedClusterMembersIn } from '../../repair-plans/cluster';
-import { findStaleLinks } from '../../repair-plans/meet';
+import { findStaleReplicationLinks } from '../../repair-plans/meet';
 import { replicasIn } from '../../roles';
-import { defineRule, type MatchDraft } from '../define-rule';
+import { defineRule, type RuleMatchDraft } from '../define-rule';
 
-interface DriftedNode {
+interface NodeListedAtWrongAddress {
   readonly node: NodeSnapshot;
   readonly actualAddresses: readonly string[];
   /** The members that list it at another address, and their lines. */
@@ -35,80 +40,83 @@ interface DriftedNode {
 }
 
 /** Members that others list at an address that does not lead to them. */
-export const driftedNodesIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly DriftedNode[] => {
-  const members = clusterMembersIn(snapshot);
-  const entries = distinctPeerEntries(members);
-  return members.flatMap((member) => {
-    const { node, view, self } = member;
-    const { config, container } = node.evidence ?? {};
-    const actualAddresses = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
-      (ip): ip is string => ip !== undefined && ip !== '',
-    );
-    // A node may announce its own address, as Helm charts make it do. The rule `misannounced` covers any other address.
-    const announcesOther = [config?.announceIp, config?.announceClientIp].some(
-      (ip) => ip && !actualAddresses.includes(ip),
-    );
-    if (!config || actualAddresses.length === 0 || announcesOther) return [];
-    // The address that a node reports for itself is the one that its clients get.
-    const isStale =
-      hasContainerOrPod(node) &&
-      members.length > 1 &&
-      self.ip !== '' &&
-      !isLoopback(self.ip) &&
-      !actualAddresses.includes(self.ip) &&
-      classifyAddress(self.ip, snapshot) !== 'host';
-    if (!isStale && entries.get(view.myId)?.every(({ ip }) => actualAddresses.includes(ip))) return [];
-    // A link counts as connected until it has timed out, so that alone does not show that it works.
-    const mayLeadToNode = (peer: ClusterPeer): boolean => {
-      const hostKind = classifyAddress(peer.ip, snapshot);
-      const mayBeTranslated = hostKind === 'elsewhere' || hostKind === 'unknown';
-      return (
-        hostKind === 'host' ||
-        (mayBeTranslated && isPeerReachable(peer) && !config.announceIp && peer.ip !== self.ip)
+export const nodesListedAtWrongAddressIn = oncePerSnapshot(
+  (snapshot: TopologySnapshot): readonly NodeListedAtWrongAddress[] => {
+    const members = clusterMembersIn(snapshot);
+    const entries = distinctPeerEntries(members);
+    return members.flatMap((member) => {
+      const { node, view, self } = member;
+      const { config, container } = node.evidence ?? {};
+      const actualAddresses = [hostOf(node), ...(container?.networks.map((n) => n.address) ?? [])].filter(
+        (ip): ip is string => ip !== undefined && ip !== '',
       );
-    };
-    const wrongEntries = peerEntriesFor(view.myId, members).filter(
-      ({ reporter, peer }) =>
-        (peer.ip !== '' || peer.flags.includes('noaddr')) &&
-        !actualAddresses.includes(peer.ip) &&
-        (peer.flags.includes('noaddr') || !mayLeadToNode(peer)) &&
-        // Outside Docker, a server may have addresses that we do not know.
-        (node.container !== undefined || !isPeerReachable(peer)) &&
-        !shareNoNetwork(node, reporter.node) &&
-        !isLoopbackInSameContainer(peer.ip, node, reporter),
-    );
-    // A node that has left the others' network needs its old address back, not a new one.
-    if (isStale && !members.some((other) => shareNoNetwork(node, other.node)))
-      wrongEntries.push({ reporter: member, peer: self });
-    return wrongEntries.length > 0
-      ? [{ node, actualAddresses: [...new Set(actualAddresses)], wrongEntries }]
-      : [];
-  });
-});
+      // A node may announce its own address, as Helm charts make it do. The rule `misannounced` covers any other address.
+      const announcesOtherAddress = [config?.announceIp, config?.announceClientIp].some(
+        (ip) => ip && !actualAddresses.includes(ip),
+      );
+      if (!config || actualAddresses.length === 0 || announcesOtherAddress) return [];
+      // The address that a node reports for itself is the one that its clients get.
+      const isSelfAddressStale =
+        hasContainerOrPod(node) &&
+        members.length > 1 &&
+        self.ip !== '' &&
+        !isLoopback(self.ip) &&
+        !actualAddresses.includes(self.ip) &&
+        classifyAddress(self.ip, snapshot) !== 'host';
+      if (!isSelfAddressStale && entries.get(view.myId)?.every(({ ip }) => actualAddresses.includes(ip)))
+        return [];
+      // A link counts as connected until it has timed out, so that alone does not show that it works.
+      const mayLeadToNode = (peer: ClusterPeer): boolean => {
+        const hostKind = classifyAddress(peer.ip, snapshot);
+        const mayBeTranslated = hostKind === 'elsewhere' || hostKind === 'unknown';
+        return (
+          hostKind === 'host' ||
+          (mayBeTranslated && isPeerReachable(peer) && !config.announceIp && peer.ip !== self.ip)
+        );
+      };
+      const wrongEntries = peerEntriesFor(view.myId, members).filter(
+        ({ reporter, peer }) =>
+          (peer.ip !== '' || peer.flags.includes('noaddr')) &&
+          !actualAddresses.includes(peer.ip) &&
+          (peer.flags.includes('noaddr') || !mayLeadToNode(peer)) &&
+          // Outside Docker, a server may have addresses that we do not know.
+          (node.container !== undefined || !isPeerReachable(peer)) &&
+          !nodesShareNoNetwork(node, reporter.node) &&
+          !isLoopbackInSameContainer(peer.ip, node, reporter),
+      );
+      // A node that has left the others' network needs its old address back, not a new one.
+      if (isSelfAddressStale && !members.some((other) => nodesShareNoNetwork(node, other.node)))
+        wrongEntries.push({ reporter: member, peer: self });
+      return wrongEntries.length > 0
+        ? [{ node, actualAddresses: [...new Set(actualAddresses)], wrongEntries }]
+        : [];
+    });
+  },
+);
 
 /** Whether the address is valid because both servers run in the same container. */
 const isLoopbackInSameContainer = (ip: string, node: NodeSnapshot, reporter: ClusterMember): boolean =>
   isLoopback(ip) && containerOrPodId(reporter.node) === containerOrPodId(node);
 
-export const driftedAddress = defineRule({
+export const driftedAddressRule = defineRule({
   id: 'drifted-address',
-  needs: ['cluster', 'config'],
-  uses: ['container'],
+  requiredInputs: ['cluster', 'config'],
+  optionalInputs: ['container'],
   summary: 'Nodes are listed at addresses that they do not have',
   severities: ['error', 'warning'],
   repairs: ['fixAddress', 'reintroduceNodes'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
-    const drifted = driftedNodesIn(snapshot);
-    const [first, ...otherDrifted] = drifted;
+    const wronglyListed = nodesListedAtWrongAddressIn(snapshot);
+    const [first, ...otherWronglyListed] = wronglyListed;
     if (!first) return matchStaleMasterAddresses(snapshot);
-    const nodes = drifted.map((d) => d.node);
-    const hasDynamicAddress = nodes.some((n) => n.evidence?.container && !hasFixedAddress(n));
+    const nodes = wronglyListed.map((d) => d.node);
+    const hasDynamicAddress = nodes.some((n) => n.evidence?.container && !hasFixedIpAddress(n));
     return {
-      severity: otherDrifted.length > 0 ? 'error' : 'warning',
+      severity: otherWronglyListed.length > 0 ? 'error' : 'warning',
       what:
-        otherDrifted.length > 0
-          ? text('{0} nodes are listed at addresses that they do not have', drifted.length)
+        otherWronglyListed.length > 0
+          ? text('{0} nodes are listed at addresses that they do not have', wronglyListed.length)
           : text(
               '{0} is listed at {1}, but its address is {2}',
               first.node.name,
@@ -118,23 +126,23 @@ export const driftedAddress = defineRule({
       why: text(
         'Nodes and clients connect to the wrong place. A cluster keeps its addresses in nodes.conf, but a container or pod without a fixed address can get another one at each start.',
       ),
-      nodes: idsOf(nodes),
-      evidence: drifted
+      nodes: nodeIdsOf(nodes),
+      evidence: wronglyListed
         .flatMap(({ node, actualAddresses, wrongEntries: [wrongEntry] }) => [
-          ...(wrongEntry ? [peerLine(wrongEntry.reporter.node, wrongEntry.peer)] : []),
-          observationLine(node, `address ${actualAddresses.join(', ')}`),
+          ...(wrongEntry ? [peerEvidenceLine(wrongEntry.reporter.node, wrongEntry.peer)] : []),
+          inferredEvidenceLine(node, `address ${actualAddresses.join(', ')}`),
         ])
         .slice(0, 12),
       explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, 'cut-peers', 'bus-unreachable'],
-      remedy: { kind: hasDynamicAddress ? 'fixAddress' : 'reintroduceNodes', nodes: idsOf(nodes) },
+      remedy: { kind: hasDynamicAddress ? 'fixAddress' : 'reintroduceNodes', nodes: nodeIdsOf(nodes) },
     };
   },
 });
 
 /** Replicas that have missed a change of address that the cluster bus has followed. */
-function matchStaleMasterAddresses(snapshot: TopologySnapshot): MatchDraft[] {
+function matchStaleMasterAddresses(snapshot: TopologySnapshot): RuleMatchDraft[] {
   if (replicasIn(snapshot).every(({ replication }) => replication.link === 'up')) return [];
-  return findStaleLinks(sortedClusterMembersIn(snapshot))
+  return findStaleReplicationLinks(sortedClusterMembersIn(snapshot))
     .filter(({ replica, master, host }) => peersById(replica.view).get(master.self.id)?.ip !== host)
     .map(({ replica: { node }, master, host }) => ({
       what: text(
@@ -146,8 +154,8 @@ function matchStaleMasterAddresses(snapshot: TopologySnapshot): MatchDraft[] {
       why: text('This replica receives no updates, so its data is becoming outdated.'),
       nodes: [node.id],
       evidence: [
-        evidenceLine(node, `master_host:${host}`),
-        observationLine(master.node, `address ${master.ref.ip}`),
+        quotedEvidenceLine(node, `master_host:${host}`),
+        inferredEvidenceLine(master.node, `address ${master.ref.ip}`),
       ],
       explains: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
       remedy: { kind: 'reintroduceNodes', nodes: [node.id] },
@@ -155,9 +163,9 @@ function matchStaleMasterAddresses(snapshot: TopologySnapshot): MatchDraft[] {
 }
 
 /** Nodes that announce an address at which they cannot be reached (cluster-announce-…). */
-export const misannounced = defineRule({
+export const wrongAnnouncedAddressRule = defineRule({
   id: 'misannounced',
-  needs: ['cluster', 'container', 'config'],
+  requiredInputs: ['cluster', 'container', 'config'],
   summary: 'A node announces an address at which it does not respond',
   severities: ['error'],
   repairs: ['correctAnnouncement', 'setConfig'],
@@ -183,8 +191,8 @@ export const misannounced = defineRule({
  * so.
  */
 function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
-  const self = selfPeer(node);
-  const isNew = ownSlots(node).length === 0 && self?.masterId === undefined;
+  const self = myselfEntryOf(node);
+  const isNew = claimedSlotsOf(node).length === 0 && self?.masterId === undefined;
   return (
     isNew &&
     node.container?.service !== undefined &&
@@ -198,10 +206,10 @@ function isEmptyNodeForOutsideClients(node: NodeSnapshot): boolean {
  */
 function matchUnreachableAnnouncements(
   announcements: readonly (MisannouncedEvidence & { node: NodeSnapshot })[],
-): MatchDraft | [] {
+): RuleMatchDraft | [] {
   const [first] = announcements;
   if (!first) return [];
-  const nodes = idsOf(announcements.map(({ node }) => node));
+  const nodes = nodeIdsOf(announcements.map(({ node }) => node));
   const address = `${first.ip}:${first.port}`;
   const repair = { kind: 'correctAnnouncement', nodes } as const;
   const needsOwnerDecision = announcements.every(({ node }) => isEmptyNodeForOutsideClients(node));
@@ -222,9 +230,9 @@ function matchUnreachableAnnouncements(
       .slice(0, 3)
       .flatMap(({ node, ip, port, met }) => [
         ...Object.entries(node.evidence?.config?.announced ?? {}).map(([name, value]) =>
-          evidenceLine(node, `${name} ${value}`),
+          quotedEvidenceLine(node, `${name} ${value}`),
         ),
-        observationLine(node, `${ip}:${port}: ${met}`),
+        inferredEvidenceLine(node, `${ip}:${port}: ${met}`),
       ]),
     explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, SYMPTOMS_OF_UNJOINED_CLUSTER, 'bus-unreachable'],
     remedy: needsOwnerDecision
@@ -243,22 +251,24 @@ function matchUnreachableAnnouncements(
  * Checks the announcement in the settings, because probing the address cannot identify a server that asks for a
  * password.
  */
-function matchWrongRedirection(to: NodeSnapshot, snapshot: TopologySnapshot): MatchDraft | [] {
-  const from = snapshot.nodes.find((node) => node !== to && node.answer.kind === 'data');
-  const mismatch = from && announcementMismatch({ kind: 'redirection', from, to }, snapshot);
+function matchWrongRedirection(targetNode: NodeSnapshot, snapshot: TopologySnapshot): RuleMatchDraft | [] {
+  const redirectingNode = snapshot.nodes.find((node) => node !== targetNode && node.answer.kind === 'data');
+  const mismatch =
+    redirectingNode &&
+    findAnnouncementMismatch({ kind: 'redirection', from: redirectingNode, to: targetNode }, snapshot);
   if (!mismatch) return [];
   return {
-    what: text('Redirected clients cannot reach {0}: {1}', to.name, mismatch.cause),
+    what: text('Redirected clients cannot reach {0}: {1}', targetNode.name, mismatch.cause),
     why: text(
       'Clients are redirected to the announced address, and replicas try to connect to it. Neither can reach the node there.',
     ),
-    nodes: [to.id],
+    nodes: [targetNode.id],
     evidence: mismatch.evidence,
     remedy: mismatch.remedy,
     explains: [
       ...SYMPTOMS_OF_DISCONNECTED_CLUSTER,
       SYMPTOMS_OF_UNJOINED_CLUSTER,
-      { rules: ['bus-unreachable'], on: [to.id] },
+      { rules: ['bus-unreachable'], on: [targetNode.id] },
     ],
   };
 }

@@ -1,13 +1,13 @@
 import { clusterViewOf, peersById } from '../../../core/model/cluster-facts';
 import { joinNames } from '../../../core/model/node-names';
-import { observationLine, oncePerSnapshot } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import {
   SYMPTOMS_OF_DISCONNECTED_CLUSTER,
   SYMPTOMS_OF_UNJOINED_CLUSTER,
 } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isNodeAt, isPeerReachable } from '../../../core/model/topology';
+import { isNodeAtAddress, isPeerReachable } from '../../../core/model/topology';
 import {
   type ClusterMember,
   clusterMembershipOf,
@@ -15,21 +15,21 @@ import {
   distinctPeerEntries,
   duplicateIdGroupsIn,
   peerEntriesFor,
-  peerLine,
+  peerEvidenceLine,
 } from '../../cluster-views';
 import {
-  type DownLink,
-  describeUnreached,
-  idsUnreachedAlike,
-  isServerUp,
-  sharedRemedy,
-  unreachedNodes,
+  type DownNodeLink,
+  describeUnreachedNode,
+  groupDownLinksByTarget,
+  idsUnreachedForSameReason,
+  isServerProcessUp,
+  remedyForAllSimilarMismatches,
 } from '../../links/check-link';
-import { LINK_INPUTS } from '../../links/link-ends';
-import { joinRemedy } from '../../links/route';
-import { mostCommonNetwork, networksOf, shareNoNetwork } from '../../networks';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
-import { driftedNodesIn } from './cluster-addresses';
+import { LINK_CHECK_INPUTS } from '../../links/link-ends';
+import { joinNetworkRemedyFor } from '../../links/route';
+import { mostCommonNetwork, networksOf, nodesShareNoNetwork } from '../../networks';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
+import { nodesListedAtWrongAddressIn } from './cluster-addresses';
 
 interface UnreachedMember {
   readonly target: ClusterMember;
@@ -44,12 +44,12 @@ interface UnreachedMember {
  */
 const unreachedMembersIn = oncePerSnapshot((snapshot: TopologySnapshot): readonly UnreachedMember[] => {
   const members = clusterMembersIn(snapshot);
-  const driftedNodes = new Set(driftedNodesIn(snapshot).map((d) => d.node));
+  const wronglyListedNodes = new Set(nodesListedAtWrongAddressIn(snapshot).map((d) => d.node));
   const duplicates = new Set(duplicateIdGroupsIn(snapshot).flat());
   const entries = distinctPeerEntries(members);
   return members.flatMap((target) => {
     if (entries.get(target.view.myId)?.every(isPeerReachable)) return [];
-    if (driftedNodes.has(target.node) || duplicates.has(target) || target.node.evidence?.misannounced)
+    if (wronglyListedNodes.has(target.node) || duplicates.has(target) || target.node.evidence?.misannounced)
       return [];
     const reports = peerEntriesFor(target.view.myId, members);
     const unreachedBy = reports.filter(({ peer }) => !isPeerReachable(peer)).map((l) => l.reporter);
@@ -64,22 +64,22 @@ const isUnreachedByAll = ({ unreachedBy, reporterCount }: UnreachedMember): bool
 /** A connection that was begun while a restarted node was still down takes TCP a second to retry. */
 const RECONNECT_GRACE_MS = 2000;
 
-export const cutPeers = defineRule({
+export const peersDisconnectedRule = defineRule({
   id: 'cut-peers',
-  needs: ['cluster'],
-  uses: ['container', 'config'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['container', 'config'],
   summary: 'Some nodes cannot reach each other, although they are responding',
   severities: ['error'],
   repairs: ['joinNetwork'],
-  afterMs: 8000,
+  reportAfterMs: 8000,
   settleMs: RECONNECT_GRACE_MS,
   find: (snapshot) => {
     const unreachedMembers = unreachedMembersIn(snapshot);
-    const isolated = new Set(unreachedMembers.filter(isUnreachedByAll).map((c) => c.target));
+    const isolatedMembers = new Set(unreachedMembers.filter(isUnreachedByAll).map((c) => c.target));
     const brokenLinks = unreachedMembers.flatMap(({ target, unreachedBy }) =>
-      isolated.has(target)
+      isolatedMembers.has(target)
         ? []
-        : unreachedBy.filter((m) => !isolated.has(m)).map((m) => ({ from: m, to: target })),
+        : unreachedBy.filter((m) => !isolatedMembers.has(m)).map((m) => ({ from: m, to: target })),
     );
     if (brokenLinks.length === 0) return [];
     const nodes = [...new Set(brokenLinks.flatMap(({ from, to }) => [from.node, to.node]))];
@@ -87,8 +87,8 @@ export const cutPeers = defineRule({
       what: text('Some nodes cannot reach each other: {0}', joinNames(nodes)),
       why: text('Each side may elect its own master, and writes on the smaller side are lost.'),
       nodes: nodes.map((n) => n.id),
-      evidence: quoteFirstFew(brokenLinks, ({ from, to }) =>
-        from.view.peers.filter((p) => p.id === to.view.myId).map((p) => peerLine(from.node, p)),
+      evidence: evidenceOfFirstFew(brokenLinks, ({ from, to }) =>
+        from.view.peers.filter((p) => p.id === to.view.myId).map((p) => peerEvidenceLine(from.node, p)),
       ),
       remedy: joinNetworkRemedy(brokenLinks),
     };
@@ -98,16 +98,16 @@ export const cutPeers = defineRule({
 /** If some nodes share no network, connects the minority to the network of the majority. */
 function joinNetworkRemedy(
   brokenLinks: readonly { readonly from: ClusterMember; readonly to: ClusterMember }[],
-): MatchDraft['remedy'] {
-  const crossNetworkLinks = brokenLinks.filter(({ from, to }) => shareNoNetwork(from.node, to.node));
+): RuleMatchDraft['remedy'] {
+  const crossNetworkLinks = brokenLinks.filter(({ from, to }) => nodesShareNoNetwork(from.node, to.node));
   const nodes = [...new Set(crossNetworkLinks.flatMap(({ from, to }) => [from.node, to.node]))];
   const network = mostCommonNetwork(nodes);
   const nodesOutsideNetwork = nodes.filter((n) => !networksOf(n)?.includes(network ?? ''));
-  return joinRemedy(nodesOutsideNetwork, network);
+  return joinNetworkRemedyFor(nodesOutsideNetwork, network);
 }
 
 /** The bus links that should exist, also between nodes that have not met. */
-function downBusLinksIn(snapshot: TopologySnapshot): DownLink[] {
+function downBusLinksIn(snapshot: TopologySnapshot): DownNodeLink[] {
   const { members, nonMembers } = clusterMembershipOf(snapshot);
   const entries = distinctPeerEntries(members);
   return snapshot.nodes.flatMap((to) => {
@@ -115,43 +115,47 @@ function downBusLinksIn(snapshot: TopologySnapshot): DownLink[] {
     const isReachedByAll =
       id !== undefined && nonMembers.length === 0 && entries.get(id)?.every(isPeerReachable);
     // A wrong announced address has a finding of its own.
-    if (isReachedByAll || !isServerUp(to) || to.evidence?.misannounced) return [];
-    return [...members, ...nonMembers].flatMap(({ node: from, view }): DownLink[] => {
-      const peer = id ? peersById(view).get(id) : view.peers.find(({ ip, port }) => isNodeAt(to, ip, port));
+    if (isReachedByAll || !isServerProcessUp(to) || to.evidence?.misannounced) return [];
+    return [...members, ...nonMembers].flatMap(({ node: from, view }): DownNodeLink[] => {
+      const peer = id
+        ? peersById(view).get(id)
+        : view.peers.find(({ ip, port }) => isNodeAtAddress(to, ip, port));
       if (from === to || (peer && isPeerReachable(peer))) return [];
-      const line = peer ? peerLine(from, peer) : observationLine(from, `does not list ${to.name}`);
+      const line = peer
+        ? peerEvidenceLine(from, peer)
+        : inferredEvidenceLine(from, `does not list ${to.name}`);
       return [{ kind: 'bus', from, to, dialed: peer && { host: peer.ip, port: peer.busPort }, line }];
     });
   });
 }
 
-export const busUnreachable = defineRule({
+export const busUnreachableRule = defineRule({
   id: 'bus-unreachable',
-  needs: ['cluster'],
-  uses: LINK_INPUTS,
+  requiredInputs: ['cluster'],
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Other nodes cannot reach a node over the cluster bus',
   severities: ['error'],
   repairs: ['joinNetwork', 'setConfig'],
-  afterMs: 8000,
+  reportAfterMs: 8000,
   settleMs: RECONNECT_GRACE_MS,
   find: (snapshot) => {
     if (snapshot.shape !== 'cluster') return [];
-    const isolated = new Map(
+    const selfEntryByIsolatedNode = new Map(
       unreachedMembersIn(snapshot)
         .filter(isUnreachedByAll)
         .map(({ target }) => [target.node, target.self]),
     );
-    const unreached = unreachedNodes(downBusLinksIn(snapshot), snapshot).filter(
+    const unreachedNodeReports = groupDownLinksByTarget(downBusLinksIn(snapshot), snapshot).filter(
       // Groups of nodes on different networks are `cut-peers`.
       ({ to, links, mismatch }) =>
-        isolated.has(to) ||
+        selfEntryByIsolatedNode.has(to) ||
         (mismatch && (mismatch.aspect !== 'network' || links.length === snapshot.nodes.length - 1)),
     );
-    const mismatches = unreached.map(({ mismatch }) => mismatch);
-    return unreached.map((unreachedNode): MatchDraft => {
+    const mismatches = unreachedNodeReports.map(({ mismatch }) => mismatch);
+    return unreachedNodeReports.map((unreachedNode): RuleMatchDraft => {
       const { to, mismatch } = unreachedNode;
       const match = {
-        ...describeUnreached(unreachedNode),
+        ...describeUnreachedNode(unreachedNode),
         why: text(
           'Cluster nodes communicate over the bus port. The other nodes consider this node failed and replace it, while clients may still write to it.',
         ),
@@ -162,18 +166,18 @@ export const busUnreachable = defineRule({
           what: text(
             'No other node can reach the bus port {1} of {0}',
             to.name,
-            isolated.get(to)?.busPort ?? '',
+            selfEntryByIsolatedNode.get(to)?.busPort ?? '',
           ),
           remedy: text('Open the bus port between the nodes. By default it is the client port plus 10000.'),
           explains: SYMPTOMS_OF_DISCONNECTED_CLUSTER,
         };
       return {
         ...match,
-        remedy: sharedRemedy(mismatch, mismatches),
+        remedy: remedyForAllSimilarMismatches(mismatch, mismatches),
         explains: [
           ...SYMPTOMS_OF_DISCONNECTED_CLUSTER,
           SYMPTOMS_OF_UNJOINED_CLUSTER,
-          { rules: ['bus-unreachable'], on: idsUnreachedAlike(mismatch, unreached) },
+          { rules: ['bus-unreachable'], on: idsUnreachedForSameReason(mismatch, unreachedNodeReports) },
         ],
       };
     });

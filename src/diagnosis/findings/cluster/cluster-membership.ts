@@ -3,9 +3,9 @@ import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { joinNames } from '../../../core/model/node-names';
 import { mayRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
-  bringBackRemedy,
-  evidenceLine,
-  idsOf,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  remedyForDownNodes,
   unreachableServerAdvice,
 } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_DISCONNECTED_CLUSTER } from '../../../core/model/rules/symptoms';
@@ -13,8 +13,8 @@ import { formatSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { findNodeAt, isNodeAt } from '../../../core/model/topology';
-import { userAction } from '../../../core/model/user-actions';
+import { findNodeAt, isNodeAtAddress } from '../../../core/model/topology';
+import { userActionTitle } from '../../../core/model/user-actions';
 import { distinctBy, groupBy } from '../../../core/model/util/collections';
 import {
   type ClusterMember,
@@ -22,24 +22,24 @@ import {
   clusterMembersIn,
   duplicateIdGroupsIn,
   hasMasterFlag,
-  listedMasters,
-  peerLine,
-  peerLinesAbout,
+  liveSlotOwnersIn,
+  peerEvidenceLine,
+  peerEvidenceLinesAbout,
 } from '../../cluster-views';
-import { settingLine, settingValueOf } from '../../links/link-ends';
+import { settingEvidenceLine, settingValueOf } from '../../links/link-ends';
 import { sortedClusterMembersIn } from '../../repair-plans/cluster';
-import { isNeverCreated } from '../../repair-plans/create-cluster';
+import { isClusterUnformed } from '../../repair-plans/create-cluster';
 import { replicasIn } from '../../roles';
-import { defineRule, type MatchDraft } from '../define-rule';
-import { adviseCheckingMachine, withholdIfMasterUnseen } from '../out-of-sight';
+import { defineRule, type RuleMatchDraft } from '../define-rule';
+import { adviseCheckingRemoteMachine, withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
 
-export const WHY_MAJORITY_MATTERS = text(
+export const MASTER_MAJORITY_EXPLANATION = text(
   'Replicas are elected by a majority of the masters. Without a majority, the cluster stays down.',
 );
 
-export const sameNodeId = defineRule({
+export const sameNodeIdRule = defineRule({
   id: 'same-node-id',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Nodes have the same node id, because nodes.conf was copied or is shared',
   severities: ['error'],
   repairs: ['separateTwins'],
@@ -50,7 +50,7 @@ export const sameNodeId = defineRule({
       const peerLines = clusterMembersIn(snapshot).flatMap((reporter) =>
         reporter.view.myId === id
           ? []
-          : reporter.view.peers.filter((p) => p.id === id).map((p) => peerLine(reporter.node, p)),
+          : reporter.view.peers.filter((p) => p.id === id).map((p) => peerEvidenceLine(reporter.node, p)),
       );
       return {
         about: id,
@@ -58,24 +58,24 @@ export const sameNodeId = defineRule({
         why: text(
           'The other nodes treat them as a single node whose address keeps changing. Clients may reach either of them, so each accepts writes that the other does not have.',
         ),
-        nodes: idsOf(nodes),
-        evidence: [...duplicates.map((m) => peerLine(m.node, m.self)), ...peerLines.slice(0, 4)],
-        explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, { rules: ['drifted-address'], on: idsOf(nodes) }],
-        remedy: { kind: 'separateTwins', nodes: idsOf(nodes) },
+        nodes: nodeIdsOf(nodes),
+        evidence: [...duplicates.map((m) => peerEvidenceLine(m.node, m.self)), ...peerLines.slice(0, 4)],
+        explains: [...SYMPTOMS_OF_DISCONNECTED_CLUSTER, { rules: ['drifted-address'], on: nodeIdsOf(nodes) }],
+        remedy: { kind: 'separateTwins', nodes: nodeIdsOf(nodes) },
       };
     }),
 });
 
 /** Masters with slots and equal configuration epochs: if both claim a slot, no node can tell which claim is newer. */
-export const equalEpochs = defineRule({
+export const equalEpochsRule = defineRule({
   id: 'equal-epochs',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Masters have the same configuration epoch',
   severities: ['warning'],
   repairs: ['separateEpochs'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) =>
-    groupBy(listedMasters(snapshot), ({ line }) => line.configEpoch)
+    groupBy(liveSlotOwnersIn(snapshot), ({ line }) => line.configEpoch)
       .filter((masters) => masters.length > 1)
       .map((masters) => {
         const epoch = masters[0].line.configEpoch;
@@ -86,9 +86,9 @@ export const equalEpochs = defineRule({
           why: text(
             'When nodes see two owners of a slot, they trust the one with the higher epoch. With equal epochs they may disagree permanently.',
           ),
-          nodes: idsOf(nodes),
-          evidence: masters.map(({ reporter, line }) => peerLine(reporter.node, line)),
-          remedy: { kind: 'separateEpochs', nodes: idsOf(nodes) },
+          nodes: nodeIdsOf(nodes),
+          evidence: masters.map(({ reporter, line }) => peerEvidenceLine(reporter.node, line)),
+          remedy: { kind: 'separateEpochs', nodes: nodeIdsOf(nodes) },
         };
       }),
 });
@@ -99,29 +99,29 @@ const GONE_FLAGS = ['fail', 'noaddr', 'handshake'];
  * Nodes that are listed but silent, and match no container or pod. Owners of slots are left out: their absence has its
  * own finding.
  */
-export const leftoverClusterEntries = defineRule({
+export const leftoverClusterEntriesRule = defineRule({
   id: 'leftovers',
-  needs: ['cluster', 'members'],
-  uses: ['container'],
+  requiredInputs: ['cluster', 'members'],
+  optionalInputs: ['container'],
   summary: 'A node is listed that is silent, and that no container or pod has',
   severities: ['info'],
   repairs: ['forgetNodes'],
-  afterMs: 20_000,
+  reportAfterMs: 20_000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
     const gonePeers = members.flatMap(({ view }) =>
       view.peers.filter(
-        (peer) => peer.flags.some((f) => GONE_FLAGS.includes(f)) && isPeerGone(peer, snapshot),
+        (peer) => peer.flags.some((f) => GONE_FLAGS.includes(f)) && hasPeerNoContainerOrPod(peer, snapshot),
       ),
     );
-    return distinctBy(gonePeers, ({ id }) => id).map((peer): MatchDraft => {
+    return distinctBy(gonePeers, ({ id }) => id).map((peer): RuleMatchDraft => {
       const address = `${peer.ip}:${peer.port}`;
       const forgetRepair = { kind: 'forgetNodes', clusterIds: [peer.id] } as const;
       const match = {
         about: peer.id,
         why: text('The other nodes keep trying to reach it, and clients may be redirected to it.'),
         nodes: [],
-        evidence: peerLinesAbout(peer.id, members).slice(0, 6),
+        evidence: peerEvidenceLinesAbout(peer.id, members).slice(0, 6),
       };
       if (!mayRunOutsideEngine(peer.ip, snapshot))
         return {
@@ -136,7 +136,7 @@ export const leftoverClusterEntries = defineRule({
       return {
         ...match,
         what: text('The other nodes cannot reach {0}', address),
-        remedy: text('{0} {1}', adviseCheckingMachine({ name: address }, snapshot), forgetAdvice),
+        remedy: text('{0} {1}', adviseCheckingRemoteMachine({ name: address }, snapshot), forgetAdvice),
         withheld: forgetRepair,
       };
     });
@@ -144,53 +144,60 @@ export const leftoverClusterEntries = defineRule({
 });
 
 /** Whether no container or pod belongs to a peer: no responding node has its id, and no silent node has its address. */
-export function isPeerGone(peer: ClusterPeer, { nodes, absentMachines }: TopologySnapshot): boolean {
+export function hasPeerNoContainerOrPod(
+  peer: ClusterPeer,
+  { nodes, absentMachines }: TopologySnapshot,
+): boolean {
   if (peer.slots.length > 0 || absentMachines) return false;
   return !nodes.some((n) => {
     if (!hasContainerOrPod(n))
-      return isNodeAt(n, peer.ip, peer.port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod';
+      return (
+        isNodeAtAddress(n, peer.ip, peer.port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod'
+      );
     if (n.answer.kind === 'data') return n.answer.cluster?.myId === peer.id;
     const mayBePeer = n.port === peer.port && (peer.ip === '' || n.container?.ip === undefined);
-    return mayBePeer || isNodeAt(n, peer.ip, peer.port);
+    return mayBePeer || isNodeAtAddress(n, peer.ip, peer.port);
   });
 }
 
 /** Whether a master that does not answer us shows signs of life. */
-export function mayServeOthers({ ip, port }: ClusterPeer, snapshot: TopologySnapshot): boolean {
+export function maySilentMasterBeAlive({ ip, port }: ClusterPeer, snapshot: TopologySnapshot): boolean {
   const node = findNodeAt(snapshot, ip, port);
   return deniesUsAccess(node) || isMasterReportedByPeer(node, snapshot);
 }
 
-interface Electorate {
+interface VotingMasters {
   /** Masters with slots, as a responding member lists them. */
   readonly voters: readonly ClusterPeer[];
   readonly downVoters: readonly ClusterPeer[];
 }
 
 /** The masters that vote in elections, if too many of them are down for any election to succeed. */
-export function findLostElectorate(snapshot: TopologySnapshot): Electorate | undefined {
+export function findLostMasterMajority(snapshot: TopologySnapshot): VotingMasters | undefined {
   const members = clusterMembersIn(snapshot);
   const voters = members[0]?.view.peers.filter((p) => hasMasterFlag(p) && p.slots.length > 0) ?? [];
   const respondingIds = new Set(members.map((m) => m.view.myId));
-  const downVoters = voters.filter((peer) => !respondingIds.has(peer.id) && !mayServeOthers(peer, snapshot));
+  const downVoters = voters.filter(
+    (peer) => !respondingIds.has(peer.id) && !maySilentMasterBeAlive(peer, snapshot),
+  );
   return downVoters.length > 0 && downVoters.length * 2 >= voters.length ? { voters, downVoters } : undefined;
 }
 
-export const lostMajority = defineRule({
+export const lostMajorityRule = defineRule({
   id: 'lost-majority',
-  needs: ['cluster'],
-  uses: ['container'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['container'],
   summary: 'Too many masters are down to elect a replacement',
   severities: ['error'],
   repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
-    const electorate = findLostElectorate(snapshot);
-    if (!electorate) return [];
-    const { voters, downVoters } = electorate;
+    const lostMajorityVoters = findLostMasterMajority(snapshot);
+    if (!lostMajorityVoters) return [];
+    const { voters, downVoters } = lostMajorityVoters;
     const downVoterIds = new Set(downVoters.map((p) => p.id));
-    const orphans = replicasIn(snapshot).filter(({ node }) => {
+    const replicasOfDownMasters = replicasIn(snapshot).filter(({ node }) => {
       const self = members.find((m) => m.node === node)?.self;
       return self?.masterId !== undefined && downVoterIds.has(self.masterId);
     });
@@ -202,14 +209,14 @@ export const lostMajority = defineRule({
         downVoters.length,
         voters.length,
       ),
-      why: WHY_MAJORITY_MATTERS,
-      nodes: idsOf(downNodes),
-      evidence: members.slice(0, 1).flatMap(({ node }) => downVoters.map((p) => peerLine(node, p))),
-      ...withholdIfMasterUnseen(
+      why: MASTER_MAJORITY_EXPLANATION,
+      nodes: nodeIdsOf(downNodes),
+      evidence: members.slice(0, 1).flatMap(({ node }) => downVoters.map((p) => peerEvidenceLine(node, p))),
+      ...withholdRepairIfMasterOutsideEngine(
         downNodes,
-        orphans.length > 0
-          ? { kind: 'takeOver', replicas: orphans.map(({ node }) => node.id) }
-          : (bringBackRemedy(downNodes) ??
+        replicasOfDownMasters.length > 0
+          ? { kind: 'takeOver', replicas: replicasOfDownMasters.map(({ node }) => node.id) }
+          : (remedyForDownNodes(downNodes) ??
               (downNodes.some(({ container }) => container)
                 ? text(
                     'Start the masters that are not responding. If one is running, a restart loses what it has not saved.',
@@ -222,24 +229,24 @@ export const lostMajority = defineRule({
 });
 
 /** A node outside the cluster that the others form: it knows no other nodes, or different ones. */
-export const notInCluster = defineRule({
+export const notInClusterRule = defineRule({
   id: 'not-in-cluster',
-  needs: ['cluster'],
-  uses: ['container', 'config'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['container', 'config'],
   summary: 'A node is not part of the cluster that the others form',
   severities: ['error'],
   repairs: ['reintroduceNodes'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const { members, nonMembers: outsiders } = clusterMembershipOf(snapshot);
     if (
       outsiders.length > 0 &&
       snapshot.origin !== 'created' &&
-      isNeverCreated(sortedClusterMembersIn(snapshot))
+      isClusterUnformed(sortedClusterMembersIn(snapshot))
     )
       return [];
     const memberIds = new Set(members.map((m) => m.view.myId));
-    return outsiders.map(({ node, view, self }): MatchDraft => {
+    return outsiders.map(({ node, view, self }): RuleMatchDraft => {
       const otherPeers = view.peers.filter((p) => p.id !== view.myId);
       const knowsNoPeers = otherPeers.length === 0;
       // If several nodes are new or silent, any of them may be the one that had the lost slots.
@@ -247,7 +254,7 @@ export const notInCluster = defineRule({
         outsiders.length === 1 &&
         snapshot.nodes.every((one) => !hasContainerOrPod(one) || 'server' in one.answer);
       const formerMaster =
-        knowsNoPeers && self.slots.length === 0 ? findIrreplaceableMaster(members) : undefined;
+        knowsNoPeers && self.slots.length === 0 ? findLostMasterWithoutReplica(members) : undefined;
       if (formerMaster) return matchLostIdentity(node, formerMaster, members, isOnlyCandidate);
       const isInOtherCluster = otherPeers.length > 0 && !otherPeers.some((p) => memberIds.has(p.id));
       return {
@@ -261,11 +268,11 @@ export const notInCluster = defineRule({
         ),
         nodes: [node.id],
         evidence: [
-          evidenceLine(node, `cluster_known_nodes:${view.peers.length}`),
+          quotedEvidenceLine(node, `cluster_known_nodes:${view.peers.length}`),
           knowsNoPeers &&
             settingValueOf(node, 'cluster-config-file') !== undefined &&
-            settingLine(node, 'cluster-config-file'),
-          ...otherPeers.slice(0, 3).map((p) => peerLine(node, p)),
+            settingEvidenceLine(node, 'cluster-config-file'),
+          ...otherPeers.slice(0, 3).map((p) => peerEvidenceLine(node, p)),
         ],
         explains: self.slots.length > 0 && !isInOtherCluster ? ['unassigned-slots', 'refuses-all'] : [],
         remedy:
@@ -278,7 +285,7 @@ export const notInCluster = defineRule({
 });
 
 /** A master without replicas at whose address the members have found a node with another id. */
-const findIrreplaceableMaster = (members: readonly ClusterMember[]): ClusterPeer | undefined =>
+const findLostMasterWithoutReplica = (members: readonly ClusterMember[]): ClusterPeer | undefined =>
   members[0]?.view.peers.find(
     ({ id, flags, slots }) =>
       flags.includes('noaddr') &&
@@ -292,7 +299,7 @@ const matchLostIdentity = (
   formerMaster: ClusterPeer,
   members: readonly ClusterMember[],
   isOnlyCandidate: boolean,
-): MatchDraft => ({
+): RuleMatchDraft => ({
   what: !isOnlyCandidate
     ? text(
         '{0} is in no cluster, and no running node has the nodes.conf of the master of slots {1}',
@@ -309,13 +316,13 @@ const matchLostIdentity = (
   ),
   nodes: [node.id],
   evidence: [
-    evidenceLine(node, 'cluster_known_nodes:1'),
-    ...peerLinesAbout(formerMaster.id, members).slice(0, 3),
+    quotedEvidenceLine(node, 'cluster_known_nodes:1'),
+    ...peerEvidenceLinesAbout(formerMaster.id, members).slice(0, 3),
   ],
   explains: ['owner-away', 'refuses-all', 'lost-majority'],
   remedy: text(
     'Start the node with its old volume. If that volume no longer exists, the node’s keys are lost. In that case, run “CLUSTER FORGET {0}” on the other nodes, then use {1}.',
     formerMaster.id,
-    userAction('repair'),
+    userActionTitle('repair'),
   ),
 });

@@ -1,6 +1,11 @@
-import { supports } from '../../../core/model/images/server-capabilities';
+import { serverSupports } from '../../../core/model/images/server-capabilities';
 import { joinNames } from '../../../core/model/node-names';
-import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  remedyForDownNodes,
+} from '../../../core/model/rules/rule';
 import { countSlots, formatSlots, includesSlot, slotRangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -11,37 +16,41 @@ import {
   claimOfSlot,
   clusterMembersIn,
   hasMasterFlag,
-  type ListedMaster,
-  listedMasters,
-  peerLine,
-  peerLinesAbout,
+  type ListedSlotOwner,
+  liveSlotOwnersIn,
+  peerEvidenceLine,
+  peerEvidenceLinesAbout,
   slotClaims,
-  slotsWhere,
+  slotsWhereClaim,
   unownedSlots,
   viewSignatureOf,
 } from '../../cluster-views';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
-import { withholdIfMasterUnseen } from '../out-of-sight';
-import { findLostElectorate, isPeerGone, mayServeOthers } from './cluster-membership';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
+import { withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
+import {
+  findLostMasterMajority,
+  hasPeerNoContainerOrPod,
+  maySilentMasterBeAlive,
+} from './cluster-membership';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
-export const slotOwnerDown = defineRule({
+export const slotOwnerDownRule = defineRule({
   id: 'owner-away',
-  needs: ['cluster'],
-  uses: ['container'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['container'],
   summary: 'Slots are not served, because their master is not responding',
   severities: ['error'],
   repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
-    if (findLostElectorate(snapshot)) return [];
+    if (findLostMasterMajority(snapshot)) return [];
     const respondingIds = new Set(members.map((m) => m.view.myId));
     const downOwners = members.flatMap(({ view }) =>
       view.peers.filter((peer) => peer.slots.length > 0 && !respondingIds.has(peer.id)),
     );
     return distinctBy(downOwners, ({ id }) => id)
-      .filter((peer) => !mayServeOthers(peer, snapshot))
+      .filter((peer) => !maySilentMasterBeAlive(peer, snapshot))
       .map((peer) => matchDownOwner(snapshot, members, peer));
   },
 });
@@ -50,7 +59,7 @@ function matchDownOwner(
   snapshot: TopologySnapshot,
   members: readonly ClusterMember[],
   peer: ClusterPeer,
-): MatchDraft {
+): RuleMatchDraft {
   const node = findNodeAt(snapshot, peer.ip, peer.port);
   const name = node?.name ?? `${peer.ip}:${peer.port}`;
   const replicas = members.filter((m) => m.self.masterId === peer.id);
@@ -59,8 +68,8 @@ function matchDownOwner(
     what: text('Slots {0} are not served: their master {1} is not responding', formatSlots(peer.slots), name),
     why: text('Keys in these slots cannot be read or written.'),
     nodes: node ? [node.id] : [],
-    evidence: peerLinesAbout(peer.id, members).slice(0, 6),
-    ...withholdIfMasterUnseen([node], remedyForDownOwner(node, replicas), snapshot),
+    evidence: peerEvidenceLinesAbout(peer.id, members).slice(0, 6),
+    ...withholdRepairIfMasterOutsideEngine([node], remedyForDownOwner(node, replicas), snapshot),
     explains: ['refuses-all'],
   };
 }
@@ -68,10 +77,10 @@ function matchDownOwner(
 function remedyForDownOwner(
   node: NodeSnapshot | undefined,
   replicas: readonly ClusterMember[],
-): MatchDraft['remedy'] {
+): RuleMatchDraft['remedy'] {
   if (replicas.length > 0) return { kind: 'takeOver', replicas: replicas.map((r) => r.node.id) };
   return (
-    bringBackRemedy(node ? [node] : []) ??
+    remedyForDownNodes(node ? [node] : []) ??
     text(
       'It has no replica that could take over. Restart the node if it is down, or else tell the others its current address with CLUSTER MEET.',
     )
@@ -79,25 +88,25 @@ function remedyForDownOwner(
 }
 
 /** With cluster-require-full-coverage, a single unserved slot makes the cluster reject every command. */
-export const refusesAll = defineRule({
+export const clusterRejectsAllCommandsRule = defineRule({
   id: 'refuses-all',
-  needs: ['cluster', 'config'],
+  requiredInputs: ['cluster', 'config'],
   summary: 'All commands are rejected because some slots are not served',
   severities: ['error'],
   repairs: ['allowPartialCoverage'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const downMembers = clusterMembersIn(snapshot).filter(
       (m) => m.view.state === 'fail' && m.node.evidence?.config?.requireFullCoverage === true,
     );
     const claims = slotClaims(snapshot);
-    const servedSlots = slotsWhere(claims, ({ claimants }) => claimants.length > 0);
-    const unservedSlots = slotsWhere(claims, ({ claimants }) => claimants.length === 0);
+    const servedSlots = slotsWhereClaim(claims, ({ claimants }) => claimants.length > 0);
+    const unservedSlots = slotsWhereClaim(claims, ({ claimants }) => claimants.length === 0);
     if (
       downMembers.length === 0 ||
       servedSlots.length === 0 ||
       unservedSlots.length === 0 ||
-      findLostElectorate(snapshot)
+      findLostMasterMajority(snapshot)
     )
       return [];
     const nodes = downMembers.map((m) => m.node);
@@ -107,46 +116,46 @@ export const refusesAll = defineRule({
       why: text(
         'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
       ),
-      nodes: idsOf(nodes),
-      evidence: quoteFirstFew(nodes, (n) =>
-        evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes'),
+      nodes: nodeIdsOf(nodes),
+      evidence: evidenceOfFirstFew(nodes, (n) =>
+        quotedEvidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes'),
       ),
-      remedy: { kind: 'allowPartialCoverage', nodes: idsOf(nodes) },
+      remedy: { kind: 'allowPartialCoverage', nodes: nodeIdsOf(nodes) },
     };
   },
 });
 
-export const twoOwners = defineRule({
+export const twoSlotOwnersRule = defineRule({
   id: 'two-owners',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Slots have two owners',
   severities: ['error'],
   repairs: ['agreeOnSlots'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const claims = slotClaims(snapshot);
-    const slots = slotsWhere(claims, ({ claimants }) => claimants.length > 1);
+    const slots = slotsWhereClaim(claims, ({ claimants }) => claimants.length > 1);
     if (slots.length === 0) return [];
-    const rivals = new Set(slots.flatMap(([first]) => claimOfSlot(claims, first)?.claimants ?? []));
+    const rivalOwners = new Set(slots.flatMap(([first]) => claimOfSlot(claims, first)?.claimants ?? []));
     return {
       about: formatSlots(slots),
       what: text('Slots {0} have two owners', formatSlots(slots)),
       why: text('Both owners accept writes for these slots, so the same key may have two different values.'),
-      nodes: [...rivals].map((m) => m.node.id),
-      evidence: [...rivals].map((m) => peerLine(m.node, m.self)),
+      nodes: [...rivalOwners].map((m) => m.node.id),
+      evidence: [...rivalOwners].map((m) => peerEvidenceLine(m.node, m.self)),
       remedy: { kind: 'agreeOnSlots', slots },
     };
   },
 });
 
 /** Slots that no node serves although all masters answer. */
-export const unassignedSlots = defineRule({
+export const unassignedSlotsRule = defineRule({
   id: 'unassigned-slots',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Slots are unassigned',
   severities: ['error'],
   repairs: ['coverSlots'],
-  afterMs: 3000,
+  reportAfterMs: 3000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
     const slots = unownedSlots(snapshot);
@@ -154,7 +163,7 @@ export const unassignedSlots = defineRule({
     const strayKeyLines = snapshot.nodes.flatMap((node) =>
       (node.evidence?.strayKeys ?? [])
         .filter(({ slot }) => includesSlot(slots, slot))
-        .map(({ slot, keys }) => observationLine(node, `keys in slot ${slot}: ${keys}`)),
+        .map(({ slot, keys }) => inferredEvidenceLine(node, `keys in slot ${slot}: ${keys}`)),
     );
     const count = countSlots(slots);
     return {
@@ -166,8 +175,8 @@ export const unassignedSlots = defineRule({
       why: text('Keys in these slots cannot be read or written.'),
       nodes: [],
       evidence: [
-        ...quoteFirstFew(members, (m) =>
-          evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`),
+        ...evidenceOfFirstFew(members, (m) =>
+          quotedEvidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`),
         ),
         ...strayKeyLines.slice(0, 6),
       ],
@@ -178,13 +187,13 @@ export const unassignedSlots = defineRule({
 });
 
 /** Nodes whose view of slot ownership differs from that of the majority ("Nodes don't agree about configuration"). */
-export const viewsDiffer = defineRule({
+export const slotViewsDifferRule = defineRule({
   id: 'views-differ',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Nodes disagree about the owner of slots',
   severities: ['error'],
   repairs: ['agreeOnSlots'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const members = clusterMembersIn(snapshot);
     const groups = groupBy(members, ({ view }) => viewSignatureOf(view));
@@ -201,18 +210,18 @@ export const viewsDiffer = defineRule({
         new Set(ownersPerMember.map((owners) => owners[slot])).size > 1,
     );
     if (slots.length === 0) return [];
-    const differing = minorities.flat().map((m) => m.node);
+    const disagreeingNodes = minorities.flat().map((m) => m.node);
     return {
-      about: `${joinNames(differing)} ${formatSlots(slots)}`,
+      about: `${joinNames(disagreeingNodes)} ${formatSlots(slots)}`,
       what: text(
         '{0} and the other nodes disagree about the owner of slots {1}',
-        joinNames(differing),
+        joinNames(disagreeingNodes),
         formatSlots(slots),
       ),
       why: text('Clients are redirected back and forth, or to a node that does not own the slot.'),
-      nodes: idsOf(differing),
-      evidence: quoteFirstFew([...majority.slice(0, 1), ...minorities.flat()], (m) =>
-        observationLine(m.node, ownerLine(m, slots[0]?.[0])),
+      nodes: nodeIdsOf(disagreeingNodes),
+      evidence: evidenceOfFirstFew([...majority.slice(0, 1), ...minorities.flat()], (m) =>
+        inferredEvidenceLine(m.node, ownerLine(m, slots[0]?.[0])),
       ),
       remedy: { kind: 'agreeOnSlots', slots },
     };
@@ -233,7 +242,7 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
 }
 
 /** Masters with slots and the number of their replicas, stopped ones included. */
-function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
+function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedSlotOwner & { replicas: number })[] {
   const selfEntries = new Map(clusterMembersIn(snapshot).map(({ self }) => [self.id, self]));
   // An old master that returns follows the new one at once, but its peers hear of that only with its next ping.
   const masterIdOf = (peer: ClusterPeer): string | undefined =>
@@ -241,8 +250,11 @@ function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedMaster & { r
   // A pod that does not answer may be that replica, at a new address.
   const allAnswer = snapshot.nodes.every(({ answer }) => answer.kind === 'data');
   const hasLostPod = (peer: ClusterPeer): boolean =>
-    snapshot.origin === 'kubernetes' && allAnswer && !peer.linkConnected && isPeerGone(peer, snapshot);
-  return listedMasters(snapshot).map((master) => ({
+    snapshot.origin === 'kubernetes' &&
+    allAnswer &&
+    !peer.linkConnected &&
+    hasPeerNoContainerOrPod(peer, snapshot);
+  return liveSlotOwnersIn(snapshot).map((master) => ({
     ...master,
     // A replica that has failed still counts, since it is reported as a node that is down. A replica whose pod is gone
     // does not count.
@@ -253,14 +265,14 @@ function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedMaster & { r
 }
 
 /** A master without a replica, if replicas were planned or other masters have one. Stopped replicas count. */
-export const masterWithoutReplica = defineRule({
+export const masterWithoutReplicaRule = defineRule({
   id: 'bare-master',
-  needs: ['cluster'],
-  uses: ['container'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['container'],
   summary: 'A master has no replica',
   severities: ['warning', 'info'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const counts = countReplicasPerMaster(snapshot);
     const areReplicasExpected =
@@ -272,17 +284,19 @@ export const masterWithoutReplica = defineRule({
       .map(({ node, reporter }) => ({
         node,
         by: reporter,
-        absent: findFutureReplicas(snapshot, node, reporter.view),
+        absentReplicas: findFutureReplicas(snapshot, node, reporter.view),
       }))
-      .filter(({ absent }) => !absent.some(({ container }) => container?.machineIsAway))
-      .map(({ node, by, absent }) => ({
+      .filter(({ absentReplicas }) => !absentReplicas.some(({ container }) => container?.machineIsAway))
+      .map(({ node, by, absentReplicas }) => ({
         ...(hasNoReplicaByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
         why: text('If it fails, no replica can take over, and its slots are not served.'),
         nodes: [node.id],
-        evidence: [observationLine(by.node, `lists no replica of ${node.name}`)],
+        evidence: [inferredEvidenceLine(by.node, `lists no replica of ${node.name}`)],
         remedy:
-          bringBackRemedy(absent) ?? adviseWaitingForPods(snapshot, by.view) ?? attachReplicaRepair(node),
+          remedyForDownNodes(absentReplicas) ??
+          adviseWaitingForPods(snapshot, by.view) ??
+          attachReplicaRepair(node),
       }));
   },
 });
@@ -312,13 +326,13 @@ const findFutureReplicas = (
     .filter((n) => snapshot.origin === 'discovered' || n.shard === master.shard);
 
 /** Replicas that could be distributed better. Masters without any have their own finding. */
-export const unevenReplicas = defineRule({
+export const unevenReplicasRule = defineRule({
   id: 'uneven-replicas',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Replicas are distributed unevenly over the masters',
   severities: ['info'],
   repairs: ['spreadReplicas'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const counts = countReplicasPerMaster(snapshot);
     const replicaCounts = counts.map((c) => c.replicas);
@@ -331,40 +345,40 @@ export const unevenReplicas = defineRule({
       why: text('Masters with few replicas are at the greatest risk.'),
       nodes: [],
       evidence: counts.map(({ node, reporter, replicas }) =>
-        observationLine(reporter.node, `replicas of ${node.name} that it lists: ${replicas}`),
+        inferredEvidenceLine(reporter.node, `replicas of ${node.name} that it lists: ${replicas}`),
       ),
       remedy: { kind: 'spreadReplicas' },
     };
   },
 });
 
-export const unreachableRedirection = defineRule({
+export const unreachableRedirectionRule = defineRule({
   id: 'unreachable-redirection',
-  needs: ['cluster', 'container', 'config'],
+  requiredInputs: ['cluster', 'container', 'config'],
   summary: 'Clients on this machine are redirected to addresses that they cannot reach',
   severities: ['info'],
   repairs: ['publishPort'],
   find: (snapshot) => {
-    const unreachable = clusterMembersIn(snapshot).filter(({ node }) => {
+    const unreachableMembers = clusterMembersIn(snapshot).filter(({ node }) => {
       const { addressReachable, config } = node.evidence ?? {};
       const announcedAddress =
         config && (config.announceIp || config.announceHostname || config.announceClientIp);
       return addressReachable === false && announcedAddress === '';
     });
-    if (unreachable.length === 0) return [];
-    const nodes = unreachable.map((m) => m.node);
+    if (unreachableMembers.length === 0) return [];
+    const nodes = unreachableMembers.map((m) => m.node);
     return {
       about: 'cluster',
       what: text('Clients on this machine are redirected to addresses that they cannot reach'),
       why: text(
         'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
       ),
-      nodes: idsOf(nodes),
-      evidence: quoteFirstFew(unreachable, (m) =>
-        observationLine(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
+      nodes: nodeIdsOf(nodes),
+      evidence: evidenceOfFirstFew(unreachableMembers, (m) =>
+        inferredEvidenceLine(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
       ),
-      remedy: canBePublished(snapshot)
-        ? { kind: 'publishPort', nodes: idsOf(nodes) }
+      remedy: canPublishAllNodes(snapshot)
+        ? { kind: 'publishPort', nodes: nodeIdsOf(nodes) }
         : text(
             'Run the client in a container on the same network, use an address map, or let the nodes announce a host name that is reachable from here.',
           ),
@@ -373,7 +387,7 @@ export const unreachableRedirection = defineRule({
 });
 
 /** Whether every node can publish the port number it announces on this machine, and can announce a host name. */
-function canBePublished({ nodes }: TopologySnapshot): boolean {
+function canPublishAllNodes({ nodes }: TopologySnapshot): boolean {
   const ports = new Set(nodes.map((n) => n.port));
   return ports.size === nodes.length && nodes.every(canAnnounceHostname);
 }
@@ -381,5 +395,5 @@ function canBePublished({ nodes }: TopologySnapshot): boolean {
 function canAnnounceHostname({ answer, container, port, evidence }: NodeSnapshot): boolean {
   if (answer.kind !== 'data' || evidence?.engineIsAway !== false) return false;
   const isPortUnmapped = container?.publishedPort === undefined || container?.publishedPort === port;
-  return isPortUnmapped && supports(answer.server, 'clusterAnnounceHostname');
+  return isPortUnmapped && serverSupports(answer.server, 'clusterAnnounceHostname');
 }

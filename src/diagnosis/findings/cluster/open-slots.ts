@@ -1,7 +1,7 @@
 // Rules for the leftovers of a slot migration: open slots, and keys on a master that does not own them.
 
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
-import { type EvidenceLine, evidenceLine, observationLine } from '../../../core/model/rules/rule';
+import { type EvidenceLine, inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { formatSlots, toSlotRanges } from '../../../core/model/slot-ranges';
 import { strandedKeysOn } from '../../../core/model/slots/stranded-keys';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -14,7 +14,7 @@ import {
   slotClaims,
   unownedSlots,
 } from '../../cluster-views';
-import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
+import { defineRule, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
@@ -22,11 +22,11 @@ import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
  */
 export const openSlotsRule = defineRule({
   id: 'open-slots',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'A slot migration was started but not completed',
   severities: ['error', 'warning'],
   repairs: ['closeSlots'],
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
     const similarSlots = groupBy(findOpenSlots(snapshot), (openSlot) =>
       [
@@ -34,14 +34,14 @@ export const openSlotsRule = defineRule({
         ...[...openSlot.migrating, ...openSlot.importing].map((m) => m.node.id),
       ].join(' '),
     );
-    return similarSlots.map((openSlot) => matchOpenSlots(openSlot, snapshot));
+    return similarSlots.map((slotGroup) => matchOpenSlots(slotGroup, snapshot));
   },
 });
 
 function matchOpenSlots(
   similarSlots: readonly [OpenSlotParticipants, ...OpenSlotParticipants[]],
   snapshot: TopologySnapshot,
-): MatchDraft {
+): RuleMatchDraft {
   const [first] = similarSlots;
   const slots = similarSlots.map((o) => o.slot);
   const ranges = formatSlots(toSlotRanges(slots));
@@ -73,11 +73,11 @@ function matchOpenSlots(
 }
 
 function openSlotLines({ node, view }: ClusterMember, { slot }: OpenSlotParticipants): EvidenceLine[] {
-  const keys = keyCountInSlot(node, slot);
+  const keyCount = keyCountInSlot(node, slot);
   const openEntries = view.open.filter((o) => o.slot === slot);
   return openEntries.flatMap(({ kind, peerId }) => [
-    evidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
-    ...(keys === undefined ? [] : [observationLine(node, `keys in slot ${slot}: ${keys}`)]),
+    quotedEvidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
+    ...(keyCount === undefined ? [] : [inferredEvidenceLine(node, `keys in slot ${slot}: ${keyCount}`)]),
   ]);
 }
 
@@ -162,16 +162,16 @@ function describeOpenSlots(openSlot: OpenSlotParticipants, ranges: string): Text
 
 export const strandedKeysRule = defineRule({
   id: 'stranded-keys',
-  needs: ['cluster', 'keys'],
+  requiredInputs: ['cluster', 'keys'],
   summary: 'A master has keys in slots that it does not own',
   severities: ['error'],
   repairs: ['returnKeys'],
-  afterMs: 5000,
-  find: onEachOf(clusterMembersIn, ({ node }, snapshot) => {
-    const stranded = strandedKeysOn(node);
+  reportAfterMs: 5000,
+  find: matchEachNodeOf(clusterMembersIn, ({ node }, snapshot) => {
+    const strandedKeys = strandedKeysOn(node);
     // Hidden keys may be those of the unassigned slots, which have a finding of their own.
-    if (!stranded || (!stranded.slots && unownedSlots(snapshot).length > 0)) return undefined;
-    const { keys, slots } = stranded;
+    if (!strandedKeys || (!strandedKeys.slots && unownedSlots(snapshot).length > 0)) return undefined;
+    const { keys, slots } = strandedKeys;
     const ranges = slots && formatSlots(toSlotRanges(slots.map(({ slot }) => slot)));
     return {
       what: ranges
@@ -181,8 +181,8 @@ export const strandedKeysRule = defineRule({
         'Clients are sent to the owner of a slot, so they do not find these keys. Valkey and newer versions of Redis delete them when the master restarts, and Valkey 9 also at a failover.',
       ),
       evidence: slots
-        ? slots.slice(0, 6).map((one) => observationLine(node, `keys in slot ${one.slot}: ${one.keys}`))
-        : [observationLine(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
+        ? slots.slice(0, 6).map((one) => inferredEvidenceLine(node, `keys in slot ${one.slot}: ${one.keys}`))
+        : [inferredEvidenceLine(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
       remedy: { kind: 'returnKeys', node: node.id },
     };
   }),

@@ -1,9 +1,14 @@
 import { formatBytes } from '../../../core/model/format';
-import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
 import type { ModulesEvidence } from '../../../core/model/observed/evidence/engine';
-import { evidenceLine, idsOf, observationLine, reconnectRemedy } from '../../../core/model/rules/rule';
-import { symptomsOfAbsence, symptomsOfExit } from '../../../core/model/rules/symptoms';
+import {
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  reconnectRemedy,
+} from '../../../core/model/rules/rule';
+import { symptomsOfExit, symptomsOfUnresponsiveNodes } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
@@ -13,17 +18,17 @@ import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/server-conf
 import { HOST_NETWORK, networksOf } from '../../networks';
 import { withRecreationWarning } from '../../restart-advice';
 import {
-  combineMatches,
+  combineIntoOneMatch,
   defineRule,
-  type MatchDraft,
-  onEachNode,
-  onNodesWhere,
-  quoteFirstFew,
+  evidenceOfFirstFew,
+  matchEachNode,
+  matchNodesWhere,
+  type RuleMatchDraft,
 } from '../define-rule';
 
-export const cutOffFromNetwork = defineRule({
+export const cutOffFromNetworkRule = defineRule({
   id: 'cut-off',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A running node is connected to no network',
   severities: ['error'],
   repairs: ['joinNetwork'],
@@ -37,49 +42,49 @@ export const cutOffFromNetwork = defineRule({
             : text(
                 '{0} nodes are cut off from their network: {1}',
                 cutOffNodes.length,
-                joinFirstNames(cutOffNodes),
+                joinFirstThreeNames(cutOffNodes),
               ),
         why: text('A node that is cut off keeps running, but neither clients nor other nodes can reach it.'),
-        nodes: idsOf(cutOffNodes),
-        evidence: quoteFirstFew(cutOffNodes, (node) =>
-          observationLine(node, `${requireContainer(node).status}; networks: -`),
+        nodes: nodeIdsOf(cutOffNodes),
+        evidence: evidenceOfFirstFew(cutOffNodes, (node) =>
+          inferredEvidenceLine(node, `${requireContainer(node).status}; networks: -`),
         ),
         remedy: reconnectRemedy(cutOffNodes, network),
-        explains: symptomsOfAbsence(cutOffNodes, snapshot),
+        explains: symptomsOfUnresponsiveNodes(cutOffNodes, snapshot),
       };
     }),
 });
 
 /** Certificates that have expired or soon will. The repair renews all of them, because they were issued together. */
-export const expiringCertificate = defineRule({
+export const expiringCertificateRule = defineRule({
   id: 'ending-certificate',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
   severities: ['error', 'info'],
   repairs: ['renewCertificates'],
   find: ({ nodes }) => {
     const nodesWithCertificate = nodes.filter((node) => node.evidence?.certificate);
-    const expiring = nodesWithCertificate.filter(
+    const expiringNodes = nodesWithCertificate.filter(
       (node) => remainingValidityMs(node) < CERTIFICATE_EXPIRY_THRESHOLD_MS,
     );
-    if (expiring.length === 0) return [];
-    const expired = expiring.filter((node) => remainingValidityMs(node) <= 0);
-    const names = joinNames(expired.length > 0 ? expired : expiring);
+    if (expiringNodes.length === 0) return [];
+    const expiredNodes = expiringNodes.filter((node) => remainingValidityMs(node) <= 0);
+    const names = joinNames(expiredNodes.length > 0 ? expiredNodes : expiringNodes);
     return {
       about: 'certificates',
-      severity: expired.length > 0 ? 'error' : 'info',
+      severity: expiredNodes.length > 0 ? 'error' : 'info',
       what:
-        expired.length > 0
+        expiredNodes.length > 0
           ? text('The certificates of these nodes have expired: {0}', names)
           : text('The certificates of these nodes expire within a month: {0}', names),
       why: text(
         'Clients, replicas and other nodes refuse to connect to a node whose certificate has expired.',
       ),
-      nodes: idsOf(expiring),
-      evidence: expiring.map((node) =>
-        observationLine(node, `notAfter=${new Date(certificateExpiryOf(node)).toISOString()}`),
+      nodes: nodeIdsOf(expiringNodes),
+      evidence: expiringNodes.map((node) =>
+        inferredEvidenceLine(node, `notAfter=${new Date(certificateExpiryOf(node)).toISOString()}`),
       ),
-      remedy: { kind: 'renewCertificates', nodes: idsOf(nodesWithCertificate) },
+      remedy: { kind: 'renewCertificates', nodes: nodeIdsOf(nodesWithCertificate) },
     };
   },
 });
@@ -97,23 +102,28 @@ const remainingValidityMs = (node: NodeSnapshot): number =>
  * A node whose certificate does not cover all its current addresses, because it was moved or joined another network.
  * Only the address on the topology's network is a warning, because servers and applications use that one.
  */
-export const certificateMissesAddress = defineRule({
+export const certificateMissesAddressRule = defineRule({
   id: 'foreign-certificate',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A TLS certificate does not cover the current address of its node',
   severities: ['warning', 'info'],
   repairs: ['renewCertificates'],
-  find: onEachNode((node) => {
+  find: matchEachNode((node) => {
     const { certificate, container } = node.evidence ?? {};
     const { ip } = node.container ?? {};
     const currentAddresses = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
-    const missing = [...currentAddresses].filter((one) => one && !certificate?.addresses.includes(one));
-    if (!certificate || missing.length === 0) return undefined;
+    const uncoveredAddresses = [...currentAddresses].filter(
+      (one) => one && !certificate?.addresses.includes(one),
+    );
+    if (!certificate || uncoveredAddresses.length === 0) return undefined;
     return {
-      severity: missing.includes(ip) ? 'warning' : 'info',
+      severity: uncoveredAddresses.includes(ip) ? 'warning' : 'info',
       what: text('The certificate of {0} does not cover its current address', node.name),
-      why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
-      evidence: [observationLine(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
+      why: text(
+        'Clients that verify certificates refuse to connect to it at {0}.',
+        uncoveredAddresses.join(', '),
+      ),
+      evidence: [inferredEvidenceLine(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
       remedy: { kind: 'renewCertificates', nodes: [node.id] },
     };
   }),
@@ -122,13 +132,13 @@ export const certificateMissesAddress = defineRule({
 /** Share of a core that rules out waiting for disk or memory, even if others compete for the processor. */
 const MIN_BUSY_CORE_SHARE = 0.2;
 
-export const serverHangs = defineRule({
+export const serverHangsRule = defineRule({
   id: 'hanging',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A server is busy and does not respond',
   severities: ['error'],
-  afterMs: 5000,
-  find: onEachNode((node, snapshot) => {
+  reportAfterMs: 5000,
+  find: matchEachNode((node, snapshot) => {
     if (!isBusy(node)) return undefined;
     return {
       what: text('{0} hangs: it is busy and does not respond', node.name),
@@ -136,8 +146,8 @@ export const serverHangs = defineRule({
         'Its server is executing a long command or script. In a cluster, Redis 7.2 to 8.0 can also get stuck in an endless loop when failover messages arrive out of order and nodes are listed as replicas of each other.',
       ),
       evidence: [
-        evidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
-        observationLine(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
+        quotedEvidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
+        inferredEvidenceLine(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
       ],
       remedy: node.evidence?.isStartedByHand
         ? text(
@@ -146,16 +156,16 @@ export const serverHangs = defineRule({
         : text(
             'If you know what the server is working on, wait. Otherwise restart the node, which loses what it has not saved: it does not respond even to SHUTDOWN or SCRIPT KILL.',
           ),
-      explains: symptomsOfAbsence([node], snapshot),
+      explains: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
 
-export const isTimingOut = ({ container, answer }: NodeSnapshot): boolean =>
+export const isRunningButTimingOut = ({ container, answer }: NodeSnapshot): boolean =>
   container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
 
 const isBusy = (node: NodeSnapshot): boolean =>
-  isTimingOut(node) && (node.evidence?.coreShare ?? 0) >= MIN_BUSY_CORE_SHARE;
+  isRunningButTimingOut(node) && (node.evidence?.coreShare ?? 0) >= MIN_BUSY_CORE_SHARE;
 
 interface NodeWithDuplicateModules {
   readonly node: NodeSnapshot;
@@ -166,65 +176,65 @@ interface NodeWithDuplicateModules {
  * Servers whose image loads modules that their configuration file also loads (redis/redis#14178): those that have
  * exited because of it, and those that will when anything but this extension restarts them.
  */
-export const modulesTwice = defineRule({
+export const modulesLoadedTwiceRule = defineRule({
   id: 'modules-twice',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A module is configured twice, so the server exits at startup',
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'loadModulesOnce'],
   find: ({ nodes }) => {
-    const affected = nodes.flatMap((node): NodeWithDuplicateModules[] =>
+    const affectedNodes = nodes.flatMap((node): NodeWithDuplicateModules[] =>
       node.evidence?.modules ? [{ node, modules: node.evidence.modules }] : [],
     );
-    const running = affected.filter(({ node }) => node.answer.kind === 'data');
-    const exited = affected.filter(({ modules }) => modules.ended !== undefined);
+    const runningNodes = affectedNodes.filter(({ node }) => node.answer.kind === 'data');
+    const exitedNodes = affectedNodes.filter(({ modules }) => modules.ended !== undefined);
     return [
-      ...exited.map((one) => matchExitedNode(one, exited)),
-      ...(running.length > 0 ? [matchNodesThatWillExit(running)] : []),
+      ...exitedNodes.map((one) => matchExitedNode(one, exitedNodes)),
+      ...(runningNodes.length > 0 ? [matchNodesThatWillExit(runningNodes)] : []),
     ];
   },
 });
 
-const WHY_LOADED_TWICE = text(
+const MODULES_LOADED_TWICE_EXPLANATION = text(
   'The image’s entry point loads its modules at every start, and CONFIG REWRITE, which is part of every failover, also adds them to the configuration file. A server exits if it has to load a module twice. Starting or restarting a node from here removes the duplicates first; Docker does not.',
 );
 
 function matchExitedNode(
   { node, modules }: NodeWithDuplicateModules,
   allExited: readonly NodeWithDuplicateModules[],
-): MatchDraft {
+): RuleMatchDraft {
   // A container that the engine keeps restarting cannot be started, only re-created.
   const isStopped = node.container?.state === 'exited';
   return {
     severity: 'error',
     what: text('{0} exited because it had to load a module twice', node.name),
-    why: WHY_LOADED_TWICE,
+    why: MODULES_LOADED_TWICE_EXPLANATION,
     nodes: [node.id],
-    evidence: [evidenceLine(node, modules.ended ?? ''), ...moduleLines({ node, modules })],
+    evidence: [quotedEvidenceLine(node, modules.ended ?? ''), ...moduleLines({ node, modules })],
     remedy: { kind: isStopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] },
     explains: symptomsOfExit(allExited.map((one) => one.node)),
   };
 }
 
-function matchNodesThatWillExit(affected: readonly NodeWithDuplicateModules[]): MatchDraft {
-  const nodes = affected.map(({ node }) => node);
+function matchNodesThatWillExit(affectedNodes: readonly NodeWithDuplicateModules[]): RuleMatchDraft {
+  const nodes = affectedNodes.map(({ node }) => node);
   return {
     severity: 'warning',
     what: text('These nodes will not start again when Docker restarts them: {0}', joinNames(nodes)),
-    why: WHY_LOADED_TWICE,
-    nodes: idsOf(nodes),
-    evidence: affected.flatMap(moduleLines),
-    remedy: { kind: 'loadModulesOnce', nodes: idsOf(nodes) },
+    why: MODULES_LOADED_TWICE_EXPLANATION,
+    nodes: nodeIdsOf(nodes),
+    evidence: affectedNodes.flatMap(moduleLines),
+    remedy: { kind: 'loadModulesOnce', nodes: nodeIdsOf(nodes) },
   };
 }
 
 const moduleLines = ({ node, modules }: NodeWithDuplicateModules) =>
-  modules.lines.map((line) => evidenceLine(node, `${modules.configFile}: ${line}`));
+  modules.lines.map((line) => quotedEvidenceLine(node, `${modules.configFile}: ${line}`));
 
 /** A data node that stores its data in the container itself, where it is lost with the container. */
-export const noVolume = defineRule({
+export const noVolumeRule = defineRule({
   id: 'no-volume',
-  needs: ['container', 'config'],
+  requiredInputs: ['container', 'config'],
   summary: 'A node stores its data in its container, not on a volume',
   severities: ['info'],
   repairs: ['recreateWithVolume'],
@@ -235,22 +245,22 @@ export const noVolume = defineRule({
       const mounts = container.mounts.map(({ destination }) => destination);
       return mounts.some((mount) => isWithinPath(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
     });
-    return combineMatches(nodesWithoutVolume, (items) => {
+    return combineIntoOneMatch(nodesWithoutVolume, (items) => {
       const nodes = items.map(({ node }) => node);
       return {
         what:
           items.length === 1
             ? text('{0} stores its data in {1}, which is not on a volume', joinNames(nodes), items[0].dir)
-            : text('The data of {0} is not on a volume', joinFirstNames(nodes)),
+            : text('The data of {0} is not on a volume', joinFirstThreeNames(nodes)),
         why: text('When the container is removed or recreated, its data is lost.'),
-        nodes: idsOf(nodes),
+        nodes: nodeIdsOf(nodes),
         evidence: items
           .slice(0, 3)
           .flatMap(({ node, dir, mounts }) => [
-            evidenceLine(node, `dir ${dir}`),
-            observationLine(node, `mounts: ${mounts.join(', ') || '-'}`),
+            quotedEvidenceLine(node, `dir ${dir}`),
+            inferredEvidenceLine(node, `mounts: ${mounts.join(', ') || '-'}`),
           ]),
-        remedy: { kind: 'recreateWithVolume', nodes: idsOf(nodes) },
+        remedy: { kind: 'recreateWithVolume', nodes: nodeIdsOf(nodes) },
       };
     });
   },
@@ -269,13 +279,13 @@ function wasOomKilled(node: NodeSnapshot): boolean {
   );
 }
 
-export const outOfMemory = defineRule({
+export const outOfMemoryRule = defineRule({
   id: 'out-of-memory',
-  needs: ['process'],
-  uses: ['container'],
+  requiredInputs: ['process'],
+  optionalInputs: ['container'],
   summary: 'A server was killed because it ran out of memory',
   severities: ['error'],
-  find: onEachNode((node) => {
+  find: matchEachNode((node) => {
     if (!wasOomKilled(node)) return undefined;
     return {
       what: text('{0} was killed because it ran out of memory', node.name),
@@ -283,8 +293,8 @@ export const outOfMemory = defineRule({
         'Any data that the node had not written to disk is lost, and the node will run out of memory again.',
       ),
       evidence: [
-        evidenceLine(node, `OOMKilled, ${containerStatusOf(node)?.status}`),
-        observationLine(node, `memory limit ${formatBytes(processFactsOf(node)?.memoryLimit ?? 0)}`),
+        quotedEvidenceLine(node, `OOMKilled, ${containerStatusOf(node)?.status}`),
+        inferredEvidenceLine(node, `memory limit ${formatBytes(processFactsOf(node)?.memoryLimit ?? 0)}`),
       ],
       remedy: text(
         'Give the container more memory, or set maxmemory well below the container’s memory limit.',
@@ -295,42 +305,44 @@ export const outOfMemory = defineRule({
 });
 
 /** A frozen container: its clock stands still, and its connections stay open but silent. */
-export const containerPaused = defineRule({
+export const containerPausedRule = defineRule({
   id: 'paused',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A container is paused',
   severities: ['warning'],
   repairs: ['unpauseNodes'],
-  find: onNodesWhere(isPaused, (pausedNodes, snapshot) => {
+  find: matchNodesWhere(isPaused, (pausedNodes, snapshot) => {
     const pausedByUs = pausedNodes.filter(({ evidence }) => evidence?.isPausedByUs);
     return {
       what:
         pausedNodes.length === 1
           ? text('{0} is paused', joinNames(pausedNodes))
-          : text('{0} nodes are paused: {1}', pausedNodes.length, joinFirstNames(pausedNodes)),
+          : text('{0} nodes are paused: {1}', pausedNodes.length, joinFirstThreeNames(pausedNodes)),
       why:
         pausedByUs.length > 0
           ? text(
               'Topology Lab has paused {0} for the start of an old master, and has not finished. Do not unpause it with Docker: it could make the new master copy older data. The repair first makes the old master a replica.',
-              joinFirstNames(pausedByUs),
+              joinFirstThreeNames(pausedByUs),
             )
           : text(
               'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
             ),
-      evidence: quoteFirstFew(pausedNodes, (node) => evidenceLine(node, requireContainer(node).status)),
-      remedy: { kind: 'unpauseNodes', nodes: idsOf(pausedNodes) },
-      explains: symptomsOfAbsence(pausedNodes, snapshot),
+      evidence: evidenceOfFirstFew(pausedNodes, (node) =>
+        quotedEvidenceLine(node, requireContainer(node).status),
+      ),
+      remedy: { kind: 'unpauseNodes', nodes: nodeIdsOf(pausedNodes) },
+      explains: symptomsOfUnresponsiveNodes(pausedNodes, snapshot),
     };
   }),
 });
 
 /** A host port that two containers publish, so that only one of them can run. */
-export const portTaken = defineRule({
+export const portTakenRule = defineRule({
   id: 'port-taken',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Two containers need the same port of the host',
   severities: ['warning'],
-  find: onEachNode((node) => {
+  find: matchEachNode((node) => {
     const conflict = node.evidence?.container?.portTaken;
     if (!conflict) return undefined;
     const isOnHostNetwork = networksOf(node)?.includes(HOST_NETWORK);
@@ -345,7 +357,10 @@ export const portTaken = defineRule({
         : text('{0} and {1} publish the same port, {2}', node.name, conflict.by, conflict.port),
       why: text('Only one of them can run at a time.'),
       evidence: [
-        observationLine(node, `${requireContainer(node).status}; ${conflict.by}: 0.0.0.0:${conflict.port}`),
+        inferredEvidenceLine(
+          node,
+          `${requireContainer(node).status}; ${conflict.by}: 0.0.0.0:${conflict.port}`,
+        ),
       ],
       remedy: withRecreationWarning(
         isOnHostNetwork

@@ -1,33 +1,39 @@
-import { joinFirstNames } from '../../../core/model/node-names';
-import { type EvidenceLine, evidenceLine, idsOf } from '../../../core/model/rules/rule';
-import { symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { type EvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
+import { symptomsOfRefusingNodes, symptomsOfUnresponsiveNodes } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import { boundAddresses, settingLine, settingValueOf } from '../../links/link-ends';
+import { boundAddresses, settingEvidenceLine, settingValueOf } from '../../links/link-ends';
 import {
-  CRASH_MESSAGE,
-  DAMAGED_AOF_MESSAGE,
-  FATAL_MESSAGES,
-  findKnownMessage,
-  type KnownMessage,
-  UNRESOLVED_NAME_MESSAGE,
+  CRASH_EXPLANATION,
+  DAMAGED_AOF_EXPLANATION,
+  FATAL_ERROR_EXPLANATIONS,
+  findLogMessageExplanation,
+  type LogMessageExplanation,
+  UNRESOLVED_NAME_EXPLANATION,
 } from '../../logs/known-messages';
-import { adviseRestart } from '../../restart-advice';
-import { defineRule, type MatchDraft, type NodeMatchDraft, onEachNode, quoteFirstFew } from '../define-rule';
-import { adviseRunning, logCommand } from '../next-step';
-import { isNotListening, isRestarting } from '../restarting';
+import { withRestartAdvice } from '../../restart-advice';
+import {
+  defineRule,
+  evidenceOfFirstFew,
+  matchEachNode,
+  type NodeMatchDraft,
+  type RuleMatchDraft,
+} from '../define-rule';
+import { adviseRunningCommand, showLogCommandLine } from '../next-step';
+import { isInRestartLoop, isNotListening } from '../restarting';
 import { repairAofInPodRemedy } from '../servers/damaged-aof';
 
-type ExitCause = Omit<KnownMessage, 'pattern'>;
+type ExitCause = Omit<LogMessageExplanation, 'pattern'>;
 
-const DAEMONIZED: ExitCause = {
+const DAEMONIZED_EXIT_CAUSE: ExitCause = {
   cause: text('“daemonize yes” ends the container as soon as the server starts'),
   advice: text('Set “daemonize no”.'),
 };
 
-const HOSTNAMES_OFF: ExitCause = {
+const HOSTNAMES_OFF_EXIT_CAUSE: ExitCause = {
   cause: text('sentinels do not resolve host names by default'),
   advice: text(
     'Add “sentinel resolve-hostnames yes” to the configuration file (Redis 6.2 or later), or use an IP address.',
@@ -37,11 +43,11 @@ const HOSTNAMES_OFF: ExitCause = {
 /** The cause of a node's exit, according to its log and its configuration. */
 function findExitCause({ evidence }: NodeSnapshot): ExitCause | undefined {
   const { fatalLine = '', settings, container } = evidence ?? {};
-  if (container?.exitCode === 0 && settings?.daemonize === 'yes') return DAEMONIZED;
-  const knownCause = findKnownMessage(fatalLine, FATAL_MESSAGES);
+  if (container?.exitCode === 0 && settings?.daemonize === 'yes') return DAEMONIZED_EXIT_CAUSE;
+  const knownCause = findLogMessageExplanation(fatalLine, FATAL_ERROR_EXPLANATIONS);
   const areHostnamesOff = settings !== undefined && settings['sentinel resolve-hostnames'] !== 'yes';
-  return knownCause === UNRESOLVED_NAME_MESSAGE && fatalLine.includes("'sentinel ") && areHostnamesOff
-    ? HOSTNAMES_OFF
+  return knownCause === UNRESOLVED_NAME_EXPLANATION && fatalLine.includes("'sentinel ") && areHostnamesOff
+    ? HOSTNAMES_OFF_EXIT_CAUSE
     : knownCause;
 }
 
@@ -53,14 +59,14 @@ function exitLogLines(node: NodeSnapshot): EvidenceLine[] {
     settings?.[name] ? `${name} ${settings[name]}` : [],
   );
   return [...lines, ...(settingLines.length > 0 ? [settingLines.join(' … ')] : [])].map((line) =>
-    evidenceLine(node, line),
+    quotedEvidenceLine(node, line),
   );
 }
 
 const adviseReadingLog = (node: NodeSnapshot): Text =>
   node.evidence?.log
-    ? text('The end of its log shows no error with a known fix. Next, run: {0}', logCommand(node))
-    : adviseRunning(logCommand(node));
+    ? text('The end of its log shows no error with a known fix. Next, run: {0}', showLogCommandLine(node))
+    : adviseRunningCommand(showLogCommandLine(node));
 
 /** Success, and the codes for SIGINT, SIGKILL and SIGTERM. */
 const DELIBERATE_EXIT_CODES: readonly number[] = [0, 130, 137, 143];
@@ -70,14 +76,14 @@ function hasExitedAbnormally(node: NodeSnapshot): boolean {
   if ((state !== 'exited' && state !== 'created') || machineIsAway) return false;
   return (
     !DELIBERATE_EXIT_CODES.includes(node.evidence?.container?.exitCode ?? 0) ||
-    findExitCause(node) === DAEMONIZED
+    findExitCause(node) === DAEMONIZED_EXIT_CAUSE
   );
 }
 
-export const containerExited = defineRule({
+export const containerExitedRule = defineRule({
   id: 'exited',
-  needs: ['container'],
-  uses: ['log', 'config'],
+  requiredInputs: ['container'],
+  optionalInputs: ['log', 'config'],
   summary: 'A container exited by itself, or could not be started',
   severities: ['error'],
   repairs: ['startNodes'],
@@ -91,44 +97,47 @@ export const containerExited = defineRule({
 function matchExit(
   nodes: readonly [NodeSnapshot, ...NodeSnapshot[]],
   snapshot: TopologySnapshot,
-): MatchDraft {
+): RuleMatchDraft {
   const [first] = nodes;
   const { fatalLine, container, log } = first.evidence ?? {};
   const exitCause = findExitCause(first);
   const cause = exitCause?.cause ?? fatalLine;
-  const startRepair = { kind: 'startNodes', nodes: idsOf(nodes) } as const;
+  const startRepair = { kind: 'startNodes', nodes: nodeIdsOf(nodes) } as const;
   const match = {
-    nodes: idsOf(nodes),
-    evidence: [...quoteFirstFew(nodes, exitLogLines), evidenceLine(first, `ExitCode ${container?.exitCode}`)],
+    nodes: nodeIdsOf(nodes),
+    evidence: [
+      ...evidenceOfFirstFew(nodes, exitLogLines),
+      quotedEvidenceLine(first, `ExitCode ${container?.exitCode}`),
+    ],
   };
   if (cause === undefined)
     return {
       ...match,
-      what: text('{0} exited with code {1}', joinFirstNames(nodes), container?.exitCode ?? '?'),
+      what: text('{0} exited with code {1}', joinFirstThreeNames(nodes), container?.exitCode ?? '?'),
       why: log ? text('The end of the log names no cause.') : text('The log could not be read.'),
       remedy: startRepair,
     };
   return {
     ...match,
-    what: text('{0} exited: {1}', joinFirstNames(nodes), cause),
+    what: text('{0} exited: {1}', joinFirstThreeNames(nodes), cause),
     brief: text('exited: {0}', cause),
     why:
-      exitCause === CRASH_MESSAGE
-        ? CRASH_MESSAGE.advice
+      exitCause === CRASH_EXPLANATION
+        ? CRASH_EXPLANATION.advice
         : text('Until the cause is fixed, the server is likely to exit again each time it is started.'),
-    remedy: exitCause === CRASH_MESSAGE ? startRepair : (exitCause?.advice ?? adviseReadingLog(first)),
-    explains: symptomsOfAbsence(nodes, snapshot),
+    remedy: exitCause === CRASH_EXPLANATION ? startRepair : (exitCause?.advice ?? adviseReadingLog(first)),
+    explains: symptomsOfUnresponsiveNodes(nodes, snapshot),
   };
 }
 
-export const containerRestarting = defineRule({
+export const containerRestartingRule = defineRule({
   id: 'restarting',
-  needs: ['process'],
-  uses: ['container', 'log', 'config'],
+  requiredInputs: ['process'],
+  optionalInputs: ['container', 'log', 'config'],
   summary: 'A container keeps restarting',
   severities: ['error'],
-  find: onEachNode((node, snapshot) => {
-    if (!isRestarting(node)) return undefined;
+  find: matchEachNode((node, snapshot) => {
+    if (!isInRestartLoop(node)) return undefined;
     const exitCause = findExitCause(node);
     const cause = exitCause?.cause ?? node.evidence?.fatalLine;
     return {
@@ -142,46 +151,46 @@ export const containerRestarting = defineRule({
       ),
       evidence: [
         ...exitLogLines(node),
-        evidenceLine(node, containerStatusOf(node)?.status ?? ''),
-        evidenceLine(node, `RestartCount ${processFactsOf(node)?.restartCount ?? '?'}`),
+        quotedEvidenceLine(node, containerStatusOf(node)?.status ?? ''),
+        quotedEvidenceLine(node, `RestartCount ${processFactsOf(node)?.restartCount ?? '?'}`),
       ],
-      ...((exitCause === DAMAGED_AOF_MESSAGE && repairAofInPodRemedy(node, snapshot)) || {
+      ...((exitCause === DAMAGED_AOF_EXPLANATION && repairAofInPodRemedy(node, snapshot)) || {
         remedy: exitCause?.advice ?? adviseReadingLog(node),
       }),
-      explains: symptomsOfAbsence([node], snapshot),
+      explains: symptomsOfUnresponsiveNodes([node], snapshot),
     };
   }),
 });
 
 /** A start script that is still waiting for something, or that outlived its server. */
-export const notListening = defineRule({
+export const serverNotListeningRule = defineRule({
   id: 'not-listening',
-  needs: ['process', 'log'],
-  uses: ['container', 'config'],
+  requiredInputs: ['process', 'log'],
+  optionalInputs: ['container', 'config'],
   summary: 'A container is running, but its server is not',
   severities: ['error'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   settleMs: 3000,
-  find: onEachNode((node, snapshot) => {
-    const settingsMatch = matchClosedBySettings(node, snapshot);
+  find: matchEachNode((node, snapshot) => {
+    const settingsMatch = matchNoIpv4Listener(node, snapshot);
     if (settingsMatch) return settingsMatch;
     const lastEntry = node.evidence?.log?.at(-1);
     const line = node.evidence?.fatalLine ?? (lastEntry?.at === undefined ? lastEntry?.message : undefined);
     if (node.pod && node.pod.state !== 'running') return undefined;
-    if (line === undefined || !isNotListening(node.answer) || isRestarting(node)) return undefined;
+    if (line === undefined || !isNotListening(node.answer) || isInRestartLoop(node)) return undefined;
     const exitCause = findExitCause(node);
     return {
       what: text('{0} accepts no connections: {1}', node.name, exitCause?.cause ?? line),
       why: text('Its container is running, but its log does not show a running server.'),
       evidence: exitLogLines(node),
       remedy: exitCause?.advice ?? adviseReadingLog(node),
-      explains: [...symptomsOfAbsence([node], snapshot), { rules: ['server-down'], on: [node.id] }],
+      explains: [...symptomsOfUnresponsiveNodes([node], snapshot), { rules: ['server-down'], on: [node.id] }],
     };
   }),
 });
 
 /** A server that runs, but has no IPv4 listener. */
-function matchClosedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): NodeMatchDraft | undefined {
+function matchNoIpv4Listener(node: NodeSnapshot, snapshot: TopologySnapshot): NodeMatchDraft | undefined {
   if (!isNotListening(node.answer) || node.evidence?.fatalLine !== undefined) return undefined;
   const bindAddresses = boundAddresses(node);
   const hasNoPort = node.evidence?.settings?.port === '0' && !settingValueOf(node, 'tls-port');
@@ -192,16 +201,16 @@ function matchClosedBySettings(node: NodeSnapshot, snapshot: TopologySnapshot): 
       ? text('{0} has “port 0” and no tls-port', node.name)
       : text('{0} does not listen on {1} (bind {2})', node.name, 'IPv4', bindAddresses.join(' ')),
     why: text('Clients and other nodes cannot connect to its address.'),
-    evidence: [settingLine(node, hasNoPort ? 'port' : 'bind')],
-    remedy: adviseRestart(
+    evidence: [settingEvidenceLine(node, hasNoPort ? 'port' : 'bind')],
+    remedy: withRestartAdvice(
       hasNoPort
         ? text('Set port or tls-port.')
         : text('Add {0} to the bind line of {1}.', node.container?.ip ?? '127.0.0.1', node.name),
       [node],
     ),
     explains: [
-      ...symptomsOfAbsence([node], snapshot),
-      ...symptomsOfRefusal([node], snapshot),
+      ...symptomsOfUnresponsiveNodes([node], snapshot),
+      ...symptomsOfRefusingNodes([node], snapshot),
       { rules: ['bus-unreachable'], on: [node.id] },
     ],
   };

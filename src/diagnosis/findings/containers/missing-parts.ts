@@ -1,11 +1,11 @@
-import { describeMissing } from '../../../core/model/health/describe-missing';
+import { describeMissingParts } from '../../../core/model/health/describe-missing';
 import { shellCommandLine } from '../../../core/model/quoting';
-import { type FindingRule, observationLine } from '../../../core/model/rules/rule';
+import { type FindingRule, inferredEvidenceLine } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
-import { userAction } from '../../../core/model/user-actions';
-import { labCommandLine, shellAccessOf } from '../../repair-plans/manual-steps';
-import { defineRule, quoteFirstFew } from '../define-rule';
+import { userActionTitle } from '../../../core/model/user-actions';
+import { shellAccessOf, topologyLabCommandLine } from '../../repair-plans/manual-steps';
+import { defineRule, evidenceOfFirstFew } from '../define-rule';
 
 /**
  * The rules that fire when the other nodes look for a removed node. Their own repairs would give that node up, with its
@@ -36,27 +36,27 @@ const MISSING_NODE_SYMPTOMS: readonly RuleId[] = [
   'link-wrong-port',
 ];
 
-const partsRemoved = defineRule({
+const resourcesRemovedRule = defineRule({
   id: 'parts-removed',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Containers or the network were removed, but the volumes are still there',
   severities: ['error', 'warning'],
   repairs: ['rebuild'],
   // While a node is added or removed, its volume is without a container for a moment.
-  afterMs: 3000,
+  reportAfterMs: 3000,
   find: ({ name, nodes, missing }) => {
     if (!missing) return [];
     const isDown = missing.network || missing.holder || nodes.length === 0;
     return {
       about: 'parts',
       severity: isDown ? 'error' : 'warning',
-      what: describeMissing(name, missing),
+      what: describeMissingParts(name, missing),
       why: text(
         '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
       ),
       nodes: [],
-      evidence: quoteFirstFew(missing.nodes, (node) =>
-        observationLine(node, `volume ${node.remains.volumeName}`),
+      evidence: evidenceOfFirstFew(missing.nodes, (node) =>
+        inferredEvidenceLine(node, `volume ${node.remains.volumeName}`),
       ),
       remedy: { kind: 'rebuild' },
       explains: [MISSING_NODE_SYMPTOMS, isDown && ['cut-off', 'exited']],
@@ -64,9 +64,9 @@ const partsRemoved = defineRule({
   },
 });
 
-const unfinishedRestore = defineRule({
+const unfinishedRestoreRule = defineRule({
   id: 'unfinished-restore',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A restore or an import was interrupted, so the data may be incomplete',
   severities: ['error'],
   find: (snapshot) => {
@@ -100,15 +100,15 @@ const unfinishedRestore = defineRule({
           : text(
               'Run the restore or import again. To keep the data as it is now instead, run “{0}”. To get the previous data back, use {1} with the backup "{2}":',
               keepDataCommand,
-              userAction('restore'),
+              userActionTitle('restore'),
               backup,
             ),
       commands: [
-        backup === undefined ? keepDataCommand : labCommandLine(snapshot, 'restore', backup, '--yes'),
+        backup === undefined ? keepDataCommand : topologyLabCommandLine(snapshot, 'restore', backup, '--yes'),
       ],
     };
   },
 });
 
 /** These rules need no running node, and no container at all. */
-export const MISSING_PARTS_RULES: readonly FindingRule[] = [partsRemoved, unfinishedRestore];
+export const MISSING_RESOURCE_RULES: readonly FindingRule[] = [resourcesRemovedRule, unfinishedRestoreRule];

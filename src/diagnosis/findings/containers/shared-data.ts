@@ -1,10 +1,10 @@
 import { dataFilesOf } from '../../../core/model/config/data-files';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { ServerDataFile } from '../../../core/model/observed/evidence/engine';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
 
 /** A server's use of a file. Servers of other topologies have no id here. */
 interface DataFileUse extends ServerDataFile {
@@ -12,7 +12,7 @@ interface DataFileUse extends ServerDataFile {
   readonly id?: string;
 }
 
-const CONSEQUENCES: Readonly<Record<ServerDataFile['setting'], Text>> = {
+const CONSEQUENCE_BY_SETTING: Readonly<Record<ServerDataFile['setting'], Text>> = {
   dbfilename: text(
     'Each snapshot overwrites the last one, so a server that restarts may load the keys of another and lose its own.',
   ),
@@ -25,7 +25,7 @@ const CONSEQUENCES: Readonly<Record<ServerDataFile['setting'], Text>> = {
 };
 
 function dataFileUsesIn({ nodes }: TopologySnapshot): DataFileUse[] {
-  const ownUses = nodes.flatMap((node) => {
+  const usesInTopology = nodes.flatMap((node) => {
     const { id, name, evidence } = node;
     return evidence?.container
       ? dataFilesOf(node, evidence, evidence.container.mounts).map((file) => ({ ...file, id, name }))
@@ -36,14 +36,14 @@ function dataFileUsesIn({ nodes }: TopologySnapshot): DataFileUse[] {
     ({ id }) => id,
   );
   return [
-    ...ownUses,
+    ...usesInTopology,
     ...otherServers.flatMap(([{ name, files }]) => files.map((file) => ({ ...file, name }))),
   ];
 }
 
-export const sharedData = defineRule({
+export const sharedDataFilesRule = defineRule({
   id: 'shared-data',
-  needs: ['container', 'config'],
+  requiredInputs: ['container', 'config'],
   summary: 'Several servers use the same snapshot, append-only or cluster configuration file',
   // Nothing is lost until one of them restarts.
   severities: ['info'],
@@ -52,30 +52,32 @@ export const sharedData = defineRule({
       dataFileUsesIn(snapshot),
       ({ machine, place }) => `${machine} ${place}`,
     ).filter((uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id));
-    return groupBy(sharedFiles, (uses) => uses.map(({ name }) => name).join()).map((files): MatchDraft => {
-      const [servers] = files;
-      const ids = servers.flatMap(({ id }) => id ?? []);
-      const settings = files.map(([{ setting }]) => setting);
-      const consequences = settings.map((setting) => CONSEQUENCES[setting]);
-      return {
-        about: [...ids, ...settings].join(' '),
-        what: text(
-          '{0} store their data in the same place: {1}',
-          joinFirstNames(servers),
-          files.map(([{ place }]) => place).join(', '),
-        ),
-        brief: text('shares its data files with another server'),
-        why: joinTexts(consequences, ' ') ?? text(''),
-        nodes: ids,
-        evidence: quoteFirstFew(files.flat(), ({ name, setting, place }) => ({
-          node: name,
-          words: `(${setting} → ${place})`,
-        })),
-        remedy: text(
-          'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',
-          settings.join(', '),
-        ),
-      };
-    });
+    return groupBy(sharedFiles, (uses) => uses.map(({ name }) => name).join()).map(
+      (files): RuleMatchDraft => {
+        const [servers] = files;
+        const ids = servers.flatMap(({ id }) => id ?? []);
+        const settings = files.map(([{ setting }]) => setting);
+        const consequences = settings.map((setting) => CONSEQUENCE_BY_SETTING[setting]);
+        return {
+          about: [...ids, ...settings].join(' '),
+          what: text(
+            '{0} store their data in the same place: {1}',
+            joinFirstThreeNames(servers),
+            files.map(([{ place }]) => place).join(', '),
+          ),
+          brief: text('shares its data files with another server'),
+          why: joinTexts(consequences, ' ') ?? text(''),
+          nodes: ids,
+          evidence: evidenceOfFirstFew(files.flat(), ({ name, setting, place }) => ({
+            node: name,
+            words: `(${setting} → ${place})`,
+          })),
+          remedy: text(
+            'Back up their data before you restart any of them. Then give each server its own volume or folder, or its own value for {0}.',
+            settings.join(', '),
+          ),
+        };
+      },
+    );
   },
 });

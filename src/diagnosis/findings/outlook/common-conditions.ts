@@ -1,4 +1,4 @@
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
@@ -6,14 +6,14 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, findNodeAt, observedRole } from '../../../core/model/topology';
 import { possibleReplicationLinks } from '../possible-links';
-import { mastersWithoutSurvivor } from '../replication/master-loss';
+import { mastersWithoutSurvivingReplica } from '../replication/master-loss';
 import { replicasThatWouldRejectWrites } from './failover-readiness';
 
 // The parts that the failover conditions of Sentinel and of Cluster share.
 
-export type ConditionObjection = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
+export type UnconfirmedOutcome = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
 
-export interface ConditionDefinition extends Pick<FailoverCondition, 'id' | 'what'> {
+export interface FailoverConditionDefinition extends Pick<FailoverCondition, 'id' | 'what'> {
   /** Each warning or error of these rules violates the condition. */
   readonly rules: readonly RuleId[];
   readonly isRelevant?: (finding: Finding, snapshot: TopologySnapshot) => boolean;
@@ -21,105 +21,113 @@ export interface ConditionDefinition extends Pick<FailoverCondition, 'id' | 'wha
    * Whether a failover may work although the condition is violated, by these findings or without any. Never, if
    * omitted.
    */
-  readonly isSurvivable?: (violations: readonly Finding[], snapshot: TopologySnapshot) => boolean;
+  readonly canFailOverAnyway?: (violations: readonly Finding[], snapshot: TopologySnapshot) => boolean;
   /** Returns undefined if the snapshot confirms the condition. */
-  readonly check: (snapshot: TopologySnapshot) => ConditionObjection;
+  readonly check: (snapshot: TopologySnapshot) => UnconfirmedOutcome;
 }
 
 type NamedItems = readonly { readonly name: string }[];
 
-const createObjectionFactory =
+const createOutcomeFactory =
   (outcome: 'violated' | 'notChecked') =>
-  (nodes: NamedItems, reason: (names: string) => Text): ConditionObjection =>
-    nodes.length > 0 ? { outcome, reason: reason(joinFirstNames([...new Set(nodes)])) } : undefined;
+  (nodes: NamedItems, reason: (names: string) => Text): UnconfirmedOutcome =>
+    nodes.length > 0 ? { outcome, reason: reason(joinFirstThreeNames([...new Set(nodes)])) } : undefined;
 
-export const violatedOn = createObjectionFactory('violated');
+export const violatedOutcomeIfAny = createOutcomeFactory('violated');
 
-export const notCheckedOn = createObjectionFactory('notChecked');
+export const notCheckedOutcomeIfAny = createOutcomeFactory('notChecked');
 
-export const notChecked = (reason: Text): NonNullable<ConditionObjection> => ({
+export const notCheckedOutcome = (reason: Text): NonNullable<UnconfirmedOutcome> => ({
   outcome: 'notChecked',
   reason,
 });
 
 /** @param lacksReply whether we have no reply of a node to that command */
-export const unavailableOn = (
+export const notCheckedIfCommandUnavailable = (
   nodes: readonly NodeSnapshot[],
   command: string,
   lacksReply: (node: NodeSnapshot) => boolean,
-): ConditionObjection =>
-  notCheckedOn(nodes.filter(lacksReply), (names) => text('{0} is not available on {1}', command, names));
+): UnconfirmedOutcome =>
+  notCheckedOutcomeIfAny(nodes.filter(lacksReply), (names) =>
+    text('{0} is not available on {1}', command, names),
+  );
 
 /** Whether a node is known to be stopped or paused, so that it takes no part in a failover. */
-export const isHalted = ({ container }: NodeSnapshot): boolean =>
+export const isStoppedOrPaused = ({ container }: NodeSnapshot): boolean =>
   container !== undefined &&
   !container.machineIsAway &&
   container.state !== 'running' &&
   container.state !== 'restarting';
 
-export const withoutHalted = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
-  nodes.filter((node) => !isHalted(node));
+export const withoutStoppedOrPaused = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
+  nodes.filter((node) => !isStoppedOrPaused(node));
 
 /**
  * Whether an address that other nodes report is that of a halted node. A stopped container may have lost its address,
  * but is the only explanation for an unknown one if all other nodes answer.
  * @param candidates the nodes that the address may belong to
  */
-export function isHaltedAt(
+export function isStoppedOrPausedAt(
   snapshot: TopologySnapshot,
   candidates: readonly NodeSnapshot[],
   ip: string,
   port: number,
 ): boolean {
   const node = findNodeAt(snapshot, ip, port);
-  return node ? isHalted(node) : candidates.some(isHalted) && withoutHalted(candidates).every(observedRole);
+  return node
+    ? isStoppedOrPaused(node)
+    : candidates.some(isStoppedOrPaused) && withoutStoppedOrPaused(candidates).every(observedRole);
 }
 
 /** The failover is due, and only its course will show whether it works. */
-export const MASTER_HALTED: ConditionObjection = {
+export const MASTER_NOT_RUNNING_OUTCOME: UnconfirmedOutcome = {
   outcome: 'violated',
   reason: text('the master is not running, and has not been replaced yet'),
 };
 
 /** Objects to the nodes whose state is unknown. */
-export const checkAllResponded = (nodes: readonly NodeSnapshot[]): ConditionObjection =>
-  notCheckedOn(
-    withoutHalted(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),
+export const checkAllResponded = (nodes: readonly NodeSnapshot[]): UnconfirmedOutcome =>
+  notCheckedOutcomeIfAny(
+    withoutStoppedOrPaused(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),
     (names) => text('no answer from {0}', names),
   ) ??
-  notCheckedOn(
-    withoutHalted(nodes).filter((node) => !observedRole(node)),
+  notCheckedOutcomeIfAny(
+    withoutStoppedOrPaused(nodes).filter((node) => !observedRole(node)),
     (names) => text('{0} could not be queried', names),
   );
 
-export const checkSeparateContainers = (snapshot: TopologySnapshot): ConditionObjection =>
-  violatedOn(mastersWithoutSurvivor(snapshot), (names) =>
+export const checkSeparateContainers = (snapshot: TopologySnapshot): UnconfirmedOutcome =>
+  violatedOutcomeIfAny(mastersWithoutSurvivingReplica(snapshot), (names) =>
     text('the replicas of {0} run in their master’s container, so they stop when it stops', names),
   );
 
-const checkConfigAvailable = (snapshot: TopologySnapshot): ConditionObjection =>
+const checkConfigAvailable = (snapshot: TopologySnapshot): UnconfirmedOutcome =>
   checkAllResponded(dataNodes(snapshot)) ??
-  unavailableOn(withoutHalted(dataNodes(snapshot)), 'CONFIG GET', ({ evidence }) => !evidence?.config);
+  notCheckedIfCommandUnavailable(
+    withoutStoppedOrPaused(dataNodes(snapshot)),
+    'CONFIG GET',
+    ({ evidence }) => !evidence?.config,
+  );
 
-export const loginsCondition: ConditionDefinition = {
+export const newMasterLoginCondition: FailoverConditionDefinition = {
   id: 'logins',
   what: text('The other nodes can log in to a new master'),
   rules: ['failover-login', 'link-without-password', 'link-wrong-password'],
   check: (snapshot) =>
     checkConfigAvailable(snapshot) ??
-    unavailableOn(
+    notCheckedIfCommandUnavailable(
       possibleReplicationLinks(snapshot).map(({ master }) => master),
       'ACL',
       ({ evidence }) => !evidence?.deniedCommands,
     ),
 };
 
-export const writesCondition: ConditionDefinition = {
+export const newMasterWritesCondition: FailoverConditionDefinition = {
   id: 'writes',
   what: text('A new master has enough replicas to accept writes'),
   rules: ['failover-writes'],
   check: (snapshot) =>
-    violatedOn(replicasThatWouldRejectWrites(snapshot, withoutHalted), (names) =>
+    violatedOutcomeIfAny(replicasThatWouldRejectWrites(snapshot, withoutStoppedOrPaused), (names) =>
       text('“{0}” is set on {1}', 'min-replicas-to-write', names),
     ) ?? checkConfigAvailable(snapshot),
 };

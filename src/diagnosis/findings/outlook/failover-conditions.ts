@@ -1,7 +1,7 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
-import { isBeingChecked } from '../../../core/model/health/node-health';
+import { awaitsFirstAnswers } from '../../../core/model/health/node-health';
 import { observedPartitionOf } from '../../../core/model/health/sides';
-import { isBeingWired } from '../../../core/model/manual-mode';
+import { awaitsManualWiring } from '../../../core/model/manual-mode';
 import type { FailoverCondition } from '../../../core/model/rules/examination';
 import type { Finding } from '../../../core/model/rules/rule';
 import { SLOT_COUNT } from '../../../core/model/slot-ranges';
@@ -9,15 +9,21 @@ import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
 import { clusterMembersIn } from '../../cluster-views';
-import { CLUSTER_CONDITIONS } from './cluster-conditions';
-import { type ConditionDefinition, type ConditionObjection, notChecked } from './common-conditions';
-import { SENTINEL_CONDITIONS } from './sentinel-conditions';
+import { CLUSTER_FAILOVER_CONDITIONS } from './cluster-conditions';
+import {
+  type FailoverConditionDefinition,
+  notCheckedOutcome,
+  type UnconfirmedOutcome,
+} from './common-conditions';
+import { SENTINEL_FAILOVER_CONDITIONS } from './sentinel-conditions';
 
-const CONDITIONS_BY_SHAPE: Readonly<Record<TopologySnapshot['shape'], readonly ConditionDefinition[]>> = {
+const CONDITIONS_BY_SHAPE: Readonly<
+  Record<TopologySnapshot['shape'], readonly FailoverConditionDefinition[]>
+> = {
   // Nothing fails over by itself.
   replication: [],
-  sentinel: SENTINEL_CONDITIONS,
-  cluster: CLUSTER_CONDITIONS,
+  sentinel: SENTINEL_FAILOVER_CONDITIONS,
+  cluster: CLUSTER_FAILOVER_CONDITIONS,
 };
 
 /**
@@ -26,13 +32,18 @@ const CONDITIONS_BY_SHAPE: Readonly<Record<TopologySnapshot['shape'], readonly C
  * @param snapshot with evidence
  * @param pendingIds the ids of problems that have not lasted long enough to be findings
  */
-export function failoverConditions(
+export function evaluateFailoverConditions(
   snapshot: TopologySnapshot,
   findings: readonly Finding[],
   pendingIds: readonly string[] = [],
 ): FailoverCondition[] {
   const hasEvidence = snapshot.nodes.some((node) => observedRole(node) && node.evidence);
-  if (snapshot.state !== 'complete' || !hasEvidence || isBeingChecked(snapshot) || isBeingWired(snapshot))
+  if (
+    snapshot.state !== 'complete' ||
+    !hasEvidence ||
+    awaitsFirstAnswers(snapshot) ||
+    awaitsManualWiring(snapshot)
+  )
     return [];
   // Among nodes that have not met, most conditions would hold only because there is nobody to violate them.
   const members = snapshot.shape === 'cluster' ? clusterMembersIn(snapshot) : [];
@@ -47,16 +58,16 @@ export function failoverConditions(
 }
 
 function evaluateCondition(
-  { id, what, rules, isRelevant, isSurvivable, check }: ConditionDefinition,
+  { id, what, rules, isRelevant, canFailOverAnyway, check }: FailoverConditionDefinition,
   snapshot: TopologySnapshot,
   findings: readonly Finding[],
   pendingIds: readonly string[],
 ): FailoverCondition {
   if (snapshot.nodes.some(changedSecretOf))
-    return { id, what, ...notChecked(text('the pods have different passwords')), findings: [] };
+    return { id, what, ...notCheckedOutcome(text('the pods have different passwords')), findings: [] };
   // Whether a failover would work then depends on which node fails, and most rules are not evaluated.
   if (observedPartitionOf(snapshot))
-    return { id, what, ...notChecked(text('the network is partitioned')), findings: [] };
+    return { id, what, ...notCheckedOutcome(text('the network is partitioned')), findings: [] };
   const violations = findings.filter(
     (finding) =>
       finding.severity !== 'info' &&
@@ -64,17 +75,22 @@ function evaluateCondition(
       (isRelevant?.(finding, snapshot) ?? true),
   );
   const [first] = violations;
-  const isUnsettled = pendingIds.some((problem) => rules.some((rule) => problem.startsWith(`${rule}/`)));
-  const pendingObjection: ConditionObjection = isUnsettled ? notChecked(text('not checked yet')) : undefined;
-  const objection: ConditionObjection = first
+  const hasPendingFinding = pendingIds.some((findingId) =>
+    rules.some((rule) => findingId.startsWith(`${rule}/`)),
+  );
+  const pendingOutcome: UnconfirmedOutcome = hasPendingFinding
+    ? notCheckedOutcome(text('not checked yet'))
+    : undefined;
+  const unconfirmedOutcome: UnconfirmedOutcome = first
     ? { outcome: 'violated', reason: first.what }
-    : (check(snapshot) ?? pendingObjection);
+    : (check(snapshot) ?? pendingOutcome);
   return {
     id,
     what,
     outcome: 'confirmed',
-    ...objection,
+    ...unconfirmedOutcome,
     findings: violations.map((f) => f.id),
-    ...(objection?.outcome === 'violated' && isSurvivable?.(violations, snapshot) && { isSurvivable: true }),
+    ...(unconfirmedOutcome?.outcome === 'violated' &&
+      canFailOverAnyway?.(violations, snapshot) && { isSurvivable: true }),
   };
 }

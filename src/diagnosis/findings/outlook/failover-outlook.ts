@@ -5,7 +5,9 @@ export const describeConditionOutcome = ({ outcome }: FailoverCondition): Text =
   ({ confirmed: text('confirmed'), violated: text('violated'), notChecked: text('not checked') })[outcome];
 
 /** The condition that decides the outlook; undefined if all are confirmed. */
-export function decisiveCondition(conditions: readonly FailoverCondition[]): FailoverCondition | undefined {
+export function decisiveFailoverCondition(
+  conditions: readonly FailoverCondition[],
+): FailoverCondition | undefined {
   const violated = conditions.filter(({ outcome }) => outcome === 'violated');
   return (
     violated.find(({ isSurvivable }) => !isSurvivable) ??
@@ -15,8 +17,8 @@ export function decisiveCondition(conditions: readonly FailoverCondition[]): Fai
 }
 
 /** Yes, no or unknown, with the first reason. @param reason replaces that of the condition */
-export function failoverOutlook(conditions: readonly FailoverCondition[], reason?: Text): Text {
-  const decisive = decisiveCondition(conditions);
+export function describeFailoverOutlook(conditions: readonly FailoverCondition[], reason?: Text): Text {
+  const decisive = decisiveFailoverCondition(conditions);
   if (!decisive) return text('Would an automatic failover work? Yes');
   const why = reason ?? decisive.reason ?? decisive.what;
   return decisive.outcome === 'violated' && !decisive.isSurvivable
@@ -26,7 +28,7 @@ export function failoverOutlook(conditions: readonly FailoverCondition[], reason
 
 /** The phrase to append to “healthy”, which would otherwise promise a failover. */
 export function failoverCaveat(conditions: readonly FailoverCondition[]): Text | undefined {
-  const outcome = decisiveCondition(conditions)?.outcome;
+  const outcome = decisiveFailoverCondition(conditions)?.outcome;
   if (outcome === 'violated') return text('automatic failover is not assured');
   return outcome === 'notChecked' ? text('failover was not fully checked') : undefined;
 }

@@ -1,42 +1,42 @@
-import { ownSlots, selfPeer } from '../../../core/model/cluster-facts';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { claimedSlotsOf, myselfEntryOf } from '../../../core/model/cluster-facts';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { isConfiguredAtStart } from '../../../core/model/rules/owners-choice';
-import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
+import { nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { sourceCan } from '../../../core/model/sources';
+import { sourceHasAbility } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { dataNodes, hasChosenNodes } from '../../../core/model/topology';
+import { dataNodes, hasUserChosenNodeCounts } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { clusterMembersIn } from '../../cluster-views';
-import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
-import { LINK_INPUTS } from '../../links/link-ends';
+import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { shardsIn } from '../../roles';
-import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
+import { MASTER_MAJORITY_EXPLANATION } from '../cluster/cluster-membership';
 import {
-  combineMatches,
+  combineIntoOneMatch,
   defineRule,
-  type MatchDraft,
-  onNodesWhere,
-  quoteFirstFew,
-  splitByChoice,
+  evidenceOfFirstFew,
+  matchDeliberateSeparately,
+  matchNodesWhere,
+  type RuleMatchDraft,
 } from '../define-rule';
-import { canBeMaster, possibleReplicationLinks } from '../possible-links';
-import { brokenLinks } from '../replication/replication-links';
+import { isMasterOrPromotable, possibleReplicationLinks } from '../possible-links';
+import { brokenReplicationLinksIn } from '../replication/replication-links';
 import { monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
-export const failoverLogin = defineRule({
+export const loginFailsAfterFailoverRule = defineRule({
   id: 'failover-login',
-  needs: ['config'],
-  uses: LINK_INPUTS,
+  requiredInputs: ['config'],
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'After a failover, a node could not log in to the new master',
   severities: ['warning', 'info'],
   repairs: ['setMasterPassword'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
-    const nodesWithBrokenLink = new Set(brokenLinks(snapshot).map(({ node }) => node));
+    const nodesWithBrokenLink = new Set(brokenReplicationLinksIn(snapshot).map(({ node }) => node));
     const failingLogins = possibleReplicationLinks(snapshot).flatMap(({ replica, master }) => {
       if (nodesWithBrokenLink.has(replica) || nodesWithBrokenLink.has(master)) return [];
-      const mismatch = loginMismatch({ kind: 'replication', from: replica, to: master });
+      const mismatch = findLoginMismatch({ kind: 'replication', from: replica, to: master });
       return mismatch ? { replica, mismatch } : [];
     });
     if (failingLogins.length === 0) return [];
@@ -47,62 +47,70 @@ export const failoverLogin = defineRule({
     return {
       // Nothing fails over by itself in plain replication.
       severity: snapshot.shape === 'replication' ? 'info' : 'warning',
-      what: text('After a failover, {0} would be unable to log in to the new master', joinFirstNames(nodes)),
+      what: text(
+        'After a failover, {0} would be unable to log in to the new master',
+        joinFirstThreeNames(nodes),
+      ),
       why: text(
         'Any node can become a replica, so all other nodes must accept the password in its masterauth.',
       ),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: failingLogins.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
-      remedy: lacksPassword ? { kind: 'setMasterPassword', nodes: idsOf(nodes) } : SAME_PASSWORD_ADVICE,
+      remedy: lacksPassword ? { kind: 'setMasterPassword', nodes: nodeIdsOf(nodes) } : SAME_PASSWORD_ADVICE,
     };
   },
 });
 
 /**
  * The replicas that would reject writes as masters, because they ask for more replicas than they would have.
- * @param selectCounted selects those of a shard's replicas that count
+ * @param selectCountedReplicas selects those of a shard's replicas that count
  */
 export const replicasThatWouldRejectWrites = (
   snapshot: TopologySnapshot,
-  selectCounted = (replicas: readonly NodeSnapshot[]): readonly NodeSnapshot[] => replicas,
+  selectCountedReplicas = (replicas: readonly NodeSnapshot[]): readonly NodeSnapshot[] => replicas,
 ): NodeSnapshot[] =>
   shardsIn(snapshot).flatMap(({ master, replicas }) =>
     master
       ? replicas.filter((node) => {
           const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
           return (
-            canBeMaster(node) && minReplicasMaxLag > 0 && minReplicasToWrite >= selectCounted(replicas).length
+            isMasterOrPromotable(node) &&
+            minReplicasMaxLag > 0 &&
+            minReplicasToWrite >= selectCountedReplicas(replicas).length
           );
         })
       : [],
   );
 
-export const failoverWrites = defineRule({
+export const writesRejectedAfterFailoverRule = defineRule({
   id: 'failover-writes',
-  needs: ['config', 'everyNode'],
+  requiredInputs: ['config', 'everyNode'],
   summary: 'After a failover, the new master would have too few replicas to accept writes',
   severities: ['warning'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     // Whoever sets this for a topology that is created here wants to see its effect.
     if (snapshot.shape === 'replication' || snapshot.origin === 'created') return [];
-    return combineMatches(replicasThatWouldRejectWrites(snapshot), (nodes) => ({
-      what: text('After a failover, {0} would reject writes for lack of replicas', joinFirstNames(nodes)),
+    return combineIntoOneMatch(replicasThatWouldRejectWrites(snapshot), (nodes) => ({
+      what: text(
+        'After a failover, {0} would reject writes for lack of replicas',
+        joinFirstThreeNames(nodes),
+      ),
       why: text('Until the old master is back, the new one has one replica fewer.'),
-      nodes: idsOf(nodes),
-      evidence: quoteFirstFew(nodes, (node) =>
-        evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
+      nodes: nodeIdsOf(nodes),
+      evidence: evidenceOfFirstFew(nodes, (node) =>
+        quotedEvidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
       ),
       remedy: text('Add a replica, or lower min-replicas-to-write.'),
     }));
   },
 });
 
-export const noReplica = defineRule({
+export const noReplicaRule = defineRule({
   id: 'no-replica',
   summary: 'Sentinels monitor a master that has no replica',
   severities: ['warning', 'info'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const [onlyNode, ...others] = dataNodes(snapshot);
     if (onlyNode?.answer.kind !== 'data' || others.length > 0 || monitoringSentinelsIn(snapshot).length === 0)
@@ -110,40 +118,46 @@ export const noReplica = defineRule({
     const { replication } = onlyNode.answer;
     if (replication.role !== 'master' || replication.replicas.length > 0) return [];
     return {
-      ...(hasChosenNodes(snapshot) && { severity: 'info' }),
+      ...(hasUserChosenNodeCounts(snapshot) && { severity: 'info' }),
       what: text('{0} has no replica', onlyNode.name),
       why: text('If the master fails, the sentinels have no replica to promote.'),
       nodes: [onlyNode.id],
-      evidence: [evidenceLine(onlyNode, 'connected_slaves:0')],
+      evidence: [quotedEvidenceLine(onlyNode, 'connected_slaves:0')],
       remedy: text('Add a replica, or set replicaof on the server that was meant to be one.'),
     };
   },
 });
 
-export const neverFailsOver = (node: NodeSnapshot): boolean =>
+export const hasFailoverDisabled = (node: NodeSnapshot): boolean =>
   node.evidence?.settings?.['cluster-replica-no-failover'] === 'yes' ||
-  selfPeer(node)?.flags.includes('nofailover') === true;
+  myselfEntryOf(node)?.flags.includes('nofailover') === true;
 
-export const failoverDisabled = defineRule({
+export const failoverDisabledRule = defineRule({
   id: 'failover-disabled',
-  needs: ['cluster'],
-  uses: ['config', 'container'],
+  requiredInputs: ['cluster'],
+  optionalInputs: ['config', 'container'],
   summary: 'All replicas of a cluster master are configured never to take over',
   severities: ['warning'],
   repairs: ['setConfig'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const disabledReplicas = shardsIn(snapshot).flatMap(({ master, replicas }) =>
-      master && ownSlots(master).length > 0 && replicas.every(neverFailsOver) ? replicas : [],
+      master && claimedSlotsOf(master).length > 0 && replicas.every(hasFailoverDisabled) ? replicas : [],
     );
-    const matchOf = (nodes: readonly NodeSnapshot[]): MatchDraft => ({
-      what: text('Automatic failover is turned off on {0}', joinFirstNames(nodes)),
+    const matchOf = (nodes: readonly NodeSnapshot[]): RuleMatchDraft => ({
+      what: text('Automatic failover is turned off on {0}', joinFirstThreeNames(nodes)),
       why: text('If the master of such a replica fails, there is no other replica that can take over.'),
-      nodes: idsOf(nodes),
-      evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
-      remedy: { kind: 'setConfig', nodes: idsOf(nodes), settings: { 'cluster-replica-no-failover': 'no' } },
+      nodes: nodeIdsOf(nodes),
+      evidence: evidenceOfFirstFew(nodes, (node) =>
+        quotedEvidenceLine(node, 'cluster-replica-no-failover yes'),
+      ),
+      remedy: {
+        kind: 'setConfig',
+        nodes: nodeIdsOf(nodes),
+        settings: { 'cluster-replica-no-failover': 'no' },
+      },
     });
-    return splitByChoice(
+    return matchDeliberateSeparately(
       disabledReplicas,
       (node) => isConfiguredAtStart(node, snapshot, 'cluster-replica-no-failover', 'yes'),
       (nodes) => (nodes.length === 0 ? [] : [matchOf(nodes)]),
@@ -156,44 +170,45 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 const nodeTimeoutMsOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
 
-const hasShortTimeout = (node: NodeSnapshot) => selfPeer(node) && nodeTimeoutMsOf(node) < MIN_NODE_TIMEOUT_MS;
+const hasShortTimeout = (node: NodeSnapshot) =>
+  myselfEntryOf(node) && nodeTimeoutMsOf(node) < MIN_NODE_TIMEOUT_MS;
 
-export const shortNodeTimeout = defineRule({
+export const shortNodeTimeoutRule = defineRule({
   id: 'short-node-timeout',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'The node timeout is so short that healthy nodes are marked as failed',
   severities: ['warning'],
   repairs: ['setConfig'],
-  afterMs: 5000,
-  find: onNodesWhere(hasShortTimeout, (nodes) => ({
-    what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, joinFirstNames(nodes)),
+  reportAfterMs: 5000,
+  find: matchNodesWhere(hasShortTimeout, (nodes) => ({
+    what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, joinFirstThreeNames(nodes)),
     why: text(
       'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
     ),
-    evidence: quoteFirstFew(nodes, (node) =>
-      evidenceLine(node, `cluster-node-timeout ${nodeTimeoutMsOf(node)}`),
+    evidence: evidenceOfFirstFew(nodes, (node) =>
+      quotedEvidenceLine(node, `cluster-node-timeout ${nodeTimeoutMsOf(node)}`),
     ),
     remedy: {
       kind: 'setConfig',
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       settings: { 'cluster-node-timeout': String(DEFAULT_NODE_TIMEOUT_MS) },
     },
-    explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
+    explains: [{ rules: ['settings-differ'], on: nodeIdsOf(nodes) }],
   })),
 });
 
 /** Providers name themselves or refuse CONFIG. Dragonfly has no cluster bus, and lists its client port as that. */
-const seemsManaged = (node: NodeSnapshot): boolean =>
+const seemsManagedService = (node: NodeSnapshot): boolean =>
   ('server' in node.answer && node.answer.server.provider !== undefined) ||
   (node.evidence !== undefined && node.evidence.config === undefined) ||
-  selfPeer(node)?.busPort === selfPeer(node)?.port;
+  myselfEntryOf(node)?.busPort === myselfEntryOf(node)?.port;
 
-export const tooFewMasters = defineRule({
+export const tooFewMastersRule = defineRule({
   id: 'too-few-masters',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'A cluster has replicas, but too few masters to elect one',
   severities: ['warning', 'info'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const [member] = clusterMembersIn(snapshot);
     if (member?.view.state !== 'ok') return [];
@@ -202,14 +217,14 @@ export const tooFewMasters = defineRule({
     // Whoever creates a cluster with one master here wants the cluster protocol, not failover.
     if (voterCount === 1 && snapshot.origin === 'created') return [];
     if (voterCount >= 3 || !peers.some(({ masterId }) => masterId !== undefined)) return [];
-    const isManaged = !sourceCan(snapshot, 'members') && seemsManaged(member.node);
+    const isManaged = !sourceHasAbility(snapshot, 'members') && seemsManagedService(member.node);
     return {
       about: 'cluster',
-      ...((hasChosenNodes(snapshot) || isManaged) && { severity: 'info' }),
+      ...((hasUserChosenNodeCounts(snapshot) || isManaged) && { severity: 'info' }),
       what: text('No replica can be elected: fewer than 3 masters serve slots'),
-      why: WHY_MAJORITY_MATTERS,
+      why: MASTER_MAJORITY_EXPLANATION,
       nodes: [],
-      evidence: [evidenceLine(member.node, `cluster_size:${voterCount}`)],
+      evidence: [quotedEvidenceLine(member.node, `cluster_size:${voterCount}`)],
       remedy: isManaged
         ? text(
             'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',

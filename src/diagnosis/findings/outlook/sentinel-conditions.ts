@@ -1,6 +1,6 @@
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
-import { isWaitingToRetry } from '../../../core/model/health/failover-progress';
+import { areSentinelsWaitingToRetry } from '../../../core/model/health/failover-progress';
 import type { Finding } from '../../../core/model/rules/rule';
 import { isMajority } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelReplica, TopologySnapshot } from '../../../core/model/snapshot';
@@ -8,26 +8,26 @@ import { text } from '../../../core/model/text';
 import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../../core/model/topology';
 import { replicasIn } from '../../roles';
 import {
-  knownSentinelCount,
+  listedSentinelCount,
   type MonitoringSentinel,
   monitoringSentinelsIn,
 } from '../sentinel/sentinel-views';
-import { commandsSentTo, sentinelUsersOn } from '../servers/blocked-commands';
+import { sentinelCommandsSentTo, sentinelUsersOn } from '../servers/blocked-commands';
 import {
-  type ConditionDefinition,
-  type ConditionObjection,
   checkAllResponded,
   checkSeparateContainers,
-  isHalted,
-  isHaltedAt,
-  loginsCondition,
-  MASTER_HALTED,
-  notChecked,
-  notCheckedOn,
-  unavailableOn,
-  violatedOn,
-  withoutHalted,
-  writesCondition,
+  type FailoverConditionDefinition,
+  isStoppedOrPaused,
+  isStoppedOrPausedAt,
+  MASTER_NOT_RUNNING_OUTCOME,
+  newMasterLoginCondition,
+  newMasterWritesCondition,
+  notCheckedIfCommandUnavailable,
+  notCheckedOutcome,
+  notCheckedOutcomeIfAny,
+  type UnconfirmedOutcome,
+  violatedOutcomeIfAny,
+  withoutStoppedOrPaused,
 } from './common-conditions';
 
 const sentinelsWhere = (
@@ -39,56 +39,60 @@ const sentinelsWhere = (
     .map(({ node }) => node);
 
 /** Conditions about the sentinels' views cannot be checked without a sentinel that monitors a master. */
-const checkAnySentinelQueried = (snapshot: TopologySnapshot): ConditionObjection =>
+const checkAnySentinelQueried = (snapshot: TopologySnapshot): UnconfirmedOutcome =>
   monitoringSentinelsIn(snapshot).length > 0
     ? undefined
-    : (checkAllResponded(sentinelNodes(snapshot)) ?? notChecked(text('no sentinel was queried')));
+    : (checkAllResponded(sentinelNodes(snapshot)) ?? notCheckedOutcome(text('no sentinel was queried')));
 
 const hasQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('OK');
 
 const lacksQuorum = ({ view }: MonitoringSentinel): boolean => view.quorumVerdict.startsWith('NOQUORUM');
 
-const canLead = (sentinel: MonitoringSentinel): boolean => !sentinel.answer.tilt && hasQuorum(sentinel);
+const canLeadFailover = (sentinel: MonitoringSentinel): boolean =>
+  !sentinel.answer.tilt && hasQuorum(sentinel);
 
-const leadsAndSeesMaster = (sentinel: MonitoringSentinel, violations: readonly Finding[]): boolean =>
-  canLead(sentinel) &&
+const canLeadAndReachesMaster = (sentinel: MonitoringSentinel, violations: readonly Finding[]): boolean =>
+  canLeadFailover(sentinel) &&
   !hasDownFlag(sentinel.view.flags) &&
   !violations.some(({ nodes }) => nodes.includes(sentinel.node.id));
 
-function isMasterHalted(snapshot: TopologySnapshot): boolean {
+function isMasterStoppedOrPaused(snapshot: TopologySnapshot): boolean {
   const nodesWithData = dataNodes(snapshot);
   return (
-    nodesWithData.some(isHalted) &&
-    withoutHalted(nodesWithData).every((node) => observedRole(node) === 'replica')
+    nodesWithData.some(isStoppedOrPaused) &&
+    withoutStoppedOrPaused(nodesWithData).every((node) => observedRole(node) === 'replica')
   );
 }
 
 /** The halted sentinels, if too few are left. The others count them until down-after-milliseconds has passed. */
-function haltedVotersIfTooFew(snapshot: TopologySnapshot): NodeSnapshot[] {
+function stoppedSentinelsIfTooFewRemain(snapshot: TopologySnapshot): NodeSnapshot[] {
   const sentinels = sentinelNodes(snapshot);
   const monitoringSentinels = monitoringSentinelsIn(snapshot);
-  const halted = sentinels.filter(isHalted);
-  if (monitoringSentinels.length === 0) return halted.length === sentinels.length ? halted : [];
+  const stoppedSentinels = sentinels.filter(isStoppedOrPaused);
+  if (monitoringSentinels.length === 0)
+    return stoppedSentinels.length === sentinels.length ? stoppedSentinels : [];
   // A sentinel that has not answered may have a lower quorum.
-  const areAllKnown = monitoringSentinels.length + halted.length === sentinels.length;
+  const areAllAccountedFor = monitoringSentinels.length + stoppedSentinels.length === sentinels.length;
   const hasVotes = ({ view }: MonitoringSentinel): boolean => {
-    const voterCount = Math.max(knownSentinelCount(view), sentinels.length) - halted.length;
-    return isMajority(voterCount, knownSentinelCount(view)) && (!areAllKnown || voterCount >= view.quorum);
+    const voterCount = Math.max(listedSentinelCount(view), sentinels.length) - stoppedSentinels.length;
+    return (
+      isMajority(voterCount, listedSentinelCount(view)) && (!areAllAccountedFor || voterCount >= view.quorum)
+    );
   };
-  return monitoringSentinels.some(hasVotes) ? [] : halted;
+  return monitoringSentinels.some(hasVotes) ? [] : stoppedSentinels;
 }
 
-const WAITING_TO_RETRY: ConditionObjection = {
+const WAITING_TO_RETRY_OUTCOME: UnconfirmedOutcome = {
   outcome: 'violated',
   reason: text('the master is down, and the sentinels wait twice failover-timeout before they try again'),
 };
 
 /** With two masters, sentinels may make the second a replica, or fail over to a node that lacks its writes. */
-function checkSingleMaster(snapshot: TopologySnapshot): ConditionObjection {
+function checkSingleMaster(snapshot: TopologySnapshot): UnconfirmedOutcome {
   const masters = dataNodes(snapshot).filter(
     (node) => observedRole(node) === 'master' && !node.pod?.isTerminating,
   );
-  return violatedOn(masters.length > 1 ? masters : [], (names) =>
+  return violatedOutcomeIfAny(masters.length > 1 ? masters : [], (names) =>
     text('more than one node is master: {0}', names),
   );
 }
@@ -96,7 +100,7 @@ function checkSingleMaster(snapshot: TopologySnapshot): ConditionObjection {
 const monitorsReplica = ({ view, monitored }: MonitoringSentinel): boolean =>
   monitored !== undefined && observedRole(monitored) === 'replica' && !view.failoverState;
 
-const monitoringCondition: ConditionDefinition = {
+const monitoringCondition: FailoverConditionDefinition = {
   id: 'monitoring',
   what: text('The sentinels reach the master, and agree on which node is master'),
   rules: [
@@ -109,27 +113,29 @@ const monitoringCondition: ConditionDefinition = {
     'ghost-failover',
   ],
   // Every failover begins with a master that is down.
-  isSurvivable: (violations, snapshot) =>
+  canFailOverAnyway: (violations, snapshot) =>
     violations.length === 0 ||
-    monitoringSentinelsIn(snapshot).some((sentinel) => leadsAndSeesMaster(sentinel, violations)),
+    monitoringSentinelsIn(snapshot).some((sentinel) => canLeadAndReachesMaster(sentinel, violations)),
   check: (snapshot) => {
-    if (isWaitingToRetry(snapshot)) return WAITING_TO_RETRY;
+    if (areSentinelsWaitingToRetry(snapshot)) return WAITING_TO_RETRY_OUTCOME;
     const sentinelsWithoutMaster = sentinelsWhere(snapshot, ({ view }) => hasDownFlag(view.flags));
     const sentinelsMonitoringReplica = sentinelsWhere(snapshot, monitorsReplica);
     return (
-      violatedOn(sentinelsWithoutMaster, (names) => text('the master does not answer {0}', names)) ??
-      violatedOn(sentinelsMonitoringReplica, (names) =>
+      violatedOutcomeIfAny(sentinelsWithoutMaster, (names) =>
+        text('the master does not answer {0}', names),
+      ) ??
+      violatedOutcomeIfAny(sentinelsMonitoringReplica, (names) =>
         text('a replica is taken for the master by {0}', names),
       ) ??
       checkSingleMaster(snapshot) ??
-      (isMasterHalted(snapshot) ? MASTER_HALTED : undefined) ??
+      (isMasterStoppedOrPaused(snapshot) ? MASTER_NOT_RUNNING_OUTCOME : undefined) ??
       checkAllResponded(sentinelNodes(snapshot)) ??
       checkAnySentinelQueried(snapshot)
     );
   },
 };
 
-const quorumCondition: ConditionDefinition = {
+const quorumCondition: FailoverConditionDefinition = {
   id: 'quorum',
   what: text('Enough sentinels reach each other for a quorum and a majority'),
   rules: [
@@ -141,25 +147,29 @@ const quorumCondition: ConditionDefinition = {
     'sentinels-with-master',
   ],
   // One sentinel that is cut off lacks a quorum, which the others may have.
-  isSurvivable: (violations, snapshot) =>
+  canFailOverAnyway: (violations, snapshot) =>
     violations.every(({ rule }) => rule === 'no-quorum') &&
-    haltedVotersIfTooFew(snapshot).length === 0 &&
+    stoppedSentinelsIfTooFewRemain(snapshot).length === 0 &&
     monitoringSentinelsIn(snapshot).some(lacksQuorum) &&
-    monitoringSentinelsIn(snapshot).some(canLead),
+    monitoringSentinelsIn(snapshot).some(canLeadFailover),
   check: (snapshot) => {
-    const inTilt = sentinelsWhere(snapshot, ({ answer }) => answer.tilt);
-    const withoutQuorum = sentinelsWhere(snapshot, lacksQuorum);
+    const sentinelsInTilt = sentinelsWhere(snapshot, ({ answer }) => answer.tilt);
+    const sentinelsWithoutQuorum = sentinelsWhere(snapshot, lacksQuorum);
     const withoutConfirmedQuorum = sentinelsWhere(snapshot, (sentinel) => !hasQuorum(sentinel));
-    const canAct = monitoringSentinelsIn(snapshot).some(
-      ({ answer, view }) => !answer.tilt && knownSentinelCount(view) - inTilt.length >= view.quorum,
+    const canAnyFailOver = monitoringSentinelsIn(snapshot).some(
+      ({ answer, view }) => !answer.tilt && listedSentinelCount(view) - sentinelsInTilt.length >= view.quorum,
     );
     return (
-      violatedOn(haltedVotersIfTooFew(snapshot), (names) =>
+      violatedOutcomeIfAny(stoppedSentinelsIfTooFewRemain(snapshot), (names) =>
         text('too few sentinels can vote without {0}', names),
       ) ??
-      violatedOn(canAct ? [] : inTilt, (names) => text('TILT mode on {0}', names)) ??
-      violatedOn(withoutQuorum, (names) => text('the quorum cannot be reached on {0}', names)) ??
-      notCheckedOn(withoutConfirmedQuorum, (names) =>
+      violatedOutcomeIfAny(canAnyFailOver ? [] : sentinelsInTilt, (names) =>
+        text('TILT mode on {0}', names),
+      ) ??
+      violatedOutcomeIfAny(sentinelsWithoutQuorum, (names) =>
+        text('the quorum cannot be reached on {0}', names),
+      ) ??
+      notCheckedOutcomeIfAny(withoutConfirmedQuorum, (names) =>
         text('{0} is not available on {1}', 'SENTINEL CKQUORUM', names),
       ) ??
       checkAnySentinelQueried(snapshot)
@@ -171,22 +181,22 @@ const quorumCondition: ConditionDefinition = {
 function checkPermissionsKnown(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
-): ConditionObjection {
-  const targets = withoutHalted(nodes);
+): UnconfirmedOutcome {
+  const targets = withoutStoppedOrPaused(nodes);
   const isUserUnknown = (target: NodeSnapshot): boolean =>
     monitoringSentinelsIn(snapshot).some(
       (sentinel) =>
         sentinel.node !== target &&
         sentinelUsersOn(target, sentinel).length === 0 &&
         target.evidence?.deniedCommands?.some(({ commands }) =>
-          commandsSentTo(target, sentinel).some((command) => commands.includes(command)),
+          sentinelCommandsSentTo(target, sentinel).some((command) => commands.includes(command)),
         ),
     );
   return (
     checkAllResponded(targets) ??
     checkAnySentinelQueried(snapshot) ??
-    unavailableOn(targets, 'ACL', ({ evidence }) => !evidence?.deniedCommands) ??
-    notCheckedOn(targets.filter(isUserUnknown), (names) =>
+    notCheckedIfCommandUnavailable(targets, 'ACL', ({ evidence }) => !evidence?.deniedCommands) ??
+    notCheckedOutcomeIfAny(targets.filter(isUserUnknown), (names) =>
       text('it is not known which user the sentinels log in as on {0}', names),
     )
   );
@@ -195,7 +205,7 @@ function checkPermissionsKnown(
 const concernsAnyOf = ({ nodes }: Finding, candidates: readonly NodeSnapshot[]): boolean =>
   candidates.some(({ id }) => nodes.includes(id));
 
-const votesCondition: ConditionDefinition = {
+const votesCondition: FailoverConditionDefinition = {
   id: 'votes',
   what: text('The sentinels are allowed to ask each other for votes'),
   rules: ['blocked-commands'],
@@ -204,11 +214,11 @@ const votesCondition: ConditionDefinition = {
   check: (snapshot) => checkPermissionsKnown(sentinelNodes(snapshot), snapshot),
 };
 
-const ownSentinelsCondition: ConditionDefinition = {
+const noForeignSentinelsCondition: FailoverConditionDefinition = {
   id: 'peers',
   what: text('The sentinels count only sentinels of their own group'),
   rules: ['mixed-groups'],
-  isSurvivable: () => true,
+  canFailOverAnyway: () => true,
   check: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
     const unknownSentinels = monitoringSentinels
@@ -219,13 +229,13 @@ const ownSentinelsCondition: ConditionDefinition = {
           !monitoringSentinels.some(
             ({ node, answer }) => answer.myId === runId || findNodeAt(snapshot, ip, port) === node,
           ) &&
-          !isHaltedAt(snapshot, sentinelNodes(snapshot), ip, port),
+          !isStoppedOrPausedAt(snapshot, sentinelNodes(snapshot), ip, port),
       );
     const addresses = [...new Set(unknownSentinels.map(({ ip, port }) => `${ip}:${port}`))].map((name) => ({
       name,
     }));
     return (
-      notCheckedOn(addresses, (names) => text('no answer from {0}', names)) ??
+      notCheckedOutcomeIfAny(addresses, (names) => text('no answer from {0}', names)) ??
       checkAnySentinelQueried(snapshot)
     );
   },
@@ -241,11 +251,11 @@ function isPromotable(
   const node =
     snapshot.nodes.find(({ answer }) => answer.kind === 'data' && answer.server.runId === runId) ??
     findNodeAt(snapshot, ip, port);
-  if (!node) return isHaltedAt(snapshot, dataNodes(snapshot), ip, port) ? false : undefined;
+  if (!node) return isStoppedOrPausedAt(snapshot, dataNodes(snapshot), ip, port) ? false : undefined;
   if (node.answer.kind === 'notAsked') return undefined;
   const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
   if (replication?.role !== 'replica') return false;
-  const hasLostMaster = !monitored || isHalted(monitored) || hasDownFlag(view.flags);
+  const hasLostMaster = !monitored || isStoppedOrPaused(monitored) || hasDownFlag(view.flags);
   return (
     replication.priority !== 0 &&
     (replication.link === 'up' || (hasLostMaster && replication.linkDownSeconds !== -1))
@@ -258,48 +268,51 @@ const promotabilityOfReplicas = (
 ): (boolean | undefined)[] =>
   sentinel.view.replicas.map((replica) => isPromotable(replica, sentinel, snapshot));
 
-const sentinelCandidateCondition: ConditionDefinition = {
+const sentinelCandidateCondition: FailoverConditionDefinition = {
   id: 'candidate',
   what: text('The sentinels know a replica that they can promote'),
   rules: ['no-candidate', 'no-replica'],
   // A sentinel that does know a replica may win the election.
-  isSurvivable: (violations, snapshot) =>
+  canFailOverAnyway: (violations, snapshot) =>
     violations.length === 0 &&
     !checkSeparateContainers(snapshot) &&
     monitoringSentinelsIn(snapshot).some((sentinel) =>
       promotabilityOfReplicas(sentinel, snapshot).some((verdict) => verdict !== false),
     ),
   check: (snapshot) => {
-    const verdicts = (sentinel: MonitoringSentinel) => promotabilityOfReplicas(sentinel, snapshot);
-    const withoutProvenCandidate = sentinelsWhere(snapshot, (sentinel) => !verdicts(sentinel).includes(true));
+    const promotabilityFor = (sentinel: MonitoringSentinel) => promotabilityOfReplicas(sentinel, snapshot);
+    const withoutProvenCandidate = sentinelsWhere(
+      snapshot,
+      (sentinel) => !promotabilityFor(sentinel).includes(true),
+    );
     if (withoutProvenCandidate.length === 0)
       return checkSeparateContainers(snapshot) ?? checkAnySentinelQueried(snapshot);
     const nodesWithData = dataNodes(snapshot);
     const withoutAnyCandidate = sentinelsWhere(snapshot, (sentinel) =>
-      verdicts(sentinel).every((verdict) => verdict === false),
+      promotabilityFor(sentinel).every((verdict) => verdict === false),
     );
     return (
       // Sentinels do not list such a replica, but would promote it.
-      notCheckedOn(
+      notCheckedOutcomeIfAny(
         nodesWithData.filter(({ evidence }) => evidence?.settings?.['replica-announced'] === 'no'),
         (names) => text('“{0}” is set on {1}', 'replica-announced no', names),
       ) ??
-      violatedOn(withoutAnyCandidate, (names) =>
+      violatedOutcomeIfAny(withoutAnyCandidate, (names) =>
         text('no replica that can be promoted is known to {0}', names),
       ) ??
-      notChecked(text('no replica was queried'))
+      notCheckedOutcome(text('no replica was queried'))
     );
   },
 };
 
-const sentinelCommandsCondition: ConditionDefinition = {
+const sentinelCommandsCondition: FailoverConditionDefinition = {
   id: 'commands',
   what: text('The nodes accept the commands that change their roles'),
   rules: ['blocked-commands'],
   isRelevant: (finding, snapshot) =>
     finding.about !== 'denied' || concernsAnyOf(finding, dataNodes(snapshot)),
   check: (snapshot) => {
-    const nodesWithData = withoutHalted(dataNodes(snapshot));
+    const nodesWithData = withoutStoppedOrPaused(dataNodes(snapshot));
     const hasAllFiles = monitoringSentinelsIn(snapshot).every(({ node }) => node.evidence?.file);
     const nodesWithRenamedCommands = hasAllFiles
       ? []
@@ -307,7 +320,7 @@ const sentinelCommandsCondition: ConditionDefinition = {
     const renamedCommands =
       nodesWithRenamedCommands[0]?.evidence?.missingCommands?.map((command) => command.split('|')[0]) ?? [];
     return (
-      notCheckedOn(nodesWithRenamedCommands, (names) =>
+      notCheckedOutcomeIfAny(nodesWithRenamedCommands, (names) =>
         text(
           '{0} is renamed on {1}, so each sentinel needs “sentinel rename-command”',
           renamedCommands.join(', ').toUpperCase(),
@@ -315,7 +328,11 @@ const sentinelCommandsCondition: ConditionDefinition = {
         ),
       ) ??
       checkPermissionsKnown(nodesWithData, snapshot) ??
-      unavailableOn(nodesWithData, 'COMMAND INFO', ({ evidence }) => !evidence?.missingCommands)
+      notCheckedIfCommandUnavailable(
+        nodesWithData,
+        'COMMAND INFO',
+        ({ evidence }) => !evidence?.missingCommands,
+      )
     );
   },
 };
@@ -330,12 +347,12 @@ function mayLookupBlock({ evidence }: NodeSnapshot, reportedHost: string): boole
   return !isIpAddress(lookup.name) && lookup.blocks !== false;
 }
 
-const hostnamesCondition: ConditionDefinition = {
+const hostnamesCondition: FailoverConditionDefinition = {
   id: 'names',
   what: text('Looking up host names blocks neither sentinels nor replicas'),
   rules: ['unresolved-name', 'slow-lookups'],
   check: (snapshot) =>
-    notCheckedOn(
+    notCheckedOutcomeIfAny(
       sentinelsWhere(snapshot, ({ node }) =>
         Boolean(node.evidence?.lookup?.isGuess && node.evidence.lookup.blocks),
       ),
@@ -345,7 +362,7 @@ const hostnamesCondition: ConditionDefinition = {
           names,
         ),
     ) ??
-    notCheckedOn(
+    notCheckedOutcomeIfAny(
       [
         ...sentinelsWhere(snapshot, ({ node, view }) => mayLookupBlock(node, view.masterIp)),
         ...replicasIn(snapshot).flatMap(({ node, replication }) =>
@@ -358,14 +375,14 @@ const hostnamesCondition: ConditionDefinition = {
 };
 
 /** The conditions for a failover by sentinels, according to sentinel.c. */
-export const SENTINEL_CONDITIONS: readonly ConditionDefinition[] = [
+export const SENTINEL_FAILOVER_CONDITIONS: readonly FailoverConditionDefinition[] = [
   monitoringCondition,
   quorumCondition,
   votesCondition,
-  ownSentinelsCondition,
+  noForeignSentinelsCondition,
   sentinelCandidateCondition,
   sentinelCommandsCondition,
-  loginsCondition,
+  newMasterLoginCondition,
   hostnamesCondition,
-  writesCondition,
+  newMasterWritesCondition,
 ];

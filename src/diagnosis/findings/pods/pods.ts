@@ -1,63 +1,63 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
-import { nodeHealth, whyNotAsked } from '../../../core/model/health/node-health';
+import { describeWhyNotPolled, nodeHealth } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { shortPodStatus } from '../../../core/model/observed/pod-facts';
-import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
-import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
+import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
+import { symptomsOfUnresponsiveNodes } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
-import { userAction } from '../../../core/model/user-actions';
+import { userActionTitle } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/collections';
 import { kubectlDescribeLine, kubectlLogsLine } from '../../kubernetes/kubectl-lines';
-import { defineRule, type MatchDraft, quoteFirstFew, type SymptomList } from '../define-rule';
-import { adviseRunning } from '../next-step';
-import { isRestarting } from '../restarting';
-import { type PodNode, podNames, podNodesOf } from './services';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft, type SymptomList } from '../define-rule';
+import { adviseRunningCommand } from '../next-step';
+import { isInRestartLoop } from '../restarting';
+import { joinPodNames, type PodNode, podNodesOf } from './services';
 
-export const podNotRunning = defineRule({
+export const podNotRunningRule = defineRule({
   id: 'pod-not-running',
-  uses: ['log'],
+  optionalInputs: ['log'],
   summary: 'A pod is pending, cannot start its container, or has failed',
   severities: ['error'],
   // Every pod is pending for a moment.
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) =>
     groupBy(
       podNodesOf(snapshot.nodes).filter(({ pod }) => pod.state === 'waiting' || pod.state === 'exited'),
       ({ pod }) => pod.status,
-    ).map((nodes): MatchDraft => {
+    ).map((nodes): RuleMatchDraft => {
       const [{ pod, evidence }] = nodes;
       const initLogMessage = pod.waitsFor && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
       return {
         what: initLogMessage
           ? text(
               '{0} is not running, because its init container {1} does not finish: {2}',
-              podNames(nodes),
+              joinPodNames(nodes),
               pod.waitsFor,
               maskSecrets(initLogMessage),
             )
-          : text('{0} is not running: {1}', podNames(nodes), pod.status),
+          : text('{0} is not running: {1}', joinPodNames(nodes), pod.status),
         brief: text('{0}', shortPodStatus(pod)),
         why: text('It serves no clients, and takes no part in replication or a failover.'),
-        nodes: idsOf(nodes),
-        evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, node.pod.status)),
-        remedy: adviseRunning(pod.waitsFor ? kubectlLogsLine(pod) : kubectlDescribeLine(pod)),
-        explains: symptomsOfAbsence(nodes, snapshot),
+        nodes: nodeIdsOf(nodes),
+        evidence: evidenceOfFirstFew(nodes, (node) => quotedEvidenceLine(node, node.pod.status)),
+        remedy: adviseRunningCommand(pod.waitsFor ? kubectlLogsLine(pod) : kubectlDescribeLine(pod)),
+        explains: symptomsOfUnresponsiveNodes(nodes, snapshot),
       };
     }),
 });
 
-export const podNotReady = defineRule({
+export const podNotReadyRule = defineRule({
   id: 'pod-not-ready',
   summary: 'A server responds, but its pod is not ready',
   severities: ['warning'],
   // Charts wait up to 20 s before the first probe.
-  afterMs: 30_000,
+  reportAfterMs: 30_000,
   find: ({ nodes }) =>
     groupBy(podNodesOf(nodes), ({ pod }) => pod.uid)
-      .filter((podNodes) => podNodes.every((node) => 'server' in node.answer && !isRestarting(node)))
-      .flatMap(([node]): MatchDraft | [] => {
+      .filter((podNodes) => podNodes.every((node) => 'server' in node.answer && !isInRestartLoop(node)))
+      .flatMap(([node]): RuleMatchDraft | [] => {
         const { pod } = node;
         if (pod.notReady === undefined || pod.isTerminating) return [];
         return {
@@ -66,8 +66,8 @@ export const podNotReady = defineRule({
             'Services send no clients to a pod until all its containers pass their readiness probes.',
           ),
           nodes: [node.id],
-          evidence: [evidenceLine(node, pod.notReady)],
-          remedy: adviseRunning(kubectlDescribeLine(pod)),
+          evidence: [quotedEvidenceLine(node, pod.notReady)],
+          remedy: adviseRunningCommand(kubectlDescribeLine(pod)),
         };
       }),
 });
@@ -93,13 +93,13 @@ function adviseOnPodAccess(node: PodNode): Text {
   if (reason === 'outOfReach')
     return text(
       'Check that you may forward ports in this namespace, and that the server listens on 127.0.0.1 too. {0}',
-      adviseRunning(kubectlDescribeLine(pod)),
+      adviseRunningCommand(kubectlDescribeLine(pod)),
     );
   if (reason === 'untrusted')
     return text('Check that you may read the Secret with the pod’s certificates, and that it has their CA.');
   const isAboutTls = answer.kind === 'notAsked' && answer.cause?.includes('TLS');
   if (reason === 'noConsent' && (pod.hasSecret || isAboutTls))
-    return text('To log in with the pod’s Secret, use {0}.', userAction('readSecrets'));
+    return text('To log in with the pod’s Secret, use {0}.', userActionTitle('readSecrets'));
   return pod.hasSecret
     ? text(
         'Check that you may read the pod’s Secret. For another user or password, use {0} on the command line.',
@@ -114,32 +114,36 @@ function adviseOnPodAccess(node: PodNode): Text {
 function describeUnqueriedPods(podNodes: readonly [PodNode, ...PodNode[]]): Text {
   const changedSecret = changedSecretOf(podNodes[0]);
   return changedSecret === undefined
-    ? text('{0} could not be queried: {1}', joinFirstNames(podNodes), whyNotAsked(podNodes[0]) ?? '')
+    ? text(
+        '{0} could not be queried: {1}',
+        joinFirstThreeNames(podNodes),
+        describeWhyNotPolled(podNodes[0]) ?? '',
+      )
     : text(
         'The Secret {1} was changed after {0} had started, and its password is rejected there',
-        joinFirstNames(podNodes),
+        joinFirstThreeNames(podNodes),
         changedSecret,
       );
 }
 
 /** The pod is there, so a verdict without it would be one on a part of the topology. */
-export const podNotChecked = defineRule({
+export const podNotCheckedRule = defineRule({
   id: 'pod-not-checked',
   summary: 'The server in a running pod could not be queried',
   severities: ['warning'],
-  afterMs: 3000,
+  reportAfterMs: 3000,
   find: ({ nodes }) =>
     groupBy(
       podNodesOf(nodes).filter(({ answer }) => answer.kind === 'notAsked'),
-      (node) => `${whyNotAsked(node)?.key} ${changedSecretOf(node)}`,
+      (node) => `${describeWhyNotPolled(node)?.key} ${changedSecretOf(node)}`,
     ).map((podNodes) => ({
       what: describeUnqueriedPods(podNodes),
       why: text('Its pod is running, but whether its server works is not known.'),
-      nodes: idsOf(podNodes),
+      nodes: nodeIdsOf(podNodes),
       evidence: podNodes
         .slice(0, 3)
         .flatMap((node) =>
-          'cause' in node.answer && node.answer.cause ? evidenceLine(node, node.answer.cause) : [],
+          'cause' in node.answer && node.answer.cause ? quotedEvidenceLine(node, node.answer.cause) : [],
         ),
       remedy: adviseOnPodAccess(podNodes[0]),
       ...(changedSecretOf(podNodes[0]) !== undefined && { explains: CHANGED_PASSWORD_SYMPTOMS }),
@@ -147,11 +151,11 @@ export const podNotChecked = defineRule({
 });
 
 /** Shown only if no other finding explains why a topology is not healthy (evaluate-rules.ts). */
-export const podsUnhealthy = defineRule({
+export const podsUnhealthyRule = defineRule({
   id: 'pods-unwell',
   summary: 'Servers in pods are not healthy, and no other finding says why',
   severities: ['warning'],
-  afterMs: 30_000,
+  reportAfterMs: 30_000,
   find: (snapshot) => {
     const podNodes = podNodesOf(snapshot.nodes);
     const [first] = podNodes;
@@ -165,11 +169,11 @@ export const podsUnhealthy = defineRule({
       why: text(
         'No check has found the cause. If a pod has just been replaced, this may pass within a minute.',
       ),
-      nodes: idsOf(unhealthyNodes),
-      evidence: quoteFirstFew(unhealthyNodes, (one) =>
-        observationLine(one, render(nodeHealth(one, snapshot).sentence)),
+      nodes: nodeIdsOf(unhealthyNodes),
+      evidence: evidenceOfFirstFew(unhealthyNodes, (one) =>
+        inferredEvidenceLine(one, render(nodeHealth(one, snapshot).sentence)),
       ),
-      remedy: adviseRunning(kubectlLogsLine((unhealthyNodes[0] ?? first).pod)),
+      remedy: adviseRunningCommand(kubectlLogsLine((unhealthyNodes[0] ?? first).pod)),
     };
   },
 });

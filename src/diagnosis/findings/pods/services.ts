@@ -1,6 +1,6 @@
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { PodFacts, PodService } from '../../../core/model/observed/pod-facts';
-import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
@@ -8,7 +8,7 @@ import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
 import { kubectlLabelLine, kubectlPatchServiceLine } from '../../kubernetes/kubectl-lines';
 import { isSelectedByService, POD_NAME_LABEL } from '../../kubernetes/services';
 import { soleMasterOf } from '../../roles';
-import { defineRule, type MatchDraft, type MatchRemedy } from '../define-rule';
+import { defineRule, type RuleMatchDraft, type RuleMatchRemedy } from '../define-rule';
 
 const nodesSelectedBy = (serviceName: string, nodes: readonly PodNode[]): PodNode[] =>
   nodes.filter(({ pod }) => pod.services.some((one) => one.name === serviceName && isSelectedByService(one)));
@@ -19,14 +19,14 @@ const formatSelector = ({ selector }: PodService): string =>
     .join(',');
 
 /** A Service that is called after a release selects all of its servers. */
-const isForWrites = ({ name, purpose }: PodService, dataPods: readonly PodNode[]): boolean =>
+const isWriteService = ({ name, purpose }: PodService, dataPods: readonly PodNode[]): boolean =>
   purpose === 'writes' || (purpose === 'named' && nodesSelectedBy(name, dataPods).length < dataPods.length);
 
 function moveLabelRemedy(
   service: PodService,
   master: PodNode,
   replicas: readonly PodNode[],
-): MatchRemedy | undefined {
+): RuleMatchRemedy | undefined {
   const { roleLabel: label, differing, selector, isEmpty } = service;
   if (label === undefined || Object.keys(differing).join() !== label) return undefined;
   const value = differing[label];
@@ -46,7 +46,7 @@ function moveLabelRemedy(
   };
 }
 
-function changeSelectorRemedy({ name, differing }: PodService, master: PodNode): MatchRemedy {
+function changeSelectorRemedy({ name, differing }: PodService, master: PodNode): RuleMatchRemedy {
   if (!master.pod.hasNameLabel)
     return {
       remedy: text(
@@ -67,25 +67,30 @@ function changeSelectorRemedy({ name, differing }: PodService, master: PodNode):
   };
 }
 
-function matchWrongPods(service: PodService, master: PodNode, replicas: readonly PodNode[]): MatchDraft {
+function matchWrongPods(service: PodService, master: PodNode, replicas: readonly PodNode[]): RuleMatchDraft {
   const { name, isEmpty } = service;
   return {
     about: name,
     what: isEmpty
       ? text('The Service {0} selects no pod, although {1} is master', name, master.name)
-      : text('The Service {0} selects {1}, although {2} is master', name, podNames(replicas), master.name),
+      : text(
+          'The Service {0} selects {1}, although {2} is master',
+          name,
+          joinPodNames(replicas),
+          master.name,
+        ),
     why: text('Clients that use this Service cannot write.'),
-    nodes: idsOf(isEmpty ? [master] : replicas),
+    nodes: nodeIdsOf(isEmpty ? [master] : replicas),
     evidence: [
       { node: name, words: `selector ${formatSelector(service)}` },
-      ...replicas.map((node) => evidenceLine(node, 'role:slave')),
-      evidenceLine(master, 'role:master'),
+      ...replicas.map((node) => quotedEvidenceLine(node, 'role:slave')),
+      quotedEvidenceLine(master, 'role:master'),
     ],
     ...(moveLabelRemedy(service, master, replicas) ?? changeSelectorRemedy(service, master)),
   };
 }
 
-function matchWrongPort({ name, targets }: PodService, master: PodNode): MatchDraft {
+function matchWrongPort({ name, targets }: PodService, master: PodNode): RuleMatchDraft {
   const patch = [{ op: 'replace', path: '/spec/ports/0/targetPort', value: master.port }];
   return {
     about: name,
@@ -100,7 +105,7 @@ function matchWrongPort({ name, targets }: PodService, master: PodNode): MatchDr
     nodes: [master.id],
     evidence: [
       { node: name, words: `targetPort ${targets.join(', ')}` },
-      observationLine(master, `answers on port ${master.port}`),
+      inferredEvidenceLine(master, `answers on port ${master.port}`),
     ],
     remedy: text('Correct its targetPort, and make the same change in the manifest or the chart’s values.'),
     commands: [kubectlPatchServiceLine(master.pod, name, patch)],
@@ -111,7 +116,7 @@ function matchWrongPort({ name, targets }: PodService, master: PodNode): MatchDr
  * Whether a Service's port leads to no container. Any other port may be that of a proxy or an exporter beside the
  * server.
  */
-const leadsNowhere = ({ targets, isHeadless }: PodService, master: PodNode): boolean =>
+const targetsUnusedPort = ({ targets, isHeadless }: PodService, master: PodNode): boolean =>
   !isHeadless &&
   targets.length === 1 &&
   targets[0] !== master.port &&
@@ -119,26 +124,26 @@ const leadsNowhere = ({ targets, isHeadless }: PodService, master: PodNode): boo
   String(targets[0]) !== master.evidence?.settings?.['tls-port'] &&
   String(targets[0]) !== master.evidence?.settings?.port;
 
-export const serviceMissesMaster = defineRule({
+export const serviceMissesMasterRule = defineRule({
   id: 'service-misses-master',
   summary: 'A Service for writes selects a replica or no pod, or has the wrong port',
   severities: ['error'],
   // Operators move the label some seconds after a failover.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
     const [master] = podNodesOf([soleMasterOf(snapshot) ?? []].flat());
     if (!master || snapshot.shape === 'cluster' || findFailingOverSentinel(snapshot) !== undefined) return [];
     const dataPods = podNodesOf(dataNodes(snapshot));
     return master.pod.services
-      .filter((service) => isForWrites(service, dataPods))
-      .flatMap((service): MatchDraft | [] => {
+      .filter((service) => isWriteService(service, dataPods))
+      .flatMap((service): RuleMatchDraft | [] => {
         const replicas = nodesSelectedBy(service.name, dataPods).filter(
           (node) => observedRole(node) === 'replica',
         );
         const targetsServerPort = service.targets.length === 0 || service.targets.includes(master.port);
         if (targetsServerPort && (replicas.length > 0 || service.isEmpty))
           return matchWrongPods(service, master, replicas);
-        return isSelectedByService(service) && leadsNowhere(service, master)
+        return isSelectedByService(service) && targetsUnusedPort(service, master)
           ? matchWrongPort(service, master)
           : [];
       });
@@ -146,14 +151,14 @@ export const serviceMissesMaster = defineRule({
 });
 
 /** The Services that lead to a replica, of which nothing shows whether clients write through them. */
-export function servicesOfUnknownUse(snapshot: TopologySnapshot): string[] {
+export function ambiguousServicesLeadingToReplica(snapshot: TopologySnapshot): string[] {
   const dataPods = snapshot.shape === 'cluster' ? [] : podNodesOf(dataNodes(snapshot));
   const names = dataPods
     .filter((node) => observedRole(node) === 'replica')
     .flatMap(({ pod, port }) =>
       pod.services.filter((one) => isSelectedByService(one) && !one.isHeadless && one.targets.includes(port)),
     )
-    .filter((service) => service.purpose !== 'reads' && !isForWrites(service, dataPods))
+    .filter((service) => service.purpose !== 'reads' && !isWriteService(service, dataPods))
     .map(({ name }) => name);
   return [...new Set(names)];
 }
@@ -163,5 +168,5 @@ export type PodNode = NodeSnapshot & { readonly pod: PodFacts };
 export const podNodesOf = (nodes: readonly NodeSnapshot[]): PodNode[] =>
   nodes.filter((node): node is PodNode => node.pod !== undefined);
 
-export const podNames = (nodes: readonly PodNode[]): string =>
-  joinFirstNames([...new Set(nodes.map(({ pod }) => pod.name))].map((name) => ({ name })));
+export const joinPodNames = (nodes: readonly PodNode[]): string =>
+  joinFirstThreeNames([...new Set(nodes.map(({ pod }) => pod.name))].map((name) => ({ name })));

@@ -1,6 +1,6 @@
 import { nodeHealth } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
-import { isOwnersChoice } from '../../../core/model/rules/owners-choice';
+import { isAboutDeliberateSetting } from '../../../core/model/rules/owners-choice';
 import { type Finding, findCurrentFinding } from '../../../core/model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -8,7 +8,7 @@ import { observedRole, onlyMaster, sentinelNodes } from '../../../core/model/top
 import { ALL_RULES } from '../evaluate-rules';
 
 /** The result of a second examination after a repair. */
-export interface RecheckResult {
+export interface RepairRecheckResult {
   /** Whether every node that belonged to the topology was examined, and no problem is left or new. */
   readonly resolved: boolean;
   /** Warnings and errors that are left or new. */
@@ -22,36 +22,39 @@ export interface RecheckResult {
 
 /** The warnings and errors, except for the owner's deliberate choices and their symptoms. */
 export function unintendedProblemsIn(findings: readonly Finding[]): Finding[] {
-  const choiceIds = new Set(findings.filter(isOwnersChoice).map(({ id }) => id));
+  const choiceIds = new Set(findings.filter(isAboutDeliberateSetting).map(({ id }) => id));
   return findings.filter(
     ({ id, severity, causedBy }) => severity !== 'info' && !choiceIds.has(causedBy ?? id),
   );
 }
 
-/** @param repaired findings that count as remaining whatever their severity */
+/** @param repairedFindings findings that count as remaining whatever their severity */
 export function recheckAfterRepair(
   topologyBefore: TopologySnapshot,
-  examined: TopologySnapshot,
+  examinedTopology: TopologySnapshot,
   findings: readonly Finding[],
-  repaired: readonly Finding[],
-): RecheckResult {
+  repairedFindings: readonly Finding[],
+): RepairRecheckResult {
   const problems = unintendedProblemsIn(findings);
   // A choice may take over the id of a repaired finding about other nodes.
   const remaining = findings.filter(
     (finding) =>
       problems.includes(finding) ||
-      repaired.some((one) => one.id === finding.id && isOwnersChoice(one) === isOwnersChoice(finding)),
+      repairedFindings.some(
+        (one) => one.id === finding.id && isAboutDeliberateSetting(one) === isAboutDeliberateSetting(finding),
+      ),
   );
   const unchecked = topologyBefore.nodes.flatMap(({ id, name, container }) => {
     if (!container) return [];
-    const node = examined.nodes.find((n) => n.id === id);
+    const node = examinedTopology.nodes.find((n) => n.id === id);
     if (!node) return text('{0} is no longer part of the topology', name);
     return observedRole(node)
       ? []
-      : text('{0} could not be checked: {1}', name, nodeHealth(node, examined).sentence);
+      : text('{0} could not be checked: {1}', name, nodeHealth(node, examinedTopology).sentence);
   });
-  const { level, sentence } = topologyHealth(examined);
-  const isHealthy = level === 'ok' || (level === 'pending' && examined.manual?.progress !== undefined);
+  const { level, sentence } = topologyHealth(examinedTopology);
+  const isHealthy =
+    level === 'ok' || (level === 'pending' && examinedTopology.manual?.progress !== undefined);
   if (remaining.length + unchecked.length === 0 && !isHealthy) unchecked.push(sentence);
   const advice = findings.filter((finding) => !remaining.includes(finding));
   return {
@@ -59,7 +62,7 @@ export function recheckAfterRepair(
     remaining,
     advice,
     unchecked,
-    examinedTopology: examined,
+    examinedTopology,
   };
 }
 
@@ -71,11 +74,11 @@ const REPAIR_EFFECT_TIMEOUT_MS = 40_000;
 
 /**
  * How long after a repair the remaining findings may still go away by themselves.
- * @param unrelated the previous findings that the repair was not meant to solve
+ * @param unrelatedFindings the previous findings that the repair was not meant to solve
  */
-export function repairSettleTimeMs(
-  { remaining, examinedTopology }: RecheckResult,
-  unrelated: readonly Finding[],
+export function repairEffectTimeoutMs(
+  { remaining, examinedTopology }: RepairRecheckResult,
+  unrelatedFindings: readonly Finding[],
 ): number {
   if (remaining.length === 0)
     return examinedTopology.nodes.every((n) => n.container?.state === 'running')
@@ -85,14 +88,14 @@ export function repairSettleTimeMs(
   const isOutcomeFinal =
     remaining.some(({ rule }) => rule === 'slow-lookups') && allSentinelsSeeMaster(examinedTopology);
   const lastingIds = new Set(remaining.filter(({ isLasting }) => isLasting).map(({ id }) => id));
-  const settleTimeOf = ({ id, rule, causedBy }: Finding): number => {
+  const effectTimeoutOf = ({ id, rule, causedBy }: Finding): number => {
     if (lastingIds.has(causedBy ?? id)) return 0;
     if (rule === 'slow-lookups' || (rule === 'tilt' && isOutcomeFinal)) return 0;
-    return rule === 'tilt' || !findCurrentFinding(unrelated, id)
+    return rule === 'tilt' || !findCurrentFinding(unrelatedFindings, id)
       ? REPAIR_EFFECT_TIMEOUT_MS
-      : (ALL_RULES.find((r) => r.id === rule)?.afterMs ?? 0);
+      : (ALL_RULES.find((r) => r.id === rule)?.reportAfterMs ?? 0);
   };
-  return Math.max(...remaining.map(settleTimeOf));
+  return Math.max(...remaining.map(effectTimeoutOf));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { backupNotice } from '../../../core/model/copies/compare-replies';
+import { overwriteBackupRemarks } from '../../../core/model/copies/compare-replies';
 import { quoteConfigArg, quoteShellArg, shellCommandLine } from '../../../core/model/quoting';
 import { adviceRemedy, type Repair } from '../../../core/model/rules/remedy';
 import { describeRepair } from '../../../core/model/rules/repair-text';
@@ -6,18 +6,18 @@ import type { Finding } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, type TextArg, text } from '../../../core/model/text';
 import { mastersOf, nodeAddressOf, observedRole } from '../../../core/model/topology';
-import { type UserAction, userAction } from '../../../core/model/user-actions';
-import { REWRITE_COMMAND } from '../../../topologies/nodes/commands';
-import { describeUndoRisk, fetchPasswordLine, podClientLine } from '../../kubernetes/kubectl-lines';
-import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair-plans/manual-steps';
+import { type UserAction, userActionTitle } from '../../../core/model/user-actions';
+import { CONFIG_REWRITE_COMMAND } from '../../../topologies/nodes/commands';
+import { describePodUndoRisk, passwordFromPodLine, redisCliInPodLine } from '../../kubernetes/kubectl-lines';
+import { LOGIN_PROMPT_LINE, passwordPromptLine, redisCliNameOf } from '../../repair-plans/manual-steps';
 import { planRepair } from '../../repair-plans/plan-repair';
 import type { RepairPlan } from '../../repair-plans/repair-plan';
 import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair-plans/repair-step';
-import type { KeyCounts } from '../../repair-plans/settle-slots';
-import { adviseRunning } from '../next-step';
+import type { SlotKeyCountsByNode } from '../../repair-plans/settle-slots';
+import { adviseRunningCommand } from '../next-step';
 
 /** The options with which redis-cli reaches a node from this machine. */
-export type CliOptionsLookup = (nodeId: string) => readonly string[];
+export type RedisCliOptionsLookup = (nodeId: string) => readonly string[];
 
 const GOSSIP_DELAY_MS = 5000;
 
@@ -27,14 +27,14 @@ const OPEN_SLOT_COMMAND = 'CLUSTER SETSLOT slot IMPORTING owner-id';
 export function withRepairAsCommands(
   finding: Finding,
   topology: TopologySnapshot,
-  cliOptionsOf: CliOptionsLookup,
+  cliOptionsOf: RedisCliOptionsLookup,
 ): Finding {
   const { withheld: _, remedy, ...rest } = finding;
   const { advice, commands = finding.commands }: AdviceWithCommands =
     remedy.kind === 'advice' ? { advice: remedy.text } : adviceFor(remedy.repair, topology, cliOptionsOf);
-  const adviceText = withoutOwnActions(advice);
+  const adviceText = replaceLabActions(advice);
   const advisedFinding = { ...rest, remedy: adviceRemedy(adviceText), ...(commands && { commands }) };
-  const warning = !finding.causedBy && describeUndoRisk(commands ?? [], topology);
+  const warning = !finding.causedBy && describePodUndoRisk(commands ?? [], topology);
   if (!warning) return advisedFinding;
   // The advice of a refusal ends by introducing its commands, so the warning goes before it.
   const combinedText =
@@ -45,13 +45,13 @@ export function withRepairAsCommands(
 /** Replacements for our own actions, which refuse servers that we only read. */
 const ACTION_REPLACEMENTS: Partial<Record<UserAction, TextArg>> = {
   failover: '“REPLICAOF NO ONE”',
-  repair: userAction('showStatus'),
+  repair: userActionTitle('showStatus'),
 };
 
-const withoutOwnActions = (message: Text): Text => ({
+const replaceLabActions = (message: Text): Text => ({
   ...message,
   args: message.args.map((arg) =>
-    typeof arg === 'object' ? (ACTION_REPLACEMENTS[arg.action as UserAction] ?? withoutOwnActions(arg)) : arg,
+    typeof arg === 'object' ? (ACTION_REPLACEMENTS[arg.action as UserAction] ?? replaceLabActions(arg)) : arg,
   ),
 });
 
@@ -63,25 +63,30 @@ interface AdviceWithCommands {
 function adviceFor(
   repair: Repair,
   topology: TopologySnapshot,
-  cliOptionsOf: CliOptionsLookup,
+  cliOptionsOf: RedisCliOptionsLookup,
 ): AdviceWithCommands {
   const description = adviseRestartingMaster(repair, topology) ?? describeRepair(repair, topology.nodes);
   // Sentinels would undo a change of roles that goes behind their backs.
   if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(repair.kind))
     return { advice: description };
-  const planned = planRepair(repair, topology, strayKeyCountsOf(topology));
+  const planResult = planRepair(repair, topology, strayKeyCountsOf(topology));
   const plan =
-    planned.kind === 'choose'
-      ? planned.strategies.find(({ name }) => name === planned.preferred)?.plan
-      : planned;
+    planResult.kind === 'choose'
+      ? planResult.strategies.find(({ name }) => name === planResult.preferred)?.plan
+      : planResult;
   if (plan?.kind === 'cannot') return { advice: plan.why };
   const linesPerStep = plan?.steps.map((step) => shellLinesOf(step, topology, cliOptionsOf)) ?? [undefined];
   // The new owner of a slot depends on which master has its keys.
-  const isGuess =
+  const isSlotOwnerGuessed =
     'slots' in repair &&
     topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
   // Half of a repair can do harm.
-  if (!plan || isGuess || needsComparison(plan) || !linesPerStep.every((lines) => lines !== undefined))
+  if (
+    !plan ||
+    isSlotOwnerGuessed ||
+    needsKeyComparison(plan) ||
+    !linesPerStep.every((lines) => lines !== undefined)
+  )
     return { advice: joinTexts([description, ...slotAdvice(repair, topology)], ' ') };
   const lossesText = joinTexts(plan.costs.map(replaceBackupNotice), '; ');
   return {
@@ -119,8 +124,8 @@ function slotAdvice(repair: Repair, topology: TopologySnapshot): Text[] {
   return [
     text('Save a copy of every master’s data first, because the next command can delete keys.'),
     respondingNode?.pod
-      ? adviseRunning(
-          `${podClientLine(respondingNode.pod, respondingNode, [cliProgramOf(respondingNode)], true)} ${fixArgs}`,
+      ? adviseRunningCommand(
+          `${redisCliInPodLine(respondingNode.pod, respondingNode, [redisCliNameOf(respondingNode)], true)} ${fixArgs}`,
         )
       : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${fixArgs}`),
   ];
@@ -145,18 +150,18 @@ const hasPassword = ({ nodes }: TopologySnapshot): boolean =>
 /** The lines that ask for the passwords which commands need. */
 const passwordPromptsFor = (lines: readonly string[], topology: TopologySnapshot): string[] => [
   ...(topology.nodes.some(({ evidence }) => evidence?.client?.needsPassword) ? [LOGIN_PROMPT_LINE] : []),
-  ...(lines.some((line) => line.startsWith(PASSWORD_TEST_COMMAND))
+  ...(lines.some((line) => line.startsWith(PASSWORD_IS_SET_TEST))
     ? [
-        fetchPasswordLine('PASSWORD', mastersOf(topology)) ??
+        passwordFromPodLine('PASSWORD', mastersOf(topology)) ??
           passwordPromptLine('PASSWORD', 'Password of the master'),
       ]
     : []),
 ];
 
-const PASSWORD_TEST_COMMAND = 'test -n "$PASSWORD"';
+const PASSWORD_IS_SET_TEST = 'test -n "$PASSWORD"';
 
 /** A plan's promise to compare and back up data, which commands cannot keep. */
-const isBackupNotice = ({ key }: Text): boolean => key === backupNotice([''])[0]?.key;
+const isBackupNotice = ({ key }: Text): boolean => key === overwriteBackupRemarks([''])[0]?.key;
 
 const replaceBackupNotice = (message: Text): Text =>
   isBackupNotice(message)
@@ -164,11 +169,11 @@ const replaceBackupNotice = (message: Text): Text =>
     : message;
 
 /** Whether only comparing the keys would show that the right copy survives. */
-const needsComparison = ({ overwrites = [], steps, costs }: RepairPlan): boolean =>
+const needsKeyComparison = ({ overwrites = [], steps, costs }: RepairPlan): boolean =>
   overwrites.some(({ needsConsent }) => needsConsent) ||
   (steps.some(({ kind }) => kind === 'takeOver') && costs.some(isBackupNotice));
 
-const strayKeyCountsOf = ({ nodes }: TopologySnapshot): KeyCounts =>
+const strayKeyCountsOf = ({ nodes }: TopologySnapshot): SlotKeyCountsByNode =>
   new Map(
     nodes.map(({ id, evidence }) => [
       id,
@@ -180,13 +185,13 @@ const strayKeyCountsOf = ({ nodes }: TopologySnapshot): KeyCounts =>
 function shellLinesOf(
   step: RepairStep,
   topology: TopologySnapshot,
-  cliOptionsOf: CliOptionsLookup,
+  cliOptionsOf: RedisCliOptionsLookup,
 ): string[] | undefined {
   const { shape, nodes } = topology;
   const cliFor = (id: string, readsInput = false): string => {
     const node = nodes.find((one) => one.id === id);
     return node?.pod
-      ? podClientLine(node.pod, node, [cliProgramOf(node)], readsInput)
+      ? redisCliInPodLine(node.pod, node, [redisCliNameOf(node)], readsInput)
       : shellCommandLine('redis-cli', ...cliOptionsOf(id));
   };
   const cli = cliFor(step.node.id);
@@ -211,7 +216,7 @@ function shellLinesOf(
   if (step.kind !== 'command') return undefined;
   // CONFIG REWRITE would make every temporary setting permanent.
   const commands = [...step.commands, ...((hasPassword(topology) && step.withPassword) || [])].filter(
-    (command) => command !== REWRITE_COMMAND,
+    (command) => command !== CONFIG_REWRITE_COMMAND,
   );
   // A transaction needs one connection.
   const lines = commands.some(([name]) => name === 'MULTI')
@@ -228,6 +233,6 @@ function shellLinesOf(
 function commandLine(cli: string, args: readonly string[]): string {
   const argsLine = shellCommandLine(...args.filter((arg) => arg !== PASSWORD_PLACEHOLDER));
   return args.includes(PASSWORD_PLACEHOLDER)
-    ? `${PASSWORD_TEST_COMMAND} && printf %s "$PASSWORD" | ${cli} -x ${argsLine}`
+    ? `${PASSWORD_IS_SET_TEST} && printf %s "$PASSWORD" | ${cli} -x ${argsLine}`
     : `${cli} ${argsLine}`;
 }

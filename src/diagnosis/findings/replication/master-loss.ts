@@ -1,5 +1,5 @@
-import { joinFirstNames } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
+import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
@@ -7,42 +7,44 @@ import { masterOf } from '../../../core/model/topology';
 import { isNodeHostname } from '../../links/link-ends';
 import { replicasIn, shardsIn } from '../../roles';
 import { defineRule } from '../define-rule';
-import { knownSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';
+import { listedSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 // Rules about the nodes that are needed to replace a master, but stop with its container.
 
-const stopsWith = ({ container, evidence }: NodeSnapshot, master: NodeSnapshot): boolean =>
+const stopsWithMaster = ({ container, evidence }: NodeSnapshot, master: NodeSnapshot): boolean =>
   container !== undefined &&
   master.container !== undefined &&
   [container.id, evidence?.container?.networkOwner].includes(master.container.id);
 
 /** The masters whose replicas would all stop with their container, although other nodes would not. */
-export const mastersWithoutSurvivor = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+export const mastersWithoutSurvivingReplica = (snapshot: TopologySnapshot): NodeSnapshot[] =>
   shardsIn(snapshot).flatMap(({ master, replicas }) =>
     master &&
     replicas.length > 0 &&
-    replicas.every((node) => stopsWith(node, master)) &&
-    snapshot.nodes.some((node) => !stopsWith(node, master))
+    replicas.every((node) => stopsWithMaster(node, master)) &&
+    snapshot.nodes.some((node) => !stopsWithMaster(node, master))
       ? master
       : [],
   );
 
-export const sentinelsWithMaster = defineRule({
+export const sentinelsStopWithMasterRule = defineRule({
   id: 'sentinels-with-master',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Too many sentinels would stop together with the master’s container',
   severities: ['warning'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
     const { view, monitored: master } = sentinels[0] ?? {};
     if (!view || !master) return [];
     // With everything in one container, only the failure of a process is meant to be survived.
     const hasSurvivingReplica = replicasIn(snapshot).some(
-      ({ node }) => masterOf(node, snapshot) === master && !stopsWith(node, master),
+      ({ node }) => masterOf(node, snapshot) === master && !stopsWithMaster(node, master),
     );
-    const stoppingSentinels = sentinels.map(({ node }) => node).filter((node) => stopsWith(node, master));
-    const sentinelCount = Math.max(knownSentinelCount(view), sentinels.length);
+    const stoppingSentinels = sentinels
+      .map(({ node }) => node)
+      .filter((node) => stopsWithMaster(node, master));
+    const sentinelCount = Math.max(listedSentinelCount(view), sentinels.length);
     const neededVotes = Math.max(view.quorum, majorityOf(sentinelCount));
     if (
       !hasSurvivingReplica ||
@@ -58,12 +60,12 @@ export const sentinelsWithMaster = defineRule({
         master.name,
       ),
       why: text('A failover needs the quorum, and the votes of a majority of all sentinels.'),
-      nodes: idsOf(stoppingSentinels),
+      nodes: nodeIdsOf(stoppingSentinels),
       evidence: [
         ...stoppingSentinels.map((node) =>
-          observationLine(node, `depends on the container ${master.container?.name}`),
+          inferredEvidenceLine(node, `depends on the container ${master.container?.name}`),
         ),
-        observationLine(
+        inferredEvidenceLine(
           master,
           `${sentinelCount - stoppingSentinels.length} of ${sentinelCount} sentinels would be left, ${neededVotes} are needed`,
         ),
@@ -73,12 +75,12 @@ export const sentinelsWithMaster = defineRule({
   },
 });
 
-export const slowLookups = defineRule({
+export const slowDnsLookupsRule = defineRule({
   id: 'slow-lookups',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Slow DNS lookups would block sentinels or replicas if the master stopped',
   severities: ['warning'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const resolvingNodes = [
       ...monitoringSentinelsIn(snapshot).map(({ node, monitored }) => ({ node, master: monitored })),
@@ -100,17 +102,17 @@ export const slowLookups = defineRule({
       what: text(
         'If “{0}” stops, DNS lookups of that host name will block {1}',
         first.name,
-        joinFirstNames(nodes),
+        joinFirstThreeNames(nodes),
       ),
       why: text(
         'When a container stops, its host name no longer resolves, and each failed DNS lookup blocks the server. This can prevent a failover: a blocked sentinel enters TILT mode, and a blocked replica is not promoted.',
       ),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: [
         first.node.intended === 'sentinel'
-          ? evidenceLine(first.node, 'sentinel resolve-hostnames yes')
-          : evidenceLine(first.node, `master_host:${first.name}`),
-        ...nodes.map((node) => observationLine(node, 'no DNS reply about an unknown name within 2 s')),
+          ? quotedEvidenceLine(first.node, 'sentinel resolve-hostnames yes')
+          : quotedEvidenceLine(first.node, `master_host:${first.name}`),
+        ...nodes.map((node) => inferredEvidenceLine(node, 'no DNS reply about an unknown name within 2 s')),
       ],
       remedy: text(
         'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',

@@ -2,15 +2,19 @@ import { isLoopback } from '../../../core/model/addresses/addresses';
 import { deniesUsAccess } from '../../../core/model/answers/refusals';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
-import { isBeingChecked, isBeingDemoted, isNotResponding } from '../../../core/model/health/node-health';
-import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import {
+  awaitsFirstAnswers,
+  isBeingDemotedBySentinels,
+  isNotResponding,
+} from '../../../core/model/health/node-health';
+import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import { classifyAddress, mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
-  bringBackRemedy,
-  evidenceLine,
   formatMasterLinkFields,
-  idsOf,
-  observationLine,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  remedyForDownNodes,
 } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -26,20 +30,20 @@ import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { findFailingOverSentinel } from '../../../topologies/nodes/shard-roles';
 import { isInProtectedMode } from '../../links/handshake';
-import { boundAddresses, LINK_INPUTS } from '../../links/link-ends';
+import { boundAddresses, LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { reachableMasterRef } from '../../repair-plans/repair-plan';
 import { mastersIn, replicasIn, soleMasterOf } from '../../roles';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
-import { withholdIfMasterUnseen } from '../out-of-sight';
-import { masterLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
-import { adviseOnStalledFailover, failoverEvidence } from '../sentinel/stalled-failover';
-import { brokenLinks, isInRing } from './replication-links';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
+import { withholdRepairIfMasterOutsideEngine } from '../out-of-sight';
+import { monitoredMasterEvidenceLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
+import { adviseOnStalledFailover, stalledFailoverEvidence } from '../sentinel/stalled-failover';
+import { brokenReplicationLinksIn, isReplicaInLoop } from './replication-links';
 
 /**
  * The address at which other machines can reach a node that needs no login; undefined if there is none, or it is
  * unknown.
  */
-function openAddressOf(node: NodeSnapshot): string | undefined {
+function unprotectedPublicAddressOf(node: NodeSnapshot): string | undefined {
   const { publishedPort, publishedOn = '0.0.0.0' } = node.container ?? {};
   if (publishedPort === undefined || isLoopback(publishedOn)) return undefined;
   if (node.evidence?.config?.access.unnamed !== 'open' || isInProtectedMode(node)) return undefined;
@@ -48,20 +52,20 @@ function openAddressOf(node: NodeSnapshot): string | undefined {
   return `${publishedOn.includes(':') ? `[${publishedOn}]` : publishedOn}:${publishedPort}`;
 }
 
-export const demotedMaster = defineRule({
+export const demotedMasterRule = defineRule({
   id: 'demoted-master',
-  needs: ['container'],
-  uses: LINK_INPUTS,
+  requiredInputs: ['container'],
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A master was made a replica of an unknown server while it was running',
   severities: ['error'],
   repairs: ['takeOver'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
-    return brokenLinks(snapshot).flatMap(({ node, master, address, replication }) => {
-      const isUnknown = !master?.container;
+    return brokenReplicationLinksIn(snapshot).flatMap(({ node, master, address, replication }) => {
+      const isMasterUnknown = !master?.container;
       // A replica that was set up by command has no master in its configuration either, but it was once connected.
-      if (!isUnknown || !node.evidence?.startsAsMaster || replication.linkDownSeconds !== -1) return [];
+      if (!isMasterUnknown || !node.evidence?.startsAsMaster || replication.linkDownSeconds !== -1) return [];
       // An empty server that follows a machine of the same site is being set up as a replica.
       if (
         keyCountOf(node) === 0 &&
@@ -69,27 +73,27 @@ export const demotedMaster = defineRule({
         classifyAddress(replication.masterHost, snapshot) === 'unknown'
       )
         return [];
-      const openAddress = openAddressOf(node);
+      const unprotectedAddress = unprotectedPublicAddressOf(node);
       return {
         what: text(
           '{0} is configured as a master, but a client made it a replica of {1}',
           node.name,
           address,
         ),
-        why: openAddress
+        why: unprotectedAddress
           ? text(
               'Writes fail with READONLY. Unless you sent REPLICAOF yourself, the likely cause is its open port: anyone who can reach {0} is let in without a password. Close the port to other machines or set a password, or this can happen again after the repair.',
-              openAddress,
+              unprotectedAddress,
             )
           : text(
               'Writes fail with READONLY. If you did not send REPLICAOF yourself, someone else can reach this node’s port. In that case, block outside access to the port and set a password.',
             ),
         nodes: [node.id],
         evidence: [
-          evidenceLine(node, formatMasterLinkFields(replication)),
-          observationLine(node, 'no replicaof in its command or file'),
-          openAddress !== undefined &&
-            observationLine(node, `reachable at ${openAddress}; requirepass is not set`),
+          quotedEvidenceLine(node, formatMasterLinkFields(replication)),
+          inferredEvidenceLine(node, 'no replicaof in its command or file'),
+          unprotectedAddress !== undefined &&
+            inferredEvidenceLine(node, `reachable at ${unprotectedAddress}; requirepass is not set`),
         ],
         remedy: { kind: 'takeOver', replicas: [node.id] },
         explains: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
@@ -99,47 +103,57 @@ export const demotedMaster = defineRule({
 });
 
 /** No node answers as master, and sentinels, if any, have not promoted one either. */
-export const noMaster = defineRule({
+export const noMasterRule = defineRule({
   id: 'no-master',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'No master is responding',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'takeOver'],
   // A failover by sentinels takes down-after-milliseconds plus a few seconds. The health line reports it from the
   // start.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
     const nodesWithData = dataNodes(snapshot);
     const replicas = replicasIn(snapshot);
-    if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
+    if (snapshot.shape === 'cluster' || replicas.length === 0 || awaitsFirstAnswers(snapshot)) return [];
     if (nodesWithData.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
       return [];
     // A master that rejects our connection may well be serving others.
     if (replicas.some(({ node }) => deniesUsAccess(masterOf(node, snapshot)))) return [];
     // Replicas in a ring have no master either, but that has its own finding.
-    if (brokenLinks(snapshot).some(({ cause }) => cause === 'link-ring' || cause === 'link-to-itself'))
+    if (
+      brokenReplicationLinksIn(snapshot).some(
+        ({ cause }) => cause === 'link-ring' || cause === 'link-to-itself',
+      )
+    )
       return [];
     const masters = replicas.map(({ node }) => masterOf(node, snapshot));
-    const unseenMaster = masters.find((master) => mayNodeRunOutsideEngine(master, snapshot));
-    const cutOffReplicas = replicas.filter((_, i) => masters[i] === unseenMaster).map(({ node }) => node);
+    const masterOutsideEngine = masters.find((master) => mayNodeRunOutsideEngine(master, snapshot));
+    const cutOffReplicas = replicas
+      .filter((_, i) => masters[i] === masterOutsideEngine)
+      .map(({ node }) => node);
     return {
       about: 'master',
-      what: unseenMaster
-        ? text('{0} cannot connect to the master {1}', joinFirstNames(cutOffReplicas), unseenMaster.name)
+      what: masterOutsideEngine
+        ? text(
+            '{0} cannot connect to the master {1}',
+            joinFirstThreeNames(cutOffReplicas),
+            masterOutsideEngine.name,
+          )
         : text('No master is responding'),
-      why: unseenMaster
+      why: masterOutsideEngine
         ? text('Whether the master still serves other clients cannot be seen from here.')
-        : replicas.some(({ node }) => isInRing(node, snapshot))
+        : replicas.some(({ node }) => isReplicaInLoop(node, snapshot))
           ? text('When replicas replicate each other in a loop, none of them accepts writes.')
           : text('Writes are not possible.'),
       nodes: nodesWithData.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
       evidence: [
         ...replicas.map(({ node, replication }) =>
-          evidenceLine(node, `role:slave, ${formatMasterLinkFields(replication)}`),
+          quotedEvidenceLine(node, `role:slave, ${formatMasterLinkFields(replication)}`),
         ),
-        ...failoverEvidence(snapshot),
+        ...stalledFailoverEvidence(snapshot),
       ],
-      ...withholdIfMasterUnseen(masters, remedyForNoMaster(snapshot, nodesWithData), snapshot),
+      ...withholdRepairIfMasterOutsideEngine(masters, remedyForNoMaster(snapshot, nodesWithData), snapshot),
       explains: replicas.some(({ replication }) => replication.priority !== 0) ? ['no-candidate'] : [],
     };
   },
@@ -148,57 +162,58 @@ export const noMaster = defineRule({
 function remedyForNoMaster(
   snapshot: TopologySnapshot,
   nodesWithData: readonly NodeSnapshot[],
-): MatchDraft['remedy'] {
-  const startRemedy = bringBackRemedy(nodesWithData);
+): RuleMatchDraft['remedy'] {
+  const startRemedy = remedyForDownNodes(nodesWithData);
   if (startRemedy) return startRemedy;
   return snapshot.shape === 'replication'
     ? { kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) }
     : adviseOnStalledFailover(snapshot);
 }
 
-export const upstreamDown = defineRule({
+export const upstreamDownRule = defineRule({
   id: 'upstream-away',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A replica replicates a node that is down, although there is a master',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'repoint'],
   // After a failover, sentinels redirect the replicas one by one.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
     const master = soleMasterOf(snapshot);
     if (snapshot.shape === 'cluster' || !master || findFailingOverSentinel(snapshot) !== undefined) return [];
-    const cutOffReplicas = brokenLinks(snapshot).flatMap(({ cause, master: upstream, ...replica }) =>
-      cause === 'upstream-away' && upstream && isNotResponding(upstream) && !deniesUsAccess(upstream)
-        ? { ...replica, upstream }
-        : [],
+    const cutOffReplicas = brokenReplicationLinksIn(snapshot).flatMap(
+      ({ cause, master: upstream, ...replica }) =>
+        cause === 'upstream-away' && upstream && isNotResponding(upstream) && !deniesUsAccess(upstream)
+          ? { ...replica, upstream }
+          : [],
     );
     const masterReplicationIds = mastersIn(snapshot).flatMap(({ replication }) => [
       replication.replicationId,
       replication.former?.id,
     ]);
     // A master without the replicas' history may be unrelated. Then it is their own master that is down.
-    const related = cutOffReplicas.filter(({ replication }) =>
+    const replicasSharingHistory = cutOffReplicas.filter(({ replication }) =>
       masterReplicationIds.includes(replication.replicationId),
     );
-    return groupBy(related, ({ upstream }) => upstream).map((links) => {
+    return groupBy(replicasSharingHistory, ({ upstream }) => upstream).map((links) => {
       const [{ upstream }] = links;
       const nodes = links.map(({ node }) => node);
       // A former master would come back as a second one.
-      const startRemedy = upstream.evidence?.startsAsMaster ? undefined : bringBackRemedy([upstream]);
+      const startRemedy = upstream.evidence?.startsAsMaster ? undefined : remedyForDownNodes([upstream]);
       return {
         about: upstream.id,
         what: text(
           '{0} is down, which cuts {1} off from the master {2}',
           upstream.name,
-          joinFirstNames(nodes),
+          joinFirstThreeNames(nodes),
           master.name,
         ),
         why: text('A replica that is cut off returns outdated data, and cannot take over.'),
-        nodes: [upstream.id, ...idsOf(nodes)],
-        evidence: quoteFirstFew(links, ({ node, replication }) =>
-          evidenceLine(node, formatMasterLinkFields(replication)),
+        nodes: [upstream.id, ...nodeIdsOf(nodes)],
+        evidence: evidenceOfFirstFew(links, ({ node, replication }) =>
+          quotedEvidenceLine(node, formatMasterLinkFields(replication)),
         ),
-        remedy: startRemedy ?? { kind: 'repoint', replicas: idsOf(nodes), master: master.id },
+        remedy: startRemedy ?? { kind: 'repoint', replicas: nodeIdsOf(nodes), master: master.id },
         explains: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
           'no-candidate',
@@ -219,12 +234,12 @@ function findAbandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefin
 
 export const twoMastersRule = defineRule({
   id: 'two-masters',
-  uses: ['container', 'config'],
+  optionalInputs: ['container', 'config'],
   summary: 'Several nodes claim to be master',
   severities: ['error'],
   repairs: ['repoint'],
   // Sentinels need about ten seconds to turn a returning old master into a replica.
-  afterMs: 20_000,
+  reportAfterMs: 20_000,
   find: (snapshot) => {
     // A pod that is being deleted has handed over, and needs no new role.
     const masters = mastersIn(snapshot).filter(({ node }) => !node.pod?.isTerminating);
@@ -234,7 +249,7 @@ export const twoMastersRule = defineRule({
     const otherMasters = nodes.filter((node) => node !== chosenMaster);
     // The health reports an old master that has just restarted, until the sentinels have had their time.
     const hasJustReturned = (node: NodeSnapshot): boolean =>
-      isBeingDemoted(node, snapshot) &&
+      isBeingDemotedBySentinels(node, snapshot) &&
       'server' in node.answer &&
       (node.answer.server.uptimeSeconds ?? Infinity) < 20;
     if (otherMasters.every(hasJustReturned)) return [];
@@ -261,22 +276,22 @@ export const twoMastersRule = defineRule({
             ),
         keyCountsText,
       ),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: [
         ...masters.map(({ node, replication }) =>
-          evidenceLine(
+          quotedEvidenceLine(
             node,
             `role:master, connected_slaves:${replication.replicas.length}, master_repl_offset:${replication.offset}`,
           ),
         ),
         ...otherMasters
           .filter(({ evidence }) => evidence?.startsAsMaster)
-          .map((node) => observationLine(node, 'no replicaof in its command or file')),
-        ...monitoringSentinelsIn(snapshot).map(masterLine),
+          .map((node) => inferredEvidenceLine(node, 'no replicaof in its command or file')),
+        ...monitoringSentinelsIn(snapshot).map(monitoredMasterEvidenceLine),
       ],
       remedy:
         chosenMaster && isChoiceClear
-          ? { kind: 'repoint', replicas: idsOf(otherMasters), master: chosenMaster.id }
+          ? { kind: 'repoint', replicas: nodeIdsOf(otherMasters), master: chosenMaster.id }
           : text('Compare their data, decide which one should be master, and make the others its replicas.'),
     };
   },
@@ -286,17 +301,17 @@ export const twoMastersRule = defineRule({
  * This also blocks the sentinels, which have one password for all nodes. That is the lesser problem, so this rule comes
  * before theirs.
  */
-export const masterLacksPassword = defineRule({
+export const masterLacksPasswordRule = defineRule({
   id: 'master-lacks-password',
-  needs: ['config'],
-  uses: LINK_INPUTS,
+  requiredInputs: ['config'],
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'The replicas of a Sentinel setup were given a password, but their master was not',
   severities: ['error'],
   repairs: ['setMasterPassword'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape !== 'sentinel') return [];
-    const links = brokenLinks(snapshot).filter(
+    const links = brokenReplicationLinksIn(snapshot).filter(
       ({ node, mismatch }) =>
         mismatch?.aspect === 'unwantedPassword' && node.evidence?.config?.access?.unnamed === 'password',
     );
@@ -308,18 +323,18 @@ export const masterLacksPassword = defineRule({
       what: text(
         'The master {0} has no password, although a password is required and sent by {1}',
         master.name,
-        joinFirstNames(replicas),
+        joinFirstThreeNames(replicas),
       ),
       why: text(
         'The master rejects the AUTH command of these replicas, so they get no data. A failover needs the same password on every node.',
       ),
-      nodes: idsOf(replicas),
+      nodes: nodeIdsOf(replicas),
       evidence: [
         ...mismatch.evidence,
-        ...replicas.map((node) => observationLine(node, 'requirepass is set')),
+        ...replicas.map((node) => inferredEvidenceLine(node, 'requirepass is set')),
       ],
-      remedy: { kind: 'setMasterPassword', nodes: idsOf(replicas) },
-      explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
+      remedy: { kind: 'setMasterPassword', nodes: nodeIdsOf(replicas) },
+      explains: [{ rules: ['sync-fails'], on: nodeIdsOf(replicas) }],
     };
   },
 });

@@ -2,9 +2,14 @@
 
 import { isLocalhost } from '../../../core/model/addresses/addresses';
 import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
-import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  formatMasterLinkFields,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+} from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { containerOrPodId, hasContainerOrPod } from '../../../core/model/sources';
@@ -12,43 +17,43 @@ import { type Text, text } from '../../../core/model/text';
 import {
   findNodeAt,
   hostOf,
-  isNodeAt,
+  isNodeAtAddress,
   keyCountOf,
   masterOf,
   nodeAddressOf,
   onlyMaster,
 } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { clusterSizeLine } from '../../cluster-views';
-import { isOwnHost, LINK_INPUTS, type LinkMismatch } from '../../links/link-ends';
-import { bindMismatch, portMismatch } from '../../links/route';
-import { describeNetworks, mostCommonNetwork, shareNoNetwork } from '../../networks';
+import { clusterSizeEvidenceLine } from '../../cluster-views';
+import { isHostOfNode, LINK_CHECK_INPUTS, type LinkMismatch } from '../../links/link-ends';
+import { findBindMismatch, findPortMismatch } from '../../links/route';
+import { describeNetworks, mostCommonNetwork, nodesShareNoNetwork } from '../../networks';
 import { sortedClusterMembersIn } from '../../repair-plans/cluster';
-import { isNeverCreated } from '../../repair-plans/create-cluster';
+import { isClusterUnformed } from '../../repair-plans/create-cluster';
 import { mastersIn, replicasIn, sentinelsIn } from '../../roles';
-import { defineRule, type MatchDraft, onEachOf, quoteFirstFew } from '../define-rule';
-import { shellCommandFor } from '../next-step';
+import { defineRule, evidenceOfFirstFew, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';
+import { redisCliLineFor } from '../next-step';
 import {
   idsOfSentinels,
-  knownSentinelCount,
-  linkToMaster,
+  listedSentinelCount,
   type MonitoringSentinel,
   masterAddressOf,
-  masterFlagsLine,
+  masterFlagsEvidenceLine,
   monitoringSentinelsIn,
+  sentinelLinkToMaster,
 } from '../sentinel/sentinel-views';
 
-export const clusterNeverCreated = defineRule({
+export const clusterNeverCreatedRule = defineRule({
   id: 'cluster-never-created',
-  needs: ['cluster'],
+  requiredInputs: ['cluster'],
   summary: 'Cluster nodes are running, but do not form a cluster',
   severities: ['error'],
   repairs: ['createCluster'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
     const nodes = sortedClusterMembersIn(snapshot);
-    if (!isNeverCreated(nodes)) return [];
+    if (!isClusterUnformed(nodes)) return [];
     const hasKeys = nodes.some(({ node }) => keyCountOf(node) > 0);
     return {
       about: 'cluster',
@@ -66,7 +71,7 @@ export const clusterNeverCreated = defineRule({
             '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
           ),
       nodes: nodes.map(({ node }) => node.id),
-      evidence: quoteFirstFew(nodes, ({ node, view }) => clusterSizeLine(node, view)),
+      evidence: evidenceOfFirstFew(nodes, ({ node, view }) => clusterSizeEvidenceLine(node, view)),
       remedy: { kind: 'createCluster' },
       explains: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
     };
@@ -92,7 +97,11 @@ const unconnectedSentinels = (snapshot: TopologySnapshot): MonitoringSentinel[] 
   );
 
 /** Whether a host leads a node to its own container, which is not the master's. */
-const leadsToOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnapshot | undefined): boolean =>
+const loopsBackToSameContainer = (
+  host: string,
+  node: NodeSnapshot,
+  master: NodeSnapshot | undefined,
+): boolean =>
   hasContainerOrPod(node) &&
   isLocalhost(host) &&
   // The built-in engine gives every container a loopback address.
@@ -131,39 +140,48 @@ const isObsoleteAddress = (
   view.flags.includes('s_down') &&
   replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
 
-export const sentinelWrongAddress = defineRule({
+export const sentinelWrongAddressRule = defineRule({
   id: 'sentinel-wrong-address',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels monitor an address that is not the master’s, such as 127.0.0.1',
   severities: ['error'],
   repairs: ['monitorMaster'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
-    const misdirected = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
+    const misdirectedSentinels = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
       if (view.failoverState && !seesAllDataNodesDown(view)) return false;
       if (monitored?.container) return hasMissedFailover(view, monitored, master);
-      if (!node.container && !leadsToOwnContainer(view.masterIp, node, master))
+      if (!node.container && !loopsBackToSameContainer(view.masterIp, node, master))
         return master !== undefined && isObsoleteAddress(monitored, view, master, snapshot);
-      return master !== undefined || (!view.masterRunId && leadsToOwnContainer(view.masterIp, node, master));
+      return (
+        master !== undefined || (!view.masterRunId && loopsBackToSameContainer(view.masterIp, node, master))
+      );
     });
-    const [first] = misdirected;
+    const [first] = misdirectedSentinels;
     if (!first) return [];
     // If other sentinels have the right address, `masters-differ` says as much and offers the same repair.
-    const areAllMisdirected = misdirected.length === monitoringSentinelsIn(snapshot).length;
-    if (!areAllMisdirected && !leadsToOwnContainer(first.view.masterIp, first.node, master)) return [];
-    const sentinelIds = idsOfSentinels(misdirected);
+    const areAllMisdirected = misdirectedSentinels.length === monitoringSentinelsIn(snapshot).length;
+    if (!areAllMisdirected && !loopsBackToSameContainer(first.view.masterIp, first.node, master)) return [];
+    const sentinelIds = idsOfSentinels(misdirectedSentinels);
     const obsoleteNodes = [
       { ip: first.view.masterIp, port: first.view.masterPort },
       ...first.view.replicas,
     ].flatMap(({ ip, port }) => findNodeAt(snapshot, ip, port) ?? []);
     return {
-      what: describeWrongAddress(first, joinFirstNames(misdirected.map(({ node }) => node)), master),
+      what: describeWrongAddress(
+        first,
+        joinFirstThreeNames(misdirectedSentinels.map(({ node }) => node)),
+        master,
+      ),
       why: text(
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
       nodes: sentinelIds,
-      evidence: [mismatchAtMaster(first, master)?.evidence, ...misdirected.map(masterFlagsLine)],
+      evidence: [
+        mismatchAtMaster(first, master)?.evidence,
+        ...misdirectedSentinels.map(masterFlagsEvidenceLine),
+      ],
       remedy: master
         ? { kind: 'monitorMaster', sentinels: sentinelIds, masterName: first.view.masterName }
         : text(
@@ -172,7 +190,7 @@ export const sentinelWrongAddress = defineRule({
       explains: [
         ...MASTER_NOT_REACHED_SYMPTOMS,
         { rules: ['stale-replicas', 'stale-sentinels'], on: sentinelIds },
-        !first.node.container && ['no-candidate', { rules: ['server-down'], on: idsOf(obsoleteNodes) }],
+        !first.node.container && ['no-candidate', { rules: ['server-down'], on: nodeIdsOf(obsoleteNodes) }],
       ],
     };
   },
@@ -192,7 +210,7 @@ function describeWrongAddress(
       master.name,
     );
   const address = masterAddressOf(view);
-  if (!master || leadsToOwnContainer(view.masterIp, node, master))
+  if (!master || loopsBackToSameContainer(view.masterIp, node, master))
     return text(
       'On {1}, “sentinel monitor” has the loopback address {0}, which is the sentinel’s own container',
       address,
@@ -222,28 +240,28 @@ function mismatchAtMaster(
   sentinel: MonitoringSentinel,
   master: NodeSnapshot | undefined,
 ): LinkMismatch | undefined {
-  if (!master || !isOwnHost(master, sentinel.view.masterIp)) return undefined;
-  const link = linkToMaster(sentinel, master);
-  return portMismatch(link) ?? bindMismatch(link);
+  if (!master || !isHostOfNode(master, sentinel.view.masterIp)) return undefined;
+  const link = sentinelLinkToMaster(sentinel, master);
+  return findPortMismatch(link) ?? findBindMismatch(link);
 }
 
-export const sentinelOtherNetwork = defineRule({
+export const sentinelOtherNetworkRule = defineRule({
   id: 'sentinel-other-network',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Sentinels share no network with their master',
   severities: ['error'],
   repairs: ['joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
     const network = master && mostCommonNetwork([master]);
     if (!master || network === undefined) return [];
     const isolatedSentinels = unconnectedSentinels(snapshot).flatMap(({ node, view }) =>
       // Through a published port, they need no common network.
-      shareNoNetwork(node, master) &&
+      nodesShareNoNetwork(node, master) &&
       !(
         classifyAddress(view.masterIp, snapshot) === 'host' &&
-        isNodeAt(master, view.masterIp, view.masterPort)
+        isNodeAtAddress(master, view.masterIp, view.masterPort)
       )
         ? node
         : [],
@@ -253,26 +271,28 @@ export const sentinelOtherNetwork = defineRule({
       what: text(
         'These sentinels share no network with the master {0}: {1}',
         master.name,
-        joinFirstNames(isolatedSentinels),
+        joinFirstThreeNames(isolatedSentinels),
       ),
       why: text(
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
-      nodes: idsOf(isolatedSentinels),
-      evidence: [master, ...isolatedSentinels].map((node) => observationLine(node, describeNetworks(node))),
-      remedy: { kind: 'joinNetwork', nodes: idsOf(isolatedSentinels), network },
+      nodes: nodeIdsOf(isolatedSentinels),
+      evidence: [master, ...isolatedSentinels].map((node) =>
+        inferredEvidenceLine(node, describeNetworks(node)),
+      ),
+      remedy: { kind: 'joinNetwork', nodes: nodeIdsOf(isolatedSentinels), network },
       explains: [...MASTER_NOT_REACHED_SYMPTOMS, 'sentinel-wrong-address'],
     };
   },
 });
 
-export const sameSentinelId = defineRule({
+export const sameSentinelIdRule = defineRule({
   id: 'same-sentinel-id',
   summary: 'Sentinels have the same id, because sentinel.conf was copied or is shared',
   severities: ['error'],
   repairs: ['renewSentinelIds'],
   find: (snapshot) =>
-    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((duplicates): MatchDraft | [] => {
+    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((duplicates): RuleMatchDraft | [] => {
       const id = duplicates[0].answer.myId;
       const nodes = duplicates.map(({ node }) => node);
       if (id === '' || nodes.length < 2) return [];
@@ -280,33 +300,33 @@ export const sameSentinelId = defineRule({
         about: id,
         what: text(
           '{0} have the same sentinel id: their configuration file was copied or is shared',
-          joinFirstNames(nodes),
+          joinFirstThreeNames(nodes),
         ),
         why: text(
           'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
         ),
-        nodes: idsOf(nodes),
-        evidence: nodes.map((node) => evidenceLine(node, id)),
-        remedy: { kind: 'renewSentinelIds', sentinels: idsOf(nodes) },
+        nodes: nodeIdsOf(nodes),
+        evidence: nodes.map((node) => quotedEvidenceLine(node, id)),
+        remedy: { kind: 'renewSentinelIds', sentinels: nodeIdsOf(nodes) },
         explains: NO_MAJORITY_SYMPTOMS,
       };
     }),
 });
 
-export const sentinelsApart = defineRule({
+export const sentinelsNotDiscoveredRule = defineRule({
   id: 'sentinels-apart',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels monitor the same master, but have not found each other',
   severities: ['error'],
   // Sentinels announce themselves every two seconds.
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   settleMs: 4000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
     const masterKeyOf = ({ view }: MonitoringSentinel) => `${view.masterName} ${masterAddressOf(view)}`;
     const isolatedSentinels = sentinels.filter(
       (one) =>
-        knownSentinelCount(one.view) <
+        listedSentinelCount(one.view) <
         sentinels.filter((other) => masterKeyOf(other) === masterKeyOf(one)).length,
     );
     const [first] = isolatedSentinels;
@@ -315,16 +335,16 @@ export const sentinelsApart = defineRule({
       about: 'sentinels',
       what: text(
         'These sentinels have not discovered all the other sentinels: {0}',
-        joinFirstNames(isolatedSentinels.map(({ node }) => node)),
+        joinFirstThreeNames(isolatedSentinels.map(({ node }) => node)),
       ),
       why: text('Only sentinels that know each other can agree on a failover.'),
       nodes: idsOfSentinels(isolatedSentinels),
       evidence: isolatedSentinels.map(({ node, view }) =>
-        evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
+        quotedEvidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
       remedy: text(
         'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
-        shellCommandFor(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
+        redisCliLineFor(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
       ),
       explains: ['quorum-too-large', 'no-quorum'],
     };
@@ -332,15 +352,15 @@ export const sentinelsApart = defineRule({
 });
 
 /** With its own port, the replica replicates itself, which `link-to-itself` reports. */
-export const linkToLoopback = defineRule({
+export const linkToLoopbackRule = defineRule({
   id: 'link-to-loopback',
-  needs: ['members'],
-  uses: ['container'],
+  requiredInputs: ['members'],
+  optionalInputs: ['container'],
   summary: 'A replica looks for its master at 127.0.0.1, which is its own container',
   severities: ['error'],
   repairs: ['repoint'],
-  afterMs: 5000,
-  find: onEachOf(replicasIn, ({ node, replication }, snapshot) => {
+  reportAfterMs: 5000,
+  find: matchEachNodeOf(replicasIn, ({ node, replication }, snapshot) => {
     if (snapshot.shape === 'cluster') return undefined;
     const { link, masterHost, masterPort } = replication;
     const master =
@@ -348,7 +368,7 @@ export const linkToLoopback = defineRule({
       (snapshot.manual && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
     // On the built-in engine such a link works, but a user who wires by hand would take home an address that fails elsewhere.
     if (!master || (link === 'up' && !snapshot.manual) || masterPort === node.port) return undefined;
-    if (!leadsToOwnContainer(masterHost, node, master) || findNodeAt(snapshot, masterHost, masterPort))
+    if (!loopsBackToSameContainer(masterHost, node, master) || findNodeAt(snapshot, masterHost, masterPort))
       return undefined;
     const address = `${masterHost}:${masterPort}`;
     return {
@@ -369,7 +389,7 @@ export const linkToLoopback = defineRule({
         master.name,
         nodeAddressOf(master) ?? '?',
       ),
-      evidence: [evidenceLine(node, formatMasterLinkFields(replication))],
+      evidence: [quotedEvidenceLine(node, formatMasterLinkFields(replication))],
       remedy: { kind: 'repoint', replicas: [node.id], master: master.id },
       explains: [
         {

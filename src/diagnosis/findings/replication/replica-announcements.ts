@@ -1,26 +1,31 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
-import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  formatMasterLinkFields,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+} from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isNodeAt, masterOf, observedRole } from '../../../core/model/topology';
-import { announcementOf, isOwnHost, settingLine, settingValueOf } from '../../links/link-ends';
+import { isNodeAtAddress, masterOf, observedRole } from '../../../core/model/topology';
+import { isHostOfNode, linkAnnouncementOf, settingEvidenceLine, settingValueOf } from '../../links/link-ends';
 import { networksOf } from '../../networks';
-import { adviseRestart, withRecreationWarning } from '../../restart-advice';
+import { withRecreationWarning, withRestartAdvice } from '../../restart-advice';
 import { type ReplicaNode, replicasIn, sentinelsIn } from '../../roles';
-import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
+import { defineRule, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its
  * master leads to that replica only if it is published under the same number.
  */
-function isSeenAtGateway({ node, replication }: ReplicaNode, snapshot: TopologySnapshot): boolean {
+function appearsAtGatewayAddress({ node, replication }: ReplicaNode, snapshot: TopologySnapshot): boolean {
   const master = masterOf(node, snapshot);
   if (!master || master === node || !node.container || !node.evidence?.settings) return false;
   const leavesItsNetwork = master.container
     ? !isLocalhost(replication.masterHost) &&
-      !isOwnHost(master, replication.masterHost) &&
+      !isHostOfNode(master, replication.masterHost) &&
       replication.masterPort === master.container.publishedPort &&
       networksOf(master)?.includes('host') === false
     : classifyAddress(replication.masterHost, snapshot) === 'elsewhere';
@@ -42,7 +47,7 @@ function isSeenAtGateway({ node, replication }: ReplicaNode, snapshot: TopologyS
  * Describes the problem for a master on another machine. It sees this machine's address, which is right; only the port
  * is wrong.
  */
-function describeForRemoteMaster(node: NodeSnapshot): Pick<MatchDraft, 'what' | 'why' | 'remedy'> {
+function describeForRemoteMaster(node: NodeSnapshot): Pick<RuleMatchDraft, 'what' | 'why' | 'remedy'> {
   const publishedPort = node.container?.publishedPort;
   return {
     what: text(
@@ -59,7 +64,7 @@ function describeForRemoteMaster(node: NodeSnapshot): Pick<MatchDraft, 'what' | 
             text('Publish the port of {0} with “{1}”.', node.name, `-p ${node.port}:${node.port}`),
             [node],
           )
-        : adviseRestart(
+        : withRestartAdvice(
             text(
               'Set “{0}” on {1}, and send “SENTINEL RESET *” to one sentinel at a time after its restart.',
               `replica-announce-port ${publishedPort}`,
@@ -70,14 +75,14 @@ function describeForRemoteMaster(node: NodeSnapshot): Pick<MatchDraft, 'what' | 
   };
 }
 
-export const seenAtGateway = defineRule({
+export const replicaAppearsAtGatewayRule = defineRule({
   id: 'seen-at-gateway',
-  needs: ['container', 'config'],
+  requiredInputs: ['container', 'config'],
   summary: 'Replicas connect through a published port, so the sentinels look for them in the wrong place',
   severities: ['error'],
   repairs: ['announcePublishedPorts'],
   find: (snapshot) => {
-    const replicas = replicasIn(snapshot).filter((one) => isSeenAtGateway(one, snapshot));
+    const replicas = replicasIn(snapshot).filter((one) => appearsAtGatewayAddress(one, snapshot));
     const [first] = replicas;
     const master = first && masterOf(first.node, snapshot);
     if (snapshot.shape !== 'sentinel' || !first || !master) return [];
@@ -88,26 +93,26 @@ export const seenAtGateway = defineRule({
       about: master.id,
       what: text(
         'The sentinels cannot find {0}: replica-announce-ip and replica-announce-port are not set',
-        joinFirstNames(nodes),
+        joinFirstThreeNames(nodes),
       ),
       why: text(
         'Through a published port, the master sees its replicas at the gateway of the network, with the port inside their containers. No failover can succeed. If that address leads to the master, the sentinels make it replicate itself, and writes fail.',
       ),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: [
-        evidenceLine(first.node, formatMasterLinkFields(first.replication)),
-        settingLine(first.node, 'replica-announce-ip'),
-        observationLine(
+        quotedEvidenceLine(first.node, formatMasterLinkFields(first.replication)),
+        settingEvidenceLine(first.node, 'replica-announce-ip'),
+        inferredEvidenceLine(
           first.node,
           `port ${first.node.port} is published as ${first.node.container?.publishedPort ?? 'none'}`,
         ),
       ],
       remedy:
         unpublishedNodes.length === 0
-          ? { kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host }
+          ? { kind: 'announcePublishedPorts', replicas: nodeIdsOf(nodes), master: master.id, host }
           : text(
               '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
-              joinFirstNames(unpublishedNodes),
+              joinFirstThreeNames(unpublishedNodes),
               master.name,
               host,
             ),
@@ -136,18 +141,18 @@ export const seenAtGateway = defineRule({
   },
 });
 
-export const announcesMaster = defineRule({
+export const replicaAnnouncesMasterAddressRule = defineRule({
   id: 'announces-master',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'A replica announces its master’s address, so the sentinels make the master its own replica',
   severities: ['error'],
   repairs: ['stopAnnouncingMaster'],
-  find: onEachOf(replicasIn, ({ node }, snapshot) => {
+  find: matchEachNodeOf(replicasIn, ({ node }, snapshot) => {
     const master = masterOf(node, snapshot);
     if (snapshot.shape !== 'sentinel' || !master || master === node) return undefined;
-    const { host, port } = announcementOf({ kind: 'monitoring', from: master, to: node });
+    const { host, port } = linkAnnouncementOf({ kind: 'monitoring', from: master, to: node });
     const announcements = [host, port].flatMap((one) => one ?? []);
-    const isMasterHost = !host || isNodeAt(master, host.value, master.port);
+    const isMasterHost = !host || isNodeAtAddress(master, host.value, master.port);
     if (announcements.length === 0 || !isMasterHost || Number(port?.value ?? node.port) !== master.port)
       return undefined;
     const sentinelLines = sentinelsIn(snapshot).flatMap(({ node: sentinel, view }) =>
@@ -156,13 +161,13 @@ export const announcesMaster = defineRule({
           (replica) =>
             replica.ip === view?.masterIp &&
             replica.port === view.masterPort &&
-            isNodeAt(master, replica.ip, replica.port),
+            isNodeAtAddress(master, replica.ip, replica.port),
         )
-        .map((one) => evidenceLine(sentinel, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
+        .map((one) => quotedEvidenceLine(sentinel, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
     );
     if (sentinelLines.length === 0) return undefined;
     const directives = announcements.map(({ directive }) => directive);
-    const isOwnReplica = observedRole(master) === 'replica';
+    const isMasterReplicatingItself = observedRole(master) === 'replica';
     return {
       about: node.id,
       what: text(
@@ -174,8 +179,8 @@ export const announcesMaster = defineRule({
       why: text(
         'The sentinels mistake the master for a replica, and make it replicate itself. Writes then fail.',
       ),
-      nodes: [node.id, ...(isOwnReplica ? [master.id] : [])],
-      evidence: [...directives.map((directive) => settingLine(node, directive)), ...sentinelLines],
+      nodes: [node.id, ...(isMasterReplicatingItself ? [master.id] : [])],
+      evidence: [...directives.map((directive) => settingEvidenceLine(node, directive)), ...sentinelLines],
       remedy: { kind: 'stopAnnouncingMaster', replica: node.id, master: master.id, directives },
       explains: [
         'link-to-itself',

@@ -1,23 +1,23 @@
 import { formatBytes } from '../../../core/model/format';
 import { sustainedLagBytes } from '../../../core/model/health/replica-progress';
 import type { ServerLogEntry } from '../../../core/model/observed/evidence/log';
-import { evidenceLine } from '../../../core/model/rules/rule';
+import { quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { findBufferOverflows } from '../../logs/log-causes';
+import { findReplicaBufferOverflows } from '../../logs/log-causes';
 import { mastersIn, replicasIn } from '../../roles';
-import { defineRule, onEachOf } from '../define-rule';
-import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
+import { defineRule, matchEachNodeOf } from '../define-rule';
+import { adviseNextStep, adviseRunningCommand, redisCliLineFor, showLogCommandLine } from '../next-step';
 
-export const replicaBehind = defineRule({
+export const replicaBehindRule = defineRule({
   id: 'replica-behind',
-  uses: ['config', 'acl'],
+  optionalInputs: ['config', 'acl'],
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
-  afterMs: 2000,
-  find: onEachOf(replicasIn, ({ node, replication }, snapshot) => {
+  reportAfterMs: 2000,
+  find: matchEachNodeOf(replicasIn, ({ node, replication }, snapshot) => {
     const lag = replication.link === 'up' ? sustainedLagBytes(node, snapshot) : undefined;
     if (lag === undefined) return undefined;
     return {
@@ -26,14 +26,14 @@ export const replicaBehind = defineRule({
         'The replica returns outdated data. If it is promoted, the writes that it has not received are lost.',
       ),
       evidence: [
-        evidenceLine(
+        quotedEvidenceLine(
           node,
           `slave_repl_offset:${replication.offset}, master_last_io_seconds_ago:${replication.lastIoSeconds}`,
         ),
       ],
       remedy: text(
         'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
-        shellCommandFor(node, 'SLOWLOG', 'GET'),
+        redisCliLineFor(node, 'SLOWLOG', 'GET'),
       ),
       explains: symptomsOfLostReplica(node, snapshot),
     };
@@ -49,9 +49,9 @@ const MAX_OVERFLOW_AGE_MS = 15_000;
 /**
  * The log entries in which a master drops a replica for an overflow that its current limit would not have prevented.
  */
-function overflowsOf({ evidence }: NodeSnapshot): readonly ServerLogEntry[] {
+function bufferOverflowsOf({ evidence }: NodeSnapshot): readonly ServerLogEntry[] {
   const limits = (evidence?.config?.replicaBufferLimit ?? '1').split(' ', 2).map(Number);
-  return findBufferOverflows(evidence?.log ?? [], Math.min(...limits.filter((limit) => limit > 0)));
+  return findReplicaBufferOverflows(evidence?.log ?? [], Math.min(...limits.filter((limit) => limit > 0)));
 }
 
 const SYNC_REQUEST_PATTERN = /asks for synchronization/;
@@ -74,13 +74,13 @@ function whySyncsRepeat(
 }
 
 /** A master that keeps starting full syncs, according to its counters or its log. */
-export const syncLoop = defineRule({
+export const fullSyncLoopRule = defineRule({
   id: 'sync-loop',
-  uses: ['config', 'log', 'acl'],
+  optionalInputs: ['config', 'log', 'acl'],
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
   repairs: ['enlargeReplicaBuffer'],
-  find: onEachOf(mastersIn, ({ node, replication }, snapshot) => {
+  find: matchEachNodeOf(mastersIn, ({ node, replication }, snapshot) => {
     const { counters, earlier = counters, config, log } = node.evidence ?? {};
     if (!counters || !earlier) return undefined;
     const fullSyncCount =
@@ -89,16 +89,16 @@ export const syncLoop = defineRule({
     const disconnectedReplicas = replicasIn(snapshot).filter(
       (r) => r.replication.link === 'down' && masterOf(r.node, snapshot) === node,
     );
-    const overflows = overflowsOf(node);
+    const overflows = bufferOverflowsOf(node);
     const lastOverflow = overflows.at(-1);
     const isRepeated = (lastOverflow?.at ?? 0) - (overflows[0]?.at ?? 0) > 100;
-    const isCurrent =
+    const isStillHappening =
       disconnectedReplicas.length > 0 ||
       Math.abs(counters.at - (lastOverflow?.at ?? 0)) < MAX_OVERFLOW_AGE_MS;
-    if (!exceedsThreshold && !(isRepeated && isCurrent)) return undefined;
+    if (!exceedsThreshold && !(isRepeated && isStillHappening)) return undefined;
     const hasOtherCause = log !== undefined && lastOverflow === undefined;
     // An overflow would be logged between two attempts, so the end of the log must reach that far back.
-    const isRuledOut =
+    const isOverflowRuledOut =
       (log ?? []).filter(({ message }) => SYNC_REQUEST_PATTERN.test(message)).length >
       Math.max(1, replication.replicas.length, disconnectedReplicas.length);
     return {
@@ -112,14 +112,15 @@ export const syncLoop = defineRule({
         : text('{0} keeps disconnecting replicas because their output buffer overflows', node.name),
       why: whySyncsRepeat(log, lastOverflow),
       evidence: [
-        evidenceLine(node, `sync_full:${counters.fullSyncs}`),
-        config && evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
-        lastOverflow && evidenceLine(node, lastOverflow.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
+        quotedEvidenceLine(node, `sync_full:${counters.fullSyncs}`),
+        config && quotedEvidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
+        lastOverflow &&
+          quotedEvidenceLine(node, lastOverflow.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
       ],
       remedy: hasOtherCause
         ? adviseNextStep(
-            [isRuledOut && text('the output buffer limit')],
-            adviseRunning(logCommand(disconnectedReplicas[0]?.node ?? node)),
+            [isOverflowRuledOut && text('the output buffer limit')],
+            adviseRunningCommand(showLogCommandLine(disconnectedReplicas[0]?.node ?? node)),
           )
         : { kind: 'enlargeReplicaBuffer', node: node.id },
       explains: [{ rules: ['link-unexplained'], on: disconnectedReplicas.map((r) => r.node.id) }],

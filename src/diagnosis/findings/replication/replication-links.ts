@@ -3,11 +3,11 @@ import { fullSyncState } from '../../../core/model/health/replica-progress';
 import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import {
   type EvidenceLine,
-  evidenceLine,
   type FindingRule,
   formatMasterLinkFields,
-  idsOf,
-  observationLine,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import {
@@ -18,40 +18,44 @@ import {
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { dataNodes, findNodeAt, keyCountOf, masterOf, observedRole } from '../../../core/model/topology';
-import { mayLookupPredatePod, whyNameIsNotInDns, whyUnresolved } from '../../kubernetes/pod-names';
-import { checkLink, isServerUp } from '../../links/check-link';
+import { mayLookupPredatePod, whyNameIsNotInDns, whyPodNameUnresolved } from '../../kubernetes/pod-names';
+import { findLinkMismatch, isServerProcessUp } from '../../links/check-link';
 import {
   boundAddresses,
-  isOwnHost,
-  isOwnLoopback,
-  LINK_INPUTS,
+  isHostOfNode,
+  LINK_CHECK_INPUTS,
   type LinkMismatch,
+  loopbackLeadsToNodeItself,
   type NodeLink,
 } from '../../links/link-ends';
-import { joinRemedy } from '../../links/route';
-import { findKnownMessage, type KnownMessage, SYNC_MESSAGES } from '../../logs/known-messages';
-import { findUnresolvedNames, latestEntries } from '../../logs/log-causes';
-import { mostCommonNetwork, shareNoNetwork } from '../../networks';
+import { joinNetworkRemedyFor } from '../../links/route';
+import {
+  findLogMessageExplanation,
+  type LogMessageExplanation,
+  SYNC_ERROR_EXPLANATIONS,
+} from '../../logs/known-messages';
+import { findUnresolvedHostnames, latestLogEntries } from '../../logs/log-causes';
+import { mostCommonNetwork, nodesShareNoNetwork } from '../../networks';
 import { type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
 import { recentRefusalLines } from '../../server-records';
 import {
   type ConditionalList,
   defineRule,
-  type MatchDraft,
-  type MatchRemedy,
-  onEachOf,
+  matchEachNodeOf,
   type RuleDefinition,
+  type RuleMatchDraft,
+  type RuleMatchRemedy,
   type SymptomList,
 } from '../define-rule';
-import { adviseOnUnexplainedLink, shellCommandFor } from '../next-step';
-import { adviseCheckingMachine } from '../out-of-sight';
-import { breakLoopRemedy } from './replica-loop';
+import { adviseOnUnexplainedLink, redisCliLineFor } from '../next-step';
+import { adviseCheckingRemoteMachine } from '../out-of-sight';
+import { breakReplicationLoopRemedy } from './replica-loop';
 
 /** The rule that reports a broken link. */
 type LinkCause = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
 
 /** A replica without a link to its master, and the likely cause. */
-interface BrokenLink extends ReplicaNode {
+interface BrokenReplicationLink extends ReplicaNode {
   readonly dialed: NodeLink['dialed'];
   readonly address: string;
   /** The node at that address; undefined if it is none of this topology's nodes. */
@@ -64,24 +68,25 @@ interface BrokenLink extends ReplicaNode {
  * All links that are down. Leaves out replicas in a full sync that may succeed, and those whose master announces a
  * wrong address, which is a finding about the master.
  */
-export function brokenLinks(snapshot: TopologySnapshot): BrokenLink[] {
+export function brokenReplicationLinksIn(snapshot: TopologySnapshot): BrokenReplicationLink[] {
   return replicasIn(snapshot).flatMap(({ node, replication }) => {
     if (replication.link === 'up' || masterOf(node, snapshot)?.evidence?.misannounced) return [];
-    const sync = fullSyncState(node, snapshot);
-    const hasFailed = findKnownMessage(node.evidence?.linkError, SYNC_MESSAGES) !== undefined;
-    if (sync === 'accepted' && !hasFailed) return [];
+    const syncState = fullSyncState(node, snapshot);
+    const hasFailed =
+      findLogMessageExplanation(node.evidence?.linkError, SYNC_ERROR_EXPLANATIONS) !== undefined;
+    if (syncState === 'accepted' && !hasFailed) return [];
     const dialed = { host: replication.masterHost, port: replication.masterPort };
     const master = findNodeAt(snapshot, dialed.host, dialed.port);
     const target = master?.container
       ? master
       : (findDataNodeOnDialedHost({ node, replication }, snapshot) ?? master);
     const mismatch =
-      target && target !== node && (isServerUp(target) || shareNoNetwork(node, target))
-        ? checkLink({ kind: 'replication', from: node, to: target, dialed }, snapshot)
+      target && target !== node && (isServerProcessUp(target) || nodesShareNoNetwork(node, target))
+        ? findLinkMismatch({ kind: 'replication', from: node, to: target, dialed }, snapshot)
         : undefined;
     const link = { node, replication, master, mismatch, dialed, address: `${dialed.host}:${dialed.port}` };
     const cause = causeOf(link, snapshot);
-    return sync === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
+    return syncState === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
   });
 }
 
@@ -91,7 +96,7 @@ function findDataNodeOnDialedHost(
   { nodes }: TopologySnapshot,
 ): NodeSnapshot | undefined {
   const nodesOnHost = nodes.filter(
-    (n) => n !== node && n.container && n.intended !== 'sentinel' && isOwnHost(n, replication.masterHost),
+    (n) => n !== node && n.container && n.intended !== 'sentinel' && isHostOfNode(n, replication.masterHost),
   );
   return nodesOnHost.length === 1 ? nodesOnHost[0] : nodesOnHost.find((n) => observedRole(n) === 'master');
 }
@@ -107,56 +112,62 @@ const CAUSES_BY_ASPECT: Partial<Record<LinkMismatch['aspect'], LinkCause>> = {
   wrongPassword: 'link-wrong-password',
 };
 
-function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
+function causeOf(link: Omit<BrokenReplicationLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
   const { node, replication, master, mismatch } = link;
   if (master === node || masterOf(node, snapshot) === node) return 'link-to-itself';
-  if (replication.masterPort === node.port && isOwnLoopback(node, replication.masterHost))
+  if (replication.masterPort === node.port && loopbackLeadsToNodeItself(node, replication.masterHost))
     return 'link-to-itself';
-  if (master && isInRing(node, snapshot)) return 'link-ring';
+  if (master && isReplicaInLoop(node, snapshot)) return 'link-ring';
   if (master?.answer.kind === 'sentinel') return 'link-wrong-port';
   if (mismatch) return CAUSES_BY_ASPECT[mismatch.aspect] ?? 'sync-fails';
   // An address without a container that has never answered is more likely a mistake than a master that is away.
-  const isUnknown =
+  const isMasterUnknown =
     !master ||
     (node.container &&
       !master.container &&
       replication.linkDownSeconds === -1 &&
       !isMasterReportedByPeer(master, snapshot));
   const { linkError = '' } = node.evidence ?? {};
-  const isRejected = /WRONGPASS|invalid password|invalid username-password/i.test(linkError);
+  const isPasswordRejected = /WRONGPASS|invalid password|invalid username-password/i.test(linkError);
   // A master that rejects our login too is not away.
-  if (isRejected && master?.answer.kind === 'notAsked') return 'link-wrong-password';
-  if (!isUnknown && master.answer.kind !== 'data') return 'upstream-away';
+  if (isPasswordRejected && master?.answer.kind === 'notAsked') return 'link-wrong-password';
+  if (!isMasterUnknown && master.answer.kind !== 'data') return 'upstream-away';
   const nodeOnHost = master ? undefined : findDataNodeOnDialedHost(link, snapshot);
   if (nodeOnHost && nodeOnHost.port !== replication.masterPort) return 'link-wrong-port';
   // The settings agree, or could not be read.
-  if (isRejected) return 'link-wrong-password';
+  if (isPasswordRejected) return 'link-wrong-password';
   if (/NOAUTH/.test(linkError)) return 'link-without-password';
   if (/-DENIED|protected mode/.test(linkError)) return 'link-protected-mode';
   if (findLoggedSyncError(node)) return 'sync-fails';
-  if (cannotResolve(link)) return 'link-refused';
-  return isUnknown ? 'link-refused' : 'link-unexplained';
+  if (cannotResolveMasterPod(link)) return 'link-refused';
+  return isMasterUnknown ? 'link-refused' : 'link-unexplained';
 }
 
 /**
  * Whether a replica dials a pod by a name that the cluster's DNS does not know. The replica's latest attempt decides.
  */
-function cannotResolve({ node, replication, master }: Omit<BrokenLink, 'cause'>): boolean {
+function cannotResolveMasterPod({
+  node,
+  replication,
+  master,
+}: Omit<BrokenReplicationLink, 'cause'>): boolean {
   const { log = [], linkError = '' } = node.evidence ?? {};
   if (!master?.pod || mayLookupPredatePod(replication.masterHost, master)) return false;
   if (whyNameIsNotInDns(replication.masterHost, master.pod)) return true;
-  return linkError.startsWith('Unable to connect') && findUnresolvedNames(log).has(replication.masterHost);
+  return (
+    linkError.startsWith('Unable to connect') && findUnresolvedHostnames(log).has(replication.masterHost)
+  );
 }
 
-function findLoggedSyncError({ evidence }: NodeSnapshot): KnownMessage | undefined {
+function findLoggedSyncError({ evidence }: NodeSnapshot): LogMessageExplanation | undefined {
   // An error that the master sends about its own disk is a finding about the master.
   return evidence?.linkError?.includes('MISCONF')
     ? undefined
-    : findKnownMessage(evidence?.linkError, SYNC_MESSAGES);
+    : findLogMessageExplanation(evidence?.linkError, SYNC_ERROR_EXPLANATIONS);
 }
 
 /** Whether following the chain of masters from a replica leads back to it. */
-export function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+export function isReplicaInLoop(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   let current: NodeSnapshot | undefined = start;
   for (let hops = 0; hops < snapshot.nodes.length && current; hops++) {
     if (current.answer.kind !== 'data' || current.answer.replication.role !== 'replica') return false;
@@ -177,15 +188,15 @@ function linkEvidence({
   master,
   cause,
   mismatch,
-}: BrokenLink): ConditionalList<EvidenceLine> {
+}: BrokenReplicationLink): ConditionalList<EvidenceLine> {
   const downSinceField =
     replication.linkDownSeconds === undefined
       ? ''
       : `, master_link_down_since_seconds:${replication.linkDownSeconds}`;
-  const stateLine = evidenceLine(node, `${formatMasterLinkFields(replication)}${downSinceField}`);
+  const stateLine = quotedEvidenceLine(node, `${formatMasterLinkFields(replication)}${downSinceField}`);
   const linkError = node.evidence?.linkError;
   const rejectsReads = node.evidence?.settings?.['replica-serve-stale-data'] === 'no';
-  const peerLog = cause === 'link-unexplained' ? latestEntries(master?.evidence?.log ?? [], 10_000) : [];
+  const peerLog = cause === 'link-unexplained' ? latestLogEntries(master?.evidence?.log ?? [], 10_000) : [];
   const peerError = peerLog.findLast(
     ({ level, message }) =>
       level === 'warning' && /error|fail[e ]|timedout/i.test(message) && !message.startsWith('WARNING'),
@@ -193,32 +204,39 @@ function linkEvidence({
   return [
     stateLine,
     mismatch?.evidence,
-    linkError !== undefined && evidenceLine(node, linkError),
-    master && peerError && evidenceLine(master, peerError.message),
+    linkError !== undefined && quotedEvidenceLine(node, linkError),
+    master && peerError && quotedEvidenceLine(master, peerError.message),
     master && cause === 'link-unexplained' && recentRefusalLines(master),
-    rejectsReads && evidenceLine(node, 'replica-serve-stale-data no'),
-    rejectsReads && observationLine(node, 'reads fail with MASTERDOWN'),
+    rejectsReads && quotedEvidenceLine(node, 'replica-serve-stale-data no'),
+    rejectsReads && inferredEvidenceLine(node, 'reads fail with MASTERDOWN'),
   ];
 }
 
-interface LinkRuleDefinition extends Pick<RuleDefinition, 'needs' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRuleDefinition
+  extends Pick<RuleDefinition, 'requiredInputs' | 'summary' | 'repairs' | 'settleMs'> {
   readonly id: LinkCause;
-  readonly what: (link: BrokenLink, snapshot: TopologySnapshot) => Text;
+  readonly what: (link: BrokenReplicationLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
-  readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => MatchDraft['remedy'];
+  readonly remedy: (
+    link: BrokenReplicationLink,
+    master: NodeSnapshot | undefined,
+  ) => RuleMatchDraft['remedy'];
   /** A sentence that is appended to `why`. */
-  readonly hint?: (link: BrokenLink) => Text | undefined;
+  readonly hint?: (link: BrokenReplicationLink) => Text | undefined;
   /** Commands for the user, which take the place of `remedy`. */
-  readonly manualRemedy?: (link: BrokenLink, snapshot: TopologySnapshot) => MatchRemedy | undefined;
+  readonly manualRemedy?: (
+    link: BrokenReplicationLink,
+    snapshot: TopologySnapshot,
+  ) => RuleMatchRemedy | undefined;
 }
 
-function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): SymptomList {
+function symptomsOf(link: BrokenReplicationLink, snapshot: TopologySnapshot): SymptomList {
   const { node, replication, master, cause, mismatch } = link;
-  const rejectsUsToo = mismatch && master && isServerUp(master) && !observedRole(master);
+  const rejectsUsToo = mismatch && master && isServerProcessUp(master) && !observedRole(master);
   return [
     ...symptomsOfLostReplica(node, snapshot),
     // A replica without a link refuses its own replicas (NOMASTERLINK).
-    { rules: ['link-unexplained'], on: idsOf(replicasOfMasters([node], snapshot)) },
+    { rules: ['link-unexplained'], on: nodeIdsOf(replicasOfMasters([node], snapshot)) },
     // The master rejects us as well, or we cannot see it, so nothing shows that it is down.
     (rejectsUsToo || remoteMasterOf(link, snapshot)) && 'no-master',
     // The commands for pods repair the whole loop.
@@ -235,10 +253,10 @@ const withHint = (why: Text, hint: Text | undefined): Text => (hint && joinTexts
 function defineLinkRule({ what, why, hint, remedy, manualRemedy, ...rule }: LinkRuleDefinition): FindingRule {
   return defineRule({
     ...rule,
-    uses: LINK_INPUTS,
+    optionalInputs: LINK_CHECK_INPUTS,
     severities: ['error'],
-    afterMs: 8000,
-    find: onEachOf(brokenLinks, (link, snapshot) => {
+    reportAfterMs: 8000,
+    find: matchEachNodeOf(brokenReplicationLinksIn, (link, snapshot) => {
       if (link.cause !== rule.id) return undefined;
       return {
         what: what(link, snapshot),
@@ -252,26 +270,29 @@ function defineLinkRule({ what, why, hint, remedy, manualRemedy, ...rule }: Link
 }
 
 /** Points the replica to the only master. If there is none or several, that must be repaired first. */
-const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): MatchDraft['remedy'] =>
+const followMasterRemedy = (
+  { node }: BrokenReplicationLink,
+  master: NodeSnapshot | undefined,
+): RuleMatchDraft['remedy'] =>
   master && master !== node
     ? { kind: 'repoint', replicas: [node.id], master: master.id }
     : text('First decide which node should be the master.');
 
-export const linkOtherNetwork = defineLinkRule({
+export const linkOtherNetworkRule = defineLinkRule({
   id: 'link-other-network',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A replica shares no network with its master',
   repairs: ['joinNetwork'],
   what: ({ node, address }) => text('{0} shares no network with its master {1}', node.name, address),
   why: text(
     'Containers can reach each other only on a shared network, so this replica is becoming outdated.',
   ),
-  remedy: ({ node, master }) => joinRemedy([node], master && mostCommonNetwork([master])),
+  remedy: ({ node, master }) => joinNetworkRemedyFor([node], master && mostCommonNetwork([master])),
 });
 
-export const linkProtectedMode = defineLinkRule({
+export const linkProtectedModeRule = defineLinkRule({
   id: 'link-protected-mode',
-  needs: ['log'],
+  requiredInputs: ['log'],
   summary: 'A master in protected mode rejects its replica',
   what: ({ node, address }) =>
     text('The master {1} is in protected mode and rejects {0}', node.name, address),
@@ -280,19 +301,22 @@ export const linkProtectedMode = defineLinkRule({
 });
 
 /** A replica's master if that may be on another machine, and there is none here that could be meant instead. */
-const remoteMasterOf = ({ master }: BrokenLink, snapshot: TopologySnapshot): NodeSnapshot | undefined =>
+const remoteMasterOf = (
+  { master }: BrokenReplicationLink,
+  snapshot: TopologySnapshot,
+): NodeSnapshot | undefined =>
   mayNodeRunOutsideEngine(master, snapshot) && !snapshot.nodes.some((node) => observedRole(node) === 'master')
     ? master
     : undefined;
 
-export const linkRefused = defineLinkRule({
+export const linkToUnknownServerRule = defineLinkRule({
   id: 'link-refused',
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: (link, snapshot) => {
     const { node, address } = link;
     const { masterHost } = link.replication;
-    if (cannotResolve(link) || findUnresolvedNames(node.evidence?.log ?? []).has(masterHost))
+    if (cannotResolveMasterPod(link) || findUnresolvedHostnames(node.evidence?.log ?? []).has(masterHost))
       return text('{0} cannot resolve the host name “{1}”', node.name, masterHost);
     if (remoteMasterOf(link, snapshot))
       return text('{0} cannot connect to its master {1}', node.name, address);
@@ -300,14 +324,14 @@ export const linkRefused = defineLinkRule({
   },
   why: text('This replica receives no updates, so its data is becoming outdated.'),
   remedy: followMasterRemedy,
-  hint: ({ master, replication }) => master?.pod && whyUnresolved(replication.masterHost, master.pod),
+  hint: ({ master, replication }) => master?.pod && whyPodNameUnresolved(replication.masterHost, master.pod),
   manualRemedy: (link, snapshot) => {
     const master = remoteMasterOf(link, snapshot);
-    return master && { remedy: adviseCheckingMachine(master, snapshot) };
+    return master && { remedy: adviseCheckingRemoteMachine(master, snapshot) };
   },
 });
 
-export const linkRing = defineLinkRule({
+export const replicationLoopRule = defineLinkRule({
   id: 'link-ring',
   summary: 'Replicas replicate each other',
   repairs: ['repoint', 'takeOver'],
@@ -317,10 +341,10 @@ export const linkRing = defineLinkRule({
   // Without a master, as after a failover that was interrupted halfway, promote the replica with the most data.
   remedy: (link, master) =>
     master ? followMasterRemedy(link, master) : { kind: 'takeOver', replicas: [link.node.id] },
-  manualRemedy: ({ node }, snapshot) => (node.pod ? breakLoopRemedy(snapshot) : undefined),
+  manualRemedy: ({ node }, snapshot) => (node.pod ? breakReplicationLoopRemedy(snapshot) : undefined),
 });
 
-export const linkToItself = defineLinkRule({
+export const linkToItselfRule = defineLinkRule({
   id: 'link-to-itself',
   summary: 'A replica is configured to replicate itself',
   repairs: ['repoint'],
@@ -338,12 +362,12 @@ export const linkToItself = defineLinkRule({
         'There is no master. The other nodes follow {0} and have no more keys than it, so make it the master. They then take over its data.',
         node.name,
       ),
-      commands: [shellCommandFor(node, 'REPLICAOF', 'NO', 'ONE')],
+      commands: [redisCliLineFor(node, 'REPLICAOF', 'NO', 'ONE')],
     };
   },
 });
 
-export const linkUnexplained = defineLinkRule({
+export const linkUnexplainedRule = defineLinkRule({
   id: 'link-unexplained',
   summary: 'A replica is not connected to its master, although the master responds',
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
@@ -365,9 +389,9 @@ export const linkUnexplained = defineLinkRule({
     adviseOnUnexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
 });
 
-export const syncFails = defineLinkRule({
+export const syncFailsRule = defineLinkRule({
   id: 'sync-fails',
-  needs: ['config', 'log'],
+  requiredInputs: ['config', 'log'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
   repairs: ['setMasterPassword', 'setConfig', 'repoint'],
   what: (link) =>
@@ -394,15 +418,15 @@ export const syncFails = defineLinkRule({
     return {
       remedy: text('Give the user {0} the permission {1} on every node.', user, `+${refusedCommand}`),
       commands: respondingNodes.map((one) =>
-        shellCommandFor(one, 'ACL', 'SETUSER', user, `+${refusedCommand}`),
+        redisCliLineFor(one, 'ACL', 'SETUSER', user, `+${refusedCommand}`),
       ),
     };
   },
 });
 
-export const linkWithoutPassword = defineLinkRule({
+export const linkWithoutPasswordRule = defineLinkRule({
   id: 'link-without-password',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'A replica sends no password, but its master requires one',
   repairs: ['setMasterPassword'],
   what: ({ node, address }) =>
@@ -411,9 +435,9 @@ export const linkWithoutPassword = defineLinkRule({
   remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPassword = defineLinkRule({
+export const linkWrongPasswordRule = defineLinkRule({
   id: 'link-wrong-password',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'A master rejects the user or password of its replica',
   repairs: ['setMasterPassword'],
   what: ({ node, address, mismatch }) =>
@@ -429,7 +453,7 @@ export const linkWrongPassword = defineLinkRule({
   remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPort = defineLinkRule({
+export const linkWrongPortRule = defineLinkRule({
   id: 'link-wrong-port',
   summary: 'A replica looks for its master at the wrong port',
   repairs: ['repoint'],

@@ -1,65 +1,70 @@
 import { formatBytes } from '../../../core/model/format';
-import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import { isConfiguredAtStart } from '../../../core/model/rules/owners-choice';
-import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  formatMasterLinkFields,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+} from '../../../core/model/rules/rule';
 import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
 import { processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
-import { offsetRate } from '../../../core/monitor/history/replication-history';
-import { LINK_INPUTS } from '../../links/link-ends';
+import { replicationBytesPerSecond } from '../../../core/monitor/history/replication-history';
+import { LINK_CHECK_INPUTS } from '../../links/link-ends';
 import { withRecreationWarning } from '../../restart-advice';
 import { mastersIn, type ReplicaNode, replicasIn, soleMasterOf } from '../../roles';
 import {
-  combineMatches,
+  combineIntoOneMatch,
   defineRule,
-  type MatchDraft,
-  onEachOf,
-  quoteFirstFew,
-  splitByChoice,
+  evidenceOfFirstFew,
+  matchDeliberateSeparately,
+  matchEachNodeOf,
+  type RuleMatchDraft,
 } from '../define-rule';
-import { brokenLinks } from './replication-links';
+import { brokenReplicationLinksIn } from './replication-links';
 
-export const chainedReplica = defineRule({
+export const chainedReplicaRule = defineRule({
   id: 'chained-replica',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'A replica replicates another replica',
   severities: ['info'],
   repairs: ['repoint'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
-    const nodesWithBrokenLink = new Set(brokenLinks(snapshot).map((b) => b.node));
+    const nodesWithBrokenLink = new Set(brokenReplicationLinksIn(snapshot).map((b) => b.node));
     const soleMaster = soleMasterOf(snapshot);
-    const chained = replicasIn(snapshot).flatMap(({ node, replication }) => {
+    const chainedReplicas = replicasIn(snapshot).flatMap(({ node, replication }) => {
       const upstream = masterOf(node, snapshot);
       return upstream && observedRole(upstream) === 'replica' && !nodesWithBrokenLink.has(node)
         ? { node, replication, above: upstream }
         : [];
     });
     // Sentinels change roles without asking the owner, and lose sight of such a replica.
-    const isChosen = ({ node, replication }: ReplicaNode): boolean =>
+    const isDeliberate = ({ node, replication }: ReplicaNode): boolean =>
       snapshot.shape === 'replication' &&
       isConfiguredAtStart(node, snapshot, 'replicaof', `${replication.masterHost} ${replication.masterPort}`);
-    return splitByChoice(chained, isChosen, (group) =>
-      combineMatches(group, (items) => {
+    return matchDeliberateSeparately(chainedReplicas, isDeliberate, (group) =>
+      combineIntoOneMatch(group, (items) => {
         const nodes = items.map(({ node }) => node);
         return {
           what:
             items.length === 1
               ? text('{0} replicates {1}, which is itself a replica', joinNames(nodes), items[0].above.name)
-              : text('{0} replicate other replicas', joinFirstNames(nodes)),
+              : text('{0} replicate other replicas', joinFirstThreeNames(nodes)),
           why: text(
             'A replica of a replica lags further behind, stops receiving updates when the replica in between fails, and is unknown to the sentinels.',
           ),
-          nodes: idsOf(nodes),
+          nodes: nodeIdsOf(nodes),
           evidence: items
             .slice(0, 3)
             .flatMap(({ node, replication, above: upstream }) => [
-              evidenceLine(node, formatMasterLinkFields(replication)),
-              evidenceLine(upstream, 'role:slave'),
+              quotedEvidenceLine(node, formatMasterLinkFields(replication)),
+              quotedEvidenceLine(upstream, 'role:slave'),
             ]),
           remedy: soleMaster
-            ? { kind: 'repoint', replicas: idsOf(nodes), master: soleMaster.id }
+            ? { kind: 'repoint', replicas: nodeIdsOf(nodes), master: soleMaster.id }
             : text('First decide which node should be the master.'),
         };
       }),
@@ -68,14 +73,14 @@ export const chainedReplica = defineRule({
 });
 
 /** Containers with the same image name that was pulled at different times, so that for example `latest` differs. */
-export const differingImages = defineRule({
+export const differingImagesRule = defineRule({
   id: 'differing-images',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Nodes run different images under the same tag',
   severities: ['info'],
   find: ({ nodes }) => {
-    const byName = Map.groupBy(nodes, (n) => n.evidence?.container?.image);
-    return [...byName].flatMap(([image, nodesWithImage]) => {
+    const nodesByImageName = Map.groupBy(nodes, (n) => n.evidence?.container?.image);
+    return [...nodesByImageName].flatMap(([image, nodesWithImage]) => {
       const imageIds = new Set(nodesWithImage.map((n) => n.evidence?.container?.imageId));
       if (image === undefined || imageIds.size < 2) return [];
       return {
@@ -84,7 +89,7 @@ export const differingImages = defineRule({
         why: text('The image name now refers to a different image, so the nodes run different versions.'),
         nodes: nodesWithImage.map((n) => n.id),
         evidence: nodesWithImage.map((n) =>
-          observationLine(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
+          inferredEvidenceLine(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
         ),
         remedy: withRecreationWarning(
           text('Use a tag with a specific version, and recreate the older containers.'),
@@ -96,14 +101,14 @@ export const differingImages = defineRule({
 });
 
 /** A master without persistence that the engine restarts automatically: it comes back empty. */
-export const masterWithoutPersistence = defineRule({
+export const masterWithoutPersistenceRule = defineRule({
   id: 'no-persistence',
-  needs: ['process', 'config'],
-  uses: ['container'],
+  requiredInputs: ['process', 'config'],
+  optionalInputs: ['container'],
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
   repairs: ['enablePersistence'],
-  find: onEachOf(mastersIn, ({ node, replication }) => {
+  find: matchEachNodeOf(mastersIn, ({ node, replication }) => {
     const config = node.evidence?.config;
     const process = processFactsOf(node);
     if (!config || config.persistent || !process || process.restartPolicy === 'no') return undefined;
@@ -115,8 +120,8 @@ export const masterWithoutPersistence = defineRule({
         'The master restarts within a second without any data. Its replicas then replicate the empty dataset, so all data is lost.',
       ),
       evidence: [
-        evidenceLine(node, 'save "", appendonly no'),
-        observationLine(node, `restart policy: ${process.restartPolicy}`),
+        quotedEvidenceLine(node, 'save "", appendonly no'),
+        inferredEvidenceLine(node, `restart policy: ${process.restartPolicy}`),
       ],
       remedy: { kind: 'enablePersistence', nodes: [node.id] },
     };
@@ -124,13 +129,13 @@ export const masterWithoutPersistence = defineRule({
 });
 
 /** A master whose append-only file was turned on or off with CONFIG SET only. */
-export const outdatedAtStart = defineRule({
+export const loadsOutdatedDataAtRestartRule = defineRule({
   id: 'outdated-at-start',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
   repairs: ['enablePersistence'],
-  find: onEachOf(mastersIn, ({ node }) => {
+  find: matchEachNodeOf(mastersIn, ({ node }) => {
     const persistenceAtStart = node.evidence?.persistenceAtStart;
     const isAofEnabled = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
     if (persistenceAtStart === undefined || isAofEnabled === (persistenceAtStart === 'aof')) return undefined;
@@ -145,8 +150,8 @@ export const outdatedAtStart = defineRule({
             'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
           ),
       evidence: [
-        evidenceLine(node, `aof_enabled:${isAofEnabled ? 1 : 0}`),
-        observationLine(node, `starts with appendonly ${isAofEnabled ? 'no' : 'yes'}`),
+        quotedEvidenceLine(node, `aof_enabled:${isAofEnabled ? 1 : 0}`),
+        inferredEvidenceLine(node, `starts with appendonly ${isAofEnabled ? 'no' : 'yes'}`),
       ],
       remedy: isAofEnabled
         ? text('Save the setting in the node’s configuration file with CONFIG REWRITE.')
@@ -155,7 +160,7 @@ export const outdatedAtStart = defineRule({
   }),
 });
 
-export const mixedVersions = defineRule({
+export const mixedVersionsRule = defineRule({
   id: 'mixed-versions',
   summary: 'Nodes run different versions',
   severities: ['info'],
@@ -170,7 +175,7 @@ export const mixedVersions = defineRule({
       what: text('Nodes run different versions: {0}', versions.join(', ')),
       why: text('A replica that is older than its master may not understand the replication stream.'),
       nodes: nodeVersions.map((v) => v.node.id),
-      evidence: nodeVersions.map(({ node, version }) => observationLine(node, version)),
+      evidence: nodeVersions.map(({ node, version }) => inferredEvidenceLine(node, version)),
       remedy: text('Upgrade all nodes to the same version, replicas first.'),
     };
   },
@@ -187,16 +192,16 @@ const MIN_SAMPLE_INTERVAL_MS = 10_000;
 const MB = 1024 * 1024;
 
 /** A backlog that fills within seconds at the write rate of the last minute. */
-export const smallBacklog = defineRule({
+export const smallBacklogRule = defineRule({
   id: 'small-backlog',
-  uses: ['container'],
+  optionalInputs: ['container'],
   summary: 'The replication backlog holds only a few seconds of writes',
   severities: ['info'],
   repairs: ['enlargeBacklog'],
-  afterMs: MIN_SAMPLE_INTERVAL_MS,
+  reportAfterMs: MIN_SAMPLE_INTERVAL_MS,
   // A single diagnosis has only the server's own rate, which still shows a burst 1.6 s after its end. It asks again after 2 s.
   settleMs: 3000,
-  find: onEachOf(mastersIn, ({ node, replication }, snapshot) => {
+  find: matchEachNodeOf(mastersIn, ({ node, replication }, snapshot) => {
     const rate = writeRateOf(node);
     if (
       replication.replicas.length === 0 ||
@@ -216,8 +221,8 @@ export const smallBacklog = defineRule({
         'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
       ),
       evidence: [
-        evidenceLine(node, `repl_backlog_size:${replication.backlogSize}`),
-        observationLine(node, `${Math.round(rate)} bytes of writes a second`),
+        quotedEvidenceLine(node, `repl_backlog_size:${replication.backlogSize}`),
+        inferredEvidenceLine(node, `${Math.round(rate)} bytes of writes a second`),
       ],
       remedy: enlargeBacklogRemedy(node, rate),
       isChoice: isConfiguredAtStart(node, snapshot, 'repl-backlog-size'),
@@ -232,7 +237,10 @@ export const smallBacklog = defineRule({
 const MAX_BACKLOG_MEMORY_SHARE = 0.1;
 
 /** A backlog for a minute of writes, or for less if memory is limited. @param rate bytes written per second */
-function enlargeBacklogRemedy({ id, answer, evidence }: NodeSnapshot, rate: number): MatchDraft['remedy'] {
+function enlargeBacklogRemedy(
+  { id, answer, evidence }: NodeSnapshot,
+  rate: number,
+): RuleMatchDraft['remedy'] {
   const limits = [
     answer.kind === 'data' ? answer.server.maxMemory : 0,
     evidence?.container?.memoryLimit ?? 0,
@@ -251,17 +259,17 @@ function enlargeBacklogRemedy({ id, answer, evidence }: NodeSnapshot, rate: numb
 function writeRateOf({ evidence }: NodeSnapshot): number {
   const { counters, earlier } = evidence ?? {};
   return counters && earlier && counters.at - earlier.at >= MIN_SAMPLE_INTERVAL_MS
-    ? offsetRate(earlier, counters)
+    ? replicationBytesPerSecond(earlier, counters)
     : (counters?.currentRate ?? Number.NaN);
 }
 
-export const tooFewGoodReplicas = defineRule({
+export const tooFewGoodReplicasRule = defineRule({
   id: 'too-few-good-replicas',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'A master rejects writes because too few replicas are up to date',
   severities: ['error'],
-  afterMs: 5000,
-  find: onEachOf(mastersIn, ({ node, replication }) => {
+  reportAfterMs: 5000,
+  find: matchEachNodeOf(mastersIn, ({ node, replication }) => {
     const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
     if (minReplicasToWrite === 0 || minReplicasMaxLag === 0) return undefined;
     const goodReplicaCount = replication.replicas.filter(
@@ -277,11 +285,11 @@ export const tooFewGoodReplicas = defineRule({
       ),
       why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
       evidence: [
-        evidenceLine(
+        quotedEvidenceLine(
           node,
           `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
         ),
-        observationLine(node, `replicas that are online and within the lag: ${goodReplicaCount}`),
+        inferredEvidenceLine(node, `replicas that are online and within the lag: ${goodReplicaCount}`),
       ],
       remedy: text('Restore the missing replicas, or lower min-replicas-to-write.'),
     };
@@ -292,13 +300,13 @@ export const tooFewGoodReplicas = defineRule({
 const LARGE_MEMORY_SHARE = 0.1;
 
 /** Nodes without a memory limit that together could exhaust the machine's memory. */
-export const unlimitedMemory = defineRule({
+export const unlimitedMemoryRule = defineRule({
   id: 'unlimited-memory',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Large nodes share a host without a memory limit',
   severities: ['info'],
   find: ({ nodes }) => {
-    const unlimited = nodes.flatMap((node) => {
+    const nodesWithoutLimit = nodes.flatMap((node) => {
       const { counters, container } = node.evidence ?? {};
       if (node.answer.kind !== 'data' || !counters || !container) return [];
       const { maxMemory, usedMemory } = node.answer.server;
@@ -308,17 +316,17 @@ export const unlimitedMemory = defineRule({
         ? []
         : [{ node, usedMemory, machine: counters.machineMemory }];
     });
-    if (unlimited.length === 0) return [];
-    const largeNodes = unlimited.map(({ node }) => node);
+    if (nodesWithoutLimit.length === 0) return [];
+    const largeNodes = nodesWithoutLimit.map(({ node }) => node);
     return {
       about: 'memory',
       what: text('Large nodes have no memory limit and share a host: {0}', joinNames(largeNodes)),
       why: text(
         'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
       ),
-      nodes: idsOf(largeNodes),
-      evidence: unlimited.map(({ node, usedMemory, machine }) =>
-        observationLine(
+      nodes: nodeIdsOf(largeNodes),
+      evidence: nodesWithoutLimit.map(({ node, usedMemory, machine }) =>
+        inferredEvidenceLine(
           node,
           `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`,
         ),
@@ -328,28 +336,28 @@ export const unlimitedMemory = defineRule({
   },
 });
 
-export const writableReplica = defineRule({
+export const writableReplicaRule = defineRule({
   id: 'writable-replica',
-  uses: ['container'],
+  optionalInputs: ['container'],
   summary: 'A replica accepts writes',
   severities: ['warning'],
   repairs: ['makeReadOnly'],
   find: (snapshot) =>
-    splitByChoice(
+    matchDeliberateSeparately(
       replicasIn(snapshot).flatMap(({ node, replication }) => (replication.readOnly ? [] : node)),
       (node) => isConfiguredAtStart(node, snapshot, 'replica-read-only', 'no'),
       (group) =>
-        combineMatches(group, (nodes) => ({
+        combineIntoOneMatch(group, (nodes) => ({
           what:
             nodes.length === 1
               ? text('{0} is a replica but accepts writes', joinNames(nodes))
-              : text('{0} are replicas but accept writes', joinFirstNames(nodes)),
+              : text('{0} are replicas but accept writes', joinFirstThreeNames(nodes)),
           why: text(
             'Data written to a replica exists on no other node and is lost at the next full synchronization.',
           ),
-          nodes: idsOf(nodes),
-          evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, 'slave_read_only:0')),
-          remedy: { kind: 'makeReadOnly', nodes: idsOf(nodes) },
+          nodes: nodeIdsOf(nodes),
+          evidence: evidenceOfFirstFew(nodes, (node) => quotedEvidenceLine(node, 'slave_read_only:0')),
+          remedy: { kind: 'makeReadOnly', nodes: nodeIdsOf(nodes) },
         })),
     ),
 });

@@ -1,7 +1,7 @@
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence/sentinel';
-import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { sentinelViewsOf } from '../../../core/model/topology';
@@ -29,26 +29,26 @@ export function findForeignSentinels(
   node: NodeSnapshot,
   otherNodes: readonly NodeSnapshot[],
 ): ForeignSentinel[] {
-  const [ownView] = sentinelViewsOf(node);
-  if (!ownView || !hasLiveMaster(ownView)) return [];
+  const [nodeView] = sentinelViewsOf(node);
+  if (!nodeView || !hasLiveMaster(nodeView)) return [];
   return otherNodes.flatMap(({ name, answer: otherAnswer }) => {
     if (
       otherAnswer.kind !== 'sentinel' ||
-      otherAnswer.views.some(({ masterRunId }) => masterRunId === ownView.masterRunId)
+      otherAnswer.views.some(({ masterRunId }) => masterRunId === nodeView.masterRunId)
     )
       return [];
-    const isPeer = ownView.otherSentinels.some(
+    const isPeer = nodeView.otherSentinels.some(
       ({ runId, flags }) => runId === otherAnswer.myId && !hasDownFlag(flags),
     );
     return otherAnswer.views.filter(hasLiveMaster).flatMap((view): ForeignSentinel[] => {
       // Around a failover, each side lists the other's master as a replica.
-      const isSameGroup = [ownView, view].some(({ replicas }) =>
-        replicas.some(({ runId }) => runId === ownView.masterRunId || runId === view.masterRunId),
+      const isSameGroup = [nodeView, view].some(({ replicas }) =>
+        replicas.some(({ runId }) => runId === nodeView.masterRunId || runId === view.masterRunId),
       );
-      const commonReplica = liveReplicas(ownView).find(({ runId }) =>
+      const commonReplica = liveReplicas(nodeView).find(({ runId }) =>
         liveReplicas(view).some((r) => r.runId === runId),
       );
-      if (isSameGroup || !(commonReplica || (isPeer && view.masterName === ownView.masterName))) return [];
+      if (isSameGroup || !(commonReplica || (isPeer && view.masterName === nodeView.masterName))) return [];
       const sharedReplica = commonReplica && `${commonReplica.ip}:${commonReplica.port}`;
       return [{ name, master: masterAddressOf(view), sharedReplica }];
     });
@@ -78,11 +78,11 @@ function foreignSentinelsInTopology(
   );
 }
 
-export const mixedGroups = defineRule({
+export const mixedSentinelGroupsRule = defineRule({
   id: 'mixed-groups',
   summary: 'Two separate Sentinel setups are connected by mistake',
   severities: ['error'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   settleMs: 3000,
   find: (snapshot) => {
     const mixedSentinels = monitoringSentinelsIn(snapshot)
@@ -100,18 +100,23 @@ export const mixedGroups = defineRule({
     const replica = foreign.find(({ sharedReplica }) => sharedReplica)?.sharedReplica;
     return {
       about: 'sentinels',
-      what: text('Two groups of sentinels are mixed: {0} monitor another master', joinFirstNames(foreign)),
+      what: text(
+        'Two groups of sentinels are mixed: {0} monitor another master',
+        joinFirstThreeNames(foreign),
+      ),
       why: text(
         'Each group of sentinels treats the other group’s replicas as its own, which overwrites the data on those replicas. If both groups use the same master name, they also count each other’s votes, and one failover redirects both groups.',
       ),
       nodes: idsOfSentinels(mixedSentinels),
       evidence: [
-        evidenceLine(
+        quotedEvidenceLine(
           node,
           `${view.masterName} ${masterAddressOf(view)}, num-other-sentinels ${view.otherSentinels.length}`,
         ),
-        ...foreign.slice(0, 1).map(({ name, master }) => observationLine(node, `${name} monitors ${master}`)),
-        replica !== undefined && observationLine(node, `both groups list the replica ${replica}`),
+        ...foreign
+          .slice(0, 1)
+          .map(({ name, master }) => inferredEvidenceLine(node, `${name} monitors ${master}`)),
+        replica !== undefined && inferredEvidenceLine(node, `both groups list the replica ${replica}`),
       ],
       remedy: text(
         'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',

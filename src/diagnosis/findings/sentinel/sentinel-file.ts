@@ -1,18 +1,18 @@
 import { mountBlockingRewrite } from '../../../core/model/config/data-files';
 import { joinNames } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine, nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { DISK_MESSAGES, findKnownMessage } from '../../logs/known-messages';
+import { DISK_ERROR_EXPLANATIONS, findLogMessageExplanation } from '../../logs/known-messages';
 import { findConfigSaveErrorLine } from '../../logs/log-causes';
-import { defineRule, type MatchDraft } from '../define-rule';
+import { defineRule, type RuleMatchDraft } from '../define-rule';
 
 /** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */
-export const unwritableFile = defineRule({
+export const unwritableSentinelFileRule = defineRule({
   id: 'unwritable-file',
-  needs: ['container', 'file'],
-  uses: ['log'],
+  requiredInputs: ['container', 'file'],
+  optionalInputs: ['log'],
   summary: 'A sentinel cannot save its configuration, for example because the file itself is mounted',
   severities: ['error', 'info'],
   repairs: ['moveSentinelFile'],
@@ -32,14 +32,14 @@ export const unwritableFile = defineRule({
       why: text(
         'A sentinel saves its state by replacing its configuration file, which fails if the file is mounted instead of its folder, or is not writable. After a restart, the sentinel no longer knows about the failover or the other sentinels.',
       ),
-      nodes: idsOf(sentinels),
+      nodes: nodeIdsOf(sentinels),
       evidence: blockedSentinels.map(({ node, path, mount }) =>
-        observationLine(
+        inferredEvidenceLine(
           node,
           `${mount.type} ${mount.source} → ${path}${mount.writable ? '' : ', read-only'}`,
         ),
       ),
-      remedy: { kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path },
+      remedy: { kind: 'moveSentinelFile', sentinels: nodeIdsOf(sentinels), path: first.path },
       explains: symptomsOfExit(
         sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable')),
       ),
@@ -48,7 +48,7 @@ export const unwritableFile = defineRule({
 });
 
 /** Sentinels whose log says that they cannot save, although their mounts would allow it. */
-function matchFailedSaves(nodes: readonly NodeSnapshot[]): MatchDraft | [] {
+function matchFailedSaves(nodes: readonly NodeSnapshot[]): RuleMatchDraft | [] {
   const failures = nodes.flatMap((node) => {
     const line =
       node.answer.kind === 'sentinel' ? findConfigSaveErrorLine(node.evidence?.log ?? []) : undefined;
@@ -62,10 +62,10 @@ function matchFailedSaves(nodes: readonly NodeSnapshot[]): MatchDraft | [] {
     why: text(
       'A sentinel must be able to create a file in the folder that contains its configuration file. Otherwise it forgets every failover when it restarts.',
     ),
-    nodes: idsOf(sentinels),
-    evidence: failures.map(({ node, line }) => evidenceLine(node, line)),
+    nodes: nodeIdsOf(sentinels),
+    evidence: failures.map(({ node, line }) => quotedEvidenceLine(node, line)),
     remedy:
-      findKnownMessage(failures[0]?.line, DISK_MESSAGES)?.advice ??
+      findLogMessageExplanation(failures[0]?.line, DISK_ERROR_EXPLANATIONS)?.advice ??
       text('Move the sentinel’s configuration to a writable folder.'),
   };
 }

@@ -1,14 +1,14 @@
 import { hasDownFlag } from '../../../core/model/answers/peer-reports';
 import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { classifyAddress } from '../../../core/model/rules/address-kind';
 import {
-  bringBackRemedy,
-  evidenceLine,
-  idsOf,
-  observationLine,
+  inferredEvidenceLine,
+  nodeIdsOf,
   oncePerSnapshot,
-  type Symptoms,
+  quotedEvidenceLine,
+  remedyForDownNodes,
+  type SymptomRules,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
@@ -19,27 +19,38 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { findNodeAt, isNodeAt, masterOf, observedRole, sentinelViewsOf } from '../../../core/model/topology';
-import { groupBy } from '../../../core/model/util/collections';
-import { mayLookupPredatePod, whyUnresolved } from '../../kubernetes/pod-names';
 import {
-  cannotComeUp,
-  checkLink,
-  type DownLink,
-  describeUnreached,
-  idsUnreachedAlike,
-  isServerUp,
+  findNodeAt,
+  isNodeAtAddress,
+  masterOf,
+  observedRole,
+  sentinelViewsOf,
+} from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/collections';
+import { mayLookupPredatePod, whyPodNameUnresolved } from '../../kubernetes/pod-names';
+import {
+  type DownNodeLink,
+  describeUnreachedNode,
+  findLinkMismatch,
+  groupDownLinksByTarget,
+  idsUnreachedForSameReason,
+  isLinkBlockedBySettings,
+  isServerProcessUp,
   type UnreachedNode,
-  unreachedNodes,
 } from '../../links/check-link';
-import { announcementOf, isNodeHostname, LINK_INPUTS, type NodeLink } from '../../links/link-ends';
-import { UNRESOLVED_NAME_MESSAGE } from '../../logs/known-messages';
-import { findUnresolvedNames } from '../../logs/log-causes';
-import { shareNoNetwork } from '../../networks';
+import { isNodeHostname, LINK_CHECK_INPUTS, linkAnnouncementOf, type NodeLink } from '../../links/link-ends';
+import { UNRESOLVED_NAME_EXPLANATION } from '../../logs/known-messages';
+import { findUnresolvedHostnames } from '../../logs/log-causes';
+import { nodesShareNoNetwork } from '../../networks';
 import { soleMasterOf } from '../../roles';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
 import { adviseOnUnexplainedLink } from '../next-step';
-import { idsOfSentinels, type MonitoringSentinel, masterLine, monitoringSentinelsIn } from './sentinel-views';
+import {
+  idsOfSentinels,
+  type MonitoringSentinel,
+  monitoredMasterEvidenceLine,
+  monitoringSentinelsIn,
+} from './sentinel-views';
 import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
@@ -57,43 +68,43 @@ const unreachedHosts = (node: NodeSnapshot): string[] =>
     .flatMap((view) => [{ ip: view.masterIp, flags: view.flags }, ...view.replicas, ...view.otherSentinels])
     .flatMap(({ ip, flags }) => (hasDownFlag(flags) ? ip : []));
 
-export const unresolvedName = defineRule({
+export const unresolvedHostnameRule = defineRule({
   id: 'unresolved-name',
-  needs: ['log'],
-  uses: ['container'],
+  requiredInputs: ['log'],
+  optionalInputs: ['container'],
   summary: 'Nodes cannot resolve the host name of another node',
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const failures = snapshot.nodes
       .filter(hasUnreachablePeer)
       .flatMap((node) =>
-        [...findUnresolvedNames(node.evidence?.log ?? [])].map(([name, line]) => ({ node, name, line })),
+        [...findUnresolvedHostnames(node.evidence?.log ?? [])].map(([name, line]) => ({ node, name, line })),
       );
     return groupBy(failures, ({ name }) => name).flatMap((nameFailures) => {
       const [{ name }] = nameFailures;
       const nodes = nameFailures.map(({ node }) => node);
       const nodesWithName = snapshot.nodes.filter((node) => isNodeHostname(node, name));
       const isResolvableAgain = nodesWithName.some(
-        (node) => 'server' in node.answer && nodes.every((reporter) => !shareNoNetwork(reporter, node)),
+        (node) => 'server' in node.answer && nodes.every((reporter) => !nodesShareNoNetwork(reporter, node)),
       );
       const stillCannotReach = (node: NodeSnapshot): boolean => unreachedHosts(node).includes(name);
       // A pod that answers us need not have this name in the cluster's DNS.
       const pod = nodesWithName[0]?.pod;
-      const isLasting =
+      const isStillUnresolved =
         pod && !nodesWithName.some((node) => mayLookupPredatePod(name, node)) && nodes.some(stillCannotReach);
-      if (isResolvableAgain && !isLasting) return [];
-      const hint = pod && whyUnresolved(name, pod);
+      if (isResolvableAgain && !isStillUnresolved) return [];
+      const hint = pod && whyPodNameUnresolved(name, pod);
       const isInPods = nodes.some(({ pod }) => pod);
       // `stale-sentinels` and `stale-replicas` report a pod that was scaled away.
       const isMaster = monitoringSentinelsIn(snapshot).some(({ view }) => view.masterIp === name);
       if (isInPods && nodesWithName.length === 0 && !isMaster && nodes.every(stillCannotReach)) return [];
-      const isStuck = nodes.some(({ answer }) => answer.kind !== 'sentinel' || answer.tilt);
+      const isAnyNodeBlocked = nodes.some(({ answer }) => answer.kind !== 'sentinel' || answer.tilt);
       return {
         about: name,
-        severity: isStuck ? 'error' : 'warning',
-        what: text('{0} cannot resolve the host name “{1}”', joinFirstNames(nodes), name),
+        severity: isAnyNodeBlocked ? 'error' : 'warning',
+        what: text('{0} cannot resolve the host name “{1}”', joinFirstThreeNames(nodes), name),
         why: isInPods
           ? text(
               'The name of a pod resolves only while the pod exists and its Service publishes it. Each failed DNS lookup blocks the server, which can keep sentinels in TILT mode, where they never start a failover.',
@@ -101,17 +112,17 @@ export const unresolvedName = defineRule({
           : text(
               'When a container stops, Docker no longer resolves its host name. Each failed DNS lookup blocks the server, which can keep sentinels in TILT mode, where they never start a failover. Fixed IP addresses avoid this.',
             ),
-        nodes: idsOf(nodes),
-        evidence: quoteFirstFew(nameFailures, ({ node, line }) => evidenceLine(node, line)),
+        nodes: nodeIdsOf(nodes),
+        evidence: evidenceOfFirstFew(nameFailures, ({ node, line }) => quotedEvidenceLine(node, line)),
         remedy:
-          bringBackRemedy(nodesWithName) ??
+          remedyForDownNodes(nodesWithName) ??
           (isInPods
             ? (hint ??
               text('Check the spelling, and that the headless Service has “publishNotReadyAddresses: true”.'))
-            : UNRESOLVED_NAME_MESSAGE.advice),
+            : UNRESOLVED_NAME_EXPLANATION.advice),
         explains: [
-          { rules: ['tilt'], on: idsOf(nodes) },
-          isStuck && ['no-master', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
+          { rules: ['tilt'], on: nodeIdsOf(nodes) },
+          isAnyNodeBlocked && ['no-master', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
         ],
       };
     });
@@ -123,41 +134,41 @@ function linkIfDown(
   link: NodeLink,
   entries: readonly SentinelEntry[],
   snapshot: TopologySnapshot,
-): DownLink[] {
+): DownNodeLink[] {
   const { from, to } = link;
   const id = to.answer.kind === 'sentinel' ? to.answer.myId : runIdOf(to);
   const isTarget = ({ ip, port, runId }: SentinelEntry): boolean =>
-    id ? runId === id : isNodeAt(to, ip, port);
+    id ? runId === id : isNodeAtAddress(to, ip, port);
   if (entries.some((one) => isTarget(one) && !hasDownFlag(one.flags))) return [];
-  const { host, port: announcedPort } = announcementOf(link);
+  const { host, port: announcedPort } = linkAnnouncementOf(link);
   const announcedHost = host?.value;
   // A master on another machine sees a replica at the address of this one, with the port that the replica tells it.
-  const isSeenAtHost = ({ ip, port, flags }: SentinelEntry): boolean =>
+  const isListedAtHostAddress = ({ ip, port, flags }: SentinelEntry): boolean =>
     hasDownFlag(flags) &&
     port === Number(announcedPort?.value ?? to.port) &&
     classifyAddress(ip, snapshot) === 'host';
   const entry =
     entries.find(isTarget) ??
-    entries.find(({ ip, port }) => ip === announcedHost || isNodeAt(to, ip, port)) ??
-    entries.find(isSeenAtHost);
+    entries.find(({ ip, port }) => ip === announcedHost || isNodeAtAddress(to, ip, port)) ??
+    entries.find(isListedAtHostAddress);
   const line = entry
-    ? evidenceLine(from, `${entry.ip}:${entry.port} ${entry.flags.join(',')}`)
-    : observationLine(from, `does not list ${to.name}`);
+    ? quotedEvidenceLine(from, `${entry.ip}:${entry.port} ${entry.flags.join(',')}`)
+    : inferredEvidenceLine(from, `does not list ${to.name}`);
   return [{ ...link, dialed: entry && { host: entry.ip, port: entry.port }, line }];
 }
 
 function downLinksOf(
   { node: from, view, answer, monitored }: MonitoringSentinel,
   snapshot: TopologySnapshot,
-): DownLink[] {
+): DownNodeLink[] {
   const { masterIp: ip, masterPort: port, flags } = view;
-  const links = snapshot.nodes.flatMap((to): DownLink[] => {
+  const links = snapshot.nodes.flatMap((to): DownNodeLink[] => {
     if (to === from) return [];
     if (to.intended === 'sentinel')
       return linkIfDown({ kind: 'voting', from, to }, view.otherSentinels, snapshot);
     const link = { kind: 'monitoring', from, to } as const;
     if (to !== monitored)
-      return isCandidate(to, view, snapshot) ? linkIfDown(link, view.replicas, snapshot) : [];
+      return isPromotionCandidate(to, view, snapshot) ? linkIfDown(link, view.replicas, snapshot) : [];
     return observedRole(to) === 'replica'
       ? []
       : linkIfDown(link, [{ ip, port, flags, runId: runIdOf(to) ?? '' }], snapshot);
@@ -165,28 +176,35 @@ function downLinksOf(
   // In TILT mode, a sentinel does not update its flags. One that has not heard of another is `sentinels-apart`.
   const isEvident = ({ kind, dialed }: NodeLink): boolean =>
     !answer.tilt && (kind !== 'voting' || dialed !== undefined);
-  return links.filter((link) => isServerUp(link.to) && (isEvident(link) || checkLink(link, snapshot)));
+  return links.filter(
+    (link) => isServerProcessUp(link.to) && (isEvident(link) || findLinkMismatch(link, snapshot)),
+  );
 }
 
 /** Whether a sentinel that knows this master should be able to promote the node. */
-function isCandidate(
+function isPromotionCandidate(
   node: NodeSnapshot,
   { masterRunId, masterIp, masterPort }: SentinelView,
   snapshot: TopologySnapshot,
 ): boolean {
   if (!masterRunId || node.evidence?.settings?.['replica-announced'] === 'no') return false;
   if (node.answer.kind !== 'data') return true;
-  const facts = node.answer.replication;
+  const replication = node.answer.replication;
   const master = masterOf(node, snapshot);
   // A master on another machine cannot tell us its id.
   const followsMonitoredMaster = isMasterReportedByPeer(master, snapshot)
     ? master === findNodeAt(snapshot, masterIp, masterPort)
     : runIdOf(master) === masterRunId;
-  return facts.role === 'replica' && facts.link === 'up' && facts.priority !== 0 && followsMonitoredMaster;
+  return (
+    replication.role === 'replica' &&
+    replication.link === 'up' &&
+    replication.priority !== 0 &&
+    followsMonitoredMaster
+  );
 }
 
 const unreachedBySentinels = oncePerSnapshot((snapshot): readonly UnreachedNode[] =>
-  unreachedNodes(
+  groupDownLinksByTarget(
     monitoringSentinelsIn(snapshot).flatMap((sentinel) => downLinksOf(sentinel, snapshot)),
     snapshot,
   ),
@@ -196,29 +214,29 @@ const unreachedBySentinels = oncePerSnapshot((snapshot): readonly UnreachedNode[
 function roleOf({ to }: UnreachedNode, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
   if (to.intended === 'sentinel') return 'sentinel';
   const isMonitored = monitoringSentinelsIn(snapshot).some(({ view }) =>
-    isNodeAt(to, view.masterIp, view.masterPort),
+    isNodeAtAddress(to, view.masterIp, view.masterPort),
   );
   return isMonitored ? 'master' : 'replica';
 }
 
 /** The findings that follow, by role, if it is known why a node is not reached. */
-const SYMPTOMS_BY_ROLE: Readonly<Record<ReturnType<typeof roleOf>, readonly (Symptoms | RuleId)[]>> = {
+const SYMPTOMS_BY_ROLE: Readonly<Record<ReturnType<typeof roleOf>, readonly (SymptomRules | RuleId)[]>> = {
   sentinel: ['unresolved-name', 'stale-sentinels'],
   master: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'no-master', 'masters-differ'],
   replica: ['stale-replicas', 'unresolved-name'],
 };
 
 /** @param peerList `otherSentinels` includes the master */
-function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, why: Text): MatchDraft[] {
-  const unreached = unreachedBySentinels(snapshot);
-  const localMatches = unreached.flatMap((unreachedNode): Omit<MatchDraft, 'why'> | [] => {
+function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, why: Text): RuleMatchDraft[] {
+  const unreachedNodeReports = unreachedBySentinels(snapshot);
+  const localMatches = unreachedNodeReports.flatMap((unreachedNode): Omit<RuleMatchDraft, 'why'> | [] => {
     const { mismatch, links } = unreachedNode;
     const role = roleOf(unreachedNode, snapshot);
     if ((role === 'replica') !== (peerList === 'replicas')) return [];
     return {
-      ...describeUnreached(unreachedNode),
+      ...describeUnreachedNode(unreachedNode),
       remedy: mismatch?.remedy ?? adviseOnUnexplainedLink(links[0]),
-      isLasting: cannotComeUp(links[0], snapshot),
+      isLasting: isLinkBlockedBySettings(links[0], snapshot),
       // This does not explain a quorum above the number of running sentinels, which stays too large when they all reach
       // each other.
       explains: [
@@ -226,23 +244,23 @@ function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, 
         mismatch && SYMPTOMS_BY_ROLE[role],
         mismatch && {
           rules: ['sentinel-cannot-reach', 'unreachable-replica'],
-          on: idsUnreachedAlike(mismatch, unreached),
+          on: idsUnreachedForSameReason(mismatch, unreachedNodeReports),
         },
       ],
     };
   });
-  return [...localMatches, matchRunningButUnreached(snapshot, peerList, unreached)]
+  return [...localMatches, matchRunningButUnreached(snapshot, peerList, unreachedNodeReports)]
     .flat()
     .map((match) => ({ ...match, why }));
 }
 
-export const sentinelCannotReach = defineRule({
+export const sentinelCannotReachRule = defineRule({
   id: 'sentinel-cannot-reach',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels cannot reach a master or another sentinel that is responding',
   severities: ['warning'],
   repairs: ['joinNetwork'],
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) =>
     matchUnreached(
@@ -252,14 +270,14 @@ export const sentinelCannotReach = defineRule({
     ),
 });
 
-export const unreachableReplica = defineRule({
+export const unreachableReplicaRule = defineRule({
   id: 'unreachable-replica',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels do not know a replica, or cannot reach it',
   severities: ['warning'],
   repairs: ['joinNetwork'],
   // Sentinels ask the master for its replicas every ten seconds.
-  afterMs: 20_000,
+  reportAfterMs: 20_000,
   settleMs: 12_000,
   find: (snapshot) =>
     matchUnreached(
@@ -272,12 +290,12 @@ export const unreachableReplica = defineRule({
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
   node?.answer.kind === 'data' ? node.answer.server.runId : undefined;
 
-export const monitorsReplica = defineRule({
+export const sentinelsMonitorReplicaRule = defineRule({
   id: 'monitors-replica',
   summary: 'All sentinels mistake a replica for the master',
   severities: ['error'],
   repairs: ['monitorMaster'],
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
@@ -295,7 +313,10 @@ export const monitorsReplica = defineRule({
       ),
       why: text('Writes fail with READONLY, and nothing monitors the real master.'),
       nodes: sentinelIds,
-      evidence: [evidenceLine(monitoredNode, 'role:slave'), ...monitoringSentinels.map(masterLine)],
+      evidence: [
+        quotedEvidenceLine(monitoredNode, 'role:slave'),
+        ...monitoringSentinels.map(monitoredMasterEvidenceLine),
+      ],
       remedy: {
         kind: 'monitorMaster',
         sentinels: sentinelIds,

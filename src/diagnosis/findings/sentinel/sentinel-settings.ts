@@ -3,23 +3,23 @@ import { formatDuration } from '../../../core/model/format';
 import { joinNames } from '../../../core/model/node-names';
 import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
 import type { Repair } from '../../../core/model/rules/remedy';
-import { bringBackRemedy, evidenceLine, idsOf } from '../../../core/model/rules/rule';
+import { nodeIdsOf, quotedEvidenceLine, remedyForDownNodes } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
-import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { findLoginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
 import type { LinkMismatch } from '../../links/link-ends';
 import { replicasIn, sentinelsIn } from '../../roles';
-import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
-import { shellCommandFor } from '../next-step';
+import { defineRule, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';
+import { redisCliLineFor } from '../next-step';
 import {
   idsOfSentinels,
-  knownSentinelCount,
+  listedSentinelCount,
   type MonitoringSentinel,
-  monitoredMastersOf,
+  monitoredMasterConfigsOf,
   monitoringSentinelsIn,
 } from './sentinel-views';
 
@@ -30,21 +30,21 @@ interface RefusedLogin extends LinkMismatch {
 }
 
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
-export const noAuthPass = defineRule({
+export const sentinelCannotLogInRule = defineRule({
   id: 'no-auth-pass',
-  needs: ['file', 'config'],
-  uses: ['acl', 'container'],
+  requiredInputs: ['file', 'config'],
+  optionalInputs: ['acl', 'container'],
   summary: 'Sentinels cannot log in to the master',
   severities: ['error'],
   repairs: ['setSentinelPassword'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
-    const refused = monitoringSentinelsIn(snapshot).flatMap(
+    const refusedLogins = monitoringSentinelsIn(snapshot).flatMap(
       (sentinel) => findRefusedLogin(sentinel, snapshot) ?? [],
     );
-    const withoutPassword = refused.filter((r) => r.aspect === 'noPassword');
-    const withWrongUser = refused.filter((r) => r.aspect === 'noName' || r.aspect === 'unknownName');
-    const withWrongPassword = refused.filter((r) => r.aspect === 'wrongPassword');
+    const withoutPassword = refusedLogins.filter((r) => r.aspect === 'noPassword');
+    const withWrongUser = refusedLogins.filter((r) => r.aspect === 'noName' || r.aspect === 'unknownName');
+    const withWrongPassword = refusedLogins.filter((r) => r.aspect === 'wrongPassword');
     return [
       matchRefusedLogins(withoutPassword, (names) =>
         text('Sentinels do not know the master’s password: {0}', names),
@@ -71,39 +71,39 @@ function findRefusedLogin(
   for (const server of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
     const mismatch =
       server.intended !== 'sentinel' &&
-      loginMismatch({ kind: 'monitoring', from: sentinel.node, to: server });
+      findLoginMismatch({ kind: 'monitoring', from: sentinel.node, to: server });
     if (mismatch) return { ...mismatch, sentinel, server };
   }
   return undefined;
 }
 
 function matchRefusedLogins(
-  refused: readonly RefusedLogin[],
+  refusedLogins: readonly RefusedLogin[],
   describe: (names: string) => Text,
-): MatchDraft | [] {
-  const [first] = refused;
+): RuleMatchDraft | [] {
+  const [first] = refusedLogins;
   if (!first) return [];
-  const sentinels = refused.map((r) => r.sentinel.node);
-  const isByMaster = observedRole(first.server) === 'master';
+  const sentinels = refusedLogins.map((r) => r.sentinel.node);
+  const isRefusedByMaster = observedRole(first.server) === 'master';
   return {
     what:
-      isByMaster || first.aspect === 'wrongPassword'
+      isRefusedByMaster || first.aspect === 'wrongPassword'
         ? describe(joinNames(sentinels))
         : text('These sentinels cannot log in to {0}: {1}', first.server.name, joinNames(sentinels)),
-    why: isByMaster
+    why: isRefusedByMaster
       ? text(
           'The master rejects their commands, so they consider it down and cannot promote a replica either.',
         )
       : text(
           'Sentinels use one login for the master and all its replicas. They consider a replica with another password down, and cannot promote it.',
         ),
-    nodes: idsOf(sentinels),
-    evidence: refused.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
+    nodes: nodeIdsOf(sentinels),
+    evidence: refusedLogins.flatMap(({ evidence }, i) => (i === 0 ? evidence : evidence.slice(0, 1))),
     // Sentinels have one password for all nodes, so the master's does not help with a replica that has another.
-    remedy: isByMaster
+    remedy: isRefusedByMaster
       ? {
           kind: 'setSentinelPassword',
-          sentinels: idsOf(sentinels),
+          sentinels: nodeIdsOf(sentinels),
           masterName: first.sentinel.view.masterName,
         }
       : SAME_PASSWORD_ADVICE,
@@ -112,13 +112,13 @@ function matchRefusedLogins(
 }
 
 /** The sentinels may not promote any replica: all have priority 0 or were disconnected for too long. */
-export const noCandidate = defineRule({
+export const noPromotableReplicaRule = defineRule({
   id: 'no-candidate',
-  needs: ['everyNode'],
+  requiredInputs: ['everyNode'],
   summary: 'No replica is allowed to become master',
   severities: ['warning'],
   repairs: ['allowPromotion', 'repoint'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => {
     const sentinels = monitoringSentinelsIn(snapshot);
     // Sentinels do not know the replicas of replicas.
@@ -143,11 +143,11 @@ export const noCandidate = defineRule({
       about: 'replicas',
       what: text('No replica is allowed to become master'),
       why: text('If the master fails, the sentinels have no replica to promote.'),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: [
-        ...withZeroPriority.map(({ node }) => evidenceLine(node, 'slave_priority:0')),
+        ...withZeroPriority.map(({ node }) => quotedEvidenceLine(node, 'slave_priority:0')),
         ...disconnectedTooLong.map(({ node, replication }) =>
-          evidenceLine(node, `master_link_down_since_seconds:${replication.linkDownSeconds}`),
+          quotedEvidenceLine(node, `master_link_down_since_seconds:${replication.linkDownSeconds}`),
         ),
       ],
       remedy:
@@ -158,14 +158,14 @@ export const noCandidate = defineRule({
   },
 });
 
-export const noQuorum = defineRule({
+export const noQuorumRule = defineRule({
   id: 'no-quorum',
-  needs: ['quorum'],
-  uses: ['container', 'acl', 'config'],
+  requiredInputs: ['quorum'],
+  optionalInputs: ['container', 'acl', 'config'],
   summary: 'Too few sentinels are available to agree on a failover',
   severities: ['error'],
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const withoutQuorum = monitoringSentinelsIn(snapshot).filter(
       ({ view }) => view.quorumVerdict.startsWith('NOQUORUM') && !isQuorumTooLarge(view),
@@ -177,12 +177,12 @@ export const noQuorum = defineRule({
       what: text('Too few sentinels are available to agree on a failover'),
       why: text('If the master fails now, no replica takes over.'),
       nodes: idsOfSentinels(withoutQuorum),
-      evidence: withoutQuorum.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
+      evidence: withoutQuorum.map(({ node, view }) => quotedEvidenceLine(node, view.quorumVerdict)),
       remedy:
-        bringBackRemedy(sentinelNodes(snapshot)) ??
+        remedyForDownNodes(sentinelNodes(snapshot)) ??
         text(
           'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
-          shellCommandFor(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
+          redisCliLineFor(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
         ),
     };
   },
@@ -193,32 +193,32 @@ const DOWN_AFTER_RANGE_MS = { min: 500, max: 120_000 };
 
 const MAX_FAILOVER_TIMEOUT_MS = 3_600_000;
 
-export const sentinelTimeouts = defineRule({
+export const unusualSentinelTimeoutsRule = defineRule({
   id: 'sentinel-timeouts',
-  uses: ['container'],
+  optionalInputs: ['container'],
   summary: 'The sentinels’ timeouts are far too short or too long',
   severities: ['warning', 'info'],
   repairs: ['setSentinelTimes'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
-    const unusual = sentinelsIn(snapshot).flatMap(({ node }) =>
-      (monitoredMastersOf(node) ?? []).flatMap((masterConfig) => {
+    const unusualTimeouts = sentinelsIn(snapshot).flatMap(({ node }) =>
+      (monitoredMasterConfigsOf(node) ?? []).flatMap((masterConfig) => {
         const what = describeUnusualTimeouts(masterConfig);
         return what ? [{ node, m: masterConfig, what }] : [];
       }),
     );
-    const [first] = unusual;
+    const [first] = unusualTimeouts;
     if (!first) return [];
     const spec = sentinelSpecOf(snapshot);
-    const isChosen = unusual.every(
+    const areTimeoutsFromSpec = unusualTimeouts.every(
       ({ m }) => m.downAfterMs === spec?.downAfterMs && m.failoverTimeoutMs === spec.failoverTimeoutMs,
     );
-    const isExtreme = unusual.some(
+    const isExtreme = unusualTimeouts.some(
       ({ m }) => m.downAfterMs < DOWN_AFTER_RANGE_MS.min || m.downAfterMs > DOWN_AFTER_RANGE_MS.max,
     );
     const repair: Repair = {
       kind: 'setSentinelTimes',
-      sentinels: unusual.map((o) => o.node.id),
+      sentinels: unusualTimeouts.map((o) => o.node.id),
       masterName: first.m.name,
       downAfterMs: 5000,
       failoverTimeoutMs: 60_000,
@@ -229,20 +229,23 @@ export const sentinelTimeouts = defineRule({
       why: text(
         'down-after-milliseconds determines how long an outage lasts. failover-timeout determines how long the sentinels wait before they retry a failed failover.',
       ),
-      nodes: unusual.map((o) => o.node.id),
-      evidence: unusual.map(({ node, m }) =>
-        evidenceLine(
+      nodes: unusualTimeouts.map((o) => o.node.id),
+      evidence: unusualTimeouts.map(({ node, m }) =>
+        quotedEvidenceLine(
           node,
           `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
         ),
       ),
-      severity: isExtreme && !isChosen ? 'warning' : 'info',
-      remedy: isChosen ? text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.') : repair,
-      ...(isChosen && { withheld: repair }),
+      severity: isExtreme && !areTimeoutsFromSpec ? 'warning' : 'info',
+      remedy: areTimeoutsFromSpec
+        ? text('You chose these timeouts. Outside of tests, 5 s and 60 s are usual.')
+        : repair,
+      ...(areTimeoutsFromSpec && { withheld: repair }),
       // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
       isChoice:
-        isChosen || (snapshot.origin === 'discovered' && !unusual.some(({ node }) => node.evidence?.hold)),
-      explains: [{ rules: ['settings-differ'], on: unusual.map((o) => o.node.id) }],
+        areTimeoutsFromSpec ||
+        (snapshot.origin === 'discovered' && !unusualTimeouts.some(({ node }) => node.evidence?.hold)),
+      explains: [{ rules: ['settings-differ'], on: unusualTimeouts.map((o) => o.node.id) }],
     };
   },
 });
@@ -271,61 +274,61 @@ function describeUnusualTimeouts({
 const sentinelSpecOf = ({ spec }: TopologySnapshot): SentinelSpec | undefined =>
   spec?.shape === 'sentinel' ? spec : undefined;
 
-const isQuorumTooLarge = (view: SentinelView): boolean => view.quorum > knownSentinelCount(view);
+const isQuorumTooLarge = (view: SentinelView): boolean => view.quorum > listedSentinelCount(view);
 
-export const quorumTooLarge = defineRule({
+export const quorumTooLargeRule = defineRule({
   id: 'quorum-too-large',
-  uses: ['container'],
+  optionalInputs: ['container'],
   summary: 'The quorum is larger than the number of sentinels',
   severities: ['error'],
   repairs: ['setQuorum', 'startNodes', 'unpauseNodes', 'joinNetwork'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     // Sentinels that are running but have not found each other are a different problem.
     const runningCount = sentinelsIn(snapshot).length;
-    const affected = monitoringSentinelsIn(snapshot).filter(
+    const affectedSentinels = monitoringSentinelsIn(snapshot).filter(
       ({ view }) => isQuorumTooLarge(view) && view.quorum > runningCount,
     );
-    const [first] = affected;
+    const [first] = affectedSentinels;
     if (!first) return [];
-    const knownCount = knownSentinelCount(first.view);
+    const listedCount = listedSentinelCount(first.view);
     const allSentinels = sentinelNodes(snapshot);
     const specQuorum = sentinelSpecOf(snapshot)?.quorum;
     return {
       about: 'sentinels',
       what:
-        allSentinels.length > knownCount
+        allSentinels.length > listedCount
           ? text(
               'The quorum is {0}, but {1} knows only {2} of the sentinels',
               first.view.quorum,
               first.node.name,
-              knownCount,
+              listedCount,
             )
-          : knownCount === 1
+          : listedCount === 1
             ? text('The quorum is {0}, but there is only one sentinel', first.view.quorum)
-            : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, knownCount),
+            : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, listedCount),
       why: text('They can never agree that the master is down, so there will be no failover.'),
-      nodes: idsOfSentinels(affected),
-      evidence: affected.map(({ node, view }) =>
-        evidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
+      nodes: idsOfSentinels(affectedSentinels),
+      evidence: affectedSentinels.map(({ node, view }) =>
+        quotedEvidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
       ),
-      remedy: bringBackRemedy(allSentinels) ?? {
+      remedy: remedyForDownNodes(allSentinels) ?? {
         kind: 'setQuorum',
-        sentinels: idsOfSentinels(affected),
+        sentinels: idsOfSentinels(affectedSentinels),
         masterName: first.view.masterName,
-        quorum: specQuorum !== undefined && specQuorum <= knownCount ? specQuorum : majorityOf(knownCount),
+        quorum: specQuorum !== undefined && specQuorum <= listedCount ? specQuorum : majorityOf(listedCount),
       },
     };
   },
 });
 
 /** A sentinel that noticed a jump of its clock or was not scheduled for a while. */
-export const sentinelInTilt = defineRule({
+export const sentinelInTiltRule = defineRule({
   id: 'tilt',
-  uses: ['log'],
+  optionalInputs: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
-  find: onEachOf(sentinelsIn, ({ node, answer }) => {
+  find: matchEachNodeOf(sentinelsIn, ({ node, answer }) => {
     if (!answer.tilt) return undefined;
     return {
       what: text('{0} is in TILT mode', node.name),
@@ -333,8 +336,8 @@ export const sentinelInTilt = defineRule({
         'The sentinel was blocked or paused for more than two seconds, or its clock jumped. For 30 seconds, it keeps monitoring but takes no action.',
       ),
       evidence: [
-        evidenceLine(node, 'sentinel_tilt:1'),
-        ...(node.evidence?.log ?? []).slice(-2).map(({ message }) => evidenceLine(node, message)),
+        quotedEvidenceLine(node, 'sentinel_tilt:1'),
+        ...(node.evidence?.log ?? []).slice(-2).map(({ message }) => quotedEvidenceLine(node, message)),
       ],
       remedy: text(
         'TILT mode ends by itself. If it happens again, check the machine’s load, disk and clock, and how long host names take to resolve.',
@@ -344,17 +347,17 @@ export const sentinelInTilt = defineRule({
 });
 
 /** Fewer than three sentinels: if one of two fails, the other has no majority. */
-export const tooFewSentinels = defineRule({
+export const tooFewSentinelsRule = defineRule({
   id: 'too-few-sentinels',
   summary: 'There are fewer than three sentinels',
   severities: ['info'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
     const nodeCount = sentinelNodes(snapshot).length;
     const sentinelCount = Math.max(
       nodeCount,
-      ...monitoringSentinels.map(({ view }) => knownSentinelCount(view)),
+      ...monitoringSentinels.map(({ view }) => listedSentinelCount(view)),
     );
     if (monitoringSentinels.length === 0 || sentinelCount >= 3) return [];
     return {
@@ -366,7 +369,7 @@ export const tooFewSentinels = defineRule({
       why: text('A failover needs a majority: with fewer than 3 sentinels, losing one prevents failover.'),
       nodes: idsOfSentinels(monitoringSentinels),
       evidence: monitoringSentinels.map(({ node, view }) =>
-        evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
+        quotedEvidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
       remedy: text('Add sentinels until there are 3, on machines that do not fail at the same time.'),
     };

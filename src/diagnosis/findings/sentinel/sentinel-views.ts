@@ -3,20 +3,20 @@ import { joinNames } from '../../../core/model/node-names';
 import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence/sentinel';
 import {
   type EvidenceLine,
-  evidenceLine,
   formatMasterLinkFields,
-  observationLine,
+  inferredEvidenceLine,
+  quotedEvidenceLine,
 } from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_MISSING_SENTINELS, symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { findNodeAt, hostOf, observedRole, onlyMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { isBeforePromotion, sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
-import { checkLink } from '../../links/check-link';
-import { LINK_INPUTS, type NodeLink } from '../../links/link-ends';
+import { isFailoverBeforePromotion, sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
+import { findLinkMismatch } from '../../links/check-link';
+import { LINK_CHECK_INPUTS, type NodeLink } from '../../links/link-ends';
 import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../../roles';
-import { defineRule, type MatchDraft, onEachNode, onEachOf } from '../define-rule';
+import { defineRule, matchEachNode, matchEachNodeOf, type RuleMatchDraft } from '../define-rule';
 import { adviseOnUnexplainedLink } from '../next-step';
 
 /** A responding sentinel that monitors a master. */
@@ -35,7 +35,7 @@ export const masterAddressOf = ({ masterIp, masterPort }: SentinelView): string 
   `${masterIp}:${masterPort}`;
 
 /** What a sentinel's configuration says about this topology's master. It may monitor others as well. */
-export const monitoredMastersOf = ({
+export const monitoredMasterConfigsOf = ({
   evidence,
   monitors,
 }: NodeSnapshot): readonly MonitoredMasterEvidence[] | undefined =>
@@ -45,14 +45,17 @@ export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly str
   sentinels.map((s) => s.node.id);
 
 /** Which master a sentinel names, as evidence. */
-export const masterLine = ({ node, view }: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
-  evidenceLine(node, `${view.masterName} ${masterAddressOf(view)}`);
+export const monitoredMasterEvidenceLine = ({
+  node,
+  view,
+}: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
+  quotedEvidenceLine(node, `${view.masterName} ${masterAddressOf(view)}`);
 
-/** Like {@link masterLine}, with the flags that the sentinel has for that master. */
-export const masterFlagsLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
-  evidenceLine(node, `${view.masterName} ${masterAddressOf(view)} ${view.flags.join(',')}`);
+/** Like {@link monitoredMasterEvidenceLine}, with the flags that the sentinel has for that master. */
+export const masterFlagsEvidenceLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
+  quotedEvidenceLine(node, `${view.masterName} ${masterAddressOf(view)} ${view.flags.join(',')}`);
 
-export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapshot): NodeLink => ({
+export const sentinelLinkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapshot): NodeLink => ({
   kind: 'monitoring',
   from: node,
   to,
@@ -60,11 +63,11 @@ export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapsho
 });
 
 /** Number of sentinels that this one knows, itself included. */
-export const knownSentinelCount = (view: SentinelView): number => 1 + view.otherSentinels.length;
+export const listedSentinelCount = (view: SentinelView): number => 1 + view.otherSentinels.length;
 
 /** Once a replica may have been promoted, a reset would leave two masters. */
 const adviseOnSuspendedFailover = ({ node, view }: MonitoringSentinel): Text =>
-  isBeforePromotion(view.failoverState)
+  isFailoverBeforePromotion(view.failoverState)
     ? text(
         '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
         node.name,
@@ -75,12 +78,12 @@ const adviseOnSuspendedFailover = ({ node, view }: MonitoringSentinel): Text =>
         node.name,
       );
 
-export const failoverOfLiveMaster = defineRule({
+export const failoverOfLiveMasterRule = defineRule({
   id: 'ghost-failover',
-  uses: LINK_INPUTS,
+  optionalInputs: LINK_CHECK_INPUTS,
   summary: 'Sentinels keep trying to replace a master that is responding',
   severities: ['error'],
-  afterMs: 20_000,
+  reportAfterMs: 20_000,
   find: (snapshot) => {
     const failingOverSentinels = monitoringSentinelsIn(snapshot).filter(({ view, monitored }) => {
       const wantsFailover = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
@@ -91,8 +94,8 @@ export const failoverOfLiveMaster = defineRule({
     const [first] = failingOverSentinels;
     const master = first?.monitored;
     if (!first || !master) return [];
-    const link = linkToMaster(first, master);
-    const mismatch = checkLink(link, snapshot);
+    const link = sentinelLinkToMaster(first, master);
+    const mismatch = findLinkMismatch(link, snapshot);
     const suspendedSentinel = failingOverSentinels.find(
       ({ answer, view }) =>
         answer.tilt &&
@@ -111,7 +114,7 @@ export const failoverOfLiveMaster = defineRule({
       ),
       nodes: idsOfSentinels(failingOverSentinels),
       evidence: failingOverSentinels.map(({ node, view }) =>
-        evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
+        quotedEvidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
       ),
       remedy: mismatch
         ? text('The sentinels cannot reach {0}: {1}.', master.name, mismatch.cause)
@@ -124,19 +127,19 @@ export const failoverOfLiveMaster = defineRule({
 });
 
 /** A sentinel that monitors nothing, for example after SENTINEL REMOVE. */
-export const idleSentinel = defineRule({
+export const idleSentinelRule = defineRule({
   id: 'idle-sentinel',
   summary: 'A sentinel does not monitor any master',
   severities: ['error'],
   repairs: ['monitorMaster'],
-  afterMs: 10_000,
-  find: onEachOf(sentinelsIn, ({ node, answer }, snapshot) => {
+  reportAfterMs: 10_000,
+  find: matchEachNodeOf(sentinelsIn, ({ node, answer }, snapshot) => {
     if ((node.evidence?.monitored ?? answer.views).length > 0) return undefined;
     const [referenceSentinel] = monitoringSentinelsIn(snapshot);
     return {
       what: text('{0} does not monitor any master', node.name),
       why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
-      evidence: [observationLine(node, 'lists no master')],
+      evidence: [inferredEvidenceLine(node, 'lists no master')],
       remedy: referenceSentinel
         ? { kind: 'monitorMaster', sentinels: [node.id], masterName: referenceSentinel.view.masterName }
         : text('First decide which node should be master, and which master name the sentinels should use.'),
@@ -144,14 +147,14 @@ export const idleSentinel = defineRule({
   }),
 });
 
-export const mastersDiffer = defineRule({
+export const sentinelsDisagreeOnMasterRule = defineRule({
   id: 'masters-differ',
   summary: 'Sentinels disagree about the master',
   severities: ['error'],
   repairs: ['monitorMaster'],
   // Sentinels learn of a failover from each other's hello messages, sent every two seconds, and stick to an old master
   // for ten.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) => {
     // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
@@ -163,10 +166,10 @@ export const mastersDiffer = defineRule({
       monitoringSentinels,
       ({ view, monitored }) => monitored ?? masterAddressOf(view),
     );
-    const groups = new Map(groupsByMaster.map((same) => [masterAddressOf(same[0].view), same]));
+    const groups = new Map(groupsByMaster.map((group) => [masterAddressOf(group[0].view), group]));
     if (groups.size < 2) return [];
-    const dissenting = findDissentingSentinels(snapshot, [...groups.values()]);
-    const nodes = dissenting.map((o) => o.node);
+    const dissentingSentinels = findDissentingSentinels(snapshot, [...groups.values()]);
+    const nodes = dissentingSentinels.map((o) => o.node);
     const masterName = monitoringSentinels[0]?.view.masterName ?? '';
     return {
       about: [...groups.keys()].sort().join(' '),
@@ -174,15 +177,15 @@ export const mastersDiffer = defineRule({
       why: text(
         'Clients are sent to different masters, and each group of sentinels may fail over independently.',
       ),
-      nodes: idsOfSentinels(dissenting),
-      evidence: monitoringSentinels.map(masterLine),
+      nodes: idsOfSentinels(dissentingSentinels),
+      evidence: monitoringSentinels.map(monitoredMasterEvidenceLine),
       remedy:
         mastersIn(snapshot).length === 1 && nodes.length > 0
-          ? { kind: 'monitorMaster', sentinels: idsOfSentinels(dissenting), masterName }
+          ? { kind: 'monitorMaster', sentinels: idsOfSentinels(dissentingSentinels), masterName }
           : text('First decide which node should be master. Sentinels that disagree: {0}', joinNames(nodes)),
       explains: [
         SYMPTOMS_OF_MISSING_SENTINELS,
-        { rules: ['settings-differ'], on: idsOfSentinels(dissenting) },
+        { rules: ['settings-differ'], on: idsOfSentinels(dissentingSentinels) },
       ],
     };
   },
@@ -200,15 +203,17 @@ function findDissentingSentinels(
 }
 
 /** Sentinels that monitor under different names never vote together. */
-export const namesDiffer = defineRule({
+export const masterNamesDifferRule = defineRule({
   id: 'names-differ',
   summary: 'Sentinels monitor the master under different names',
   severities: ['error'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const namesBySentinel = sentinelsIn(snapshot).map(({ node, answer }) => ({
       node,
-      names: (monitoredMastersOf(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
+      names: (
+        monitoredMasterConfigsOf(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)
+      ).sort(),
     }));
     const { manual } = snapshot;
     if (manual)
@@ -225,7 +230,7 @@ export const namesDiffer = defineRule({
       ),
       nodes: namesBySentinel.map((s) => s.node.id),
       evidence: namesBySentinel.map(({ node, names }) =>
-        observationLine(node, `monitors ${names.join(', ') || '-'}`),
+        inferredEvidenceLine(node, `monitors ${names.join(', ') || '-'}`),
       ),
       remedy: text('Choose one name, and use it on every sentinel.'),
       explains: [SYMPTOMS_OF_MISSING_SENTINELS],
@@ -234,7 +239,11 @@ export const namesDiffer = defineRule({
 });
 
 /** In manual mode the right name is known, so even the first sentinel can be wrong. */
-const matchMistypedNames = (node: NodeSnapshot, names: readonly string[], rightName: string): MatchDraft[] =>
+const matchMistypedNames = (
+  node: NodeSnapshot,
+  names: readonly string[],
+  rightName: string,
+): RuleMatchDraft[] =>
   names
     .filter((name) => name !== rightName)
     .map((name) => ({
@@ -244,7 +253,7 @@ const matchMistypedNames = (node: NodeSnapshot, names: readonly string[], rightN
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
       ),
       nodes: [node.id],
-      evidence: [observationLine(node, `monitors ${names.join(', ')}`)],
+      evidence: [inferredEvidenceLine(node, `monitors ${names.join(', ')}`)],
       remedy: text(
         'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
         name,
@@ -257,11 +266,11 @@ const matchMistypedNames = (node: NodeSnapshot, names: readonly string[], rightN
  * Sentinels that know the master by another address than its replicas do, for example the host's instead of the
  * bridge's.
  */
-export const twoAddresses = defineRule({
+export const twoMasterAddressesRule = defineRule({
   id: 'two-addresses',
   summary: 'Sentinels and replicas use different addresses for the master',
   severities: ['warning'],
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
     const monitoringSentinels = monitoringSentinelsIn(snapshot);
     const sentinelAddresses = new Set(monitoringSentinels.map(({ view }) => masterAddressOf(view)));
@@ -298,9 +307,9 @@ export const twoAddresses = defineRule({
       ),
       nodes: [master.node.id, ...idsOfSentinels(monitoringSentinels)],
       evidence: [
-        ...monitoringSentinels.map(masterLine),
+        ...monitoringSentinels.map(monitoredMasterEvidenceLine),
         ...replicasUsingOtherAddress.map(({ node, replication }) =>
-          evidenceLine(node, formatMasterLinkFields(replication)),
+          quotedEvidenceLine(node, formatMasterLinkFields(replication)),
         ),
       ],
       remedy: text(
@@ -313,14 +322,14 @@ export const twoAddresses = defineRule({
 /**
  * A configuration file with settings for a master name that it does not monitor. The server refuses to start with it.
  */
-export const unmonitoredName = defineRule({
+export const settingForUnmonitoredMasterRule = defineRule({
   id: 'unmonitored-name',
-  needs: ['file'],
-  uses: ['log'],
+  requiredInputs: ['file'],
+  optionalInputs: ['log'],
   summary: 'A sentinel has settings for a master that it does not monitor',
   severities: ['error', 'warning'],
   repairs: ['moveSentinelFile'],
-  find: onEachNode((node, { nodes }) => {
+  find: matchEachNode((node, { nodes }) => {
     const file = node.evidence?.file;
     const straySettings = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
     const [first] = straySettings;
@@ -334,7 +343,9 @@ export const unmonitoredName = defineRule({
         file.monitors.join(', ') || '–',
       ),
       why: text('The setting has no effect, and most versions refuse to start with such a file.'),
-      evidence: straySettings.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
+      evidence: straySettings.map(({ setting, name }) =>
+        quotedEvidenceLine(node, `sentinel ${setting} ${name} …`),
+      ),
       remedy:
         file.monitors.length === 1
           ? { kind: 'moveSentinelFile', sentinels: [node.id], path: file.path }

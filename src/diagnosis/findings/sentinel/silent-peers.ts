@@ -2,14 +2,14 @@
 
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { hasDownFlag, peerReportsIn } from '../../../core/model/answers/peer-reports';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import { mayRunOutsideEngine } from '../../../core/model/rules/address-kind';
 import type { Repair } from '../../../core/model/rules/remedy';
 import {
-  bringBackRemedy,
   type EvidenceLine,
-  evidenceLine,
-  observationLine,
+  inferredEvidenceLine,
+  quotedEvidenceLine,
+  remedyForDownNodes,
 } from '../../../core/model/rules/rule';
 import type {
   SentinelEntry,
@@ -19,24 +19,26 @@ import type {
 } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { isNodeAt, sentinelNodes } from '../../../core/model/topology';
-import { lacksDockerContext, mayBeOwnNode } from '../../../topologies/create/unseen-machines';
+import { isNodeAtAddress, sentinelNodes } from '../../../core/model/topology';
+import { lacksDockerContext, mayBeCreatedNode } from '../../../topologies/create/unseen-machines';
 import { sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import type { UnreachedNode } from '../../links/check-link';
-import { combineMatches, defineRule, type MatchDraft } from '../define-rule';
+import { combineIntoOneMatch, defineRule, type RuleMatchDraft } from '../define-rule';
 import { idsOfSentinels, type MonitoringSentinel, monitoringSentinelsIn } from './sentinel-views';
 
 /** Whether the peer that a sentinel considers down may still have a container or a pod. Then it is not stale, only down. */
 function mayStillExist(peer: SentinelEntry, topology: TopologySnapshot): boolean {
   const { ip, port, runId } = peer;
   const { nodes, absentMachines = [] } = topology;
-  if (absentMachines.some(({ name }) => !lacksDockerContext(topology, name) || mayBeOwnNode(topology, peer)))
+  if (
+    absentMachines.some(({ name }) => !lacksDockerContext(topology, name) || mayBeCreatedNode(topology, peer))
+  )
     return true;
   return nodes.some((n) => {
     if (!hasContainerOrPod(n))
-      return isNodeAt(n, ip, port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod';
+      return isNodeAtAddress(n, ip, port) && n.answer.kind === 'notAsked' && n.answer.reason === 'noPod';
     if (n.answer.kind === 'sentinel') return n.answer.myId === runId;
-    if (isNodeAt(n, ip, port)) return true;
+    if (isNodeAtAddress(n, ip, port)) return true;
     if (n.answer.kind === 'data') return n.answer.server.runId === runId;
     return n.port === port && n.container?.ip === undefined;
   });
@@ -96,7 +98,7 @@ function findSilentPeers(snapshot: TopologySnapshot, peerList: SentinelPeerList)
 const addressOf = ({ peer }: SilentPeer): string => `${peer.ip}:${peer.port}`;
 
 const addressesOf = (peers: readonly SilentPeer[]): string =>
-  joinFirstNames(peers.map((one) => ({ name: addressOf(one) })));
+  joinFirstThreeNames(peers.map((one) => ({ name: addressOf(one) })));
 
 const sentinelsListing = (peers: readonly SilentPeer[]): MonitoringSentinel[] => [
   ...new Set(peers.flatMap(({ listedBy }) => listedBy)),
@@ -104,7 +106,7 @@ const sentinelsListing = (peers: readonly SilentPeer[]): MonitoringSentinel[] =>
 
 const listingLines = (peers: readonly SilentPeer[]): EvidenceLine[] =>
   peers.flatMap((one) =>
-    one.listedBy.map(({ node }) => evidenceLine(node, `${addressOf(one)} ${one.peer.flags.join(',')}`)),
+    one.listedBy.map(({ node }) => quotedEvidenceLine(node, `${addressOf(one)} ${one.peer.flags.join(',')}`)),
   );
 
 /**
@@ -116,13 +118,16 @@ export function matchRunningButUnreached(
   snapshot: TopologySnapshot,
   peerList: SentinelPeerList,
   unreachedLocalNodes: readonly UnreachedNode[],
-): Omit<MatchDraft, 'why'> | [] {
-  const dialed = unreachedLocalNodes.flatMap(({ links }) => links.flatMap((link) => link.dialed ?? []));
-  const running = findSilentPeers(snapshot, peerList).filter(
-    ({ peer, signOfLife }) =>
-      signOfLife !== undefined && !dialed.some(({ host, port }) => host === peer.ip && port === peer.port),
+): Omit<RuleMatchDraft, 'why'> | [] {
+  const dialedAddresses = unreachedLocalNodes.flatMap(({ links }) =>
+    links.flatMap((link) => link.dialed ?? []),
   );
-  const [first] = running;
+  const runningPeers = findSilentPeers(snapshot, peerList).filter(
+    ({ peer, signOfLife }) =>
+      signOfLife !== undefined &&
+      !dialedAddresses.some(({ host, port }) => host === peer.ip && port === peer.port),
+  );
+  const [first] = runningPeers;
   const [reporter] = first?.listedBy ?? [];
   if (!first || !reporter) return [];
   const isSentinel = peerList === 'otherSentinels';
@@ -134,16 +139,16 @@ export function matchRunningButUnreached(
     what: isSentinel
       ? text(
           'The sentinel at {0} is running, but the others cannot reach it at that address',
-          addressesOf(running),
+          addressesOf(runningPeers),
         )
       : text(
           'The replica at {0} is running, but the sentinels cannot reach it at that address',
-          addressesOf(running),
+          addressesOf(runningPeers),
         ),
-    nodes: idsOfSentinels(sentinelsListing(running)),
+    nodes: idsOfSentinels(sentinelsListing(runningPeers)),
     evidence: [
-      observationLine(reporter.node, `${addressOf(first)}: ${first.signOfLife}`),
-      ...listingLines(running),
+      inferredEvidenceLine(reporter.node, `${addressOf(first)}: ${first.signOfLife}`),
+      ...listingLines(runningPeers),
     ],
     remedy: text(
       'Each machine must be able to reach that address. In every such container, publish the port, and set “{0}” to the address of its machine and “{1}” to the published port, or use the host’s network. Check that no firewall blocks the port. Then send “{2}” to one sentinel at a time.',
@@ -158,43 +163,45 @@ function matchStalePeers(
   snapshot: TopologySnapshot,
   peerList: SentinelPeerList,
   messages: { what: (address: string) => Text; why: Text },
-): MatchDraft[] {
-  const silent = findSilentPeers(snapshot, peerList).filter(({ signOfLife }) => signOfLife === undefined);
-  return combineMatches(silent, (stalePeers) => {
+): RuleMatchDraft[] {
+  const silentPeers = findSilentPeers(snapshot, peerList).filter(
+    ({ signOfLife }) => signOfLife === undefined,
+  );
+  return combineIntoOneMatch(silentPeers, (stalePeers) => {
     const reporters = sentinelsListing(stalePeers);
     const masterName = reporters[0]?.view.masterName ?? '';
-    const reset: Repair = { kind: 'resetSentinels', sentinels: idsOfSentinels(reporters), masterName };
-    const isOutOfSight = stalePeers.some(({ peer }) => mayRunOutsideEngine(peer.ip, snapshot));
+    const resetRepair: Repair = { kind: 'resetSentinels', sentinels: idsOfSentinels(reporters), masterName };
+    const mayBeOutsideEngine = stalePeers.some(({ peer }) => mayRunOutsideEngine(peer.ip, snapshot));
     const hasPodHostname = reporters[0]?.node.pod && stalePeers.some(({ peer }) => !isIpAddress(peer.ip));
     return {
       about: stalePeers[0].key,
-      what: isOutOfSight
+      what: mayBeOutsideEngine
         ? text('Sentinels cannot reach {0}, and no container here has that address', addressesOf(stalePeers))
         : messages.what(addressesOf(stalePeers)),
       why: messages.why,
       nodes: idsOfSentinels(reporters),
       evidence: listingLines(stalePeers),
-      remedy: isOutOfSight
+      remedy: mayBeOutsideEngine
         ? text(
             'Check on its machine that it is running, and can be reached at that address. If you have removed it for good, send “{0}” to one sentinel at a time.',
             sentinelResetCommand(masterName).join(' '),
           )
-        : reset,
-      ...(isOutOfSight && { withheld: reset }),
+        : resetRepair,
+      ...(mayBeOutsideEngine && { withheld: resetRepair }),
       // Each failed lookup of its name blocks a sentinel.
       explains: [hasPodHostname && { rules: ['tilt'], on: idsOfSentinels(reporters) }],
     };
   });
 }
 
-export const staleSentinels = defineRule({
+export const staleSentinelsRule = defineRule({
   id: 'stale-sentinels',
-  needs: ['members'],
-  uses: ['container'],
+  requiredInputs: ['members'],
+  optionalInputs: ['container'],
   summary: 'Sentinels count a sentinel that is silent, and that no container or pod has',
   severities: ['error', 'info'],
   repairs: ['resetSentinels'],
-  afterMs: 30_000,
+  reportAfterMs: 30_000,
   find: (snapshot) =>
     matchStalePeers(snapshot, 'otherSentinels', {
       what: (address) => text('Sentinels count a sentinel that does not exist: {0}', address),
@@ -205,18 +212,18 @@ export const staleSentinels = defineRule({
       ...match,
       // If the stale entries also cause `no-quorum`, this finding explains that error and takes its severity (causes.ts).
       severity: 'info',
-      explains: [...(match.explains ?? []), !bringBackRemedy(sentinelNodes(snapshot)) && 'no-quorum'],
+      explains: [...(match.explains ?? []), !remedyForDownNodes(sentinelNodes(snapshot)) && 'no-quorum'],
     })),
 });
 
-export const staleReplicas = defineRule({
+export const staleReplicasRule = defineRule({
   id: 'stale-replicas',
-  needs: ['members'],
-  uses: ['container'],
+  requiredInputs: ['members'],
+  optionalInputs: ['container'],
   summary: 'Sentinels list a replica that is silent, and that no container or pod has',
   severities: ['info'],
   repairs: ['resetSentinels'],
-  afterMs: 30_000,
+  reportAfterMs: 30_000,
   find: (snapshot) =>
     matchStalePeers(snapshot, 'replicas', {
       what: (address) => text('Sentinels list a replica that does not exist: {0}', address),

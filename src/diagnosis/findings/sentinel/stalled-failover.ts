@@ -1,19 +1,19 @@
 import { formatDuration } from '../../../core/model/format';
-import { detectionTimeMs } from '../../../core/model/health/outage';
-import { type EvidenceLine, evidenceLine } from '../../../core/model/rules/rule';
+import { sentinelDetectionTimeMs } from '../../../core/model/health/outage';
+import { type EvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { recentRefusalLines } from '../../server-records';
-import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
-import { type MonitoringSentinel, masterFlagsLine, monitoringSentinelsIn } from './sentinel-views';
+import { adviseNextStep, adviseRunningCommand, redisCliLineFor, showLogCommandLine } from '../next-step';
+import { type MonitoringSentinel, masterFlagsEvidenceLine, monitoringSentinelsIn } from './sentinel-views';
 
 // Describes how far the sentinels have got with replacing a master that is gone.
 
 const withFlag = (sentinels: readonly MonitoringSentinel[], flag: string): MonitoringSentinel[] =>
   sentinels.filter(({ view }) => view.flags.includes(flag));
 
-export function failoverEvidence(snapshot: TopologySnapshot): EvidenceLine[] {
+export function stalledFailoverEvidence(snapshot: TopologySnapshot): EvidenceLine[] {
   return monitoringSentinelsIn(snapshot)
     .slice(0, 3)
     .flatMap((sentinel) => {
@@ -22,9 +22,9 @@ export function failoverEvidence(snapshot: TopologySnapshot): EvidenceLine[] {
         /^-failover-abort|^\+switch-master/.test(message),
       );
       return [
-        masterFlagsLine(sentinel),
+        masterFlagsEvidenceLine(sentinel),
         ...(lastFailoverEntry?.message.startsWith('-')
-          ? [evidenceLine(node, lastFailoverEntry.message)]
+          ? [quotedEvidenceLine(node, lastFailoverEntry.message)]
           : []),
         ...recentRefusalLines(node),
       ];
@@ -43,7 +43,7 @@ function describeFailoverStage(snapshot: TopologySnapshot, sentinels: readonly M
         '{0} of {1} sentinels consider the master down. The quorum is reached once the master has not responded for {2}.',
         downCount,
         sentinels.length,
-        formatDuration(detectionTimeMs(snapshot)),
+        formatDuration(sentinelDetectionTimeMs(snapshot)),
       );
 }
 
@@ -65,16 +65,16 @@ export function adviseOnStalledFailover(snapshot: TopologySnapshot): Text {
       replicas.length > 0 && replicas.every(({ flags }) => flags.join() === 'slave'),
   );
   const nextCommand = hasContainerOrPod(node)
-    ? logCommand(node)
+    ? showLogCommandLine(node)
     : withFlag(sentinels, 'o_down').length > 0
-      ? shellCommandFor(node, 'PSUBSCRIBE', '*')
-      : shellCommandFor(node, 'SENTINEL', 'SENTINELS', view.masterName);
+      ? redisCliLineFor(node, 'PSUBSCRIBE', '*')
+      : redisCliLineFor(node, 'SENTINEL', 'SENTINELS', view.masterName);
   return adviseNextStep(
     [
       sentinels.every(({ view }) => view.quorumVerdict.startsWith('OK')) && text('too few sentinels'),
       isNoneInTilt && text('TILT mode'),
       isNoneInTilt && areReplicasReached && text('unreachable replicas'),
     ],
-    text('{0} {1}', describeFailoverStage(snapshot, sentinels), adviseRunning(nextCommand)),
+    text('{0} {1}', describeFailoverStage(snapshot, sentinels), adviseRunningCommand(nextCommand)),
   );
 }

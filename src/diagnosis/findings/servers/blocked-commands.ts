@@ -1,17 +1,22 @@
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import {
-  REPLICA_COMMANDS,
-  SENTINEL_COMMANDS,
+  REPLICA_TO_MASTER_COMMANDS,
   SENTINEL_PEER_COMMANDS,
+  SENTINEL_TO_DATA_NODE_COMMANDS,
 } from '../../../core/model/observed/evidence/required-commands';
-import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  remedyForDownNodes,
+} from '../../../core/model/rules/rule';
 import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
-import { adviseRestart } from '../../restart-advice';
+import { withRestartAdvice } from '../../restart-advice';
 import { aclRefusalLine, recentAclRefusals } from '../../server-records';
-import { defineRule, type MatchDraft, onNodesWhere, quoteFirstFew } from '../define-rule';
+import { defineRule, evidenceOfFirstFew, matchNodesWhere, type RuleMatchDraft } from '../define-rule';
 import { possibleReplicationLinks } from '../possible-links';
 import { type MonitoringSentinel, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
@@ -23,17 +28,21 @@ interface BlockedCommand {
   readonly user?: string;
 }
 
-function deniedOn(node: NodeSnapshot, commands: readonly string[], user = 'default'): BlockedCommand[] {
+function deniedCommandsOn(
+  node: NodeSnapshot,
+  commands: readonly string[],
+  user = 'default',
+): BlockedCommand[] {
   const denied = node.evidence?.deniedCommands?.find((entry) => entry.user === user)?.commands ?? [];
   return commands.filter((command) => denied.includes(command)).map((command) => ({ node, command, user }));
 }
 
-const missingOn = (node: NodeSnapshot, commands: readonly string[]): BlockedCommand[] =>
+const missingCommandsOn = (node: NodeSnapshot, commands: readonly string[]): BlockedCommand[] =>
   commands
     .filter((command) => node.evidence?.missingCommands?.includes(command))
     .map((command) => ({ node, command }));
 
-const isVote = (command: string): boolean => command === SENTINEL_PEER_COMMANDS[1];
+const isVoteCommand = (command: string): boolean => command === SENTINEL_PEER_COMMANDS[1];
 
 /** The users as which a sentinel may be logged in to a node; empty if that is unknown. */
 export function sentinelUsersOn(target: NodeSnapshot, { node, view }: MonitoringSentinel): readonly string[] {
@@ -48,23 +57,23 @@ export function sentinelUsersOn(target: NodeSnapshot, { node, view }: Monitoring
   const connectedUsers = target.evidence?.sentinelUsers ?? [];
   if (connectedUsers.length > 0) return connectedUsers;
   // Only a sentinel has a reason to send these commands.
-  const refused = recentAclRefusals(target).filter(
-    ({ object }) => isVote(object) || object === '__sentinel__:hello',
+  const aclRefusals = recentAclRefusals(target).filter(
+    ({ object }) => isVoteCommand(object) || object === '__sentinel__:hello',
   );
-  return refused.flatMap(({ user }) => user ?? []);
+  return aclRefusals.flatMap(({ user }) => user ?? []);
 }
 
 /** The commands that a sentinel sends to a node under their usual names. */
-export function commandsSentTo(
+export function sentinelCommandsSentTo(
   target: NodeSnapshot,
   { node, answer }: MonitoringSentinel,
 ): readonly string[] {
   if (target.intended === 'sentinel') return SENTINEL_PEER_COMMANDS;
-  const renamed = node.evidence?.file?.renamed ?? [];
+  const renamedCommands = node.evidence?.file?.renamed ?? [];
   // This release starts every change of role with FAILOVER ABORT (valkey-io/valkey#2779).
   const sendsFailoverAbort = answer.server.product === 'valkey' && answer.server.version === '9.0.0';
-  return [...SENTINEL_COMMANDS, ...(sendsFailoverAbort ? ['failover'] : [])].filter(
-    (command) => !renamed.includes(command.split('|')[0] ?? ''),
+  return [...SENTINEL_TO_DATA_NODE_COMMANDS, ...(sendsFailoverAbort ? ['failover'] : [])].filter(
+    (command) => !renamedCommands.includes(command.split('|')[0] ?? ''),
   );
 }
 
@@ -73,11 +82,11 @@ function blockedForSentinels(snapshot: TopologySnapshot): BlockedCommand[] {
     snapshot.nodes
       .filter((target) => target !== sentinel.node)
       .flatMap((target) => {
-        const commands = commandsSentTo(target, sentinel);
+        const commands = sentinelCommandsSentTo(target, sentinel);
         return [
           // Only its file shows whether a sentinel has been told the new names.
-          ...(sentinel.node.evidence?.file ? missingOn(target, commands) : []),
-          ...sentinelUsersOn(target, sentinel).flatMap((user) => deniedOn(target, commands, user)),
+          ...(sentinel.node.evidence?.file ? missingCommandsOn(target, commands) : []),
+          ...sentinelUsersOn(target, sentinel).flatMap((user) => deniedCommandsOn(target, commands, user)),
         ];
       }),
   );
@@ -88,36 +97,36 @@ function blockedForReplicas(snapshot: TopologySnapshot): BlockedCommand[] {
   return possibleReplicationLinks(snapshot).flatMap(({ replica: { evidence }, master }) =>
     evidence?.config
       ? [
-          ...missingOn(master, REPLICA_COMMANDS),
-          ...deniedOn(master, REPLICA_COMMANDS, evidence.config.masterLogin?.user),
+          ...missingCommandsOn(master, REPLICA_TO_MASTER_COMMANDS),
+          ...deniedCommandsOn(master, REPLICA_TO_MASTER_COMMANDS, evidence.config.masterLogin?.user),
         ]
       : [],
   );
 }
 
-export const blockedCommands = defineRule({
+export const blockedCommandsRule = defineRule({
   id: 'blocked-commands',
-  needs: ['acl', 'file', 'config'],
-  uses: ['container'],
+  requiredInputs: ['acl', 'file', 'config'],
+  optionalInputs: ['container'],
   summary: 'A command that a failover needs is renamed or not permitted',
   severities: ['error'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
-    const blocked = [...blockedForSentinels(snapshot), ...blockedForReplicas(snapshot)];
+    const allBlocked = [...blockedForSentinels(snapshot), ...blockedForReplicas(snapshot)];
     // If the master can be started, the repair of `no-master` is the fastest way out.
-    const keepsMasterDown = bringBackRemedy(dataNodes(snapshot)) === undefined;
+    const keepsMasterDown = remedyForDownNodes(dataNodes(snapshot)) === undefined;
     return [
       matchNeedlessRenames(snapshot),
-      matchBlockedCommands('renamed', blocked, keepsMasterDown),
-      matchBlockedCommands('denied', blocked, keepsMasterDown),
+      matchBlockedCommands('renamed', allBlocked, keepsMasterDown),
+      matchBlockedCommands('denied', allBlocked, keepsMasterDown),
     ].flat();
   },
 });
 
 /** A server that knows a command by its own name knows it by no other. */
-function matchNeedlessRenames(snapshot: TopologySnapshot): MatchDraft | [] {
+function matchNeedlessRenames(snapshot: TopologySnapshot): RuleMatchDraft | [] {
   const renames = monitoringSentinelsIn(snapshot).flatMap(({ node }) =>
-    SENTINEL_COMMANDS.flatMap((command) => {
+    SENTINEL_TO_DATA_NODE_COMMANDS.flatMap((command) => {
       const [name = ''] = command.split('|');
       const server =
         node.evidence?.file?.renamed?.includes(name) &&
@@ -136,15 +145,15 @@ function matchNeedlessRenames(snapshot: TopologySnapshot): MatchDraft | [] {
     what: text(
       'The command {0} is renamed in the configuration of {1}, but not on {2}',
       first.name,
-      joinFirstNames(nodes),
+      joinFirstThreeNames(nodes),
       first.server.name,
     ),
     why: text(
       'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
     ),
-    nodes: idsOf(nodes),
-    evidence: quoteFirstFew(renames, ({ node, name }) =>
-      observationLine(node, `has sentinel rename-command for ${name}`),
+    nodes: nodeIdsOf(nodes),
+    evidence: evidenceOfFirstFew(renames, ({ node, name }) =>
+      inferredEvidenceLine(node, `has sentinel rename-command for ${name}`),
     ),
     remedy: text('Rename the same commands on all servers and sentinels, or on none.'),
   };
@@ -154,7 +163,7 @@ function matchBlockedCommands(
   about: 'renamed' | 'denied',
   allBlocked: readonly BlockedCommand[],
   keepsMasterDown: boolean,
-): MatchDraft | [] {
+): RuleMatchDraft | [] {
   const blocked = allBlocked.filter(({ user }) => (user === undefined ? 'renamed' : 'denied') === about);
   if (blocked.length === 0) return [];
   const nodes = [...new Set(blocked.map(({ node }) => node))];
@@ -163,7 +172,7 @@ function matchBlockedCommands(
   const formatCommands = (names: readonly string[]): string =>
     [...new Set(names)].join(', ').replaceAll('|', ' ').toUpperCase();
   const usesChannel = commands.includes('publish') || commands.includes('subscribe');
-  const hindersReplicas = REPLICA_COMMANDS.some((command) => commands.includes(command));
+  const hindersReplicas = REPLICA_TO_MASTER_COMMANDS.some((command) => commands.includes(command));
   const aclRules = [
     ...commands.map((command) => `+${command}`),
     ...(usesChannel ? ['&__sentinel__:hello'] : []),
@@ -174,19 +183,19 @@ function matchBlockedCommands(
       about === 'renamed'
         ? text(
             'A failover needs commands that are renamed or disabled on {0}: {1}',
-            joinFirstNames(nodes),
+            joinFirstThreeNames(nodes),
             formatCommands(commands),
           )
         : text(
             'A failover needs commands that the ACL of {0} does not permit: {1}',
-            joinFirstNames(nodes),
+            joinFirstThreeNames(nodes),
             formatCommands(commands),
           ),
     why: text(
       'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
     ),
-    nodes: idsOf(nodes),
-    evidence: quoteFirstFew(nodes, (node) => {
+    nodes: nodeIdsOf(nodes),
+    evidence: evidenceOfFirstFew(nodes, (node) => {
       const nodeCommands = formatCommands(
         blocked.filter((b) => b.node === node).map(({ command }) => command),
       );
@@ -194,7 +203,7 @@ function matchBlockedCommands(
         blocked.some((one) => one.user === user && [one.command, one.command.split('|')[0]].includes(object)),
       );
       return [
-        observationLine(
+        inferredEvidenceLine(
           node,
           about === 'renamed' ? `does not know ${nodeCommands}` : `user ${users} may not run ${nodeCommands}`,
         ),
@@ -210,7 +219,9 @@ function matchBlockedCommands(
           ? text('Give {0} these permissions on every sentinel: {1}', users, aclRules.join(' '))
           : text('Give {0} these permissions on every node: {1}', users, aclRules.join(' ')),
     explains: [
-      keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof') && 'no-master',
+      keepsMasterDown &&
+        commands.some((command) => isVoteCommand(command) || command === 'slaveof') &&
+        'no-master',
       (usesChannel || commands.includes('ping') || commands.includes('info')) &&
         SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER,
       hindersReplicas && ['link-unexplained', 'unreachable-replica', 'replica-behind'],
@@ -218,25 +229,29 @@ function matchBlockedCommands(
   };
 }
 
-const refusalOf = ({ answer }: NodeSnapshot): string => ('cause' in answer && answer.cause?.trim()) || '';
+const errorReplyOf = ({ answer }: NodeSnapshot): string => ('cause' in answer && answer.cause?.trim()) || '';
 
-export const hasRenamedSentinel = (node: NodeSnapshot): boolean =>
-  /unknown command .?sentinel\b/i.test(refusalOf(node));
+export const hasRenamedSentinelCommand = (node: NodeSnapshot): boolean =>
+  /unknown command .?sentinel\b/i.test(errorReplyOf(node));
 
-export const renamedSentinel = defineRule({
+export const sentinelCommandRenamedRule = defineRule({
   id: 'renamed-sentinel',
   summary: 'Sentinels do not know the command SENTINEL',
   severities: ['error'],
-  find: onNodesWhere(hasRenamedSentinel, (renamed) => ({
+  find: matchNodesWhere(hasRenamedSentinelCommand, (affectedSentinels) => ({
     about: 'sentinels',
-    what: text('The command SENTINEL is renamed or disabled on {0}', joinFirstNames(renamed)),
+    what: text('The command SENTINEL is renamed or disabled on {0}', joinFirstThreeNames(affectedSentinels)),
     why: text(
       'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',
     ),
-    evidence: renamed.map((node) => evidenceLine(node, refusalOf(node))),
-    remedy: adviseRestart(
-      text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', joinFirstNames(renamed)),
-      renamed,
+    evidence: affectedSentinels.map((node) => quotedEvidenceLine(node, errorReplyOf(node))),
+    remedy: withRestartAdvice(
+      text(
+        'Remove “{0}” from the configuration of {1}.',
+        'rename-command SENTINEL',
+        joinFirstThreeNames(affectedSentinels),
+      ),
+      affectedSentinels,
     ),
   })),
 });

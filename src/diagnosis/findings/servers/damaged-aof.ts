@@ -7,8 +7,8 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { text } from '../../../core/model/text';
 import { keyCountOf } from '../../../core/model/topology';
 import { kubectlExecLine } from '../../kubernetes/kubectl-lines';
-import { manualCommandsOf, sendStep } from '../../repair-plans/manual-steps';
-import type { MatchRemedy } from '../define-rule';
+import { manualCommandStep, manualShellCommandsOf } from '../../repair-plans/manual-steps';
+import type { RuleMatchRemedy } from '../define-rule';
 
 const rescuePodNameOf = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;
 
@@ -29,7 +29,7 @@ function rescueScriptLine(pod: PodFacts, file: string, script: string, ...option
  * Makes the snapshot on its input the server's data. The server may start at any moment, and would empty its replicas if it
  * found no file, so the last step is one rename. The old parts stay where they are.
  */
-function replaceScript(pod: PodFacts, file: string): string {
+function replaceAofScript(pod: PodFacts, file: string): string {
   const stem = /^(.+)\.\d+\.(?:incr|base)\.aof$/.exec(file)?.[1];
   const receiveScript = (path: string): string =>
     `cat > ${path} && ${checkToolOf(pod, 'rdb')} ${path} >/dev/null`;
@@ -50,17 +50,20 @@ function restoreFromReplicaCommands(
   snapshot: TopologySnapshot,
 ): string[] | undefined {
   const { dir, dbfilename } = replica.evidence?.settings ?? {};
-  const saveCommands = manualCommandsOf({ manualSteps: [sendStep(replica, 'SAVE')] }, snapshot);
+  const saveCommands = manualShellCommandsOf({ manualSteps: [manualCommandStep(replica, 'SAVE')] }, snapshot);
   if (!replica.pod || !dir || !dbfilename || saveCommands.length === 0) return undefined;
   const readCommand = `${kubectlExecLine(replica.pod)} ${shellCommandLine('cat', `${dir}/${dbfilename}`)}`;
-  return [...saveCommands, `${readCommand} | ${rescueScriptLine(pod, file, replaceScript(pod, file), '-i')}`];
+  return [
+    ...saveCommands,
+    `${readCommand} | ${rescueScriptLine(pod, file, replaceAofScript(pod, file), '-i')}`,
+  ];
 }
 
 /** How to repair the append-only file of a pod, beginning with a copy of it; undefined if no commands can be given. */
 export function repairAofInPodRemedy(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-): MatchRemedy | undefined {
+): RuleMatchRemedy | undefined {
   const { pod, evidence } = node;
   if (!pod?.rescueSpec) return undefined;
   // Before Redis 7, the message names no file.

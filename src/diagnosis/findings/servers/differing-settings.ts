@@ -1,13 +1,13 @@
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { SettingName } from '../../../core/model/observed/evidence/settings';
-import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
+import { nodeIdsOf, quotedEvidenceLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { shardsIn } from '../../roles';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
-import { monitoredMastersOf } from '../sentinel/sentinel-views';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
+import { monitoredMasterConfigsOf } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */
 interface SharedSetting {
@@ -17,7 +17,7 @@ interface SharedSetting {
   /** Shards may differ from each other on purpose, for example in size. */
   readonly scope: 'shard' | 'all';
   /** Whether a difference can make a failover fail, or lock clients out afterwards. */
-  readonly isVital?: true;
+  readonly canBreakFailover?: true;
   readonly why: Text;
 }
 
@@ -50,47 +50,47 @@ const SHARED_SETTINGS: readonly SharedSetting[] = [
     read: ({ answer }) => (answer.kind === 'data' ? answer.server.maxMemory : undefined),
   },
   shardSetting('maxmemory-policy', ({ evidence }) => evidence?.settings?.maxmemory !== '0'),
-  { ...shardSetting('databases'), isVital: true },
-  { ...shardSetting('tls-replication'), isVital: true },
+  { ...shardSetting('databases'), canBreakFailover: true },
+  { ...shardSetting('tls-replication'), canBreakFailover: true },
   shardSetting('appendonly'),
   shardSetting('min-replicas-to-write'),
   shardSetting('notify-keyspace-events'),
   {
     name: 'loadmodule',
-    isVital: true,
+    canBreakFailover: true,
     read: ({ evidence }) => evidence?.loadedModules?.join(' '),
     scope: 'all',
     why: text('A node that lacks a module can neither run that module’s commands nor load its data.'),
   },
   {
     name: 'ACL USERS',
-    isVital: true,
+    canBreakFailover: true,
     read: ({ evidence }) => evidence?.config?.access.users?.join(' '),
     scope: 'all',
     why: text('Users are not replicated: after a failover, clients may be unable to log in.'),
   },
   clusterSetting('cluster-node-timeout'),
   clusterSetting('cluster-require-full-coverage'),
-  { ...clusterSetting('cluster-databases'), isVital: true },
-  { ...clusterSetting('tls-cluster'), isVital: true },
+  { ...clusterSetting('cluster-databases'), canBreakFailover: true },
+  { ...clusterSetting('tls-cluster'), canBreakFailover: true },
   sentinelSetting('down-after-milliseconds', (node) => sentinelViewsOf(node)[0]?.downAfterMs),
   sentinelSetting('quorum', (node) => sentinelViewsOf(node)[0]?.quorum),
-  sentinelSetting('failover-timeout', (node) => monitoredMastersOf(node)?.[0]?.failoverTimeoutMs),
+  sentinelSetting('failover-timeout', (node) => monitoredMasterConfigsOf(node)?.[0]?.failoverTimeoutMs),
 ];
 
-export const settingsDiffer = defineRule({
+export const settingsDifferRule = defineRule({
   id: 'settings-differ',
-  needs: ['config'],
+  requiredInputs: ['config'],
   summary: 'Nodes differ in a setting that matters in a failover',
   severities: ['warning', 'info'],
-  afterMs: 10_000,
+  reportAfterMs: 10_000,
   find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => matchDifferingSetting(setting, snapshot)),
 });
 
-function matchDifferingSetting(setting: SharedSetting, snapshot: TopologySnapshot): MatchDraft | [] {
-  const { name, read, scope, isVital, why } = setting;
+function matchDifferingSetting(setting: SharedSetting, snapshot: TopologySnapshot): RuleMatchDraft | [] {
+  const { name, read, scope, canBreakFailover, why } = setting;
   const groups = scope === 'all' ? [snapshot.nodes] : shardsIn(snapshot).map(({ nodes }) => nodes);
-  const differing = groups
+  const differingGroups = groups
     .map((nodes) =>
       groupBy(
         nodes.filter((node) => read(node) !== undefined),
@@ -98,17 +98,17 @@ function matchDifferingSetting(setting: SharedSetting, snapshot: TopologySnapsho
       ).sort((a, b) => b.length - a.length),
     )
     .filter((byValue) => byValue.length > 1);
-  const outliers = differing.flatMap(([, ...minorities]) => minorities.flat());
+  const outliers = differingGroups.flatMap(([, ...minorities]) => minorities.flat());
   if (outliers.length === 0) return [];
   return {
     about: name.toLowerCase().replace(' ', '-'),
     // Nothing fails over by itself in plain replication, where replicas often have a purpose of their own.
-    severity: isVital && snapshot.shape !== 'replication' ? 'warning' : 'info',
-    what: text('{0} has a different value on {1} than on other nodes', name, joinFirstNames(outliers)),
+    severity: canBreakFailover && snapshot.shape !== 'replication' ? 'warning' : 'info',
+    what: text('{0} has a different value on {1} than on other nodes', name, joinFirstThreeNames(outliers)),
     why,
-    nodes: idsOf(outliers),
-    evidence: quoteFirstFew(differing.flat(), ([node]) =>
-      evidenceLine(node, `${name} ${String(read(node)) || '""'}`),
+    nodes: nodeIdsOf(outliers),
+    evidence: evidenceOfFirstFew(differingGroups.flat(), ([node]) =>
+      quotedEvidenceLine(node, `${name} ${String(read(node)) || '""'}`),
     ),
     remedy: text('Use the same value on these nodes, and save it in their configuration.'),
   };

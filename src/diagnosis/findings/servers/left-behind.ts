@@ -1,21 +1,26 @@
 /** Rules for the leftovers of our own operations that were interrupted, or could not safely finish. */
 
-import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames, joinNames } from '../../../core/model/node-names';
 import type { LeftoverContainer } from '../../../core/model/observed/evidence/engine';
-import { HOLD_VALUES } from '../../../core/model/observed/hold';
+import { FAILOVER_HOLD_VALUES } from '../../../core/model/observed/hold';
 import { quoteShellArg } from '../../../core/model/quoting';
-import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import {
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
+  remedyForDownNodes,
+} from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { shardFor } from '../../../topologies/nodes/shard-roles';
-import { canRestoreOldContainer, heldNodes } from '../../repair-plans/left-behind';
-import { defineRule, type NodeMatchDraft, onEachNode } from '../define-rule';
+import { shardOfNode } from '../../../topologies/nodes/shard-roles';
+import { canRestoreOldContainer, nodesWithFailoverHold } from '../../repair-plans/left-behind';
+import { defineRule, matchEachNode, type NodeMatchDraft } from '../define-rule';
 
-export const unfinishedCreation = defineRule({
+export const unfinishedCreationRule = defineRule({
   id: 'unfinished-creation',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Creating the topology was interrupted',
   severities: ['warning'],
   repairs: ['finishCreation'],
@@ -35,9 +40,9 @@ export const unfinishedCreation = defineRule({
   },
 });
 
-export const unfinishedAddition = defineRule({
+export const unfinishedAdditionRule = defineRule({
   id: 'unfinished-addition',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Adding nodes was interrupted',
   severities: ['warning'],
   repairs: ['settleAddition'],
@@ -57,13 +62,13 @@ export const unfinishedAddition = defineRule({
     })),
 });
 
-export const unfinishedChange = defineRule({
+export const unfinishedChangeRule = defineRule({
   id: 'unfinished-change',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'A change of settings, version or size has not finished',
   severities: ['warning'],
   repairs: ['finishChange'],
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: ({ name, unfinishedChange: change, isBeingChanged }) => {
     if (!change || isBeingChanged) return [];
     return {
@@ -79,20 +84,20 @@ export const unfinishedChange = defineRule({
   },
 });
 
-export const containerSetAside = defineRule({
+export const containerSetAsideRule = defineRule({
   id: 'set-aside',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Recreating a container was interrupted, and the previous container may hold the data',
   severities: ['error', 'warning'],
   repairs: ['settleContainers'],
   // Both containers exist for as long as a repair is working on them.
-  afterMs: 15_000,
-  find: onEachNode((node) => node.evidence?.left && matchLeftoverContainer(node, node.evidence.left)),
+  reportAfterMs: 15_000,
+  find: matchEachNode((node) => node.evidence?.left && matchLeftoverContainer(node, node.evidence.left)),
 });
 
 function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer): NodeMatchDraft {
   const commonFields = {
-    evidence: [observationLine(node, `container ${leftover.name}: ${leftover.status}`)],
+    evidence: [inferredEvidenceLine(node, `container ${leftover.name}: ${leftover.status}`)],
     remedy: { kind: 'settleContainers', nodes: [node.id] },
   } as const;
   if (leftover.kind === 'unreplaced')
@@ -123,7 +128,7 @@ function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer)
       ...commonFields,
       what,
       why,
-      evidence: [...commonFields.evidence, observationLine(node, 'no keys')],
+      evidence: [...commonFields.evidence, inferredEvidenceLine(node, 'no keys')],
     };
   const docker = (node.evidence?.client?.docker ?? ['docker']).map(quoteShellArg).join(' ');
   const { dir = '/data', dbfilename = 'dump.rdb' } = node.evidence?.settings ?? {};
@@ -143,36 +148,36 @@ function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer)
   };
 }
 
-export const failoverHeld = defineRule({
+export const failoverStillHeldRule = defineRule({
   id: 'held-back',
-  needs: ['container'],
+  requiredInputs: ['container'],
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
   severities: ['warning'],
   repairs: ['releaseHolds', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   // A restart keeps its holds for as long as it takes.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   find: (snapshot) => {
-    const holds = heldNodes(snapshot);
+    const holds = nodesWithFailoverHold(snapshot);
     if (holds.length === 0) return [];
     const nodes = holds.map(({ node }) => node);
     const stoppedMasters = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
-    const startRemedy = bringBackRemedy([...new Set(stoppedMasters)]);
+    const startRemedy = remedyForDownNodes([...new Set(stoppedMasters)]);
     return {
       about: 'nodes',
-      what: text('Topology Lab is holding off a failover on {0}', joinFirstNames(nodes)),
+      what: text('Topology Lab is holding off a failover on {0}', joinFirstThreeNames(nodes)),
       why: startRemedy
         ? text(
             'A replica lacks data that its master {0} has. If it were promoted, that data would be lost.',
-            joinFirstNames(stoppedMasters),
+            joinFirstThreeNames(stoppedMasters),
           )
         : text(
             'The operation that did so has not set this back, so a master that fails may not be replaced.',
           ),
-      nodes: idsOf(nodes),
+      nodes: nodeIdsOf(nodes),
       evidence: holds.map(({ node, hold }) =>
-        evidenceLine(node, `${hold.setting} ${HOLD_VALUES[hold.setting]}`),
+        quotedEvidenceLine(node, `${hold.setting} ${FAILOVER_HOLD_VALUES[hold.setting]}`),
       ),
-      remedy: startRemedy ?? { kind: 'releaseHolds', nodes: idsOf(nodes) },
+      remedy: startRemedy ?? { kind: 'releaseHolds', nodes: nodeIdsOf(nodes) },
       explains: [
         'no-candidate',
         'failover-disabled',
@@ -185,7 +190,7 @@ export const failoverHeld = defineRule({
 });
 
 function absentMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  if (shardFor(snapshot, node.id)?.master) return undefined;
+  if (shardOfNode(snapshot, node.id)?.master) return undefined;
   const master = masterOf(node, snapshot);
   return master?.container && requireContainer(master).state !== 'running' ? master : undefined;
 }

@@ -2,28 +2,28 @@
 
 import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { clientRefusalReason } from '../../../core/model/answers/refusals';
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import {
   type EvidenceLine,
-  evidenceLine,
-  idsOf,
-  observationLine,
+  inferredEvidenceLine,
+  nodeIdsOf,
+  quotedEvidenceLine,
   unreachableServerAdvice,
 } from '../../../core/model/rules/rule';
-import type { GroupingDoubt, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { sourceCan } from '../../../core/model/sources';
+import type { GroupingUncertainty, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import { sourceHasAbility } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { clusterSizeLine } from '../../cluster-views';
+import { clusterSizeEvidenceLine } from '../../cluster-views';
 import { adviseOnMembership } from '../../repair-plans/fragment-guard';
 import { mastersIn } from '../../roles';
-import { defineRule, type MatchDraft, onEachNode } from '../define-rule';
-import { adviseRunning, logCommand } from '../next-step';
-import { isRestarting } from '../restarting';
-import { masterLine } from '../sentinel/sentinel-views';
-import { hasRenamedSentinel } from './blocked-commands';
+import { defineRule, matchEachNode, type RuleMatchDraft } from '../define-rule';
+import { adviseRunningCommand, showLogCommandLine } from '../next-step';
+import { isInRestartLoop } from '../restarting';
+import { monitoredMasterEvidenceLine } from '../sentinel/sentinel-views';
+import { hasRenamedSentinelCommand } from './blocked-commands';
 
-const DOUBT_EXPLANATIONS: Readonly<Record<GroupingDoubt['about'], Text>> = {
+const DOUBT_EXPLANATIONS: Readonly<Record<GroupingUncertainty['about'], Text>> = {
   cluster: text(
     'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
   ),
@@ -36,8 +36,8 @@ const DOUBT_EXPLANATIONS: Readonly<Record<GroupingDoubt['about'], Text>> = {
   sentinels: text('Their sentinels monitor the same master name, but some have not found that master.'),
 };
 
-function describeDoubt({ containers }: GroupingDoubt, name: string): Text {
-  const names = joinFirstNames(containers.map((one) => ({ name: one })));
+function describeGroupingDoubt({ containers }: GroupingUncertainty, name: string): Text {
+  const names = joinFirstThreeNames(containers.map((one) => ({ name: one })));
   return containers.length > 0
     ? text('Does {0} belong together with {1}?', name, names)
     : text('Is {0} part of a larger cluster?', name);
@@ -45,29 +45,30 @@ function describeDoubt({ containers }: GroupingDoubt, name: string): Text {
 
 function stateLines(node: NodeSnapshot): EvidenceLine[] {
   const { answer } = node;
-  if (answer.kind === 'sentinel') return answer.views.map((view) => masterLine({ node, view }));
+  if (answer.kind === 'sentinel')
+    return answer.views.map((view) => monitoredMasterEvidenceLine({ node, view }));
   if (answer.kind !== 'data') return [];
   const { cluster, replication, server } = answer;
   return [
     cluster
-      ? clusterSizeLine(node, cluster)
-      : observationLine(node, `${replication.role}, ${server.keys} keys`),
+      ? clusterSizeEvidenceLine(node, cluster)
+      : inferredEvidenceLine(node, `${replication.role}, ${server.keys} keys`),
   ];
 }
 
-export const possibleFragment = defineRule({
+export const possiblyIncompleteTopologyRule = defineRule({
   id: 'possible-fragment',
   summary: 'Other, unconnected servers may belong to this topology',
   severities: ['warning', 'info'],
   // Servers that are started together find each other within seconds.
-  afterMs: 5000,
+  reportAfterMs: 5000,
   find: (snapshot) => {
     const { doubt, name, nodes } = snapshot;
     if (!doubt) return [];
     return {
       about: doubt.about,
       ...(doubt.isUnlikely && { severity: 'info' }),
-      what: describeDoubt(doubt, name),
+      what: describeGroupingDoubt(doubt, name),
       why: DOUBT_EXPLANATIONS[doubt.about],
       nodes: [],
       evidence: nodes.flatMap(stateLines).slice(0, 6),
@@ -77,7 +78,7 @@ export const possibleFragment = defineRule({
   },
 });
 
-export const sharedAddress = defineRule({
+export const loadBalancedAddressRule = defineRule({
   id: 'shared-address',
   summary: 'An address is a load balancer or DNS name for several servers',
   severities: ['info'],
@@ -108,7 +109,7 @@ const adviseIfReplaced = (name: string): Text =>
   text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
 
 /** Sentinels and cluster nodes give a returning master its new role themselves. */
-function adviseBringingBack(name: string, { shape }: TopologySnapshot): Text {
+function adviseRestartingOrForgetting(name: string, { shape }: TopologySnapshot): Text {
   const forgetCommand = shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET';
   const forgetAdvice = text(
     'If it is gone for good, make the other nodes forget it with {0}.',
@@ -121,17 +122,19 @@ function adviseBringingBack(name: string, { shape }: TopologySnapshot): Text {
   );
 }
 
-function describeSilence(
+function describeUnresponsiveNode(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-): Pick<MatchDraft, 'what' | 'remedy'> {
+): Pick<RuleMatchDraft, 'what' | 'remedy'> {
   const { name, pod } = node;
   if (pod?.isTerminating)
     return {
       what: text('{0} is not responding, because its pod is being deleted', name),
       remedy: text('Check again when the pod has been replaced or is gone.'),
     };
-  const remedy = pod ? adviseRunning(logCommand(node)) : adviseBringingBack(name, snapshot);
+  const remedy = pod
+    ? adviseRunningCommand(showLogCommandLine(node))
+    : adviseRestartingOrForgetting(name, snapshot);
   return { what: text('{0} is not responding', name), remedy };
 }
 
@@ -142,7 +145,7 @@ function describeSilence(
 function describeUnmatchedMaster(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-): Pick<MatchDraft, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
+): Pick<RuleMatchDraft, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
   const { answer, name, host = '' } = node;
   const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
   if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
@@ -153,13 +156,13 @@ function describeUnmatchedMaster(
   if (!candidate || replicas.length === 0) return undefined;
   const checkAdvice = text(
     'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
-    joinFirstNames(replicas),
+    joinFirstThreeNames(replicas),
     name,
   );
   return {
     what: text(
       '{0} cannot connect to the master {1}, which may be the server at {2}',
-      joinFirstNames(replicas),
+      joinFirstThreeNames(replicas),
       name,
       candidate.node.name,
     ),
@@ -168,29 +171,29 @@ function describeUnmatchedMaster(
       name,
     ),
     remedy: text('{0} {1}', checkAdvice, adviseIfReplaced(name)),
-    nodes: idsOf([node, ...replicas]),
+    nodes: nodeIdsOf([node, ...replicas]),
   };
 }
 
 /** For a server in a container, the engine says more (exits.ts). */
-export const serverDown = defineRule({
+export const serverDownRule = defineRule({
   id: 'server-down',
   summary: 'A server outside Docker is not responding',
   severities: ['warning'],
-  afterMs: 1000,
-  find: onEachNode((node, snapshot) => {
+  reportAfterMs: 1000,
+  find: matchEachNode((node, snapshot) => {
     const { answer, id, pod } = node;
-    if (sourceCan(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure)
+    if (sourceHasAbility(snapshot, 'containers') || answer.kind !== 'unreachable' || answer.failure)
       return undefined;
     // Other rules say why its container is not running.
-    if (pod && (pod.state !== 'running' || isRestarting(node))) return undefined;
-    if (answer.reason === 'loading' || clientRefusalReason(node) || hasRenamedSentinel(node))
+    if (pod && (pod.state !== 'running' || isInRestartLoop(node))) return undefined;
+    if (answer.reason === 'loading' || clientRefusalReason(node) || hasRenamedSentinelCommand(node))
       return undefined;
     return {
       about: id,
-      ...describeSilence(node, snapshot),
+      ...describeUnresponsiveNode(node, snapshot),
       why: text('It serves no clients, and takes no part in replication or a failover.'),
-      evidence: [evidenceLine(node, answer.cause)],
+      evidence: [quotedEvidenceLine(node, answer.cause)],
       ...describeUnmatchedMaster(node, snapshot),
     };
   }),

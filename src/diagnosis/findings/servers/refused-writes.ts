@@ -1,28 +1,28 @@
-import { memoryPressure } from '../../../core/model/answers/refusals';
-import { WRITE_COMMANDS } from '../../../core/model/observed/evidence/required-commands';
-import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
-import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
+import { unevictableMemoryRatio } from '../../../core/model/answers/refusals';
+import { SAMPLE_WRITE_COMMANDS } from '../../../core/model/observed/evidence/required-commands';
+import { inferredEvidenceLine, quotedEvidenceLine } from '../../../core/model/rules/rule';
+import { symptomsOfRefusingNodes } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
-import { DISK_MESSAGES, findKnownMessage } from '../../logs/known-messages';
+import { DISK_ERROR_EXPLANATIONS, findLogMessageExplanation } from '../../logs/known-messages';
 import { findSaveErrorLine } from '../../logs/log-causes';
 import { mastersIn } from '../../roles';
-import { defineRule, onEachNode, onEachOf, quoteFirstFew } from '../define-rule';
+import { defineRule, evidenceOfFirstFew, matchEachNode, matchEachNodeOf } from '../define-rule';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.
 
 export const cannotSaveRule = defineRule({
   id: 'cannot-save',
-  uses: ['log'],
+  optionalInputs: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
   severities: ['error', 'warning'],
-  find: onEachNode((node, snapshot) => {
+  find: matchEachNode((node, snapshot) => {
     const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
     if (failedSave === undefined) return undefined;
     const line = findSaveErrorLine(node.evidence?.log ?? []);
-    const meaning = findKnownMessage(line ?? diskError, DISK_MESSAGES);
+    const diskMessage = findLogMessageExplanation(line ?? diskError, DISK_ERROR_EXPLANATIONS);
     const advice =
-      meaning?.advice ?? text('Check that its data folder exists, is writable and has free space.');
+      diskMessage?.advice ?? text('Check that its data folder exists, is writable and has free space.');
     const file = failedSave.startsWith('rdb') ? text('snapshot') : text('append-only file');
     const what =
       diskError === undefined
@@ -30,12 +30,12 @@ export const cannotSaveRule = defineRule({
         : text('{0} rejects writes because it cannot save its {1}', node.name, file);
     return {
       severity: diskError === undefined ? 'warning' : 'error',
-      what: meaning ? text('{0}: {1}', what, meaning.cause) : what,
+      what: diskMessage ? text('{0}: {1}', what, diskMessage.cause) : what,
       why: text(
         'Unsaved data is lost when the node stops. Do not restart the node until it has saved its data.',
       ),
       evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((message) =>
-        message === undefined ? [] : evidenceLine(node, message),
+        message === undefined ? [] : quotedEvidenceLine(node, message),
       ),
       // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
       remedy:
@@ -45,7 +45,7 @@ export const cannotSaveRule = defineRule({
       // It also rejects PING, so replicas and sentinels consider it down.
       explains: [
         { rules: ['sync-loop'], on: [node.id] },
-        diskError !== undefined && symptomsOfRefusal([node], snapshot),
+        diskError !== undefined && symptomsOfRefusingNodes([node], snapshot),
       ],
     };
   }),
@@ -54,16 +54,16 @@ export const cannotSaveRule = defineRule({
 /** A full server hovers around its limit, because the buffers of its clients count too. */
 const MEMORY_WARNING_SHARE = 0.9;
 
-export const memoryFull = defineRule({
+export const memoryFullRule = defineRule({
   id: 'memory-full',
-  uses: ['config'],
+  optionalInputs: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
-  find: onEachOf(mastersIn, ({ node }) => {
-    if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < MEMORY_WARNING_SHARE)
+  find: matchEachNodeOf(mastersIn, ({ node }) => {
+    if (node.answer.kind !== 'data' || unevictableMemoryRatio(node.answer.server) < MEMORY_WARNING_SHARE)
       return undefined;
     const { server } = node.answer;
-    const isFull = memoryPressure(server) > 1;
+    const isFull = unevictableMemoryRatio(server) > 1;
     const policy = node.evidence?.settings?.['maxmemory-policy'];
     return {
       severity: isFull ? 'error' : 'warning',
@@ -74,52 +74,54 @@ export const memoryFull = defineRule({
         'Its eviction policy does not allow any of its keys to be evicted, so writes over the limit fail with OOM.',
       ),
       evidence: [
-        evidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
-        policy !== undefined && evidenceLine(node, `maxmemory-policy ${policy}`),
+        quotedEvidenceLine(node, `used_memory:${server.usedMemory}, maxmemory:${server.maxMemory}`),
+        policy !== undefined && quotedEvidenceLine(node, `maxmemory-policy ${policy}`),
       ],
       remedy: text('Raise maxmemory or delete keys. For a cache, set “maxmemory-policy allkeys-lru”.'),
     };
   }),
 });
 
-export const writesPaused = defineRule({
+export const writesPausedRule = defineRule({
   id: 'writes-paused',
-  needs: ['pause'],
+  requiredInputs: ['pause'],
   summary: 'A master has paused all writes',
   severities: ['error'],
   // Failovers and backups pause writes for a moment.
-  afterMs: 15_000,
+  reportAfterMs: 15_000,
   settleMs: 3000,
-  find: onEachOf(mastersIn, ({ node }, snapshot) => {
+  find: matchEachNodeOf(mastersIn, ({ node }, snapshot) => {
     if (node.evidence?.writesPaused !== true) return undefined;
     return {
       what: text('{0} has paused all writes', node.name),
       why: text(
         'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
       ),
-      evidence: [observationLine(node, 'replies to PING, but holds back PFCOUNT')],
+      evidence: [inferredEvidenceLine(node, 'replies to PING, but holds back PFCOUNT')],
       remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
       // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
-      explains: symptomsOfRefusal([node], snapshot),
+      explains: symptomsOfRefusingNodes([node], snapshot),
     };
   }),
 });
 
-export const writesDenied = defineRule({
+export const writesDeniedRule = defineRule({
   id: 'writes-denied',
-  needs: ['acl'],
+  requiredInputs: ['acl'],
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
-  find: onEachOf(mastersIn, ({ node }) => {
+  find: matchEachNodeOf(mastersIn, ({ node }) => {
     const { access, deniedCommands = [] } = node.evidence ?? {};
     const readOnlyUsers = deniedCommands.filter(({ commands }) =>
-      WRITE_COMMANDS.every((name) => commands.includes(name)),
+      SAMPLE_WRITE_COMMANDS.every((name) => commands.includes(name)),
     );
     if (readOnlyUsers.length === 0 || readOnlyUsers.length !== access?.users?.length) return undefined;
     return {
       what: text('No user is allowed to write to {0}', node.name),
       why: text('Its ACL makes writes fail with NOPERM.'),
-      evidence: quoteFirstFew(readOnlyUsers, ({ user }) => observationLine(node, `${user} may not run SET`)),
+      evidence: evidenceOfFirstFew(readOnlyUsers, ({ user }) =>
+        inferredEvidenceLine(node, `${user} may not run SET`),
+      ),
       remedy: text('Give your application’s user the ACL permission +@write.'),
     };
   }),

@@ -1,24 +1,24 @@
-import { observationLine } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
 import { withRecreationWarning } from '../../restart-advice';
-import { defineRule, onEachNode } from '../define-rule';
+import { defineRule, matchEachNode } from '../define-rule';
 
 export const unreadConfigRule = defineRule({
   id: 'unread-config',
-  needs: ['container'],
-  uses: ['log'],
+  requiredInputs: ['container'],
+  optionalInputs: ['log'],
   summary: 'A configuration file is a folder, or the server was not told to read it',
   // The defaults may be enough, unless the command names the file. The finding is at least as severe as its symptoms.
   severities: ['error', 'warning', 'info'],
-  find: onEachNode((node, { doubt }) => {
+  find: matchEachNode((node, { doubt }) => {
     const { unreadConfig: unread, fatalLine } = node.evidence ?? {};
     if (!unread) return undefined;
     const { path, source, isFolder, isNamed } = unread;
     const match = {
       severity: isNamed ? 'warning' : 'info',
       evidence: [
-        observationLine(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`),
+        inferredEvidenceLine(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`),
       ],
     } as const;
     if (!isFolder || source === undefined)

@@ -1,10 +1,10 @@
-import { joinFirstNames } from '../../../core/model/node-names';
+import { joinFirstThreeNames } from '../../../core/model/node-names';
 import type { MisdirectedCommandCounts } from '../../../core/model/observed/evidence/data-node';
-import { idsOf, observationLine } from '../../../core/model/rules/rule';
+import { inferredEvidenceLine, nodeIdsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
-import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { defineRule, evidenceOfFirstFew, type RuleMatchDraft } from '../define-rule';
 
 interface ClientMistake {
   readonly kind: keyof MisdirectedCommandCounts;
@@ -52,26 +52,26 @@ const CLIENT_MISTAKES: readonly ClientMistake[] = [
 ];
 
 /** Healthy servers do not help a client of the wrong kind. Their counts may be old, so this raises no alarm. */
-export const wrongClients = defineRule({
+export const wrongClientKindRule = defineRule({
   id: 'wrong-clients',
   summary: 'Clients were refused because they took a server for a cluster node, a master or a single server',
   severities: ['info'],
   // In our own topologies, the console invites such mistakes.
   find: ({ origin, nodes }) =>
     (origin === 'created' ? [] : CLIENT_MISTAKES).flatMap(
-      ({ kind, error, stillApplies, what, advice }): MatchDraft | [] => {
+      ({ kind, error, stillApplies, what, advice }): RuleMatchDraft | [] => {
         const countOn = ({ evidence }: NodeSnapshot): number => evidence?.wrongClients?.[kind] ?? 0;
         const refusingNodes = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
         if (refusingNodes.length === 0) return [];
         return {
           about: kind,
-          what: what(joinFirstNames(refusingNodes)),
+          what: what(joinFirstThreeNames(refusingNodes)),
           why: text(
             'The servers have counted these errors since their start, so the client may have been corrected since.',
           ),
-          nodes: idsOf(refusingNodes),
-          evidence: quoteFirstFew(refusingNodes, (node) =>
-            observationLine(node, `${error}: ${countOn(node)} times`),
+          nodes: nodeIdsOf(refusingNodes),
+          evidence: evidenceOfFirstFew(refusingNodes, (node) =>
+            inferredEvidenceLine(node, `${error}: ${countOn(node)} times`),
           ),
           remedy: advice,
         };

@@ -5,15 +5,19 @@ import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
 import { cancelableDelay, waitWhile } from '../../../core/wait';
-import { NotYet, waitUntil } from '../../../topologies/nodes/wait';
-import { connectionCount, directClientNames, listConnectedPrograms } from '../../programs/connected-programs';
+import { ConditionNotMet, waitUntil } from '../../../topologies/nodes/wait';
+import {
+  findNamesOfClientsBypassingForwarders,
+  listConnectedPrograms,
+  programConnectionCount,
+} from '../../programs/connected-programs';
 import type { ProgramTraffic } from '../../programs/forwarded/program-traffic';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { ProgramObserver } from '../../programs/observe-programs';
-import { type ConnectedProgram, mayBeSameProgram, programKey } from '../../programs/program-identity';
-import { wasObserved } from '../../programs/program-impact';
-import { type DrillDeadline, steadyWaitEnd } from '../deadline';
-import type { DrillTimes } from './drill-programs';
+import { type ConnectedProgram, mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';
+import { wasProgramActive } from '../../programs/program-impact';
+import { type DrillDeadline, steadyWorkWaitEndTime } from '../deadline';
+import type { DrillTimeOptions } from './drill-programs';
 
 /** The time for a program that has begun to work to open its other connections. */
 const CONNECTION_GRACE_MS = 2000;
@@ -52,10 +56,15 @@ export async function readProgramBaseline({
 }
 
 /** How many connections the nodes listed for a program before the awaited one was started. */
-export function connectionsInBaseline({ listedPrograms }: ProgramBaseline, program: ProgramIdentity): number {
+export function baselineConnectionCountOf(
+  { listedPrograms }: ProgramBaseline,
+  program: ProgramIdentity,
+): number {
   const isSameProgram = (one: ConnectedProgram): boolean =>
-    one.isLibraryUnknown ? mayBeSameProgram(one, program) : programKey(one) === programKey(program);
-  return listedPrograms.filter(isSameProgram).reduce((sum, one) => sum + connectionCount(one), 0);
+    one.isLibraryUnknown
+      ? mayBeSameProgram(one, program)
+      : programIdentityKey(one) === programIdentityKey(program);
+  return listedPrograms.filter(isSameProgram).reduce((sum, one) => sum + programConnectionCount(one), 0);
 }
 
 /** Whether a program has connected since the baseline. Without `traffic`, only connections that are still open show. */
@@ -66,7 +75,7 @@ export async function hasProgramConnected(baseline: ProgramBaseline): Promise<bo
       (one) => !baseline.forwardedConnectionCounts.has(one),
     ) ||
     current.listedPrograms.some(
-      (one) => connectionsInBaseline(current, one) > connectionsInBaseline(baseline, one),
+      (one) => baselineConnectionCountOf(current, one) > baselineConnectionCountOf(baseline, one),
     )
   );
 }
@@ -85,10 +94,10 @@ export interface StartingProgram {
  * @param next what the user can do if none does in time
  * @throws Failure if none does in time; Cancelled
  */
-export async function waitForProgram(
+export async function waitForProgramToWork(
   baseline: ProgramBaseline,
   next: Text,
-  { signal, step, deadline }: OperationContext & DrillTimes,
+  { signal, step, deadline }: OperationContext & DrillTimeOptions,
 ): Promise<StartingProgram> {
   const { monitor, topology, traffic } = baseline;
   const { id, name, nodes } = topology;
@@ -97,22 +106,22 @@ export async function waitForProgram(
   const worksDirectly = async (): Promise<boolean> => {
     const workingPrograms = observer
       .impactsSince(Date.now())
-      .filter((one) => wasObserved(one) && one.connections > connectionsInBaseline(baseline, one));
+      .filter((one) => wasProgramActive(one) && one.connections > baselineConnectionCountOf(baseline, one));
     if (!traffic || workingPrograms.length === 0) return workingPrograms.length > 0;
-    const directNames = await directClientNames(monitor, topology, traffic);
+    const directNames = await findNamesOfClientsBypassingForwarders(monitor, topology, traffic);
     return workingPrograms.some((program) => directNames.has(program.name));
   };
-  const worksForwarded = (): boolean =>
+  const worksThroughForwarder = (): boolean =>
     traffic?.hasSteadyProgram(
       Date.now(),
       traffic.programs.filter(
         (one) => one.connections.size > (baseline.forwardedConnectionCounts.get(one) ?? -1),
       ),
     ) ?? false;
-  const checkProgramWorks = async (): Promise<true | NotYet> =>
-    worksForwarded() ||
+  const checkProgramWorks = async (): Promise<true | ConditionNotMet> =>
+    worksThroughForwarder() ||
     (await worksDirectly()) ||
-    new NotYet(
+    new ConditionNotMet(
       traffic?.programs.length
         ? 'it sends commands too seldom, or they are refused'
         : 'it has not sent a command that reads, writes or subscribes',
@@ -123,7 +132,7 @@ export async function waitForProgram(
     // A program may read its settings long before it begins to work. The verdict says so if it never does.
     const now = Date.now();
     await waitWhile(() => !isSteady(), {
-      timeoutMs: steadyWaitEnd(deadline, now) - now,
+      timeoutMs: steadyWorkWaitEndTime(deadline, now) - now,
       everyMs: 100,
       signal,
     });

@@ -42,7 +42,7 @@ function describeContainerAddress({ REDIS_CONTAINER_URL }: EnvVariables): Text {
  * @param command the program's label
  * @param variables the variables that it was started with
  */
-export function connectionHint(command: string, variables: EnvVariables): Text {
+export function describeWhereToConnect(command: string, variables: EnvVariables): Text {
   const addressHint = describeAddress(variables);
   const extraHint = CONTAINER_COMMAND_PATTERN.test(command)
     ? describeContainerAddress(variables)
@@ -56,11 +56,11 @@ export function connectionHint(command: string, variables: EnvVariables): Text {
 const HINT_DELAY_MS = 7000;
 
 /** How to help a program that does not connect. */
-export interface ConnectionHelp {
+export interface ProgramConnectionHelp {
   /** The program's label. */
   readonly command: string;
   /** Says where the program has to connect. Never rejects. */
-  hint(): Promise<Text>;
+  getConnectionHint(): Promise<Text>;
   /** Tells the user something while the drill goes on. */
   warn(what: Text): void;
 }
@@ -72,20 +72,20 @@ export interface ConnectionHelp {
  * @throws what `waiting` throws; Failure if the command's time runs out
  */
 export async function withConnectionHint<T>(
-  waiting: Promise<T>,
-  { command, hint, warn }: ConnectionHelp,
+  workStartPromise: Promise<T>,
+  { command, getConnectionHint, warn }: ProgramConnectionHelp,
   isConnected: () => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<T> {
   let isOver = false;
   const timer = setTimeout(async () => {
     if (await isConnected()) return;
-    const addressHint = await hint();
+    const addressHint = await getConnectionHint();
     if (!isOver)
       warn(text('Still waiting: no connection from {0} has been seen yet. {1}', command, addressHint));
   }, HINT_DELAY_MS);
   try {
-    return await waiting.finally(() => {
+    return await workStartPromise.finally(() => {
       isOver = true;
       clearTimeout(timer);
     });
@@ -94,7 +94,7 @@ export async function withConnectionHint<T>(
     if (!(error instanceof Failure || isOutOfTime) || (await isConnected())) throw error;
     const { what, why, next, remedies } =
       error instanceof Failure ? error : new Failure(text('Time ran out before the drill began'));
-    const noConnectionHint = text('No connection from {0} was seen. {1}', command, await hint());
+    const noConnectionHint = text('No connection from {0} was seen. {1}', command, await getConnectionHint());
     throw new Failure(what, {
       why,
       next: joinTexts([...(next ? [next] : []), noConnectionHint], ' '),

@@ -1,14 +1,20 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { observedRole } from '../../../core/model/topology';
-import type { ServerAccess } from '../../../core/monitor/roles';
-import { faultDisconnects, faultSilences } from '../../faults/faults';
-import { directClientNames } from '../../programs/connected-programs';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
+import { faultDisconnectsNode, faultSilencesNode } from '../../faults/faults';
+import { findNamesOfClientsBypassingForwarders } from '../../programs/connected-programs';
 import type { ProgramEvidence } from '../../programs/evidence';
-import { endFaultForPrograms, forwardedEvidence } from '../../programs/forwarded/forwarded-evidence';
-import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
+import {
+  endFaultForPrograms,
+  evidenceFromForwardedTraffic,
+} from '../../programs/forwarded/forwarded-evidence';
+import {
+  nodeUsageFromForwardedTraffic,
+  type ProgramNodeUsage,
+} from '../../programs/forwarded/program-positions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { readKeyState } from '../../programs/forwarding';
-import type { KeyLocation, KeyState } from '../../programs/locks/watched-lock';
+import type { KeyLocation, KeyTypeAndTtl } from '../../programs/locks/watched-lock';
 import type { MasterEndpoint } from '../../programs/master-endpoint';
 import {
   PROGRAM_SILENCE_TOLERANCE_MS,
@@ -16,24 +22,24 @@ import {
   RECOVERY_STABLE_DURATION_MS,
 } from '../../programs/observe-programs';
 import type { OldConnectionsMode } from '../../programs/old-connections';
-import { wasObserved } from '../../programs/program-impact';
+import { wasProgramActive } from '../../programs/program-impact';
 import type { DrillPlan } from '../plan-drill';
 import {
-  type DrillObserver,
+  type DrillProgramObserver,
   DrillProgramWatcher,
-  type DrillTimes,
-  type WatchedFault,
+  type DrillTimeOptions,
+  type ObservedFaultPlan,
 } from './drill-programs';
 
 /** The programs whose connections pass through us during a drill. */
-export class ForwardedPrograms implements DrillObserver {
+export class ForwardedProgramsObserver implements DrillProgramObserver {
   readonly stableMs = 0;
 
   constructor(
     private readonly traffic: TrafficLog,
     private readonly via: 'endpoint' | 'forwarder',
-    protected readonly plan: WatchedFault,
-    private readonly readKey: (location: KeyLocation) => Promise<KeyState | undefined>,
+    protected readonly plan: ObservedFaultPlan,
+    private readonly readKey: (location: KeyLocation) => Promise<KeyTypeAndTtl | undefined>,
   ) {}
 
   get hasFailedOver(): boolean {
@@ -48,7 +54,7 @@ export class ForwardedPrograms implements DrillObserver {
     const { traffic } = this;
     const now = Date.now();
     return (
-      traffic.hasLateWork(now) ||
+      traffic.hasOverdueWork(now) ||
       traffic.programs.some((one) => one.connections.size > 0 && !traffic.hasSteadyProgram(now, [one]))
     );
   }
@@ -65,7 +71,7 @@ export class ForwardedPrograms implements DrillObserver {
     this.traffic.beginFault(this.plan.victim.name, Date.now(), this.plan.fault);
   }
 
-  beforeUndoing(hadTimeToMove: boolean): void {
+  beforeUndoingFault(hadTimeToMove: boolean): void {
     endFaultForPrograms(this.traffic, Date.now(), hadTimeToMove);
   }
 
@@ -79,18 +85,18 @@ export class ForwardedPrograms implements DrillObserver {
   }
 
   evidence(): ProgramEvidence[] {
-    return forwardedEvidence(this.traffic, this.via, Date.now());
+    return evidenceFromForwardedTraffic(this.traffic, this.via, Date.now());
   }
 
-  positions(): ProgramPosition[] {
-    return forwardedPositions(this.traffic.programs, Date.now());
+  positions(): ProgramNodeUsage[] {
+    return nodeUsageFromForwardedTraffic(this.traffic.programs, Date.now());
   }
 
   stop(): void {}
 }
 
 /** An endpoint whose programs a drill is to judge. */
-export interface DrilledEndpoint {
+export interface EndpointUnderDrill {
   readonly endpoint: MasterEndpoint;
   /** The handling of old connections, for this drill only. */
   readonly oldConnections?: OldConnectionsMode;
@@ -99,62 +105,72 @@ export interface DrilledEndpoint {
 }
 
 /** The programs that use an endpoint during a drill, which decides what happens to their old connections. */
-export class EndpointPrograms extends ForwardedPrograms {
+export class EndpointProgramsObserver extends ForwardedProgramsObserver {
   readonly #endpoint: MasterEndpoint;
-  readonly #oldConnections: {
+  readonly #oldConnectionsModes: {
     readonly original: OldConnectionsMode;
     readonly duringDrill: OldConnectionsMode;
   };
 
-  constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
+  constructor(
+    { endpoint, oldConnections = endpoint.oldConnectionsMode }: EndpointUnderDrill,
+    plan: ObservedFaultPlan,
+  ) {
     super(endpoint.traffic, 'endpoint', plan, (location) => endpoint.readKey(location));
     this.#endpoint = endpoint;
-    this.#oldConnections = { original: endpoint.oldConnections, duringDrill: oldConnections };
+    this.#oldConnectionsModes = { original: endpoint.oldConnectionsMode, duringDrill: oldConnections };
   }
 
   override beforeFault(): Promise<void> {
-    this.#endpoint.oldConnections = this.#oldConnections.duringDrill;
+    this.#endpoint.oldConnectionsMode = this.#oldConnectionsModes.duringDrill;
     this.#endpoint.faultedNode = this.plan.victim.name;
     return super.beforeFault();
   }
 
   override stop(): void {
-    this.#endpoint.oldConnections = this.#oldConnections.original;
+    this.#endpoint.oldConnectionsMode = this.#oldConnectionsModes.original;
     this.#endpoint.faultedNode = undefined;
   }
 }
 
 /** The user's programs during a drill, as the nodes list them. */
-class SampledPrograms extends ProgramObserver implements DrillObserver {
+class SampledProgramsObserver extends ProgramObserver implements DrillProgramObserver {
   readonly stableMs = RECOVERY_STABLE_DURATION_MS;
   /** The masters that the fault affects. */
-  readonly #masters: readonly NodeSnapshot[];
+  readonly #affectedMasters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
 
   /** @param names the names of the programs to judge; all if omitted */
   constructor(
-    monitor: ServerAccess,
+    monitor: RedisServerAccess,
     { id, nodes }: TopologySnapshot,
     private readonly plan: DrillPlan,
     names?: ReadonlySet<string>,
   ) {
-    super(monitor, id, { isDisconnecting: faultDisconnects(plan.fault), followsCommands: true, names });
+    super(monitor, id, {
+      faultDisconnectsNode: faultDisconnectsNode(plan.fault),
+      recordsCommands: true,
+      names,
+    });
     const affectedIds = [plan.victim.id, ...plan.neighbors];
-    this.#masters = nodes.filter((node) => affectedIds.includes(node.id) && observedRole(node) === 'master');
+    this.#affectedMasters = nodes.filter(
+      (node) => affectedIds.includes(node.id) && observedRole(node) === 'master',
+    );
   }
 
   hasIdlePrograms(): boolean {
-    return !this.impactsSince(Date.now()).every(wasObserved);
+    return !this.impactsSince(Date.now()).every(wasProgramActive);
   }
 
   async beforeFault(): Promise<void> {
     const { rescue, fault } = this.plan;
-    if (rescue.kind === 'failover' && faultSilences(fault)) await this.expectSilence(this.#masters);
+    if (rescue.kind === 'failover' && faultSilencesNode(fault))
+      await this.startWriteTaps(this.#affectedMasters);
     this.#faultAt = Date.now();
-    this.beginFault(this.#masters.map(({ name }) => name));
+    this.beginFault(this.#affectedMasters.map(({ name }) => name));
   }
 
-  beforeUndoing(hadTimeToMove: boolean): void {
+  beforeUndoingFault(hadTimeToMove: boolean): void {
     this.endFault(this.#faultAt ?? Date.now(), hadTimeToMove);
   }
 
@@ -164,19 +180,19 @@ class SampledPrograms extends ProgramObserver implements DrillObserver {
       countsShortPauses ? PROGRAM_SILENCE_TOLERANCE_MS : undefined,
     );
     // Only a master that continues can still answer.
-    return faultSilences(this.plan.fault)
+    return faultSilencesNode(this.plan.fault)
       ? allEvidence
       : allEvidence.map((one) => ({ ...one, isLingering: false }));
   }
 
-  positions(): ProgramPosition[] {
-    return this.positionsSince(this.#faultAt);
+  positions(): ProgramNodeUsage[] {
+    return this.nodeUsageSince(this.#faultAt);
   }
 }
 
 /** The sources of facts about the user's programs that a drill has besides the nodes. */
-export type DrilledPrograms =
-  | DrilledEndpoint
+export type DrillProgramSources =
+  | EndpointUnderDrill
   | {
       /** The traffic that passes the forwarders of the nodes, if there are any. */
       readonly traffic?: TrafficLog | undefined;
@@ -185,25 +201,29 @@ export type DrilledPrograms =
     };
 
 /** Judges programs by their traffic if it passes through us, and samples all others. */
-export function watchDrilledPrograms(
-  monitor: ServerAccess,
+export function createDrillProgramWatcher(
+  monitor: RedisServerAccess,
   topology: TopologySnapshot,
   plan: DrillPlan,
-  sources: DrilledPrograms = {},
-  { deadline, watchMs }: DrillTimes = {},
+  sources: DrillProgramSources = {},
+  { deadline, watchMs }: DrillTimeOptions = {},
 ): DrillProgramWatcher {
   const options = { deadline, watchMs, exited: sources.exited };
   const traffic = 'endpoint' in sources ? sources.endpoint.traffic : sources.traffic;
-  if (!traffic) return new DrillProgramWatcher(new SampledPrograms(monitor, topology, plan), plan, options);
+  if (!traffic)
+    return new DrillProgramWatcher(new SampledProgramsObserver(monitor, topology, plan), plan, options);
   const forwardedPrograms =
     'endpoint' in sources
-      ? new EndpointPrograms(sources, plan)
-      : new ForwardedPrograms(traffic, 'forwarder', plan, (location) =>
+      ? new EndpointProgramsObserver(sources, plan)
+      : new ForwardedProgramsObserver(traffic, 'forwarder', plan, (location) =>
           readKeyState(monitor, topology.id, location),
         );
-  const findDirectPrograms = async (): Promise<SampledPrograms | undefined> => {
-    const names = await directClientNames(monitor, topology, traffic);
-    return names.size > 0 ? new SampledPrograms(monitor, topology, plan, names) : undefined;
+  const findDirectPrograms = async (): Promise<SampledProgramsObserver | undefined> => {
+    const names = await findNamesOfClientsBypassingForwarders(monitor, topology, traffic);
+    return names.size > 0 ? new SampledProgramsObserver(monitor, topology, plan, names) : undefined;
   };
-  return new DrillProgramWatcher(forwardedPrograms, plan, { ...options, findOthers: findDirectPrograms });
+  return new DrillProgramWatcher(forwardedPrograms, plan, {
+    ...options,
+    findOtherObserver: findDirectPrograms,
+  });
 }

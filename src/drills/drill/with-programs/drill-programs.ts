@@ -1,20 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClientImpact } from '../../../core/model/observed/drill-report';
+import type { DrillClientImpact } from '../../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { cancelableDelay } from '../../../core/wait';
 import { DEFAULT_HOLD_DURATION_MS } from '../../faults/fault-options';
-import { stackTitleOf } from '../../programs/advice/catalog';
+import { clientStackTitleOf } from '../../programs/advice/catalog';
 import type { ProgramEvidence } from '../../programs/evidence';
-import type { ProgramPosition } from '../../programs/forwarded/program-positions';
-import { excuseHandedOverWork } from '../../programs/handovers';
+import type { ProgramNodeUsage } from '../../programs/forwarded/program-positions';
+import { excuseWorkTakenOverByPeers } from '../../programs/handovers';
 import { hasUnrecoveredWork, hasWorkDue, judgeProgram } from '../../programs/judge';
-import { mayBeSameProgram, programKey } from '../../programs/program-identity';
-import { compareImpactsWorstFirst, programName, wasObserved } from '../../programs/program-impact';
+import { mayBeSameProgram, programIdentityKey } from '../../programs/program-identity';
+import {
+  compareImpactsWorstFirst,
+  programDisplayName,
+  wasProgramActive,
+} from '../../programs/program-impact';
 import { BASELINE_DURATION_MS, MAX_OVERDUE_DURATION_MS } from '../../programs/work/arrival-times';
 import { CLIENT_LINGER_DURATION_MS } from '../../programs/work/dropped-writes';
-import { DRILL_CLEANUP_DURATION_MS, type DrillDeadline, latestFaultEnd, steadyWaitEnd } from '../deadline';
+import {
+  DRILL_CLEANUP_DURATION_MS,
+  type DrillDeadline,
+  latestFaultEndTime,
+  steadyWorkWaitEndTime,
+} from '../deadline';
 import { PRE_FAULT_DURATION_MS } from '../drill-phases';
 import type { DrillPlan } from '../plan-drill';
 
@@ -26,11 +35,11 @@ const IDLE_TIMEOUT_MS = 3000;
 const WATCHING_STATUS = text('Watching for slow jobs');
 
 /** The parts of a plan that the observers need. A planned failover has no fault. */
-export type WatchedFault = Pick<DrillPlan, 'victim' | 'holdMs'> &
+export type ObservedFaultPlan = Pick<DrillPlan, 'victim' | 'holdMs'> &
   Partial<Pick<DrillPlan, 'fault' | 'rescue'>>;
 
 /** One way to see what programs do during a drill. */
-export interface DrillObserver {
+export interface DrillProgramObserver {
   /** How long programs must seem to work before the observer can be sure, ms. */
   readonly stableMs: number;
   /** Whether it has seen a replica take over. */
@@ -42,52 +51,52 @@ export interface DrillObserver {
   needsLongerBaseline(): boolean;
   beforeFault(): Promise<void>;
   /** @param hadTimeToMove whether programs have had their time to move */
-  beforeUndoing(hadTimeToMove: boolean): void;
+  beforeUndoingFault(hadTimeToMove: boolean): void;
   /** Asks the servers for what the traffic does not show. */
   beforeJudging?(): Promise<void>;
   /**
    * @param countsShortPauses whether a short pause should count as a break, because there is time to wait for its end
    */
   evidence(countsShortPauses: boolean): ProgramEvidence[];
-  positions(): ProgramPosition[];
+  positions(): ProgramNodeUsage[];
   stop(): void;
 }
 
 /** How much time a drill has, and how much it has to take. */
-export interface DrillTimes {
+export interface DrillTimeOptions {
   /** When the drill will be canceled. Waits for programs are shortened to end before that. */
   readonly deadline?: DrillDeadline | undefined;
   /** How long programs are watched after a failover even if they seem to have moved, so that slow jobs run again. ms */
   readonly watchMs?: number | undefined;
 }
 
-interface WatchOptions extends DrillTimes {
+interface WatchOptions extends DrillTimeOptions {
   /** Aborted when the program has exited, so that there is nothing to wait for. */
   readonly exited?: AbortSignal | undefined;
   /** Looks for programs that the first observer cannot see, right before the fault. */
-  readonly findOthers?: () => Promise<DrillObserver | undefined>;
+  readonly findOtherObserver?: () => Promise<DrillProgramObserver | undefined>;
 }
 
 type ProgressReporter = Pick<OperationContext, 'signal'> & { report(line: Text): void };
 
 const programNamesOf = (programs: readonly ProgramEvidence[]): Text | undefined =>
   joinTexts(
-    programs.map(({ facts }) => programName(facts)),
+    programs.map(({ facts }) => programDisplayName(facts)),
     ', ',
   );
 
 /** Decides how long a drill waits for the user's programs, however they are observed, and has them judged. */
 export class DrillProgramWatcher {
-  readonly #observers: DrillObserver[];
-  readonly #plan: WatchedFault;
+  readonly #observers: DrillProgramObserver[];
+  readonly #plan: ObservedFaultPlan;
   readonly #options: WatchOptions;
   #hasHoldBegun = false;
   /** Whether programs have had their time to move. */
   #hadTimeToMove = false;
   /** The programs that had not moved when the fault had to be undone early. Their return proves nothing. */
-  #releasedEarly: readonly ProgramEvidence[] = [];
+  #programsNotMovedAtUndo: readonly ProgramEvidence[] = [];
 
-  constructor(observer: DrillObserver, plan: WatchedFault, options: WatchOptions = {}) {
+  constructor(observer: DrillProgramObserver, plan: ObservedFaultPlan, options: WatchOptions = {}) {
     this.#observers = [observer];
     this.#plan = plan;
     this.#options = options;
@@ -99,22 +108,25 @@ export class DrillProgramWatcher {
 
   /** Only work that is seen before the fault can be judged. @throws Cancelled */
   async waitUntilWorking(signal: AbortSignal): Promise<void> {
-    const { deadline, findOthers } = this.#options;
-    const otherObserver = await findOthers?.();
+    const { deadline, findOtherObserver } = this.#options;
+    const otherObserver = await findOtherObserver?.();
     if (otherObserver) {
       this.#observers.push(otherObserver);
       await otherObserver.start();
       await cancelableDelay(PRE_FAULT_DURATION_MS, signal);
     }
     const startedAt = Date.now();
-    const idleEnd = Math.min(startedAt + IDLE_TIMEOUT_MS, latestFaultEnd(deadline, this.#plan, startedAt));
-    const learningEnd = Math.max(
-      idleEnd,
-      Math.min(startedAt + BASELINE_DURATION_MS.mixed, steadyWaitEnd(deadline, startedAt)),
+    const idleEnd = Math.min(
+      startedAt + IDLE_TIMEOUT_MS,
+      latestFaultEndTime(deadline, this.#plan, startedAt),
     );
-    const needsMoreTime = (observer: DrillObserver): boolean =>
+    const baselineEnd = Math.max(
+      idleEnd,
+      Math.min(startedAt + BASELINE_DURATION_MS.mixed, steadyWorkWaitEndTime(deadline, startedAt)),
+    );
+    const needsMoreTime = (observer: DrillProgramObserver): boolean =>
       (Date.now() < idleEnd && observer.hasIdlePrograms()) ||
-      (Date.now() < learningEnd && observer.needsLongerBaseline());
+      (Date.now() < baselineEnd && observer.needsLongerBaseline());
     while (this.#observers.some(needsMoreTime)) await cancelableDelay(100, signal);
   }
 
@@ -128,53 +140,53 @@ export class DrillProgramWatcher {
    * @param heldMs how long ago a replica took over
    * @returns a status that says for which programs the fault has to go on; undefined if it can end
    */
-  describePending(faultAt: number, heldMs: number): Text | undefined {
+  describePendingPrograms(faultAt: number, heldMs: number): Text | undefined {
     const { deadline, exited, watchMs = 0 } = this.#options;
     const { holdMs } = this.#plan;
     this.#hasHoldBegun = true;
     if (exited?.aborted) return undefined;
-    const allEvidence = this.#evidence();
-    const moving =
+    const allEvidence = this.#collectEvidence();
+    const movingPrograms =
       heldMs >= holdMs ? [] : allEvidence.filter((one) => one.isMoving || hasUnrecoveredWork(one));
-    this.#hadTimeToMove = moving.length === 0;
-    if (Date.now() >= latestFaultEnd(deadline, this.#plan, faultAt)) {
-      this.#releasedEarly = moving;
+    this.#hadTimeToMove = movingPrograms.length === 0;
+    if (Date.now() >= latestFaultEndTime(deadline, this.#plan, faultAt)) {
+      this.#programsNotMovedAtUndo = movingPrograms;
       return undefined;
     }
     // If the master continued now, nobody could tell whether those that have just left still get its replies.
     const mayLinger = holdMs > 0 && heldMs < holdMs + CLIENT_LINGER_DURATION_MS;
     const names = programNamesOf(
-      allEvidence.filter((one) => moving.includes(one) || (mayLinger && one.isLingering)),
+      allEvidence.filter((one) => movingPrograms.includes(one) || (mayLinger && one.isLingering)),
     );
     if (names) return text('Waiting for your programs to move to the new master: {0}', names);
     return heldMs < watchMs ? WATCHING_STATUS : undefined;
   }
 
-  positions(): ProgramPosition[] {
+  positions(): ProgramNodeUsage[] {
     return this.#observers.flatMap((observer) => observer.positions());
   }
 
-  beforeUndoing(): void {
+  beforeUndoingFault(): void {
     // On a busy machine, the fault can run out of time after the takeover, before the test clients write calmly again.
     const isHoldMissed =
       this.#plan.rescue?.kind === 'failover' &&
       !this.#hasHoldBegun &&
       this.#observers.some((one) => one.hasFailedOver);
-    if (isHoldMissed) this.#releasedEarly = this.#evidence().filter(hasUnrecoveredWork);
-    for (const observer of this.#observers) observer.beforeUndoing(this.#hadTimeToMove);
+    if (isHoldMissed) this.#programsNotMovedAtUndo = this.#collectEvidence().filter(hasUnrecoveredWork);
+    for (const observer of this.#observers) observer.beforeUndoingFault(this.#hadTimeToMove);
   }
 
   /**
    * Waits for the programs that are not back yet, unless the deadline comes first or the drill is canceled.
    * @returns what happened to them, given what the test clients found: if these lost writes, programs may have too
    */
-  async waitUntilSettled(
+  async waitForProgramsAndJudge(
     faultAt: number,
     progress: ProgressReporter,
-  ): Promise<(felt: readonly Pick<ClientImpact, 'master' | 'lost'>[]) => ProgramImpact[]> {
-    const unsettled = await this.#waitForReturn(progress);
+  ): Promise<(testClientImpacts: readonly Pick<DrillClientImpact, 'master' | 'lost'>[]) => ProgramImpact[]> {
+    const programsCutShort = await this.#waitForReturn(progress);
     for (const observer of this.#observers) await observer.beforeJudging?.();
-    const allEvidence = this.#evidence();
+    const allEvidence = this.#collectEvidence();
     const until = Date.now();
     this.stop();
     return (clientImpacts) => {
@@ -182,13 +194,13 @@ export class DrillProgramWatcher {
       return allEvidence
         .map((program) => {
           const impact = withFrameworkTitle(
-            judgeProgram(program, { at: faultAt, until, lossy: mastersWithLoss }),
+            judgeProgram(program, { at: faultAt, until, mastersWithPossibleLoss: mastersWithLoss }),
           );
           // A program that had all its time to come back has failed, whatever a longer hold would have shown.
           const isCutShort =
-            isAmong(unsettled, program, allEvidence) ||
-            (isAmong(this.#releasedEarly, program, allEvidence) && impact.outcome !== 'gone');
-          return isCutShort && wasObserved(impact) ? { ...impact, cutShort: true } : impact;
+            isProgramAmong(programsCutShort, program, allEvidence) ||
+            (isProgramAmong(this.#programsNotMovedAtUndo, program, allEvidence) && impact.outcome !== 'gone');
+          return isCutShort && wasProgramActive(impact) ? { ...impact, cutShort: true } : impact;
         })
         .sort(compareImpactsWorstFirst);
     };
@@ -198,8 +210,10 @@ export class DrillProgramWatcher {
     for (const observer of this.#observers) observer.stop();
   }
 
-  #evidence(countsShortPauses = false): ProgramEvidence[] {
-    return excuseHandedOverWork(this.#observers.flatMap((observer) => observer.evidence(countsShortPauses)));
+  #collectEvidence(countsShortPauses = false): ProgramEvidence[] {
+    return excuseWorkTakenOverByPeers(
+      this.#observers.flatMap((observer) => observer.evidence(countsShortPauses)),
+    );
   }
 
   /** @returns the programs for which the wait ended too early */
@@ -215,7 +229,7 @@ export class DrillProgramWatcher {
     const lastMoment = (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_CLEANUP_DURATION_MS;
     const stableMs = Math.max(...this.#observers.map((observer) => observer.stableMs));
     for (let stableSince = startedAt; ; await sleep(100)) {
-      const allEvidence = this.#evidence(true);
+      const allEvidence = this.#collectEvidence(true);
       const now = Date.now();
       // A program may also stop after it has come back, for example when the old master returns.
       const laggingPrograms = allEvidence.filter(
@@ -240,21 +254,25 @@ export class DrillProgramWatcher {
 }
 
 function withFrameworkTitle(impact: ProgramImpact): ProgramImpact {
-  const title = impact.command ? stackTitleOf(impact) : undefined;
+  const title = impact.command ? clientStackTitleOf(impact) : undefined;
   return title ? { ...impact, builtWith: title } : impact;
 }
 
 /** Whether a program is one of those that were noted earlier. It may since have been seen on a node of another version. */
-function isAmong(
-  earlier: readonly ProgramEvidence[],
+function isProgramAmong(
+  earlierEvidence: readonly ProgramEvidence[],
   { facts }: ProgramEvidence,
   allEvidence: readonly ProgramEvidence[],
 ): boolean {
-  return earlier.some(({ facts: earlierFacts }) => {
-    const isStillListed = allEvidence.some((one) => programKey(one.facts) === programKey(earlierFacts));
+  return earlierEvidence.some(({ facts: earlierFacts }) => {
+    const isStillListed = allEvidence.some(
+      (one) => programIdentityKey(one.facts) === programIdentityKey(earlierFacts),
+    );
     return (
       earlierFacts.via === facts.via &&
-      (isStillListed ? programKey(facts) === programKey(earlierFacts) : mayBeSameProgram(facts, earlierFacts))
+      (isStillListed
+        ? programIdentityKey(facts) === programIdentityKey(earlierFacts)
+        : mayBeSameProgram(facts, earlierFacts))
     );
   });
 }

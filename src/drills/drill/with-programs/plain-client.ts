@@ -1,11 +1,11 @@
 import type { Application } from '../../../core/application';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { refusalCounts } from '../../../core/model/parse/client-list';
+import { parseRefusalCounts } from '../../../core/model/parse/client-list';
 import { parseInfo } from '../../../core/model/parse/info';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
-import { userAction } from '../../../core/model/user-actions';
+import { userActionTitle } from '../../../core/model/user-actions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 
 const POLL_INTERVAL_MS = 500;
@@ -15,14 +15,14 @@ const POLLS_UNTIL_CERTAIN = 4;
 
 const CLUSTER_CLIENT_ADVICE = text(
   'Use a cluster client, which follows MOVED to the master of each key. {0} has the code for your library.',
-  userAction('connectionCode'),
+  userActionTitle('connectionCode'),
 );
 
 /** Notices a starting program that talks to a cluster as if it were one server. */
 export class NonClusterClientDetector {
   readonly #detection = new AbortController();
   /** Aborted once it is certain that the program ignores redirections. */
-  readonly detected: AbortSignal = this.#detection.signal;
+  readonly detectedSignal: AbortSignal = this.#detection.signal;
   #timer: NodeJS.Timeout | undefined;
   #countAtStart = 0;
   #lastCount = 0;
@@ -42,7 +42,7 @@ export class NonClusterClientDetector {
   }
 
   /** The servers' counts do not tell whether a program follows, so they say nothing about one that works. */
-  noteWorking(): void {
+  onProgramWorking(): void {
     if (!this.traffic) this.stop();
   }
 
@@ -89,7 +89,7 @@ export class NonClusterClientDetector {
       .map(async ({ id, name }) => {
         try {
           const reply = await (await monitor.connectionTo(id)).run(['INFO', 'errorstats']);
-          return refusalCounts(parseInfo(String(reply))).get('MOVED') ?? 0;
+          return parseRefusalCounts(parseInfo(String(reply))).get('MOVED') ?? 0;
         } catch (error) {
           // The wait for the program then ends by its own limit.
           log.debug(`redirections of ${name}: ${errorMessage(error)}`);

@@ -20,11 +20,11 @@ function localUrlIn(line: string): URL | undefined {
 }
 
 /** Returns a reader for one output of a program, which reports the local URLs in it. A line may arrive in pieces. */
-export function printedUrlReader(onUrl: (url: URL) => void): (output: string) => void {
-  let unfinished = '';
+export function createPrintedUrlReader(onUrl: (url: URL) => void): (output: string) => void {
+  let unfinishedLine = '';
   return (output) => {
-    const lines = (unfinished + output).split(/[\r\n]/);
-    unfinished = (lines.pop() ?? '').slice(-MAX_LINE_LENGTH);
+    const lines = (unfinishedLine + output).split(/[\r\n]/);
+    unfinishedLine = (lines.pop() ?? '').slice(-MAX_LINE_LENGTH);
     for (const url of lines.flatMap((line) => localUrlIn(line) ?? [])) onUrl(url);
   };
 }

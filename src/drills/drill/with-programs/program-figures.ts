@@ -7,18 +7,18 @@ import {
   formatCountRange,
   MIN_NOTICEABLE_OUTAGE_MS,
   programVerdict,
-  wasObserved,
+  wasProgramActive,
 } from '../../programs/program-impact';
 import { summarizePrograms } from '../../programs/programs-outcome';
-import { headlineSentences, runProblems } from './program-run';
+import { describeProgramRunProblems, programHeadlineSentences } from './program-run';
 
 /** The programs about which a drill says something, the worst first. */
 export const judgedPrograms = ({ programs = [] }: Pick<DrillOutcome, 'programs'>): ProgramImpact[] =>
-  programs.filter(wasObserved).sort(compareImpactsWorstFirst);
+  programs.filter(wasProgramActive).sort(compareImpactsWorstFirst);
 
 export type DrillGrade = 'passed' | 'failed' | 'unknown';
 
-export const GRADE_LABELS: Readonly<Record<DrillGrade, Text>> = {
+export const DRILL_GRADE_LABELS: Readonly<Record<DrillGrade, Text>> = {
   passed: text('Passed'),
   failed: text('Failed'),
   unknown: text('Not proven'),
@@ -27,26 +27,27 @@ export const GRADE_LABELS: Readonly<Record<DrillGrade, Text>> = {
 /** Whether the user's programs got through a drill. They only pass if the topology has recovered too. */
 export function programsGrade(drill: DrillOutcome): DrillGrade {
   const verdicts = judgedPrograms(drill).map(programVerdict);
-  if (verdicts.includes('failed') || (drill.run && runProblems(drill.run).length > 0)) return 'failed';
+  if (verdicts.includes('failed') || (drill.run && describeProgramRunProblems(drill.run).length > 0))
+    return 'failed';
   const isUnproven =
     verdicts.length === 0 || verdicts.includes('unknown') || drill.trouble || drill.run?.canceled;
   return isUnproven ? 'unknown' : 'passed';
 }
 
 export const programsHeadline = (drill: Pick<DrillOutcome, 'programs' | 'run'>): Text =>
-  joinTexts(headlineSentences(drill.programs ?? [], drill.run), ' ') ?? summarizePrograms([]);
+  joinTexts(programHeadlineSentences(drill.programs ?? [], drill.run), ' ') ?? summarizePrograms([]);
 
 /** The longest interruption of any program, ms. */
 export const longestInterruptionMs = (drill: DrillOutcome): number =>
   Math.max(0, ...judgedPrograms(drill).map(({ silentMs }) => silentMs));
 
 /** If a program had not come back, its interruption is only known to be longer than what was seen. */
-export function describeInterruption(drill: DrillOutcome): Text {
+export function describeProgramInterruption(drill: DrillOutcome): Text {
   const programs = judgedPrograms(drill);
-  const longest = longestInterruptionMs(drill);
+  const longestMs = longestInterruptionMs(drill);
   if (programs.some(({ outcome }) => outcome === 'gone'))
-    return text('more than {0}', formatDuration(longest));
-  if (longest > 0) return text('{0}', formatDuration(longest));
+    return text('more than {0}', formatDuration(longestMs));
+  if (longestMs > 0) return text('{0}', formatDuration(longestMs));
   return text(
     'less than {0}',
     formatDuration(Math.max(...programs.map(({ pauseMs = MIN_NOTICEABLE_OUTAGE_MS }) => pauseMs))),
@@ -54,13 +55,13 @@ export function describeInterruption(drill: DrillOutcome): Text {
 }
 
 /** The writes that all programs lost together. */
-export function describeLostWrites(drill: DrillOutcome): Text {
+export function describeProgramLostWrites(drill: DrillOutcome): Text {
   const programs = judgedPrograms(drill);
-  const certain = programs.reduce((sum, { lostWrites = 0 }) => sum + lostWrites, 0);
-  const possible = programs.reduce((sum, { possiblyLostWrites = 0 }) => sum + possiblyLostWrites, 0);
+  const certainCount = programs.reduce((sum, { lostWrites = 0 }) => sum + lostWrites, 0);
+  const possibleCount = programs.reduce((sum, { possiblyLostWrites = 0 }) => sum + possiblyLostWrites, 0);
   if (programs.every(({ lostWrites }) => lostWrites !== undefined))
-    return text('{0}', formatCountRange(certain, possible));
-  return certain > 0 ? text('{0} or more', formatCount(certain)) : text('unknown');
+    return text('{0}', formatCountRange(certainCount, possibleCount));
+  return certainCount > 0 ? text('{0} or more', formatCount(certainCount)) : text('unknown');
 }
 
 export function describeFailedRequests({ run }: DrillOutcome): Text | undefined {

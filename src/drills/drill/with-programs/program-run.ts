@@ -1,5 +1,5 @@
 import { formatCount, formatDuration, formatExactDuration } from '../../../core/model/format';
-import type { ProgramRun, RequestReport } from '../../../core/model/observed/drill-report';
+import type { DrillProgramRun, HttpRequestReport } from '../../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { programVerdict } from '../../programs/program-impact';
@@ -9,11 +9,14 @@ import { summarizePrograms } from '../../programs/programs-outcome';
 export const REQUEST_LATENCY_TOLERANCE_MS = 1000;
 
 /** Notes on a program that this run started whether the run is still going, so that its advice does not guess. */
-export const markStillRunning = (program: ProgramImpact, { command, exitCode }: ProgramRun): ProgramImpact =>
+export const withProgramRunState = (
+  program: ProgramImpact,
+  { command, exitCode }: DrillProgramRun,
+): ProgramImpact =>
   exitCode === undefined ? { ...program, stillRunning: command } : { ...program, hasExited: true };
 
 /** The problems of a program besides its commands, in whole sentences. */
-export const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[] => [
+export const describeProgramRunProblems = ({ command, exitCode, requests }: DrillProgramRun): Text[] => [
   ...(exitCode === undefined ? [] : [text('{0} exited with code {1}.', command, exitCode)]),
   ...(requests?.summary.recovered === false
     ? [text('Requests to {0} were still failing or slow at the end of the drill.', requests.url)]
@@ -21,14 +24,17 @@ export const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[]
 ];
 
 /** Describes what happened to the user's programs, the bad news first. */
-export function headlineSentences(programs: readonly ProgramImpact[], run: ProgramRun | undefined): Text[] {
-  const problems = run ? runProblems(run) : [];
+export function programHeadlineSentences(
+  programs: readonly ProgramImpact[],
+  run: DrillProgramRun | undefined,
+): Text[] {
+  const problems = run ? describeProgramRunProblems(run) : [];
   return programs.some((one) => programVerdict(one) === 'failed')
     ? [summarizePrograms(programs), ...problems]
     : [...problems, summarizePrograms(programs)];
 }
 
-export function describeRequests({ url, summary }: RequestReport): Text {
+export function describeRequests({ url, summary }: HttpRequestReport): Text {
   const { sent, failed, slow, longestOutageMs, limited } = summary;
   const counts = text(
     'Of {0} requests to {1}, {2} failed and {3} took more than {4}.',

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatDuration, formatExactDuration } from '../../../core/model/format';
-import type { RequestReport, RequestSummary } from '../../../core/model/observed/drill-report';
+import type { HttpRequestReport, HttpRequestSummary } from '../../../core/model/observed/drill-report';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
 import { poll, waitWhile } from '../../../core/wait';
@@ -50,7 +50,7 @@ const isAnsweredInTime = ({ sentAt, endedAt, error }: FinishedRequest): boolean 
   error === undefined && endedAt - sentAt < REQUEST_LATENCY_TOLERANCE_MS;
 
 /** @param requests in the order in which they were sent */
-export function summarizeRequests(requests: readonly FinishedRequest[]): RequestSummary {
+export function summarizeRequests(requests: readonly FinishedRequest[]): HttpRequestSummary {
   let longestOutageMs = 0;
   let failingSince: number | undefined;
   for (const request of requests) {
@@ -58,27 +58,27 @@ export function summarizeRequests(requests: readonly FinishedRequest[]): Request
     if (since !== undefined) longestOutageMs = Math.max(longestOutageMs, request.endedAt - since);
     failingSince = request.error === undefined ? undefined : since;
   }
-  const failed = requests.filter(({ error }) => error !== undefined);
+  const failedRequests = requests.filter(({ error }) => error !== undefined);
   const limitedCount = requests.filter(({ isLimited }) => isLimited).length;
   return {
     sent: requests.length,
-    failed: failed.length,
-    slow: requests.filter((one) => !isAnsweredInTime(one)).length - failed.length,
+    failed: failedRequests.length,
+    slow: requests.filter((one) => !isAnsweredInTime(one)).length - failedRequests.length,
     longestOutageMs,
     recovered:
       requests.length >= GOOD_REQUESTS_TO_RECOVER &&
       requests.slice(-GOOD_REQUESTS_TO_RECOVER).every(isAnsweredInTime),
-    lastError: failed.at(-1)?.error,
+    lastError: failedRequests.at(-1)?.error,
     ...(limitedCount > 0 && { limited: limitedCount }),
   };
 }
 
 /** Whether requests began to fail or wait during a fault, and none was answered from then until it was undone. */
-export function failedUntil(requests: readonly FinishedRequest[], undoneAt: number): boolean {
-  const firstBad = requests.find((one) => !isAnsweredInTime(one) && one.sentAt < undoneAt);
+export function requestsFailedUntil(requests: readonly FinishedRequest[], undoneAt: number): boolean {
+  const firstFailedOrSlow = requests.find((one) => !isAnsweredInTime(one) && one.sentAt < undoneAt);
   const isAnswered = ({ sentAt, endedAt, error }: FinishedRequest): boolean =>
-    error === undefined && sentAt >= (firstBad?.sentAt ?? 0) && endedAt < undoneAt;
-  return firstBad !== undefined && !requests.some(isAnswered);
+    error === undefined && sentAt >= (firstFailedOrSlow?.sentAt ?? 0) && endedAt < undoneAt;
+  return firstFailedOrSlow !== undefined && !requests.some(isAnswered);
 }
 
 /** The length of the end of a drill, in which missing work was waited for. */
@@ -86,8 +86,8 @@ const FINAL_PHASE_DURATION_MS = 5000;
 
 /** A limit that lets most requests through, or that has been lifted, explains no missing work. */
 export function endsRateLimited(requests: readonly FinishedRequest[]): boolean {
-  const from = (requests.at(-1)?.sentAt ?? 0) - FINAL_PHASE_DURATION_MS;
-  const finalRequests = requests.filter(({ sentAt }) => sentAt >= from);
+  const finalPhaseStart = (requests.at(-1)?.sentAt ?? 0) - FINAL_PHASE_DURATION_MS;
+  const finalRequests = requests.filter(({ sentAt }) => sentAt >= finalPhaseStart);
   return 2 * finalRequests.filter(({ isLimited }) => isLimited).length > finalRequests.length;
 }
 
@@ -139,9 +139,13 @@ export class RequestLoad {
    * requests are then proof enough. If they are not, the server gets the time that was saved, unless this is aborted
    * @param hungUntil when the fault was undone, if a program had not moved by then, ms since 1970
    */
-  async finish(since: number, earlyRecoverySignal?: AbortSignal, hungUntil?: number): Promise<RequestReport> {
-    const latest = this.#requests.slice(-GOOD_REQUESTS_TO_RECOVER);
-    if (!earlyRecoverySignal || !(await Promise.all(latest)).every(isAnsweredInTime)) {
+  async finish(
+    since: number,
+    earlyRecoverySignal?: AbortSignal,
+    hungUntil?: number,
+  ): Promise<HttpRequestReport> {
+    const latestRequests = this.#requests.slice(-GOOD_REQUESTS_TO_RECOVER);
+    if (!earlyRecoverySignal || !(await Promise.all(latestRequests)).every(isAnsweredInTime)) {
       await waitWhile(() => earlyRecoverySignal?.aborted === false, {
         timeoutMs: EARLY_DEMOTION_GRACE_MS,
         everyMs: POLL_INTERVAL_MS,
@@ -150,7 +154,7 @@ export class RequestLoad {
     }
     clearInterval(this.#timer);
     const requests = (await Promise.all(this.#requests)).filter(({ endedAt }) => endedAt >= since);
-    const isHung = hungUntil !== undefined && failedUntil(requests, hungUntil);
+    const isHung = hungUntil !== undefined && requestsFailedUntil(requests, hungUntil);
     return {
       url: this.#label,
       summary: { ...summarizeRequests(requests), ...(isHung && { hung: true }) },
@@ -164,7 +168,7 @@ export class RequestLoad {
   }
 
   /** Never rejects. A redirection counts as an answer, and is not followed to another host. */
-  async #send(canceled: AbortSignal): Promise<FinishedRequest> {
+  async #send(cancelSignal: AbortSignal): Promise<FinishedRequest> {
     const sentAt = Date.now();
     const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
     const { headers = [], accepted = [] } = this.#options;
@@ -174,7 +178,7 @@ export class RequestLoad {
       const response = await fetch(this.#url, {
         redirect: 'manual',
         headers: headers.map(([name, value]) => [name, value]),
-        signal: AbortSignal.any([canceled, timeout]),
+        signal: AbortSignal.any([cancelSignal, timeout]),
       });
       await response.body?.pipeTo(new WritableStream());
       const isRefused = response.status >= 400 && !accepted.includes(response.status);

@@ -8,13 +8,13 @@ import {
   STACK_EXCHANGE,
 } from '../../../topologies/connection-code/libraries/client-libraries';
 import type {
-  CatalogEntry,
+  ClientCatalogEntry,
   ClientLibrary,
 } from '../../../topologies/connection-code/libraries/client-library';
 import { GO_REDIS } from '../../../topologies/connection-code/libraries/go-library';
 import { JEDIS, LETTUCE, REDISSON } from '../../../topologies/connection-code/libraries/java-libraries';
 import { bullQueueOf } from '../bullmq';
-import type { Framework } from './framework';
+import type { ClientFramework } from './framework';
 import {
   BULLMQ,
   CELERY,
@@ -30,7 +30,7 @@ import { SPRING_BOOT } from './spring-boot-advice';
 
 // Reports, docs/client-libraries.md and the tests in test/engine/drills/programs/catalog all come from these two lists.
 
-export const FRAMEWORKS: readonly Framework[] = [
+export const CLIENT_FRAMEWORKS: readonly ClientFramework[] = [
   BULLMQ,
   CELERY,
   DJANGO,
@@ -61,15 +61,15 @@ export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
  * The library and framework of a program. Old servers and many libraries do not report them, and the advice is then
  * general.
  */
-export interface RecognizedStack {
+export interface RecognizedClientStack {
   readonly library: ClientLibrary | undefined;
-  readonly framework: Framework | undefined;
+  readonly framework: ClientFramework | undefined;
   /** Frameworks that the program may use instead, because their traffic looks the same. */
-  readonly lookalikes: readonly Framework[];
+  readonly lookalikeFrameworks: readonly ClientFramework[];
 }
 
-function matchesEntry(
-  { libNamePattern, extraPatterns }: Pick<CatalogEntry, 'libNamePattern' | 'extraPatterns'>,
+function matchesCatalogEntry(
+  { libNamePattern, extraPatterns }: Pick<ClientCatalogEntry, 'libNamePattern' | 'extraPatterns'>,
   program: ProgramImpact,
   work: readonly string[],
 ): boolean {
@@ -82,37 +82,39 @@ function matchesEntry(
   );
 }
 
-export function recognizeStack(program: ProgramImpact): RecognizedStack {
+export function recognizeClientStack(program: ProgramImpact): RecognizedClientStack {
   const { name, work = [], clients = [], missingWork = [], lostCommands = [], waited = [] } = program;
   const lostWork = lostCommands.map(({ command }) => command);
   const allWork = [...work, ...clients.flatMap((client) => client.work), ...missingWork, ...lostWork];
   const stuckWork = waited.flatMap((one) => (one.on === 'oldMaster' && one.work) || []);
   // The process may have another client of the same library, of which the framework knows nothing.
   const relevantWork = stuckWork.length > 0 ? stuckWork : allWork;
-  const mayMatch = ({ ambiguousMatch }: Framework): boolean =>
-    ambiguousMatch !== undefined && matchesEntry(ambiguousMatch, program, relevantWork);
-  const isProven = ({ uniqueCommand }: Framework): boolean =>
+  const matchesAmbiguously = ({ ambiguousMatch }: ClientFramework): boolean =>
+    ambiguousMatch !== undefined && matchesCatalogEntry(ambiguousMatch, program, relevantWork);
+  const isConfirmedByUniqueCommand = ({ uniqueCommand }: ClientFramework): boolean =>
     !uniqueCommand ||
     relevantWork.length === 0 ||
     [...allWork, ...stuckWork].some((one) => uniqueCommand.test(one));
-  const [framework, ...otherMatches] = FRAMEWORKS.filter(
+  const [framework, ...otherMatches] = CLIENT_FRAMEWORKS.filter(
     (one) =>
-      (matchesEntry(one, program, relevantWork) && isProven(one)) ||
-      (one.title === program.builtWith && mayMatch(one)),
+      (matchesCatalogEntry(one, program, relevantWork) && isConfirmedByUniqueCommand(one)) ||
+      (one.title === program.builtWith && matchesAmbiguously(one)),
   );
   const library =
-    CLIENT_LIBRARIES.find((one) => matchesEntry(one, program, allWork)) ??
+    CLIENT_LIBRARIES.find((one) => matchesCatalogEntry(one, program, allWork)) ??
     framework?.client ??
     (program.library === '' && bullQueueOf(name) ? IOREDIS : undefined);
   const lookalikes = framework
     ? otherMatches.filter(({ extraPatterns }) => extraPatterns === framework.extraPatterns)
-    : FRAMEWORKS.filter((one) => mayMatch(one) || matchesEntry(one, program, relevantWork));
-  return { library, framework, lookalikes };
+    : CLIENT_FRAMEWORKS.filter(
+        (one) => matchesAmbiguously(one) || matchesCatalogEntry(one, program, relevantWork),
+      );
+  return { library, framework, lookalikeFrameworks: lookalikes };
 }
 
 /** The title of the framework or else the library of a program, if it has only one. */
-export function stackTitleOf(program: ProgramImpact): string | undefined {
-  const { framework, library } = recognizeStack(program);
+export function clientStackTitleOf(program: ProgramImpact): string | undefined {
+  const { framework, library } = recognizeClientStack(program);
   if (framework) return framework.title;
   return library?.extraPatterns || (program.clients?.length ?? 0) > 1 ? undefined : library?.title;
 }

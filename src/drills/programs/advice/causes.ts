@@ -1,56 +1,62 @@
 import { formatCount } from '../../../core/model/format';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
-import { fitsPattern } from '../../../core/model/slots/key-names';
-import type { Shape } from '../../../core/model/spec';
+import { fitsKeyPattern } from '../../../core/model/slots/key-names';
+import type { TopologyShape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import type { AdviceStep, ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
+import type {
+  ClientAdviceStep,
+  ClientLibrary,
+} from '../../../topologies/connection-code/libraries/client-library';
 import { formatCountRange, formatWorkList } from '../program-impact';
-import type { AdvisedClient } from './failed-clients';
+import type { ClientAdviceContext } from './failed-clients';
 import {
-  explanationFixes,
-  nonClientWaitFixes,
-  oldMasterFixes,
+  clientTracksMaster,
+  explainWaitsOutsideClient,
+  silentOldMasterFixes,
   TRACKS_MASTER_BUT_STUCK_REASON,
-  tracksMaster,
+  toExplanationOnlyFixes,
 } from './waiting-advice';
 
 /** Why a program failed, with the code of its client library that cures it. */
-export function findClientFixes(client: AdvisedClient): AdviceStep[] {
+export function findClientFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   const { program, library } = client;
   const { ending, refusals, node } = program;
-  const code =
+  const errorCode =
     ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
   const generalFixes = [
     ...lostCommandFixes(program),
     ...stuckLockFixes(program),
-    ...nonClientWaitFixes(program),
+    ...explainWaitsOutsideClient(program),
     ...idleProgramFixes(program),
   ];
   if (ending === 'disconnected') return [...generalFixes, disconnectionFix(client)];
-  if (code === 'READONLY' || code === 'MOVED')
+  if (errorCode === 'READONLY' || errorCode === 'MOVED')
     return [...generalFixes, ...crashFixes(client), ...wrongNodeFixes(client)];
-  const masterFixes = oldMasterFixes(client);
+  const silentMasterAdvice = silentOldMasterFixes(client);
   // The advice of `connectionStateFixes` is a guess. If there is code for a certain cause, the guess is shown only as a
   // detail.
-  const isDetail = masterFixes.some(({ line }) => line);
+  const isDetail = silentMasterAdvice.some(({ line }) => line);
   return [
     ...generalFixes,
-    ...masterFixes,
+    ...silentMasterAdvice,
     ...(ending === 'stopped'
       ? program.stuckLocks
-        ? workBehindLockFixes(program)
+        ? otherStoppedWorkFixes(program)
         : [stoppedWorkFix(program)]
       : []),
-    ...(code ? [refusalFix(code, node ?? '?', library)] : []),
-    ...(program.stuckLocks ? [] : connectionStateFixes(program, code)).map((fix) => ({ ...fix, isDetail })),
+    ...(errorCode ? [refusalFix(errorCode, node ?? '?', library)] : []),
+    ...(program.stuckLocks ? [] : connectionStateFixes(program, errorCode)).map((fix) => ({
+      ...fix,
+      isDetail,
+    })),
   ];
 }
 
-function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): AdviceStep[] {
+function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): ClientAdviceStep[] {
   const blockedKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
   const heldKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
-  return explanationFixes(
+  return toExplanationOnlyFixes(
     blockedKeys &&
       text(
         'the lock {0} was left behind: the fault lost an unlock, or the reply that granted the lock. Retry a failed unlock, and give the lock a short expiry that its holder renews while it works.',
@@ -65,11 +71,11 @@ function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): AdviceStep[] {
 }
 
 /** The traffic does not show which work a lock guards. */
-function workBehindLockFixes({ missingWork = [], stuckLocks = [] }: ProgramImpact): AdviceStep[] {
+function otherStoppedWorkFixes({ missingWork = [], stuckLocks = [] }: ProgramImpact): ClientAdviceStep[] {
   const otherWork = missingWork.filter(
-    (work) => !stuckLocks.some(({ key }) => fitsPattern(key, work.split(' ')[1] ?? '')),
+    (work) => !stuckLocks.some(({ key }) => fitsKeyPattern(key, work.split(' ')[1] ?? '')),
   );
-  return explanationFixes(
+  return toExplanationOnlyFixes(
     otherWork.length > 0 &&
       text(
         'it also no longer sends {0}. If that work does not need the lock, check whether its task still runs.',
@@ -79,8 +85,8 @@ function workBehindLockFixes({ missingWork = [], stuckLocks = [] }: ProgramImpac
 }
 
 /** Other programs that happen to be idle were not meant to be judged. */
-const idleProgramFixes = ({ outcome, stillRunning }: ProgramImpact): AdviceStep[] =>
-  explanationFixes(
+const idleProgramFixes = ({ outcome, stillRunning }: ProgramImpact): ClientAdviceStep[] =>
+  toExplanationOnlyFixes(
     outcome === 'idle' &&
       stillRunning &&
       text(
@@ -88,23 +94,23 @@ const idleProgramFixes = ({ outcome, stillRunning }: ProgramImpact): AdviceStep[
       ),
   );
 
-function wrongNodeFixes(client: AdvisedClient): AdviceStep[] {
+function wrongNodeFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   const { program, library, shape } = client;
   if (program.via === 'endpoint') return [readOnlyFix(library)];
   // Say a healthy node holds a search that needs all shards. CLUSTER SLOTS waits behind it on the same connection,
   // so the client cannot learn of the new master.
   if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
-  if (tracksMaster(program, shape)) return [{ why: TRACKS_MASTER_BUT_STUCK_REASON }];
+  if (clientTracksMaster(program, shape)) return [{ why: TRACKS_MASTER_BUT_STUCK_REASON }];
   // This library keeps its connection after a timeout.
   // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
-  const needsMore = library?.keepsConnectionOnTimeout && shape !== 'replication';
+  const needsTimeoutFix = library?.keepsConnectionOnTimeout && shape !== 'replication';
   const addressFix = fixedAddressFix(library, shape);
-  const timeoutFixes = needsMore ? oldMasterFixes(client) : [];
+  const timeoutFixes = needsTimeoutFix ? silentOldMasterFixes(client) : [];
   return [addressFix, ...timeoutFixes.map((fix) => ({ ...fix, failure: fix.failure && addressFix.failure }))];
 }
 
-function refusalFix(code: string, node: string, library: ClientLibrary | undefined): AdviceStep {
-  if (code !== 'NOSCRIPT') return { why: explainRefusal(code, node) };
+function refusalFix(errorCode: string, node: string, library: ClientLibrary | undefined): ClientAdviceStep {
+  if (errorCode !== 'NOSCRIPT') return { why: explainRefusal(errorCode, node) };
   return {
     why: text('the new master does not have the program’s script.'),
     how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
@@ -113,33 +119,33 @@ function refusalFix(code: string, node: string, library: ClientLibrary | undefin
   };
 }
 
-function explainRefusal(code: string, node: string): Text {
-  if (code === 'NOPERM')
+function explainRefusal(errorCode: string, node: string): Text {
+  if (errorCode === 'NOPERM')
     return text(
       'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
       node,
     );
-  if (code === 'NOAUTH' || code === 'WRONGPASS')
+  if (errorCode === 'NOAUTH' || errorCode === 'WRONGPASS')
     return text(
       'it is not logged in on {0} ({1}). Put the login into the client’s options, so that every new connection sends it, and define users identically on every node.',
       node,
-      code,
+      errorCode,
     );
-  if (code === 'NOGROUP')
+  if (errorCode === 'NOGROUP')
     return text(
       'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
       node,
     );
-  return SERVER_STATE_ERRORS.has(code)
+  return SERVER_STATE_ERRORS.has(errorCode)
     ? text(
         '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
         node,
-        code,
+        errorCode,
       )
     : text(
         '{0} answers with {1} errors, which the program did not get before. Log the full error, and check whether the program relies on something that it sets up only at its start, such as a key or the state of a connection.',
         node,
-        code,
+        errorCode,
       );
 }
 
@@ -159,13 +165,13 @@ const CACHEABLE_READ_PATTERN = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
 /** Work can also be missing because a new connection lacks what the program had set on the old one. */
 function connectionStateFixes(
   { missingWork = [], changedWork = [], ending, cutShort, suspectedError }: ProgramImpact,
-  code: string | undefined,
-): AdviceStep[] {
+  errorCode: string | undefined,
+): ClientAdviceStep[] {
   if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
   const workInOtherDatabases = missingWork.filter((work) => / \(database \d+\)$/.test(work));
-  return explanationFixes(
+  return toExplanationOnlyFixes(
     workInOtherDatabases.length > 0 &&
-      (code === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(code)) &&
+      (errorCode === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(errorCode)) &&
       text(
         '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
         formatWorkList(workInOtherDatabases),
@@ -187,10 +193,13 @@ function connectionStateFixes(
 }
 
 /** A refusal may just have been the last reply before a closed connection ended the program. */
-const crashFixes = (client: AdvisedClient): AdviceStep[] =>
+const crashFixes = (client: ClientAdviceContext): ClientAdviceStep[] =>
   client.program.hasExited && client.library?.reconnect ? [disconnectionFix(client)] : [];
 
-function disconnectionFix({ program: { via, stillRunning }, library }: AdvisedClient): AdviceStep {
+function disconnectionFix({
+  program: { via, stillRunning },
+  library,
+}: ClientAdviceContext): ClientAdviceStep {
   if (via === 'endpoint')
     return {
       why: stillRunning
@@ -219,8 +228,8 @@ function disconnectionFix({ program: { via, stillRunning }, library }: AdvisedCl
 }
 
 /** Lists the commands that a program lost, so that heartbeats can be told from jobs. */
-function lostCommandFixes({ lostCommands = [] }: ProgramImpact): AdviceStep[] {
-  const lost = joinTexts(
+function lostCommandFixes({ lostCommands = [] }: ProgramImpact): ClientAdviceStep[] {
+  const certainlyLost = joinTexts(
     lostCommands
       .filter(({ certain }) => certain > 0)
       .map(({ command, certain, possible }) =>
@@ -234,13 +243,13 @@ function lostCommandFixes({ lostCommands = [] }: ProgramImpact): AdviceStep[] {
       .map(({ command, possible }) => text('up to {0} × {1}', formatCount(possible), command)),
     ', ',
   );
-  return explanationFixes(
-    lost && text('the old master acknowledged and then dropped {0}.', lost),
+  return toExplanationOnlyFixes(
+    certainlyLost && text('the old master acknowledged and then dropped {0}.', certainlyLost),
     possiblyLost && text('the old master may have acknowledged and then dropped {0}.', possiblyLost),
   ).map((fix) => ({ ...fix, isDetail: true }));
 }
 
-function readOnlyFix(library: ClientLibrary | undefined): AdviceStep {
+function readOnlyFix(library: ClientLibrary | undefined): ClientAdviceStep {
   const line = library?.endpoint?.readOnly ?? library?.endpoint?.onReadOnly;
   return {
     why: text('it keeps its connection to the old master, which is a replica now.'),
@@ -250,7 +259,7 @@ function readOnlyFix(library: ClientLibrary | undefined): AdviceStep {
   };
 }
 
-function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): AdviceStep {
+function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): ClientAdviceStep {
   // Other work may have met READONLY later, and got over it.
   const isConsumer = missingWork.some((work) =>
     KNOWN_BLOCKING_COMMANDS.has(work.replace(/ .*/, '').toLowerCase()),
@@ -286,14 +295,14 @@ function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): AdviceSt
   };
 }
 
-function fixedAddressFix(library: ClientLibrary | undefined, shape: Shape): AdviceStep {
+function fixedAddressFix(library: ClientLibrary | undefined, shape: TopologyShape): ClientAdviceStep {
   if (shape === 'replication')
     return {
       why: text(
         'it uses a fixed address. Without sentinels, nothing tells programs which node is master now.',
       ),
     };
-  const line = library?.followMaster[shape];
+  const line = library?.followMasterCode[shape];
   return shape === 'sentinel'
     ? {
         why: text('it uses the fixed address of the old master.'),

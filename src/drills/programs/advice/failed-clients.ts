@@ -1,12 +1,12 @@
-import type { ClientWork, ProgramImpact } from '../../../core/model/observed/program-impact';
-import type { Shape } from '../../../core/model/spec';
+import type { ClientLibraryWork, ProgramImpact } from '../../../core/model/observed/program-impact';
+import type { TopologyShape } from '../../../core/model/spec';
 import type { ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
 
 /** The subject of advice: a program with the work of one of its clients, on a topology of some shape. */
-export interface AdvisedClient {
+export interface ClientAdviceContext {
   readonly program: ProgramImpact;
   readonly library: ClientLibrary | undefined;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
 }
 
 /**
@@ -24,7 +24,7 @@ export function splitByFailedClient(program: ProgramImpact): ProgramImpact[] {
   return failed.length > 0 ? failed : [program];
 }
 
-function narrowToClient(client: ClientWork, program: ProgramImpact): ProgramImpact {
+function narrowToClient(client: ClientLibraryWork, program: ProgramImpact): ProgramImpact {
   const { library, work, closesAfterMs } = client;
   const lostCommands = program.lostCommands?.filter(({ command }) =>
     work.some((one) => one === command || one.startsWith(`${command} (database`)),
@@ -45,7 +45,7 @@ function narrowToClient(client: ClientWork, program: ProgramImpact): ProgramImpa
 }
 
 /** The longest time for which one of a program's blocking commands asked to wait; 0 if none has a limit. */
-export function longestWaitSeconds({ clients = [], waited = [] }: ProgramImpact): number {
+export function longestBlockingSeconds({ clients = [], waited = [] }: ProgramImpact): number {
   const waits = [
     ...clients.map(({ longestWaitMs }) => longestWaitMs),
     ...waited.map(({ blockMs }) => blockMs),
@@ -54,7 +54,7 @@ export function longestWaitSeconds({ clients = [], waited = [] }: ProgramImpact)
 }
 
 /** A program's blocking commands that wait without a limit. No timeout can outlast them. */
-export const endlessWaits = ({ clients = [], waited = [] }: ProgramImpact): string[] => [
+export const commandsBlockingForever = ({ clients = [], waited = [] }: ProgramImpact): string[] => [
   ...new Set([
     ...waited.flatMap(({ work, blockMs }) => (blockMs === 0 && work) || []),
     ...clients.flatMap(({ endlessWork = [] }) => endlessWork),

@@ -1,17 +1,17 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
-import type { Shape } from '../../../core/model/spec';
+import type { TopologyShape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import type {
-  AdviceStep,
-  CatalogEntry,
+  ClientAdviceStep,
+  ClientCatalogEntry,
   ClientLibrary,
 } from '../../../topologies/connection-code/libraries/client-library';
 import {
-  type FailureKind,
+  type ClientFailureKind,
   isSilentMasterFailure,
 } from '../../../topologies/connection-code/libraries/failure-kinds';
-import { type AdvisedClient, longestWaitSeconds } from './failed-clients';
-import { OLD_MASTER_SILENT_REASON, silentMasterFailureOf } from './waiting-advice';
+import { type ClientAdviceContext, longestBlockingSeconds } from './failed-clients';
+import { OLD_MASTER_SILENT_REASON, silentMasterFailureKindOf } from './waiting-advice';
 
 /** One setting of a framework, and where it goes. */
 export interface FrameworkSetting {
@@ -22,14 +22,14 @@ export interface FrameworkSetting {
    * Whether to advise the setting. False if the traffic shows that it is in effect, or that the program has no use for
    * it.
    */
-  readonly isNeeded?: (program: ProgramImpact, shape: Shape) => boolean;
+  readonly isNeeded?: (program: ProgramImpact, shape: TopologyShape) => boolean;
 }
 
 /**
  * A framework such as Celery or BullMQ. Its users configure it, and it sets the options and wait times of its client
  * itself.
  */
-export interface Framework extends CatalogEntry {
+export interface ClientFramework extends ClientCatalogEntry {
   /** The client library that the framework uses, if that library does not report its name. */
   readonly client?: ClientLibrary;
   /**
@@ -38,34 +38,36 @@ export interface Framework extends CatalogEntry {
    */
   readonly clientInstruction?: Text;
   /** Traffic that may come from the framework or from its plain client. Such a program gets the advice for both. */
-  readonly ambiguousMatch?: Pick<CatalogEntry, 'libNamePattern' | 'extraPatterns'>;
+  readonly ambiguousMatch?: Pick<ClientCatalogEntry, 'libNamePattern' | 'extraPatterns'>;
   /**
    * A command that only this framework sends, if another library has the same signs. A program that does not send it
    * only gets this framework as a lookalike.
    */
   readonly uniqueCommand?: RegExp;
   /** Whether its cures for a silent master also serve its subscriptions. */
-  readonly curesSubscriptions?: boolean;
-  readonly cures: Readonly<Partial<Record<FailureKind, FrameworkSetting | readonly FrameworkSetting[]>>>;
+  readonly silentMasterFixCoversSubscriptions?: boolean;
+  readonly settingsByFailure: Readonly<
+    Partial<Record<ClientFailureKind, FrameworkSetting | readonly FrameworkSetting[]>>
+  >;
 }
 
 /** The framework's own settings for the failures that these fixes of its client address. */
 export function frameworkFixes(
-  framework: Framework,
-  clientFixes: readonly AdviceStep[],
-  { program, shape }: AdvisedClient,
-): { readonly settings: AdviceStep[]; readonly uncured: AdviceStep[] } {
-  const settingsFor = (failure: FailureKind | undefined): readonly FrameworkSetting[] => {
-    const steps = [(failure && framework.cures[failure]) ?? []].flat();
-    return steps.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
+  framework: ClientFramework,
+  clientFixes: readonly ClientAdviceStep[],
+  { program, shape }: ClientAdviceContext,
+): { readonly settings: ClientAdviceStep[]; readonly remainingClientFixes: ClientAdviceStep[] } {
+  const settingsFor = (failure: ClientFailureKind | undefined): readonly FrameworkSetting[] => {
+    const candidateSettings = [(failure && framework.settingsByFailure[failure]) ?? []].flat();
+    return candidateSettings.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
   /** The failure under which the framework lists the cure for a fix of its client. */
-  const frameworkFailureOf = ({ failure }: AdviceStep): FailureKind | undefined => {
-    const isPartOfSilence =
-      failure === 'blocking' || (failure === 'subscription' && framework.curesSubscriptions);
-    return isPartOfSilence ? silentMasterFailureOf(program, shape) : failure;
+  const frameworkFailureOf = ({ failure }: ClientAdviceStep): ClientFailureKind | undefined => {
+    const isCoveredBySilentMasterFix =
+      failure === 'blocking' || (failure === 'subscription' && framework.silentMasterFixCoversSubscriptions);
+    return isCoveredBySilentMasterFix ? silentMasterFailureKindOf(program, shape) : failure;
   };
-  const waitSeconds = longestWaitSeconds(program);
+  const waitSeconds = longestBlockingSeconds(program);
   const settings = [...new Set(clientFixes.map(frameworkFailureOf))].flatMap((failure) => {
     const why = isSilentMasterFailure(failure)
       ? OLD_MASTER_SILENT_REASON
@@ -79,16 +81,19 @@ export function frameworkFixes(
   });
   return {
     settings,
-    uncured: clientFixes.filter((fix) => settingsFor(frameworkFailureOf(fix)).length === 0),
+    remainingClientFixes: clientFixes.filter((fix) => settingsFor(frameworkFailureOf(fix)).length === 0),
   };
 }
 
 /** Code for a client is of no use to a program that does not create it. */
-export function withoutClientCode({ title }: Framework, fixes: readonly AdviceStep[]): AdviceStep[] {
+export function withoutClientCode(
+  { title }: ClientFramework,
+  fixes: readonly ClientAdviceStep[],
+): ClientAdviceStep[] {
   const instruction = text('No setting of {0} is known to cure this.', title);
-  const isFirstForFailure = (fix: AdviceStep): boolean =>
+  const isFirstForFailure = (fix: ClientAdviceStep): boolean =>
     fixes.find(({ failure }) => failure === fix.failure) === fix;
-  return fixes.flatMap((fix): AdviceStep[] => {
+  return fixes.flatMap((fix): ClientAdviceStep[] => {
     if (!fix.failure || !fix.line) return [fix];
     return isFirstForFailure(fix) ? [{ why: fix.why, how: instruction }] : [];
   });

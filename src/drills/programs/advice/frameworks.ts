@@ -4,7 +4,7 @@ import {
   NODE_REDIS,
   REDIS_PY,
 } from '../../../topologies/connection-code/libraries/client-libraries';
-import type { Framework } from './framework';
+import type { ClientFramework } from './framework';
 
 /** A worker waits for a job this long at most, unless its drainDelay is longer. */
 const BULLMQ_WAIT_SECONDS = 10;
@@ -15,16 +15,16 @@ const BULLMQ_RECONNECT_SETTING = {
   line: () => 'reconnectOnError: (error) => /^(READONLY|UNBLOCKED)/.test(error.message) && 2',
 };
 
-export const BULLMQ: Framework = {
+export const BULLMQ: ClientFramework = {
   title: 'BullMQ',
   libNamePattern: /^(?:$|ioredis)/i,
   extraPatterns: { name: /^bull:/, command: /^\S+ \{?bull\b/ },
   // Bull has the same prefix and client names, but other options.
   uniqueCommand: /^BZPOPMIN\b|:(?:marker|meta|events)(?: |$)/,
-  tested: { version: '6.9', cures: ['silentEndpoint', 'readOnly', 'stopped'] },
+  tested: { version: '6.9', fixedFailures: ['silentEndpoint', 'readOnly', 'stopped'] },
   client: IOREDIS,
   clientInstruction: text('Give BullMQ an ioredis client as “connection”, with maxRetriesPerRequest: null.'),
-  cures: {
+  settingsByFailure: {
     silentEndpoint: {
       how: text(
         'Add this to the “connection” of each worker and queue. With a shorter timeout, a worker fails whenever it waits for a job. Drill it with {0}.',
@@ -37,31 +37,31 @@ export const BULLMQ: Framework = {
   },
 };
 
-export const SOCKET_IO: Framework = {
+export const SOCKET_IO: ClientFramework = {
   title: 'Socket.IO',
   libNamePattern: /^(?:ioredis|node-redis)/i,
   extraPatterns: { command: /^\S+ socket\.io/ },
-  tested: { version: '4.8', cures: ['subscription'] },
+  tested: { version: '4.8', fixedFailures: ['subscription'] },
   clientInstruction: text('For Socket.IO, change the clients that you pass to createAdapter.'),
-  cures: {},
+  settingsByFailure: {},
 };
 
-export const EXPRESS_SESSION: Framework = {
+export const EXPRESS_SESSION: ClientFramework = {
   title: 'express-session',
   libNamePattern: /^(?:ioredis|node-redis)/i,
   extraPatterns: { command: /^\S+ sess:/ },
-  tested: { version: '1.19', cures: ['silentEndpoint', 'readOnly'] },
+  tested: { version: '1.19', fixedFailures: ['silentEndpoint', 'readOnly'] },
   client: NODE_REDIS,
   clientInstruction: text('For express-session, change the client that you pass to RedisStore.'),
-  cures: {},
+  settingsByFailure: {},
 };
 
-export const PHP_SESSIONS: Framework = {
+export const PHP_SESSIONS: ClientFramework = {
   title: 'PHP sessions',
   libNamePattern: /^$/,
   extraPatterns: { command: /^\S+ PHPREDIS_SESSION/ },
-  tested: { version: 'with phpredis 5.3', cures: ['silentEndpoint'], survives: ['readOnly'] },
-  cures: {
+  tested: { version: 'with phpredis 5.3', fixedFailures: ['silentEndpoint'], survivedFailures: ['readOnly'] },
+  settingsByFailure: {
     silentEndpoint: {
       how: text('Append this to session.save_path, with & in place of ? if that has parameters.'),
       line: () => '?read_timeout=2',
@@ -70,7 +70,7 @@ export const PHP_SESSIONS: Framework = {
 };
 
 /** Both caches put `:1:` between their prefix and a key, and each ignores or rejects the other's spelling. */
-const DJANGO_CACHE = {
+const DJANGO_CACHE_PATTERNS = {
   libNamePattern: /^(?:$|redis-py)/i,
   extraPatterns: { command: /^\S+ :(?:\d+|\*):/ },
   // With a KEY_PREFIX, they look like user:42:cart.
@@ -78,11 +78,11 @@ const DJANGO_CACHE = {
   client: REDIS_PY,
 };
 
-export const DJANGO: Framework = {
-  ...DJANGO_CACHE,
+export const DJANGO: ClientFramework = {
+  ...DJANGO_CACHE_PATTERNS,
   title: 'Django',
-  tested: { version: '6.1', cures: ['silentEndpoint', 'readOnly'] },
-  cures: {
+  tested: { version: '6.1', fixedFailures: ['silentEndpoint', 'readOnly'] },
+  settingsByFailure: {
     silentEndpoint: {
       how: text('If the BACKEND in CACHES is Django’s own, add this to that cache.'),
       line: (waitSeconds) => `"OPTIONS": {"socket_timeout": ${waitSeconds + 2}}`,
@@ -94,11 +94,11 @@ export const DJANGO: Framework = {
   },
 };
 
-export const DJANGO_REDIS: Framework = {
-  ...DJANGO_CACHE,
+export const DJANGO_REDIS: ClientFramework = {
+  ...DJANGO_CACHE_PATTERNS,
   title: 'django-redis',
-  tested: { version: '7.0', cures: ['silentEndpoint', 'readOnly'] },
-  cures: {
+  tested: { version: '7.0', fixedFailures: ['silentEndpoint', 'readOnly'] },
+  settingsByFailure: {
     silentEndpoint: {
       how: text('Add this to the cache in CACHES.'),
       line: (waitSeconds) => `"OPTIONS": {"SOCKET_TIMEOUT": ${waitSeconds + 2}}`,
@@ -110,15 +110,19 @@ export const DJANGO_REDIS: Framework = {
   },
 };
 
-export const SIDEKIQ: Framework = {
+export const SIDEKIQ: ClientFramework = {
   title: 'Sidekiq',
   libNamePattern: /^(?:$|redis-client|redis-rb)/i,
   extraPatterns: {
     name: /sidekiq/i,
     command: /^(?:BRPOP|LPUSH) queue:(?:default|critical|high|low|mailers)$/,
   },
-  tested: { version: '7.3', cures: ['silentEndpoint', 'fixedSentinel'], survives: ['readOnly'] },
-  cures: {
+  tested: {
+    version: '7.3',
+    fixedFailures: ['silentEndpoint', 'fixedSentinel'],
+    survivedFailures: ['readOnly'],
+  },
+  settingsByFailure: {
     silentEndpoint: {
       how: text('Set this timeout in Sidekiq.configure_server and configure_client.'),
       line: (waitSeconds) => `config.redis = { timeout: ${Math.max(waitSeconds, 2) + 1} }`,
@@ -130,7 +134,7 @@ export const SIDEKIQ: Framework = {
   },
 };
 
-const CELERY_NO_CURE = {
+const CELERY_NO_KNOWN_FIX = {
   how: text(
     'No cure is known: a Celery worker hangs even with socket_timeout. Restart it when “celery inspect ping” fails.',
   ),
@@ -141,14 +145,18 @@ const CELERY_RETRY_SETTING = {
   line: () => 'app.conf.broker_channel_error_retry = True',
 };
 
-export const CELERY: Framework = {
+export const CELERY: ClientFramework = {
   title: 'Celery',
   libNamePattern: /^(?:$|redis-py)/i,
   extraPatterns: { name: /celery/i, command: /^BRPOP celery|celery\.pidbox|celeryev|_kombu/ },
-  tested: { version: '5.7', cures: ['stopped'] },
+  tested: { version: '5.7', fixedFailures: ['stopped'] },
   client: REDIS_PY,
-  curesSubscriptions: true,
-  cures: { silentEndpoint: CELERY_NO_CURE, silentSentinel: CELERY_NO_CURE, stopped: CELERY_RETRY_SETTING },
+  silentMasterFixCoversSubscriptions: true,
+  settingsByFailure: {
+    silentEndpoint: CELERY_NO_KNOWN_FIX,
+    silentSentinel: CELERY_NO_KNOWN_FIX,
+    stopped: CELERY_RETRY_SETTING,
+  },
 };
 
 /** RQ waits for a job 15 s less than the worker's TTL, and sets its own socket timeout 10 s above that wait. */
@@ -172,19 +180,19 @@ const RQ_TIMEOUT_SETTING = {
   line: () => RQ_WORKER_COMMAND,
 };
 
-const RQ_SUBSCRIPTION_NO_CURE = {
+const RQ_SUBSCRIPTION_NO_KNOWN_FIX = {
   how: text('No cure is known: an RQ worker misses commands such as stop-job until it is restarted.'),
 };
 
-export const RQ: Framework = {
+export const RQ: ClientFramework = {
   title: 'RQ',
   libNamePattern: /^(?:$|redis-py)/i,
   extraPatterns: { command: /^(?:BL\w+|[PS]?SUBSCRIBE) rq:/ },
-  tested: { version: '3.1', cures: ['silentEndpoint', 'stopped'] },
+  tested: { version: '3.1', fixedFailures: ['silentEndpoint', 'stopped'] },
   client: REDIS_PY,
-  cures: {
+  settingsByFailure: {
     silentEndpoint: RQ_TIMEOUT_SETTING,
-    subscription: RQ_SUBSCRIPTION_NO_CURE,
+    subscription: RQ_SUBSCRIPTION_NO_KNOWN_FIX,
     stopped: RQ_RESTART_SETTING,
     exit: RQ_RESTART_SETTING,
   },

@@ -30,9 +30,9 @@ const CLASSES_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Code for the library with this title, after the imports that it needs if it is a Java client. */
-export function withJavaImports(title: string, code: string): string {
+export function withJavaImports(libraryTitle: string, code: string): string {
   const identifiers = new Set(code.match(/\w+/g));
-  const usedClasses = (CLASSES_BY_LIBRARY[title] ?? []).filter((name) =>
+  const usedClasses = (CLASSES_BY_LIBRARY[libraryTitle] ?? []).filter((name) =>
     identifiers.has(name.slice(name.lastIndexOf('.') + 1)),
   );
   return [...usedClasses.map((name) => `import ${name};`), code].join('\n');

@@ -1,21 +1,21 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
-import type { Shape } from '../../../core/model/spec';
+import type { TopologyShape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { distinctBy } from '../../../core/model/util/collections';
 import {
-  type AdviceStep,
-  type CatalogEntry,
+  type ClientAdviceStep,
+  type ClientCatalogEntry,
   type ClientLibrary,
-  remarksForCode,
+  remarksForCodeLine,
 } from '../../../topologies/connection-code/libraries/client-library';
-import { isUnnamedProgram, programTitle } from '../program-impact';
-import { type RecognizedStack, recognizeStack } from './catalog';
+import { isUnnamedProgram, programSentenceSubject } from '../program-impact';
+import { type RecognizedClientStack, recognizeClientStack } from './catalog';
 import { findClientFixes } from './causes';
-import { type AdvisedClient, longestWaitSeconds, splitByFailedClient } from './failed-clients';
-import { type Framework, frameworkFixes, withoutClientCode } from './framework';
+import { type ClientAdviceContext, longestBlockingSeconds, splitByFailedClient } from './failed-clients';
+import { type ClientFramework, frameworkFixes, withoutClientCode } from './framework';
 import { withJavaImports } from './java-imports';
 import { SPRING_BOOT } from './spring-boot-advice';
-import { clientOnlyRemarks, indirectFixes, keyPrefixRemarks } from './unknown-framework';
+import { indirectOptionFixes, keyPrefixRemarks, wrappedClientCaveats } from './unknown-framework';
 
 /** What to change in a program. */
 export interface ProgramAdvice {
@@ -27,7 +27,7 @@ export interface ProgramAdvice {
 }
 
 /** A fix with the sentences that accompany its code. */
-interface ProgramAdviceStep extends Pick<AdviceStep, 'why' | 'line' | 'isDetail'> {
+interface WordedAdviceStep extends Pick<ClientAdviceStep, 'why' | 'line' | 'isDetail'> {
   readonly sentences: readonly Text[];
   /** The title of the library or framework that the code is for. */
   readonly title?: string | undefined;
@@ -36,23 +36,23 @@ interface ProgramAdviceStep extends Pick<AdviceStep, 'why' | 'line' | 'isDetail'
 /** Returns the advice that fixes the failures of one program. */
 export function adviceForProgram(
   program: ProgramImpact,
-  shape: Shape,
+  shape: TopologyShape,
   allPrograms: readonly ProgramImpact[] = [program],
 ): ProgramAdvice[] {
-  const title = programTitle(program, allPrograms);
+  const programLabel = programSentenceSubject(program, allPrograms);
   const allSteps = splitByFailedClient(program).flatMap((client) =>
-    adviceStepsFor(client, shape, recognizeStack(client)),
+    adviceStepsFor(client, shape, recognizeClientStack(client)),
   );
   const steps = distinctBy(allSteps, (step) => JSON.stringify(step));
   const mainCause = steps.find(({ why, isDetail }) => why && !isDetail);
   return steps.map((step, i) => {
     const { why, sentences, line, isDetail } = step;
     const isNewReason = why && !steps.slice(0, i).some((earlier) => earlier.why === why);
-    const joinSentences = (...first: Text[]): Text =>
-      joinTexts([...first, ...sentences], ' ') ?? text('{0}', title);
+    const joinSentences = (...leadingSentences: Text[]): Text =>
+      joinTexts([...leadingSentences, ...sentences], ' ') ?? text('{0}', programLabel);
     const fullText =
       why && (isNewReason || sentences.length === 0)
-        ? text('{0}: {1}', title, joinSentences(why))
+        ? text('{0}: {1}', programLabel, joinSentences(why))
         : joinSentences();
     // Further code follows from the first cause.
     const brief = step === mainCause || !line ? fullText : joinSentences();
@@ -67,12 +67,12 @@ export function adviceForProgram(
 /** The advice for a program that is built with these entries of the catalog. */
 export function adviceStepsFor(
   program: ProgramImpact,
-  shape: Shape,
-  { library, framework, lookalikes }: RecognizedStack,
-): ProgramAdviceStep[] {
+  shape: TopologyShape,
+  { library, framework, lookalikeFrameworks }: RecognizedClientStack,
+): WordedAdviceStep[] {
   const client = { program, library, shape };
   const fixes = findClientFixes(client);
-  const alternatives = lookalikes.flatMap((lookalike) => {
+  const lookalikeSteps = lookalikeFrameworks.flatMap((lookalike) => {
     const { settings } = frameworkFixes(lookalike, fixes, client);
     // The steps after the framework's code say what that code does not cure.
     const firstCodeIndex = settings.findIndex(({ line }) => line);
@@ -80,54 +80,59 @@ export function adviceStepsFor(
       firstCodeIndex < 0 ? [] : settings.slice(firstCodeIndex).filter(({ line, why }) => line || !why);
     const insteadSentence = text('With {0}, do this instead.', lookalike.title);
     return steps.map((fix, i) => {
-      const step = frameworkStep({ ...fix, why: undefined }, lookalike);
+      const step = toFrameworkStep({ ...fix, why: undefined }, lookalike);
       return { ...step, sentences: [...(i === 0 ? [insteadSentence] : []), ...step.sentences] };
     });
   });
   // Spring Boot creates Jedis's pool too, which leaves no place for Jedis's own code.
   if (!framework && program.builtWith === SPRING_BOOT.title && library?.title === 'Jedis')
-    return clientSteps(withoutClientCode(SPRING_BOOT, fixes), client);
-  if (!framework) return [...stepsWithoutFramework(fixes, client), ...alternatives];
-  const { settings: own, uncured } = frameworkFixes(framework, fixes, client);
+    return toClientSteps(withoutClientCode(SPRING_BOOT, fixes), client);
+  if (!framework) return [...stepsWithoutFramework(fixes, client), ...lookalikeSteps];
+  const { settings: frameworkSettings, remainingClientFixes } = frameworkFixes(framework, fixes, client);
   const { clientInstruction } = framework;
-  const uncuredSteps = clientSteps(
-    clientInstruction ? uncured : withoutClientCode(framework, uncured),
+  const remainingClientSteps = toClientSteps(
+    clientInstruction ? remainingClientFixes : withoutClientCode(framework, remainingClientFixes),
     client,
   );
-  const firstWithCode = uncuredSteps.find(({ line }) => line);
-  const stepsWithInstruction = uncuredSteps.map((step) =>
+  const firstWithCode = remainingClientSteps.find(({ line }) => line);
+  const stepsWithInstruction = remainingClientSteps.map((step) =>
     step === firstWithCode && clientInstruction
       ? { ...step, sentences: [clientInstruction, ...step.sentences] }
       : step,
   );
-  const isCured = own.some(({ line }) => line);
+  const hasFrameworkCode = frameworkSettings.some(({ line }) => line);
   return [
-    ...own.map((fix) => frameworkStep(fix, framework)),
-    ...alternatives,
-    ...stepsWithInstruction.map((step) => (isCured && !step.line ? { ...step, isDetail: true } : step)),
+    ...frameworkSettings.map((fix) => toFrameworkStep(fix, framework)),
+    ...lookalikeSteps,
+    ...stepsWithInstruction.map((step) =>
+      hasFrameworkCode && !step.line ? { ...step, isDetail: true } : step,
+    ),
   ];
 }
 
-const frameworkStep = (fix: AdviceStep, framework: Framework): ProgramAdviceStep => ({
+const toFrameworkStep = (fix: ClientAdviceStep, framework: ClientFramework): WordedAdviceStep => ({
   why: fix.why,
   line: fix.line,
   title: framework.title,
   sentences: [...(fix.how ? [fix.how] : []), ...(fix.line ? untestedRemarks(fix, framework) : [])],
 });
 
-function stepsWithoutFramework(fixes: readonly AdviceStep[], client: AdvisedClient): ProgramAdviceStep[] {
+function stepsWithoutFramework(
+  fixes: readonly ClientAdviceStep[],
+  client: ClientAdviceContext,
+): WordedAdviceStep[] {
   const { program, library } = client;
-  const indirect = indirectFixes(fixes, client);
+  const indirectOptions = indirectOptionFixes(fixes, client);
   // The indirect fixes replace only the option, which comes first. Further code is needed either way.
   const [, secondCodeFix] = fixes.filter(({ line }) => line);
   const insertIndex = secondCodeFix ? fixes.indexOf(secondCodeFix) : fixes.length;
-  const steps = clientSteps(
-    [...fixes.slice(0, insertIndex), ...indirect, ...fixes.slice(insertIndex)],
+  const steps = toClientSteps(
+    [...fixes.slice(0, insertIndex), ...indirectOptions, ...fixes.slice(insertIndex)],
     client,
   );
   const leadStep = steps.find(({ line }) => line) ?? steps.find(({ sentences }) => sentences.length > 0);
   const remarks = [
-    ...(library && leadStep?.line ? clientOnlyRemarks(library, indirect) : []),
+    ...(library && leadStep?.line ? wrappedClientCaveats(library, indirectOptions) : []),
     ...keyPrefixRemarks(program),
   ];
   return steps.map((step) =>
@@ -135,9 +140,12 @@ function stepsWithoutFramework(fixes: readonly AdviceStep[], client: AdvisedClie
   );
 }
 
-function clientSteps(fixes: readonly AdviceStep[], { program, library }: AdvisedClient): ProgramAdviceStep[] {
+function toClientSteps(
+  fixes: readonly ClientAdviceStep[],
+  { program, library }: ClientAdviceContext,
+): WordedAdviceStep[] {
   const firstWithCode = fixes.find(({ line }) => line);
-  return fixes.flatMap((fix): ProgramAdviceStep[] => {
+  return fixes.flatMap((fix): WordedAdviceStep[] => {
     const { why, how, line, failure, isDetail } = fix;
     if (!library || !line) {
       const hasNoCode =
@@ -145,22 +153,22 @@ function clientSteps(fixes: readonly AdviceStep[], { program, library }: Advised
       const noCodeSentences = hasNoCode && why ? [text('No code for {0} is known.', library.title)] : [];
       return [{ why, isDetail, sentences: [...(how ? [how] : []), ...noCodeSentences] }];
     }
-    const { title, extraPatterns, placements, caveats, supplements = [] } = library;
+    const { title, extraPatterns, placementRemarks, caveats, additionalCode = [] } = library;
     const sentences = [
       // An entry that was recognized only by names or commands may be the wrong one.
       ...(extraPatterns && fix === firstWithCode ? [text('It seems to use {0}.', title)] : []),
-      remarksForCode(line, placements)[0] ?? how ?? defaultInstruction(fix, library),
-      ...remarksForCode(line, caveats),
+      remarksForCodeLine(line, placementRemarks)[0] ?? how ?? defaultInstruction(fix, library),
+      ...remarksForCodeLine(line, caveats),
       ...untestedRemarks(fix, library),
     ];
-    const supplementSteps = supplements
+    const supplementSteps = additionalCode
       .filter(({ keyword }) => line.includes(keyword) && failure !== 'subscription')
-      .map((one) => ({ title, line: one.line(longestWaitSeconds(program)), sentences: [one.how] }));
+      .map((one) => ({ title, line: one.line(longestBlockingSeconds(program)), sentences: [one.how] }));
     return [{ why, line, title, sentences }, ...supplementSteps];
   });
 }
 
-function defaultInstruction({ line, failure }: AdviceStep, { endpoint }: ClientLibrary): Text {
+function defaultInstruction({ line, failure }: ClientAdviceStep, { endpoint }: ClientLibrary): Text {
   if (line === endpoint?.onTimeout || line === endpoint?.onReadOnly)
     return text('Add this where the program catches errors from commands.');
   if (failure === 'script') return text('Call the script like this.');
@@ -169,16 +177,18 @@ function defaultInstruction({ line, failure }: AdviceStep, { endpoint }: ClientL
     : text('Add this to the options of its client.');
 }
 
-const untestedRemarks = ({ failure }: AdviceStep, { title, tested }: CatalogEntry): Text[] =>
-  failure && tested?.cures.includes(failure) ? [] : [text('This was not tested with {0}.', title)];
+const untestedRemarks = ({ failure }: ClientAdviceStep, { title, tested }: ClientCatalogEntry): Text[] =>
+  failure && tested?.fixedFailures.includes(failure) ? [] : [text('This was not tested with {0}.', title)];
 
 const compareDetailsLast = (a: ProgramAdvice, b: ProgramAdvice): number =>
   Number(!a.brief) - Number(!b.brief);
 
 /** Returns the advice that fixes the failures of all programs, and says how to tell the programs apart. */
-export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Shape): ProgramAdvice[] {
-  const unnamed = programs.filter(isUnnamedProgram);
-  const nameOptions = new Set(unnamed.map((one) => recognizeStack(one).library?.name ?? 'CLIENT SETNAME'));
+export function adviceForPrograms(programs: readonly ProgramImpact[], shape: TopologyShape): ProgramAdvice[] {
+  const unnamedPrograms = programs.filter(isUnnamedProgram);
+  const nameOptions = new Set(
+    unnamedPrograms.map((one) => recognizeClientStack(one).library?.name ?? 'CLIENT SETNAME'),
+  );
   const namingAdvice = text(
     'Give your programs a name, so that you can tell them apart here and in CLIENT LIST. Set it with: {0}',
     [...nameOptions].join(', '),
@@ -193,13 +203,16 @@ export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Sha
       const isRepeated =
         codeOf(advice) !== '' && advicePerProgram.slice(0, i).some((one) => codeOf(one) === codeOf(advice));
       if (!isRepeated) return advice;
-      const sameChangeMessage = text('{0}: it needs the same change.', programTitle(program, programs));
+      const sameChangeMessage = text(
+        '{0}: it needs the same change.',
+        programSentenceSubject(program, programs),
+      );
       return [
         { what: sameChangeMessage, brief: sameChangeMessage, code: [] },
         ...advice.filter(({ code }) => code.length === 0),
       ];
     }),
-    ...(unnamed.length > 0 ? [{ what: namingAdvice, brief: undefined, code: [] }] : []),
+    ...(unnamedPrograms.length > 0 ? [{ what: namingAdvice, brief: undefined, code: [] }] : []),
   ];
 }
 

@@ -4,16 +4,16 @@ import type { ProgramImpact } from '../../../core/model/observed/program-impact'
 import { text } from '../../../core/model/text';
 import { LETTUCE } from '../../../topologies/connection-code/libraries/java-libraries';
 import {
-  SPRING_WATCHDOG,
+  SPRING_WATCHDOG_BEAN_CODE,
   springMasterWatchdogBean,
-  springProperties,
+  springPropertiesForLettuceCode,
   springWatchdogBean,
 } from '../../../topologies/connection-code/libraries/spring-boot-settings';
-import type { Framework, FrameworkSetting } from './framework';
-import { tracksMaster } from './waiting-advice';
+import type { ClientFramework, FrameworkSetting } from './framework';
+import { clientTracksMaster } from './waiting-advice';
 
 /** No property moves a subscription: Spring Data calls connectPubSub, whatever the ReadFrom is. */
-const SUBSCRIPTION_WATCHDOG = springWatchdogBean(
+const SUBSCRIPTION_WATCHDOG_BEAN = springWatchdogBean(
   'redisSubscriptionWatchdog',
   `for (var socket : sockets) {
                 if (socket.pipeline().get(io.lettuce.core.pubsub.PubSubCommandHandler.class) == null) continue;
@@ -28,21 +28,23 @@ const SUBSCRIPTION_WATCHDOG = springWatchdogBean(
 const ADD_BEAN_INSTRUCTION = text('Add this bean, which reopens all connections, pooled ones too.');
 
 /** @param lines for Lettuce. The timeout is always among them: without it, Lettuce waits 60 s for a frozen node */
-const propertiesSetting = (...lines: string[]): FrameworkSetting => ({
+const applicationPropertiesSetting = (...lines: string[]): FrameworkSetting => ({
   // Older versions silently ignore read-from.
-  how: lines.includes(LETTUCE.leaveOldMaster.sentinel)
+  how: lines.includes(LETTUCE.leaveOldMasterCode.sentinel)
     ? text('Set this in application.properties. Before Boot 3.5, or in your own factory, call readFrom.')
     : text('Set this in application.properties, or in your own factory bean.'),
   line: (waitSeconds) =>
-    [...lines, LETTUCE.blocking.timeout(Math.max(1, waitSeconds))].flatMap(springProperties).join('\n'),
+    [...lines, LETTUCE.blocking.timeout(Math.max(1, waitSeconds))]
+      .flatMap(springPropertiesForLettuceCode)
+      .join('\n'),
 });
 
-const sendsCommand =
+const createSendsCommandTest =
   (command: RegExp) =>
   ({ work = [], clients = [] }: ProgramImpact): boolean =>
     [...work, ...clients.flatMap((client) => client.work)].some((one) => command.test(one));
 
-const sendsSubscribe = sendsCommand(/^P?SUBSCRIBE/);
+const sendsSubscribe = createSendsCommandTest(/^P?SUBSCRIBE/);
 
 /** Listeners and indexed sessions connect while the application starts, and an error then ends it. */
 const STARTUP_TIMEOUT_CAVEAT: FrameworkSetting = {
@@ -52,7 +54,7 @@ const STARTUP_TIMEOUT_CAVEAT: FrameworkSetting = {
 
 const RESUBSCRIBE_SETTING: FrameworkSetting = {
   how: text('Add this bean, which subscribes again. Messages sent until then are lost.'),
-  line: () => SUBSCRIPTION_WATCHDOG,
+  line: () => SUBSCRIPTION_WATCHDOG_BEAN,
 };
 
 /** In a cluster, chance decides whether a subscription is on the node that fails. */
@@ -63,41 +65,44 @@ const hasUnaffectedSubscription = (program: ProgramImpact): boolean =>
 /** Spring sends CONFIG SET only when it starts, and a replica does not inherit the setting. */
 const KEYSPACE_EVENTS_SETTING: FrameworkSetting = {
   how: text('The bean does not turn on key events: set notify-keyspace-events on every server.'),
-  isNeeded: sendsCommand(/^P?SUBSCRIBE (?:__key|spring:session)/),
+  isNeeded: createSendsCommandTest(/^P?SUBSCRIBE (?:__key|spring:session)/),
 };
 
 const STREAM_LISTENER_SETTING: FrameworkSetting = {
   how: text('Register each stream listener with a StreamReadRequest that has this, or an error ends it.'),
   line: () => '.cancelOnError(error -> false)',
-  isNeeded: sendsCommand(/^XREAD/),
+  isNeeded: createSendsCommandTest(/^XREAD/),
 };
 
 const settingsToLeaveOldMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
   {
-    ...propertiesSetting(LETTUCE.leaveOldMaster[topologyShape]),
-    isNeeded: (program, shape) => !tracksMaster(program, shape),
+    ...applicationPropertiesSetting(LETTUCE.leaveOldMasterCode[topologyShape]),
+    isNeeded: (program, shape) => !clientTracksMaster(program, shape),
   },
-  { ...propertiesSetting(), isNeeded: tracksMaster },
+  { ...applicationPropertiesSetting(), isNeeded: clientTracksMaster },
   STARTUP_TIMEOUT_CAVEAT,
   STREAM_LISTENER_SETTING,
 ];
 
 const settingsToFollowMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
-  propertiesSetting(LETTUCE.followMaster[topologyShape], LETTUCE.leaveOldMaster[topologyShape]),
+  applicationPropertiesSetting(
+    LETTUCE.followMasterCode[topologyShape],
+    LETTUCE.leaveOldMasterCode[topologyShape],
+  ),
   STARTUP_TIMEOUT_CAVEAT,
   { ...RESUBSCRIBE_SETTING, isNeeded: sendsSubscribe },
   KEYSPACE_EVENTS_SETTING,
   STREAM_LISTENER_SETTING,
 ];
 
-export const SPRING_BOOT: Framework = {
+export const SPRING_BOOT: ClientFramework = {
   title: 'Spring Boot',
   libNamePattern: /^lettuce\(.*spring/i,
   // Version 3 never names itself, and version 4 does not under Sentinel.
   ambiguousMatch: { libNamePattern: /^lettuce/i },
   tested: {
     version: '3.5 and 4.2',
-    cures: [
+    fixedFailures: [
       'silentEndpoint',
       'subscription',
       'readOnly',
@@ -109,16 +114,16 @@ export const SPRING_BOOT: Framework = {
     ],
   },
   client: LETTUCE,
-  cures: {
+  settingsByFailure: {
     silentEndpoint: [
-      propertiesSetting(),
+      applicationPropertiesSetting(),
       STARTUP_TIMEOUT_CAVEAT,
       { how: ADD_BEAN_INSTRUCTION, line: () => springMasterWatchdogBean('redis.ping();') },
       STREAM_LISTENER_SETTING,
     ],
     subscription: [RESUBSCRIBE_SETTING, KEYSPACE_EVENTS_SETTING],
     readOnly: [
-      { how: ADD_BEAN_INSTRUCTION, line: () => SPRING_WATCHDOG },
+      { how: ADD_BEAN_INSTRUCTION, line: () => SPRING_WATCHDOG_BEAN_CODE },
       KEYSPACE_EVENTS_SETTING,
       STREAM_LISTENER_SETTING,
     ],

@@ -2,26 +2,32 @@
 
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { type Text, text } from '../../../core/model/text';
-import type { AdviceStep, ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
-import type { AdvisedClient } from './failed-clients';
+import type {
+  ClientAdviceStep,
+  ClientLibrary,
+} from '../../../topologies/connection-code/libraries/client-library';
+import type { ClientAdviceContext } from './failed-clients';
 
 /** The forms of the advised options that reach the client through most libraries. One of them is enough. */
-export function indirectFixes(
-  fixes: readonly AdviceStep[],
-  { program, library }: AdvisedClient,
-): AdviceStep[] {
+export function indirectOptionFixes(
+  fixes: readonly ClientAdviceStep[],
+  { program, library }: ClientAdviceContext,
+): ClientAdviceStep[] {
   // These forms all connect to one address, and must not replace a client for sentinels or a cluster.
   if (program.via !== 'endpoint') return [];
   return (library?.indirectOptions ?? []).flatMap(({ optionPattern, how, line }) => {
-    const option = fixes.find((fix) => fix.line && optionPattern.test(fix.line));
-    return option?.line ? [{ how, line: line(option.line), failure: option.failure }] : [];
+    const optionFix = fixes.find((fix) => fix.line && optionPattern.test(fix.line));
+    return optionFix?.line ? [{ how, line: line(optionFix.line), failure: optionFix.failure }] : [];
   });
 }
 
 /** Says how far the code for a client can be trusted. */
-export const clientOnlyRemarks = ({ title }: ClientLibrary, indirect: readonly AdviceStep[]): Text[] => [
+export const wrappedClientCaveats = (
+  { title }: ClientLibrary,
+  indirectOptions: readonly ClientAdviceStep[],
+): Text[] => [
   text('This is for {0} itself: a library that creates the client may ignore or reject it.', title),
-  ...(indirect.length > 0 ? [] : [text('If it takes a ready-made client, pass it your own.')]),
+  ...(indirectOptions.length > 0 ? [] : [text('If it takes a ready-made client, pass it your own.')]),
 ];
 
 /** A script may get a bare namespace as its key, and build the real keys itself. */

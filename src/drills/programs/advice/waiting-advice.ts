@@ -1,12 +1,16 @@
 import { formatDuration } from '../../../core/model/format';
-import type { ProgramImpact, WaitedWork, WorkKind } from '../../../core/model/observed/program-impact';
-import type { Shape } from '../../../core/model/spec';
+import type {
+  ProgramImpact,
+  ProgramWorkKind,
+  StalledProgramWork,
+} from '../../../core/model/observed/program-impact';
+import type { TopologyShape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
-import type { AdviceStep } from '../../../topologies/connection-code/libraries/client-library';
-import type { FailureKind } from '../../../topologies/connection-code/libraries/failure-kinds';
+import type { ClientAdviceStep } from '../../../topologies/connection-code/libraries/client-library';
+import type { ClientFailureKind } from '../../../topologies/connection-code/libraries/failure-kinds';
 import { MAX_HOLD_DURATION_MS } from '../../faults/fault-options';
 import { formatWorkList } from '../program-impact';
-import { type AdvisedClient, endlessWaits, longestWaitSeconds } from './failed-clients';
+import { type ClientAdviceContext, commandsBlockingForever, longestBlockingSeconds } from './failed-clients';
 
 /** With a longer wait time, a client that needs two attempts does not recover within the usual hold. */
 const MAX_BLOCKING_DURATION_MS = 5000;
@@ -17,7 +21,7 @@ const ADVISED_BLOCKING_DURATION_MS = 1000;
 const SUBSCRIBE_PATTERN = /^[PS]?SUBSCRIBE\b/;
 
 /** Guesses the kinds of work, for a report that does not say which work waited. */
-function guessWorkKinds({ work = [], stuckSubscriptions }: ProgramImpact): WorkKind[] {
+function guessWorkKinds({ work = [], stuckSubscriptions }: ProgramImpact): ProgramWorkKind[] {
   if (stuckSubscriptions)
     return stuckSubscriptions === 'only' ? ['subscription'] : ['command', 'subscription'];
   if (work.length === 0) return ['command'];
@@ -25,13 +29,13 @@ function guessWorkKinds({ work = [], stuckSubscriptions }: ProgramImpact): WorkK
 }
 
 /** The work with which a program stayed on the old master. */
-function workOnOldMaster(program: ProgramImpact): WaitedWork[] {
+function workStuckOnOldMaster(program: ProgramImpact): StalledProgramWork[] {
   const { waited = [], hung, ending, lostWrites, behavior } = program;
-  const waitOnOldMaster = (kind: WorkKind): WaitedWork => ({ kind, on: 'oldMaster' });
+  const waitOnOldMaster = (kind: ProgramWorkKind): StalledProgramWork => ({ kind, on: 'oldMaster' });
   const isStuck = hung || ending === 'silent';
   if (!isStuck && !lostWrites) return [];
-  const isUnknown = waited.length === 0 && (isStuck || !behavior);
-  const waits = isUnknown
+  const mustGuessWaits = waited.length === 0 && (isStuck || !behavior);
+  const waits = mustGuessWaits
     ? guessWorkKinds(program).map(waitOnOldMaster)
     : waited.filter(({ on }) => on === 'oldMaster');
   // A subscription cannot have written.
@@ -40,11 +44,11 @@ function workOnOldMaster(program: ProgramImpact): WaitedWork[] {
     : waits;
 }
 
-const formatWorkNames = (waited: readonly WaitedWork[], fallback: Text): Text | string =>
+const formatWorkNames = (waited: readonly StalledProgramWork[], fallback: Text): Text | string =>
   formatWorkList([...new Set(waited.flatMap(({ work }) => work ?? []))]) || fallback;
 
 /** Whether the traffic shows that a program keeps track of which node is master. */
-export const tracksMaster = ({ behavior }: ProgramImpact, shape: Shape): boolean =>
+export const clientTracksMaster = ({ behavior }: ProgramImpact, shape: TopologyShape): boolean =>
   Boolean(shape === 'cluster' ? behavior?.refreshesSlots : behavior?.listensToSentinels);
 
 export const TRACKS_MASTER_BUT_STUCK_REASON = text(
@@ -56,18 +60,18 @@ export const OLD_MASTER_SILENT_REASON = text(
 );
 
 /** The failure of a program whose commands stay with a master that has stopped answering. */
-export function silentMasterFailureOf({ via }: ProgramImpact, shape: Shape): FailureKind {
+export function silentMasterFailureKindOf({ via }: ProgramImpact, shape: TopologyShape): ClientFailureKind {
   if (via === 'endpoint' || shape === 'replication') return 'silentEndpoint';
   return shape === 'sentinel' ? 'silentSentinel' : 'silentCluster';
 }
 
 /** Returns the fixes that make a program leave a master that has stopped answering. */
-export function oldMasterFixes(client: AdvisedClient): AdviceStep[] {
+export function silentOldMasterFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   const { program, library, shape } = client;
-  const stuckWork = workOnOldMaster(program);
+  const stuckWork = workStuckOnOldMaster(program);
   if (stuckWork.length === 0) return [];
   const fixes = stuckWorkFixes(stuckWork, client).map((fix) => ({
-    failure: silentMasterFailureOf(program, shape),
+    failure: silentMasterFailureKindOf(program, shape),
     ...fix,
   }));
   // Keep-alive alone does nothing while a command is unacknowledged.
@@ -82,18 +86,24 @@ const TCP_UNTESTED_REASON = text(
   'this drill cannot show the effect of TCP keep-alive or TCP_USER_TIMEOUT, because its proxy acknowledges every packet. If the program sets them, keep them: they detect a dead machine or network, though not a frozen server.',
 );
 
-function stuckWorkFixes(stuckWork: readonly WaitedWork[], client: AdvisedClient): AdviceStep[] {
+function stuckWorkFixes(
+  stuckWork: readonly StalledProgramWork[],
+  client: ClientAdviceContext,
+): ClientAdviceStep[] {
   const { program, library, shape } = client;
-  const ofKind = (wanted: WorkKind): WaitedWork[] => stuckWork.filter(({ kind }) => kind === wanted);
-  const leaveCode =
-    program.via === 'endpoint' || shape === 'replication' ? undefined : library?.leaveOldMaster[shape];
+  const stuckWorkOfKind = (wanted: ProgramWorkKind): StalledProgramWork[] =>
+    stuckWork.filter(({ kind }) => kind === wanted);
+  const leaveOldMasterCode =
+    program.via === 'endpoint' || shape === 'replication' ? undefined : library?.leaveOldMasterCode[shape];
   const trackingFixes =
-    leaveCode && !tracksMaster(program, shape) ? [{ why: OLD_MASTER_SILENT_REASON, line: leaveCode }] : [];
-  if (leaveCode && library?.leaveCoversAllCommands)
+    leaveOldMasterCode && !clientTracksMaster(program, shape)
+      ? [{ why: OLD_MASTER_SILENT_REASON, line: leaveOldMasterCode }]
+      : [];
+  if (leaveOldMasterCode && library?.leaveCodeCoversAllCommands)
     return trackingFixes.length > 0 ? trackingFixes : [{ why: TRACKS_MASTER_BUT_STUCK_REASON }];
 
-  const blocking = ofKind('blocking');
-  const subscriptions = ofKind('subscription');
+  const blockingWaits = stuckWorkOfKind('blocking');
+  const subscriptions = stuckWorkOfKind('subscription');
   // To subscribe again, a client asks the sentinels anyway, but it relies on the slots that it knows.
   if (subscriptions.length === stuckWork.length)
     return [...(shape === 'cluster' ? trackingFixes : []), ...subscriptionFixes(subscriptions, client)];
@@ -102,11 +112,11 @@ function stuckWorkFixes(stuckWork: readonly WaitedWork[], client: AdvisedClient)
     ...trackingFixes,
     // A client has one timeout.
     // If it sends both BLPOP and GET, we advise only the longer one for BLPOP, which covers GET too.
-    ...(blocking.length > 0 ? blockingFixes(blocking, client) : commandFixes(client)),
-    ...(blocking.length > 0 && ofKind('command').length > 0 && !library?.defaultTimeoutOption
+    ...(blockingWaits.length > 0 ? blockingCommandFixes(blockingWaits, client) : commandTimeoutFixes(client)),
+    ...(blockingWaits.length > 0 && stuckWorkOfKind('command').length > 0 && !library?.defaultTimeoutOption
       ? [{ how: text('If another client sends its ordinary commands, change that one too.') }]
       : []),
-    ...reconnectFixes(client),
+    ...reconnectOnTimeoutFixes(client),
   ];
   const resubscribeFixes = subscriptionFixes(subscriptions, client).filter(
     ({ line }) => !line || !fixes.some((fix) => 'line' in fix && fix.line === line),
@@ -117,42 +127,45 @@ function stuckWorkFixes(stuckWork: readonly WaitedWork[], client: AdvisedClient)
   ];
 }
 
-function subscriptionFixes(waited: readonly WaitedWork[], client: AdvisedClient): AdviceStep[] {
+function subscriptionFixes(
+  stuckSubscriptions: readonly StalledProgramWork[],
+  client: ClientAdviceContext,
+): ClientAdviceStep[] {
   const { program, library } = client;
-  if (waited.length === 0) return [];
+  if (stuckSubscriptions.length === 0) return [];
   const why = text('a subscription does not notice that the old master no longer responds.');
   const failure = 'subscription';
   const { how, line, needsTimeout, sharesClient, isForChannels } = library?.subscription ?? {};
-  const timeout = timeoutCodeFor(client);
-  const subscribedWork = waited.flatMap(({ work }) => work ?? program.work ?? []);
+  const timeoutCode = timeoutCodeFor(client);
+  const subscribedWork = stuckSubscriptions.flatMap(({ work }) => work ?? program.work ?? []);
   const isUnsupportedKind = isForChannels && subscribedWork.some((work) => /^[PS]SUBSCRIBE/.test(work));
   const hasTimeout = sharesClient && observedTimeoutMs(program) !== undefined;
-  if (!how || isUnsupportedKind || (needsTimeout && !timeout)) {
+  if (!how || isUnsupportedKind || (needsTimeout && !timeoutCode)) {
     const generalInstruction = text(
       'Send PING regularly on its connection, and subscribe again on a new one if no reply comes.',
     );
     return [{ why, how: generalInstruction, failure }];
   }
-  if (!line) return [{ why, how, line: timeout, failure }];
+  if (!line) return [{ why, how, line: timeoutCode, failure }];
   return [
-    ...(needsTimeout && !hasTimeout ? [{ why, line: timeout, failure } as const] : []),
+    ...(needsTimeout && !hasTimeout ? [{ why, line: timeoutCode, failure } as const] : []),
     { why, how, line, failure },
   ];
 }
 
-const usualTimeoutCode = ({ program, library }: AdvisedClient): string | undefined =>
+const standardTimeoutCode = ({ program, library }: ClientAdviceContext): string | undefined =>
   program.via === 'endpoint' ? library?.endpoint?.timeout : library?.timeout;
 
 /**
  * Returns the code for a timeout that is longer than every wait that the drill has seen: the traffic does not show
  * which connections share their options.
  */
-function timeoutCodeFor(client: AdvisedClient): string | undefined {
+function timeoutCodeFor(client: ClientAdviceContext): string | undefined {
   const { program, library } = client;
-  const usualCode = usualTimeoutCode(client);
-  const waitSeconds = longestWaitSeconds(program);
-  if (!usualCode || waitSeconds === 0 || library?.defaultTimeoutOption) return usualCode;
-  return library?.blocking?.timeout?.(waitSeconds) ?? usualCode;
+  const standardCode = standardTimeoutCode(client);
+  const waitSeconds = longestBlockingSeconds(program);
+  if (!standardCode || waitSeconds === 0 || library?.defaultTimeoutOption) return standardCode;
+  return library?.blocking?.timeout?.(waitSeconds) ?? standardCode;
 }
 
 /** How soon a program was seen to close a silent connection, if that is soon enough. */
@@ -161,11 +174,11 @@ function observedTimeoutMs(program: ProgramImpact): number | undefined {
   if (ms === undefined || ms >= MAX_BLOCKING_DURATION_MS + ADVISED_BLOCKING_DURATION_MS) return undefined;
   // Say a connection was closed after 2 s, but the program also waits 5 s in BLPOP.
   // That must be a second client, whose timeout we have not seen.
-  return ms > longestWaitSeconds(program) * 1000 ? ms : undefined;
+  return ms > longestBlockingSeconds(program) * 1000 ? ms : undefined;
 }
 
 /** The timeout for ordinary commands, unless the program has one. */
-function commandFixes(client: AdvisedClient): AdviceStep[] {
+function commandTimeoutFixes(client: ClientAdviceContext): ClientAdviceStep[] {
   const { program, library } = client;
   const { waited, behavior } = program;
   const line = timeoutCodeFor(client);
@@ -179,7 +192,7 @@ function commandFixes(client: AdvisedClient): AdviceStep[] {
   );
   return [
     { why: OLD_MASTER_SILENT_REASON, how: line ? undefined : generalInstruction, line },
-    ...endlessWaits(program).map((work) => ({
+    ...commandsBlockingForever(program).map((work) => ({
       how: text('Do not give it to the client that sends {0}, which waits without a time limit.', work),
     })),
     ...(line ? slowRecoveryFixes(program) : []),
@@ -187,8 +200,8 @@ function commandFixes(client: AdvisedClient): AdviceStep[] {
 }
 
 /** A client needs one timeout to notice the failure, and may lose another if it reconnects before the failover. */
-function slowRecoveryFixes(program: ProgramImpact): AdviceStep[] {
-  const waitSeconds = longestWaitSeconds(program);
+function slowRecoveryFixes(program: ProgramImpact): ClientAdviceStep[] {
+  const waitSeconds = longestBlockingSeconds(program);
   if (waitSeconds * 1000 <= MAX_BLOCKING_DURATION_MS) return [];
   const instruction = text(
     'It must outlast a wait of {0}, so drill it with {1}. To recover sooner, shorten both.',
@@ -198,16 +211,19 @@ function slowRecoveryFixes(program: ProgramImpact): AdviceStep[] {
   return [{ how: instruction }];
 }
 
-function blockingFixes(waited: readonly WaitedWork[], client: AdvisedClient): AdviceStep[] {
+function blockingCommandFixes(
+  blockingWaits: readonly StalledProgramWork[],
+  client: ClientAdviceContext,
+): ClientAdviceStep[] {
   const { program, library } = client;
   const { timeout, graceMs, shortWait } = library?.blocking ?? {};
   const failure = 'blocking';
   // No timeout is longer than a wait without a limit, and some libraries have none for blocking commands.
   const maxBlockMs =
     graceMs || (library && !timeout) ? ADVISED_BLOCKING_DURATION_MS : Number.POSITIVE_INFINITY;
-  const shorterWaitFixes = waited
+  const shorterWaitFixes = blockingWaits
     .filter(({ blockMs }) => !blockMs || blockMs > maxBlockMs)
-    .map((wait): AdviceStep => {
+    .map((wait): ClientAdviceStep => {
       const line = shortWait?.[wait.work?.split(' ', 1)[0] ?? ''];
       return {
         why: describeLongWait(wait),
@@ -217,7 +233,7 @@ function blockingFixes(waited: readonly WaitedWork[], client: AdvisedClient): Ad
       };
     });
 
-  const names = formatWorkNames(waited, UNNAMED_BLOCKING_COMMAND);
+  const names = formatWorkNames(blockingWaits, UNNAMED_BLOCKING_COMMAND);
   if (library && graceMs) {
     const why = text(
       '{0} waited on the old master. {1} gives up on a blocking command {2} after its wait time, whatever its read timeout is. Hold the fault longer to see whether it recovers.',
@@ -227,9 +243,9 @@ function blockingFixes(waited: readonly WaitedWork[], client: AdvisedClient): Ad
     );
     return shorterWaitFixes.length > 0 ? shorterWaitFixes : [{ why }];
   }
-  const waitSeconds = Math.max(ADVISED_BLOCKING_DURATION_MS / 1000, longestWaitSeconds(program));
-  const usualCode = usualTimeoutCode(client);
-  const line = usualCode && (timeout?.(waitSeconds) ?? usualCode);
+  const waitSeconds = Math.max(ADVISED_BLOCKING_DURATION_MS / 1000, longestBlockingSeconds(program));
+  const standardCode = standardTimeoutCode(client);
+  const line = standardCode && (timeout?.(waitSeconds) ?? standardCode);
   const why = text('{0} keeps waiting for the old master, which no longer responds.', names);
   const generalInstruction = text(
     'The client that sends it needs a timeout of more than {0}, after which it reconnects.',
@@ -244,7 +260,7 @@ function blockingFixes(waited: readonly WaitedWork[], client: AdvisedClient): Ad
 
 const UNNAMED_BLOCKING_COMMAND = text('a blocking command');
 
-function describeLongWait({ work, blockMs }: WaitedWork): Text {
+function describeLongWait({ work, blockMs }: StalledProgramWork): Text {
   const name = work ?? UNNAMED_BLOCKING_COMMAND;
   if (blockMs === undefined)
     return text('while {0} waits for data, its client cannot notice a failed server.', name);
@@ -257,7 +273,7 @@ function describeLongWait({ work, blockMs }: WaitedWork): Text {
       );
 }
 
-function reconnectFixes({ program: { via }, library }: AdvisedClient): AdviceStep[] {
+function reconnectOnTimeoutFixes({ program: { via }, library }: ClientAdviceContext): ClientAdviceStep[] {
   const line = library?.endpoint?.onTimeout;
   if (via !== 'endpoint' || !library || !line) return [];
   const why = text(
@@ -268,7 +284,7 @@ function reconnectFixes({ program: { via }, library }: AdvisedClient): AdviceSte
 }
 
 /** The advice for a program that failed although it already has every option that would be advised. */
-function explainFailureDespiteOptions({ program, library, shape }: AdvisedClient): Text {
+function explainFailureDespiteOptions({ program, library, shape }: ClientAdviceContext): Text {
   const closesAfterMs = observedTimeoutMs(program);
   if (closesAfterMs === undefined && library?.defaultTimeoutOption)
     return text(
@@ -276,7 +292,7 @@ function explainFailureDespiteOptions({ program, library, shape }: AdvisedClient
       library.title,
       library.defaultTimeoutOption,
     );
-  if (tracksMaster(program, shape)) return TRACKS_MASTER_BUT_STUCK_REASON;
+  if (clientTracksMaster(program, shape)) return TRACKS_MASTER_BUT_STUCK_REASON;
   if (closesAfterMs === undefined)
     return text('it stayed with the old master. Create a new client after a timeout.');
   return text(
@@ -286,14 +302,14 @@ function explainFailureDespiteOptions({ program, library, shape }: AdvisedClient
 }
 
 /** Fixes that only explain, one for each of these reasons that applies. */
-export const explanationFixes = (...reasons: (Text | false | '' | undefined)[]): AdviceStep[] =>
+export const toExplanationOnlyFixes = (...reasons: (Text | false | '' | undefined)[]): ClientAdviceStep[] =>
   reasons.flatMap((why) => (why ? { why } : []));
 
 /** Explains the waits that are not the client's doing. */
-export function nonClientWaitFixes({ waited = [], ending }: ProgramImpact): AdviceStep[] {
+export function explainWaitsOutsideClient({ waited = [], ending }: ProgramImpact): ClientAdviceStep[] {
   const waitsOnHealthyNodes = waited.filter(({ on }) => on === 'healthyNode');
   const waitsInProgram = waited.filter(({ on }) => on === 'program');
-  return explanationFixes(
+  return toExplanationOnlyFixes(
     waitsOnHealthyNodes.length > 0 &&
       text(
         '{0} waited on {1}, which had not failed. A command that needs other nodes, such as a search, can wait there for the failed one, and holds up the commands behind it. Give it a time limit and a connection of its own.',

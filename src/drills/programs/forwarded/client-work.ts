@@ -1,7 +1,7 @@
-import type { ClientWork } from '../../../core/model/observed/program-impact';
+import type { ClientLibraryWork } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../../forwarder/exchange';
-import { commandPattern } from '../work/pattern-trackers';
+import { formatCommandPattern } from '../work/pattern-trackers';
 
 /** The most client libraries that are told apart in one program. */
 const MAX_LIBRARIES = 10;
@@ -10,50 +10,51 @@ const MAX_COMMAND_PATTERNS = 50;
 
 class LibraryUsage {
   readonly work = new Set<string>();
-  readonly endlessWork = new Set<string>();
-  longestWaitMs = 0;
-  closesAfterMs: number | undefined;
+  readonly foreverBlockingPatterns = new Set<string>();
+  longestBlockMs = 0;
+  observedTimeoutMs: number | undefined;
 }
 
 /** Notes which client library carries which work of a program, so that advice goes to the one that has failed. */
-export class ClientWorkTracker {
+export class LibraryUsageTracker {
   readonly #usageByLibrary = new Map<string, LibraryUsage>();
 
-  /** @param work a command and key pattern */
-  add(library: string, work: string): void {
+  /** @param pattern a command and key pattern */
+  add(library: string, pattern: string): void {
     const usage = this.#usageOf(library);
-    if (usage && usage.work.size < MAX_COMMAND_PATTERNS) usage.work.add(work);
+    if (usage && usage.work.size < MAX_COMMAND_PATTERNS) usage.work.add(pattern);
   }
 
   /** Takes in a blocking command or a subscription, which may never get a reply. */
-  addWaiting(library: string, command: ForwardedCommand): void {
+  addBlockingCommand(library: string, command: ForwardedCommand): void {
     const usage = this.#usageOf(library);
-    const work = commandPattern(command);
+    const pattern = formatCommandPattern(command);
     const { blockMs } = command;
-    this.add(library, work);
+    this.add(library, pattern);
     if (!usage || blockMs === undefined) return;
-    usage.longestWaitMs = Math.max(usage.longestWaitMs, blockMs);
-    if (blockMs === 0 && usage.endlessWork.size < MAX_COMMAND_PATTERNS) usage.endlessWork.add(work);
+    usage.longestBlockMs = Math.max(usage.longestBlockMs, blockMs);
+    if (blockMs === 0 && usage.foreverBlockingPatterns.size < MAX_COMMAND_PATTERNS)
+      usage.foreverBlockingPatterns.add(pattern);
   }
 
   /** Notes that a library has closed a connection on which an ordinary command had waited this long. */
-  addTimeout(library: string, ms: number): void {
+  addObservedTimeout(library: string, ms: number): void {
     const usage = this.#usageOf(library);
-    if (usage) usage.closesAfterMs ??= ms;
+    if (usage) usage.observedTimeoutMs ??= ms;
   }
 
   beginFault(): void {
-    for (const usage of this.#usageByLibrary.values()) usage.closesAfterMs = undefined;
+    for (const usage of this.#usageByLibrary.values()) usage.observedTimeoutMs = undefined;
   }
 
-  get clients(): ClientWork[] {
+  get clients(): ClientLibraryWork[] {
     return [...this.#usageByLibrary].map(
-      ([library, { work, endlessWork, longestWaitMs, closesAfterMs }]) => ({
+      ([library, { work, foreverBlockingPatterns, longestBlockMs, observedTimeoutMs }]) => ({
         library,
         work: [...work],
-        ...(closesAfterMs !== undefined && { closesAfterMs }),
-        ...(longestWaitMs > 0 && { longestWaitMs }),
-        ...(endlessWork.size > 0 && { endlessWork: [...endlessWork] }),
+        ...(observedTimeoutMs !== undefined && { closesAfterMs: observedTimeoutMs }),
+        ...(longestBlockMs > 0 && { longestWaitMs: longestBlockMs }),
+        ...(foreverBlockingPatterns.size > 0 && { endlessWork: [...foreverBlockingPatterns] }),
       }),
     );
   }

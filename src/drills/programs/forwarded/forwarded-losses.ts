@@ -3,7 +3,7 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import type { WaitingCommand } from '../evidence';
 import { CLIENT_LINGER_DURATION_MS } from '../work/dropped-writes';
-import { commandPattern } from '../work/pattern-trackers';
+import { formatCommandPattern } from '../work/pattern-trackers';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. */
 const CLIENT_REPLY_TIMEOUT_MS = 200;
@@ -25,7 +25,7 @@ export class LostWriteCounts {
     return [...this.#counts.values()].reduce((sum, { certain, possible }) => sum + certain + possible, 0);
   }
 
-  get impactFields(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
+  get programImpactFields(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
     const lostCommands = [...this.#counts]
       .map(([command, counts]) => ({ command, ...counts }))
       .sort((a, b) => b.certain + b.possible - a.certain - a.possible);
@@ -55,41 +55,49 @@ export class LostWriteCounts {
 }
 
 /** The writes that a replaced master has acknowledged on one connection. */
-export class ConnectionLosses {
-  readonly #settledWrites = new LostWriteCounts();
+export class ConnectionLostWrites {
+  readonly #countedWrites = new LostWriteCounts();
   /** The latest writes, which a WAIT may still follow. */
-  readonly #latestWrites = new LostWriteCounts();
-  #latestAt = Number.NEGATIVE_INFINITY;
+  readonly #pendingWrites = new LostWriteCounts();
+  #lastWriteReplyAt = Number.NEGATIVE_INFINITY;
 
   /**
    * @param isWrite false for a script, which may have changed nothing, as may a write that returns nothing
-   * @param leftAt when the client closed the connection, if it has
+   * @param clientClosedAt when the client closed the connection, if it has
    */
-  add(command: ForwardedCommand, { at, kind }: ForwardedReply, isWrite: boolean, leftAt?: number): void {
-    if (leftAt !== undefined && at - leftAt > CLIENT_LINGER_DURATION_MS) return;
-    this.#settleBefore(command);
+  add(
+    command: ForwardedCommand,
+    { at, kind }: ForwardedReply,
+    isWrite: boolean,
+    clientClosedAt?: number,
+  ): void {
+    if (clientClosedAt !== undefined && at - clientClosedAt > CLIENT_LINGER_DURATION_MS) return;
+    this.#countPendingWritesBefore(command);
     const isCertain =
-      isWrite && kind === 'value' && leftAt === undefined && at - command.sentAt < CLIENT_REPLY_TIMEOUT_MS;
-    this.#latestWrites.add(commandPattern(command), Number(isCertain), Number(!isCertain));
-    this.#latestAt = at;
+      isWrite &&
+      kind === 'value' &&
+      clientClosedAt === undefined &&
+      at - command.sentAt < CLIENT_REPLY_TIMEOUT_MS;
+    this.#pendingWrites.add(formatCommandPattern(command), Number(isCertain), Number(!isCertain));
+    this.#lastWriteReplyAt = at;
   }
 
   /** A program that asks for replicas, and does not get them, knows that its last writes are not safe. */
-  endWait(wait: ForwardedCommand, replicas = 0): void {
-    this.#settleBefore(wait);
-    if (replicas >= (wait.replicas ?? 0)) this.#settledWrites.addAll(this.#latestWrites);
-    this.#latestWrites.clear();
+  onWaitCommandEnd(waitCommand: ForwardedCommand, ackedReplicas = 0): void {
+    this.#countPendingWritesBefore(waitCommand);
+    if (ackedReplicas >= (waitCommand.replicas ?? 0)) this.#countedWrites.addAll(this.#pendingWrites);
+    this.#pendingWrites.clear();
   }
 
-  addTo(total: LostWriteCounts): void {
-    total.addAll(this.#settledWrites);
-    total.addAll(this.#latestWrites);
+  addCountsTo(total: LostWriteCounts): void {
+    total.addAll(this.#countedWrites);
+    total.addAll(this.#pendingWrites);
   }
 
-  #settleBefore({ sentAt }: ForwardedCommand): void {
-    if (sentAt - this.#latestAt < MAX_WAIT_COMMAND_DELAY_MS) return;
-    this.#settledWrites.addAll(this.#latestWrites);
-    this.#latestWrites.clear();
+  #countPendingWritesBefore({ sentAt }: ForwardedCommand): void {
+    if (sentAt - this.#lastWriteReplyAt < MAX_WAIT_COMMAND_DELAY_MS) return;
+    this.#countedWrites.addAll(this.#pendingWrites);
+    this.#pendingWrites.clear();
   }
 }
 
@@ -106,7 +114,7 @@ const BACKLOG_DURATION_MS = 1000;
  */
 export class AbandonedConnection {
   /** Whether the program turned out to have been waiting on it. */
-  wasAwaited = false;
+  wasProgramWaiting = false;
   #answeredAt: number | undefined;
 
   constructor(
@@ -122,14 +130,14 @@ export class AbandonedConnection {
   }
 
   /** The client sends further work. It may use the node again later, as the replica that it has become. */
-  noteWork(at: number, isOutdated: boolean): void {
-    const afterMs = at - (this.#answeredAt ?? at);
-    if (!this.wasPaused || afterMs > BACKLOG_DURATION_MS)
-      this.wasAwaited ||= isOutdated || afterMs < MAX_REACTION_DELAY_MS;
+  noteNewCommand(at: number, isStaleMaster: boolean): void {
+    const msSinceReply = at - (this.#answeredAt ?? at);
+    if (!this.wasPaused || msSinceReply > BACKLOG_DURATION_MS)
+      this.wasProgramWaiting ||= isStaleMaster || msSinceReply < MAX_REACTION_DELAY_MS;
   }
 
   noteClose(at: number): void {
     if (this.wasShortLived && !this.wasPaused && this.#answeredAt !== undefined)
-      this.wasAwaited ||= at - this.#answeredAt < MAX_REACTION_DELAY_MS;
+      this.wasProgramWaiting ||= at - this.#answeredAt < MAX_REACTION_DELAY_MS;
   }
 }

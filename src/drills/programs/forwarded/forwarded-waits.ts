@@ -1,7 +1,7 @@
 import { type ForwardedCommand, LATE_REPLY_TOLERANCE_MS } from '../../forwarder/exchange';
 import type { WaitingCommand, WorkEvidence } from '../evidence';
-import { commandPattern, type PatternTracker } from '../work/pattern-trackers';
-import { SUBSCRIBE_KIND } from '../work/work-kinds';
+import { formatCommandPattern, type PatternTracker } from '../work/pattern-trackers';
+import { SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
 import type { Workload } from '../work/workload';
 import { connectionLibraryOf, type ProgramTraffic, type TrafficConnection } from './program-traffic';
 import type { TrafficLog } from './traffic-log';
@@ -19,7 +19,7 @@ const HEALTHY_REPLY_TIMEOUT_MS = 3000;
 const MAX_INSPECTED_COMMANDS = 200;
 
 /** One program's traffic at one moment. */
-export interface TrafficView {
+export interface ProgramTrafficView {
   readonly log: TrafficLog;
   readonly program: ProgramTraffic;
   /** ms since 1970 */
@@ -30,50 +30,56 @@ export interface TrafficView {
  * Returns the evidence of a tracked command by itself, given whether fewer connections send it than before the fault.
  */
 export function baseTrackerEvidence(
-  { log, program, now }: TrafficView,
+  { log, program, now }: ProgramTrafficView,
   tracker: PatternTracker,
 ): WorkEvidence {
   const hasFewerConnections =
     tracker.connectionsBeforeFault > 1 &&
-    [...program.connections].filter((one) => (one.trackers.get(tracker) ?? 0) >= log.recoveredAt).length <
-      tracker.connectionsBeforeFault;
+    [...program.connections].filter((one) => (one.lastSentAtByTracker.get(tracker) ?? 0) >= log.recoveredAt)
+      .length < tracker.connectionsBeforeFault;
   return tracker.evidence(now, log.recoveredAt, hasFewerConnections);
 }
 
 /** Returns the work that waits on one connection of a program for longer than usual. */
-export function findWaits(view: TrafficView, connection: TrafficConnection): WaitingCommand[] {
+export function findOverdueWaits(view: ProgramTrafficView, connection: TrafficConnection): WaitingCommand[] {
   const { log, program, now } = view;
   const { node, waitingWorkloads } = connection;
-  const unanswered = connection.unanswered();
-  if (log.leadsToValidNode(connection)) return findWaitsOnHealthyNode(view, node, unanswered[0]);
-  const overdue = unanswered
+  const unanswered = connection.getUnansweredCommands();
+  if (log.isConnectedToUsableNode(connection)) return findWaitsOnHealthyNode(view, node, unanswered[0]);
+  const overdueCommands = unanswered
     .slice(0, MAX_INSPECTED_COMMANDS)
-    .filter((command) => log.workKinds.blocks(command) || now - command.sentAt >= LATE_REPLY_TOLERANCE_MS);
-  const commands = overdue.filter((command) => log.workKinds.kindOf(command) !== undefined);
-  const subscriptions = [...waitingWorkloads].filter(({ kind }) => kind === SUBSCRIBE_KIND);
+    .filter(
+      (command) =>
+        log.commandClassifier.isBlockingCommand(command) || now - command.sentAt >= LATE_REPLY_TOLERANCE_MS,
+    );
+  const commands = overdueCommands.filter((command) => log.commandClassifier.kindOf(command) !== undefined);
+  const subscriptions = [...waitingWorkloads].filter(({ kind }) => kind === SUBSCRIBE_WORK_KIND);
   const waitLocation = { on: 'oldMaster', node, library: connectionLibraryOf(connection) } as const;
   if (commands.length + subscriptions.length === 0) {
     // A client that has moved on may go on checking the old master. That only matters while its work is missing.
-    const strandedWorkloads = [...program.workloads.values()].filter(
-      (one) => one.isExpected && one.isUnrecovered(log.recoveredAt) && !hasClientMoved(view, one),
+    const unrecoveredWorkloads = [...program.workloads.values()].filter(
+      (one) =>
+        one.mustResumeAfterFault &&
+        one.isUnrecovered(log.recoveredAt) &&
+        !hasWorkloadReachedNewMaster(view, one),
     );
-    const since = overdue[0]?.sentAt;
+    const since = overdueCommands[0]?.sentAt;
     return since === undefined
       ? []
-      : strandedWorkloads.map((one) => ({
+      : unrecoveredWorkloads.map((one) => ({
           ...waitLocation,
           ...waitFieldsOf(one),
           since,
           goesOnElsewhere: false,
         }));
   }
-  const isInUse = now - connection.usedAt < MAX_IN_USE_AGE_MS;
-  const goesOnElsewhere = !isInUse && hasMovedOn(view, connection, commands);
+  const isInUse = now - connection.lastUsedAt < MAX_IN_USE_AGE_MS;
+  const goesOnElsewhere = !isInUse && isWorkServedElsewhere(view, connection, commands);
   return [
     ...commands.map((command): WaitingCommand => {
       const { sentAt: since, blockMs } = command;
       const tracker = log.trackerOf(connection, command);
-      const work = tracker?.label ?? commandPattern(command);
+      const work = tracker?.label ?? formatCommandPattern(command);
       const kind = tracker?.kind ?? 'subscription';
       return { ...waitLocation, work, kind, blockMs, since, goesOnElsewhere };
     }),
@@ -85,44 +91,57 @@ const waitFieldsOf = ({
   lastCommand,
   workKind,
 }: Workload): Pick<WaitingCommand, 'work' | 'kind' | 'blockMs'> => ({
-  work: commandPattern(lastCommand),
+  work: formatCommandPattern(lastCommand),
   kind: workKind,
   blockMs: lastCommand.blockMs,
 });
 
 /** Whether other work that shared a connection with this tracker's command has reached the new master. */
-export const hasCompanionMoved = ({ recoveredAt }: TrafficLog, tracker: PatternTracker): boolean =>
+export const hasSiblingCommandReachedNewMaster = (
+  { recoveredAt }: TrafficLog,
+  tracker: PatternTracker,
+): boolean =>
   tracker.kind === 'command' &&
-  [...tracker.companions.keys()].some(
-    ({ shard, arrivals }) => shard === tracker.shard && arrivals.lastAt >= recoveredAt,
+  [...tracker.trackersOnSameConnection.keys()].some(
+    ({ shard, arrivalTimes }) => shard === tracker.shard && arrivalTimes.lastAt >= recoveredAt,
   );
 
 /** Like `hasCompanionMoved`, for all regular commands of a workload. */
-export function hasClientMoved({ log, program }: TrafficView, workload: Workload): boolean {
+export function hasWorkloadReachedNewMaster(
+  { log, program }: ProgramTrafficView,
+  workload: Workload,
+): boolean {
   const regularTrackers = program.trackers.all.filter((one) => one.workload === workload && one.baseline);
-  return regularTrackers.length > 0 && regularTrackers.every((one) => hasCompanionMoved(log, one));
+  return (
+    regularTrackers.length > 0 && regularTrackers.every((one) => hasSiblingCommandReachedNewMaster(log, one))
+  );
 }
 
 function findWaitsOnHealthyNode(
-  { log, now }: TrafficView,
+  { log, now }: ProgramTrafficView,
   node: string,
-  oldest: ForwardedCommand | undefined,
+  oldestUnanswered: ForwardedCommand | undefined,
 ): WaitingCommand[] {
-  if (!oldest || log.workKinds.blocks(oldest) || log.isUnderFault(node)) return [];
-  if (now - Math.max(oldest.sentAt, log.recoveredAt) < HEALTHY_REPLY_TIMEOUT_MS) return [];
-  const work = commandPattern(oldest);
-  const since = oldest.sentAt;
+  if (
+    !oldestUnanswered ||
+    log.commandClassifier.isBlockingCommand(oldestUnanswered) ||
+    log.isUnderFault(node)
+  )
+    return [];
+  if (now - Math.max(oldestUnanswered.sentAt, log.recoveredAt) < HEALTHY_REPLY_TIMEOUT_MS) return [];
+  const work = formatCommandPattern(oldestUnanswered);
+  const since = oldestUnanswered.sentAt;
   return [{ work, kind: 'command', on: 'healthyNode', node, since, goesOnElsewhere: false }];
 }
 
 /** Whether the work that waits on an old connection is served in full on others. */
-function hasMovedOn(
-  view: TrafficView,
+function isWorkServedElsewhere(
+  view: ProgramTrafficView,
   connection: TrafficConnection,
   commands: readonly ForwardedCommand[],
 ): boolean {
   const { log, program } = view;
-  const currentConnections = [...program.connections].filter((one) => log.leadsToValidNode(one));
+  const currentConnections = [...program.connections].filter((one) => log.isConnectedToUsableNode(one));
   const areWaitersReplaced = [...connection.waitingWorkloads].every(
     (workload) =>
       currentConnections.filter((one) => one.everWaitingWorkloads.has(workload)).length >=
@@ -133,9 +152,11 @@ function hasMovedOn(
   ].filter(({ kind }) => kind === 'command');
   if (!areWaitersReplaced || waitingTrackers.length === 0) return areWaitersReplaced;
   // A rare command need not come again. Then the other work of its connection shows where the client is.
-  const regularTrackers = [waitingTrackers, [...connection.trackers.keys()]]
+  const regularTrackers = [waitingTrackers, [...connection.lastSentAtByTracker.keys()]]
     .map((trackers) =>
-      trackers.filter(({ baseline, kind, fillsCache }) => baseline && kind === 'command' && !fillsCache),
+      trackers.filter(
+        ({ baseline, kind, onlyFillsCache }) => baseline && kind === 'command' && !onlyFillsCache,
+      ),
     )
     .find(({ length }) => length > 0);
   return (regularTrackers ?? waitingTrackers).every((tracker) => {

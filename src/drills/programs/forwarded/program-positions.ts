@@ -3,21 +3,24 @@ import type { ProgramRecord } from '../sampled/program-log';
 import type { ProgramTraffic } from './program-traffic';
 
 /** Where a program's work goes. It stays at a failed node until another one has served it instead. */
-export interface ProgramPosition extends ProgramIdentity {
+export interface ProgramNodeUsage extends ProgramIdentity {
   /** The names of the nodes. */
   readonly nodes: readonly string[];
   /** Set if the program has no connection, so that `nodes` are the ones that it used last. */
   readonly isDisconnected?: boolean;
 }
 
-const usesAnyNode = ({ nodes }: ProgramPosition): boolean => nodes.length > 0;
+const usesAnyNode = ({ nodes }: ProgramNodeUsage): boolean => nodes.length > 0;
 
 /** Returns the positions of the programs whose connections pass through our forwarders. */
-export const forwardedPositions = (programs: readonly ProgramTraffic[], now: number): ProgramPosition[] =>
+export const nodeUsageFromForwardedTraffic = (
+  programs: readonly ProgramTraffic[],
+  now: number,
+): ProgramNodeUsage[] =>
   programs
     .map(({ identity, workloads, connections }) => {
       const activeWorkloads = [...workloads.values()].filter(
-        (workload) => workload.isExpected || workload.waitsForData || workload.isRegular(now),
+        (workload) => workload.mustResumeAfterFault || workload.blocksOrSubscribes || workload.isRegular(now),
       );
       // Some programs connect for each request.
       const isDisconnected =
@@ -31,12 +34,12 @@ export const forwardedPositions = (programs: readonly ProgramTraffic[], now: num
     .filter(usesAnyNode);
 
 /** Returns the positions of sampled programs. A program has left a node if it has since begun to use another. */
-export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosition[] =>
+export const nodeUsageFromSamples = (records: readonly ProgramRecord[]): ProgramNodeUsage[] =>
   records
-    .map(({ program, served, connections }) => {
-      const uses = [...Map.groupBy(served, ({ node }) => node)].map(([node, spans]) => ({
+    .map(({ program, servedSpans, connections }) => {
+      const uses = [...Map.groupBy(servedSpans, ({ node }) => node)].map(([node, spans]) => ({
         node,
-        firstAt: Math.min(...spans.map(({ seenAt }) => seenAt)),
+        firstAt: Math.min(...spans.map(({ firstSampledAt }) => firstSampledAt)),
         lastAt: Math.max(...spans.map(({ to }) => to)),
       }));
       const currentUses = uses.filter(({ lastAt }) => !uses.some(({ firstAt }) => firstAt > lastAt));

@@ -5,30 +5,30 @@ import type {
 } from '../../../core/model/observed/program-impact';
 import { keyPrefixPatternOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ForwardedCommand, NewConnection } from '../../forwarder/exchange';
-import type { ProgramState } from '../evidence';
-import { programIdentityOf, programKey } from '../program-identity';
-import { type PatternTracker, PatternTrackers } from '../work/pattern-trackers';
+import type { ForwardedCommand, ForwardedConnectionInfo } from '../../forwarder/exchange';
+import type { ProgramWorkState } from '../evidence';
+import { programIdentityKey, programIdentityOf } from '../program-identity';
+import { type PatternTracker, PatternTrackerSet } from '../work/pattern-trackers';
 import type { Workload } from '../work/workload';
-import { ClientWorkTracker } from './client-work';
-import type { AbandonedConnection, ConnectionLosses } from './forwarded-losses';
-import { ProgramPace } from './program-pace';
-import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
+import { LibraryUsageTracker } from './client-work';
+import type { AbandonedConnection, ConnectionLostWrites } from './forwarded-losses';
+import { ProgramSilenceTracker } from './program-pace';
+import { type ConnectionSubscriptions, SubscribedChannels } from './subscribed-channels';
 
 /** The state of one program, as learned from its commands and their replies. */
 export class ProgramTraffic {
   /** By kind of work and shard. */
   readonly workloads = new Map<string, Workload>();
-  readonly trackers = new PatternTrackers();
+  readonly trackers = new PatternTrackerSet();
   readonly channels = new SubscribedChannels();
-  readonly clients = new ClientWorkTracker();
-  readonly pace = new ProgramPace();
+  readonly clients = new LibraryUsageTracker();
+  readonly pace = new ProgramSilenceTracker();
   /** By node and code, the most recent last. */
   readonly refusals = new Map<string, RefusedCommands>();
   /** Writes that a replaced master acknowledged. */
-  readonly losses = new Map<TrafficConnection, ConnectionLosses>();
+  readonly losses = new Map<TrafficConnection, ConnectionLostWrites>();
   /** The program's state when its time to move was up, and the connections that it seemed to have abandoned by then. */
-  atRelease: ProgramState | undefined;
+  stateAtFaultEnd: ProgramWorkState | undefined;
   abandonedConnections: AbandonedConnection[] = [];
   behavior: ClientBehavior = {};
   /** The program's open connections that have done work, and the most at a time. */
@@ -39,7 +39,7 @@ export class ProgramTraffic {
   /** Whether one of its connections could not be followed. */
   isUnreadable = false;
   /** Until when the program may still read replies on a connection that it has left, ms since 1970. */
-  lingersUntil = 0;
+  mayReadRepliesUntil = 0;
 
   constructor(public identity: ProgramIdentity) {}
 }
@@ -50,43 +50,45 @@ export interface ProgramWorkload {
   readonly workload: Workload;
 }
 
-export class TrafficConnection implements NewConnection {
+export class TrafficConnection implements ForwardedConnectionInfo {
   name = '';
   library = '';
   libraryVersion = '';
   /** The work that the connection has done, by kind of work and shard. */
   readonly work = new Map<string, ProgramWorkload>();
   /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
-  lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload }) | undefined;
+  lastWorkloadLookup?:
+    | (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload })
+    | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
-  readonly trackers = new Map<PatternTracker, number>();
+  readonly lastSentAtByTracker = new Map<PatternTracker, number>();
   /** When it was first and last given work, ms since 1970. */
   firstUsedAt = 0;
-  usedAt = 0;
+  lastUsedAt = 0;
   database = 0;
-  readonly subscriptions: Subscriptions = new Map();
+  readonly subscriptions: ConnectionSubscriptions = new Map();
   /** The workloads in which the connection is blocked or subscribed, and those in which it has ever been. */
   readonly waitingWorkloads = new Set<Workload>();
   readonly everWaitingWorkloads = new Set<Workload>();
   /** The writes of its open transaction, by command and key. */
   queuedWrites: ForwardedCommand[] = [];
   /** The shard of each transaction that has not been answered, by its EXEC. */
-  readonly transactions = new Map<ForwardedCommand, number | undefined>();
+  readonly shardByPendingExec = new Map<ForwardedCommand, number | undefined>();
   lastKeyedCommand?: ForwardedCommand;
   isUnreadable?: boolean;
   hasQuit?: boolean;
   /** Whether the server is no longer at its other end. */
-  isCutOff?: boolean;
-  cutOffAt?: number;
-  isPaused?: boolean;
-  abandoned?: AbandonedConnection | undefined;
+  isServerGone?: boolean;
+  serverGoneAt?: number;
+  isReadingPaused?: boolean;
+  abandonment?: AbandonedConnection | undefined;
   /** When the client closed the connection, ms since 1970. */
   clientClosedAt?: number;
 
   constructor(
     readonly node: string,
     readonly host: string,
-    readonly unanswered: NewConnection['unanswered'],
+    readonly getUnansweredCommands: ForwardedConnectionInfo['getUnansweredCommands'],
   ) {}
 }
 
@@ -105,7 +107,7 @@ export interface ProgramNaming {
 }
 
 /** Decides which program a connection and its work belong to. */
-export class ProgramRoster {
+export class ProgramRegistry {
   readonly #programs = new Map<string, ProgramTraffic>();
 
   constructor(private readonly naming: ProgramNaming) {}
@@ -114,8 +116,8 @@ export class ProgramRoster {
     return [...this.#programs.values()];
   }
 
-  forget(isOver: (program: ProgramTraffic) => boolean): void {
-    for (const [key, program] of this.#programs) if (isOver(program)) this.#programs.delete(key);
+  removeWhere(hasEnded: (program: ProgramTraffic) => boolean): void {
+    for (const [key, program] of this.#programs) if (hasEnded(program)) this.#programs.delete(key);
   }
 
   /** The program whose name a connection has, if that has done any work. */
@@ -132,14 +134,14 @@ export class ProgramRoster {
   }
 
   /** Finds the workload for work that is new to a connection. */
-  assign(
+  assignWorkload(
     connection: TrafficConnection,
-    key: string,
+    workloadKey: string,
     command: ForwardedCommand,
     create: () => Workload,
   ): ProgramWorkload {
-    const program = this.#findNamedPredecessor(connection, key, command) ?? this.getOrAdd(connection);
-    const workload = getOrCreate(program.workloads, key, create);
+    const program = this.#findNamedPredecessor(connection, workloadKey, command) ?? this.getOrAdd(connection);
+    const workload = getOrCreate(program.workloads, workloadKey, create);
     if (connection.clientClosedAt === undefined) program.connections.add(connection);
     program.peakConnections = Math.max(program.peakConnections, program.connections.size);
     program.lastNewWorkAt = command.sentAt;
@@ -158,19 +160,20 @@ export class ProgramRoster {
    */
   #findNamedPredecessor(
     connection: TrafficConnection,
-    key: string,
+    workloadKey: string,
     { name, key: usedKey = '' }: ForwardedCommand,
   ): ProgramTraffic | undefined {
-    if (connection.name !== '' || this.find(connection)?.workloads.get(key)?.isExpected) return undefined;
+    if (connection.name !== '' || this.find(connection)?.workloads.get(workloadKey)?.mustResumeAfterFault)
+      return undefined;
     return this.all.find(({ identity, workloads, connections }) => {
-      const workload = workloads.get(key);
+      const workload = workloads.get(workloadKey);
       return (
-        workload?.isExpected &&
+        workload?.mustResumeAfterFault &&
         workload.lastKeyByCommand.has(name) &&
         keyPrefixPatternOf(workload.lastKeyByCommand.get(name) ?? '') === keyPrefixPatternOf(usedKey) &&
         identity.host === connection.host &&
         identity.library.split(' ', 1)[0] === connection.library &&
-        [...connections].every((one) => one.name === '' || one.isCutOff)
+        [...connections].every((one) => one.name === '' || one.isServerGone)
       );
     });
   }
@@ -184,6 +187,6 @@ export class ProgramRoster {
   }
 
   #keyOf(connection: TrafficConnection): string {
-    return this.naming.isOneProgram ? '' : programKey(this.#identityOf(connection));
+    return this.naming.isOneProgram ? '' : programIdentityKey(this.#identityOf(connection));
   }
 }

@@ -1,23 +1,23 @@
 import type { Fault } from '../../../core/model/observed/drill-report';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
-import { faultSilences } from '../../faults/faults';
+import { faultSilencesNode } from '../../faults/faults';
 import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ClientBehaviorTracker } from '../client-behavior';
-import { LockLog } from '../locks/lock-log';
+import { RedisLockDetector } from '../locks/lock-log';
 import type { PatternTracker } from '../work/pattern-trackers';
-import { SUBSCRIBE_KIND, WorkClassifier } from '../work/work-kinds';
+import { CommandClassifier, SUBSCRIBE_WORK_KIND } from '../work/work-kinds';
 import { Workload } from '../work/workload';
 import {
   type ProgramNaming,
-  ProgramRoster,
+  ProgramRegistry,
   type ProgramTraffic,
   type ProgramWorkload,
   type TrafficConnection,
 } from './program-traffic';
 
 /** A connection that sent a command this recently counts among the connections that carry the command. */
-const MAX_CARRIER_IDLE_AGE_MS = 2000;
+const MAX_SENDER_IDLE_AGE_MS = 2000;
 
 /** A program that connects for each request has opened a connection this recently. */
 const MAX_RECONNECT_INTERVAL_MS = 3000;
@@ -37,15 +37,15 @@ interface TrafficFault {
 export class TrafficLog {
   /** The connections that their clients have not closed. */
   readonly connections = new Set<TrafficConnection>();
-  readonly workKinds: WorkClassifier;
-  readonly clientOptions = new ClientBehaviorTracker();
-  readonly locks = new LockLog();
+  readonly commandClassifier: CommandClassifier;
+  readonly behaviorTracker = new ClientBehaviorTracker();
+  readonly locks = new RedisLockDetector();
   /** How many connections were ended without their client asking for it. */
   serverCloseCount = 0;
-  readonly roster: ProgramRoster;
+  readonly programRegistry: ProgramRegistry;
   #master: string;
   /** Masters that were replaced, each with whether clients should no longer use it. */
-  readonly #replacedMasters = new Map<string, boolean>();
+  readonly #isStaleByReplacedMaster = new Map<string, boolean>();
   #fault: TrafficFault | undefined;
   #recoveredAt = Number.POSITIVE_INFINITY;
 
@@ -60,8 +60,8 @@ export class TrafficLog {
     blockingCommands: ReadonlySet<string> = KNOWN_BLOCKING_COMMANDS,
   ) {
     this.#master = master;
-    this.workKinds = new WorkClassifier(writeCommands, blockingCommands);
-    this.roster = new ProgramRoster(naming);
+    this.commandClassifier = new CommandClassifier(writeCommands, blockingCommands);
+    this.programRegistry = new ProgramRegistry(naming);
   }
 
   /** The current master; in a cluster, the master that took over last. */
@@ -80,7 +80,7 @@ export class TrafficLog {
   }
 
   get programs(): ProgramTraffic[] {
-    return this.roster.all;
+    return this.programRegistry.all;
   }
 
   /** Whether one of these programs waits for data or works regularly, so that a fault would show. */
@@ -89,9 +89,11 @@ export class TrafficLog {
   }
 
   /** Whether work that was regular has just stopped coming. A fault that began now would not expect it back. */
-  hasLateWork(now: number): boolean {
+  hasOverdueWork(now: number): boolean {
     return this.programs.some(({ workloads }) =>
-      [...workloads.values()].some((workload) => workload.isLate(now) && this.countWaiters(workload) === 0),
+      [...workloads.values()].some(
+        (workload) => workload.isRecentlyOverdue(now) && this.countWaitingConnections(workload) === 0,
+      ),
     );
   }
 
@@ -106,7 +108,7 @@ export class TrafficLog {
   forgetEndedPrograms(now: number): void {
     // A program that connects for each request, as PHP does, may have no connection right now.
     // It is kept, or its next request would be taken for the program that is about to start.
-    this.roster.forget(
+    this.programRegistry.removeWhere(
       (one) =>
         one.connections.size === 0 &&
         !(one.lastNewWorkAt > now - MAX_RECONNECT_INTERVAL_MS && this.hasSteadyProgram(now, [one])),
@@ -118,15 +120,15 @@ export class TrafficLog {
     this.locks.beginFault(at, Number.isFinite(this.#recoveredAt) ? this.#recoveredAt : 0);
     this.#fault = { at, node, kind, isOver: false };
     this.#recoveredAt = Number.POSITIVE_INFINITY;
-    for (const [oldMaster, isOutdated] of this.#replacedMasters)
-      if (!isOutdated) this.#replacedMasters.delete(oldMaster);
+    for (const [oldMaster, isStale] of this.#isStaleByReplacedMaster)
+      if (!isStale) this.#isStaleByReplacedMaster.delete(oldMaster);
     for (const program of this.programs) {
       program.refusals.clear();
       program.losses.clear();
       program.abandonedConnections = [];
       program.behavior = {};
       program.clients.beginFault();
-      program.atRelease = undefined;
+      program.stateAtFaultEnd = undefined;
       program.isUnreadable = this.connectionsOf(program).some((one) => one.isUnreadable);
       this.#recordBaseline(program, at);
     }
@@ -134,34 +136,34 @@ export class TrafficLog {
 
   endFault(at: number): void {
     const fault = this.#fault;
-    if (fault?.kind && faultSilences(fault.kind) && !this.isStaleMaster(fault.node))
-      this.#failWaits(fault.node, at);
+    if (fault?.kind && faultSilencesNode(fault.kind) && !this.isStaleMaster(fault.node))
+      this.#failWaitingWorkloads(fault.node, at);
     if (fault) fault.isOver = true;
     this.#recoveredAt = Math.min(this.#recoveredAt, at);
-    this.#resumeWaits(at);
+    this.#resumeWaitingWorkloads(at);
   }
 
   changeMaster(newMaster: string, at: number, oldMaster = this.#master): void {
-    this.#failWaits(oldMaster, at);
+    this.#failWaitingWorkloads(oldMaster, at);
     // A client does not even dial a master that the sentinels call down.
     if (!this.#isInPlannedFailover(oldMaster)) this.#disconnectWorkloads(oldMaster);
     for (const { trackers } of this.programs)
-      for (const tracker of trackers.all) tracker.isInTrouble ||= tracker.node === oldMaster;
-    this.#replacedMasters.set(oldMaster, true).delete(newMaster);
+      for (const tracker of trackers.all) tracker.hasFailedSinceLastServed ||= tracker.node === oldMaster;
+    this.#isStaleByReplacedMaster.set(oldMaster, true).delete(newMaster);
     this.#master = newMaster;
     this.#recoveredAt = at;
     // Clients may have learned of the new master first.
-    this.#resumeWaits(at);
+    this.#resumeWaitingWorkloads(at);
   }
 
   /**
    * Notes that a node knows its role. If it was replaced, it acknowledges no more writes, and is as good as any
    * replica.
    */
-  noteRoleKnown(node: string, at: number): void {
+  noteBecameReplica(node: string, at: number): void {
     if (!this.isStaleMaster(node)) return;
-    this.#replacedMasters.set(node, false);
-    this.#resumeWaits(at);
+    this.#isStaleByReplacedMaster.set(node, false);
+    this.#resumeWaitingWorkloads(at);
   }
 
   /** Notes that a client, of an unknown program, did not get as far as its first command. @param node any if omitted */
@@ -173,34 +175,34 @@ export class TrafficLog {
   /** A program's connections, including those that have its name but have done no work. */
   connectionsOf(program: ProgramTraffic): TrafficConnection[] {
     return [...this.connections].filter((one) =>
-      one.work.size > 0 ? program.connections.has(one) : this.roster.find(one) === program,
+      one.work.size > 0 ? program.connections.has(one) : this.programRegistry.find(one) === program,
     );
   }
 
   /** Whether a connection leads to a node that clients should use. */
-  leadsToValidNode({ node, isCutOff }: TrafficConnection): boolean {
-    return !isCutOff && !this.isStaleMaster(node);
+  isConnectedToUsableNode({ node, isServerGone }: TrafficConnection): boolean {
+    return !isServerGone && !this.isStaleMaster(node);
   }
 
   /** Whether a drill keeps this node away from its network. */
-  isDisconnected(node: string): boolean {
+  isCutOffByFault(node: string): boolean {
     return this.isUnderFault(node) && this.#fault?.kind === 'cutOff';
   }
 
   /** Undefined if the command is no work, or a subscription. */
   trackerOf(connection: TrafficConnection, command: ForwardedCommand): PatternTracker | undefined {
-    const work = this.workOf(connection, command);
-    if (!work || work.workload.kind === SUBSCRIBE_KIND) return undefined;
+    const work = this.programWorkloadOf(connection, command);
+    if (!work || work.workload.kind === SUBSCRIBE_WORK_KIND) return undefined;
     return work.program.trackers.trackerFor(command, work.workload, connection.database);
   }
 
   wasReplaced(node: string): boolean {
-    return this.#replacedMasters.has(node);
+    return this.#isStaleByReplacedMaster.has(node);
   }
 
   /** Whether a master was replaced, and does not know that yet. */
   isStaleMaster(node: string): boolean {
-    return this.#replacedMasters.get(node) === true;
+    return this.#isStaleByReplacedMaster.get(node) === true;
   }
 
   isUnderFault(node: string): boolean {
@@ -214,14 +216,14 @@ export class TrafficLog {
 
   /** Notes the work that a program does regularly, which it has to do again after the fault. */
   #recordBaseline({ workloads, trackers, channels, connections, pace }: ProgramTraffic, at: number): void {
-    const currentConnections = [...connections].filter((one) => this.leadsToValidNode(one));
-    for (const connection of currentConnections) connection.abandoned = undefined;
+    const currentConnections = [...connections].filter((one) => this.isConnectedToUsableNode(one));
+    for (const connection of currentConnections) connection.abandonment = undefined;
     const lastingConnections = currentConnections.filter(
       ({ subscriptions }) => !channels.areAllTransient(subscriptions),
     );
     Workload.beginFault([...workloads.values()], at, trackers.firstServedAt, (workload) => {
-      const waiters = this.countWaiters(workload);
-      if (workload.kind !== SUBSCRIBE_KIND || waiters === 0) return waiters;
+      const waiters = this.countWaitingConnections(workload);
+      if (workload.kind !== SUBSCRIBE_WORK_KIND || waiters === 0) return waiters;
       // Clients that take turns on a channel, as for a lock, are subscribed at the same moment only by chance.
       return Math.max(
         1,
@@ -239,7 +241,7 @@ export class TrafficLog {
     );
     for (const tracker of trackers.all)
       tracker.connectionsBeforeFault = currentConnections.filter(
-        (one) => at - (one.trackers.get(tracker) ?? 0) < MAX_CARRIER_IDLE_AGE_MS,
+        (one) => at - (one.lastSentAtByTracker.get(tracker) ?? 0) < MAX_SENDER_IDLE_AGE_MS,
       ).length;
     pace.beginFault(at, workloads.values());
   }
@@ -250,49 +252,50 @@ export class TrafficLog {
         if (node === undefined || workload.node === node) workload.noteDisconnect();
   }
 
-  countWaiters(workload: Workload): number {
+  countWaitingConnections(workload: Workload): number {
     return [...this.connections].filter(
-      (one) => one.waitingWorkloads.has(workload) && this.leadsToValidNode(one),
+      (one) => one.waitingWorkloads.has(workload) && this.isConnectedToUsableNode(one),
     ).length;
   }
 
   #steadyWorkloads(now: number, programs: readonly ProgramTraffic[]): Workload[] {
     return programs
       .flatMap(({ workloads }) => [...workloads.values()])
-      .filter((workload) => workload.isRegular(now) || this.countWaiters(workload) > 0);
+      .filter((workload) => workload.isRegular(now) || this.countWaitingConnections(workload) > 0);
   }
 
-  #failWaits(node: string, at: number): void {
+  #failWaitingWorkloads(node: string, at: number): void {
     const since = this.#isInPlannedFailover(node) ? at : (this.#fault?.at ?? at);
     for (const connection of this.connections)
       if (connection.node === node)
         for (const workload of connection.waitingWorkloads) workload.noteFailure(since);
   }
 
-  #resumeWaits(at: number): void {
+  #resumeWaitingWorkloads(at: number): void {
     for (const connection of this.connections)
       for (const workload of connection.waitingWorkloads) this.noteWaiting(connection, workload, at);
   }
 
   /** Undefined if the command is no work. */
-  workOf(connection: TrafficConnection, command: ForwardedCommand): ProgramWorkload | undefined {
+  programWorkloadOf(connection: TrafficConnection, command: ForwardedCommand): ProgramWorkload | undefined {
     const { name, blocks } = command;
-    const shard = name === 'exec' ? connection.transactions.get(command) : this.workKinds.shardOf(command);
-    const lastWork = connection.lastWork;
+    const shard =
+      name === 'exec' ? connection.shardByPendingExec.get(command) : this.commandClassifier.shardOf(command);
+    const lastWork = connection.lastWorkloadLookup;
     if (lastWork?.name === name && lastWork.blocks === blocks && lastWork.work.workload.shard === shard)
       return lastWork.work;
-    const kind = this.workKinds.kindOf(command);
+    const kind = this.commandClassifier.kindOf(command);
     if (kind === undefined) return undefined;
     const key = shard === undefined ? kind : `${kind} ${shard}`;
     const work = getOrCreate(connection.work, key, () =>
-      this.roster.assign(
+      this.programRegistry.assignWorkload(
         connection,
         key,
         command,
-        () => new Workload(kind, shard, this.workKinds.blocks(command)),
+        () => new Workload(kind, shard, this.commandClassifier.isBlockingCommand(command)),
       ),
     );
-    connection.lastWork = { name, blocks, work };
+    connection.lastWorkloadLookup = { name, blocks, work };
     return work;
   }
 
@@ -300,11 +303,18 @@ export class TrafficLog {
   noteWaiting(connection: TrafficConnection, workload: Workload, at: number): void {
     connection.waitingWorkloads.add(workload);
     connection.everWaitingWorkloads.add(workload);
-    if (!this.leadsToValidNode(connection) || this.isUnderFault(connection.node)) return;
+    if (!this.isConnectedToUsableNode(connection) || this.isUnderFault(connection.node)) return;
     // A replica is about to refuse a command such as BLPOP.
-    if (this.#replacedMasters.has(connection.node) && this.workKinds.isWrite(workload.lastCommand)) return;
+    if (
+      this.#isStaleByReplacedMaster.has(connection.node) &&
+      this.commandClassifier.isWrite(workload.lastCommand)
+    )
+      return;
     workload.presumeServed(connection.node, at);
     if (at >= this.#recoveredAt && workload.waitersAfterRecovery < workload.waitersBeforeFault)
-      workload.waitersAfterRecovery = Math.max(workload.waitersAfterRecovery, this.countWaiters(workload));
+      workload.waitersAfterRecovery = Math.max(
+        workload.waitersAfterRecovery,
+        this.countWaitingConnections(workload),
+      );
   }
 }

@@ -1,29 +1,29 @@
 import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import {
   findLockCycle,
-  isSameStep,
-  type KeyAction,
-  type KeyStep,
-  keyActionOf,
+  isSameLockStep,
+  type LockKeyAction,
+  type LockKeyStep,
+  type LockStepRun,
+  lockKeyActionOf,
   lockReplyOf,
-  type StepRun,
 } from './lock-cycle';
 import { type KeyLocation, WatchedLock } from './watched-lock';
 
 /** A key is forgotten once between this many and twice as many others have been used after it. */
 const MAX_KEYS = 2000;
 /** The most runs and actions that are kept for each key. */
-const MAX_RUNS = 100;
-const MAX_ACTIONS = 8;
+const MAX_RUNS_PER_KEY = 100;
+const MAX_ACTIONS_PER_KEY = 8;
 
 interface KeyHistory {
   readonly location: KeyLocation;
-  readonly actions: KeyAction[];
-  readonly runs: StepRun[];
+  readonly actions: LockKeyAction[];
+  readonly runs: LockStepRun[];
 }
 
 /** Finds the locks in the traffic of all programs, since one may release what another waits for. */
-export class LockLog {
+export class RedisLockDetector {
   #recentKeys = new Map<string, KeyHistory>();
   #olderKeys = new Map<string, KeyHistory>();
   readonly #watchedLocks = new Map<string, WatchedLock>();
@@ -42,7 +42,7 @@ export class LockLog {
     recoveredAt: number,
   ): void {
     const { key } = command;
-    const action = keyActionOf(command);
+    const action = lockKeyActionOf(command);
     if (action === undefined || key === undefined) return;
     const reply = lockReplyOf(action, serverReply);
     if (!reply) return;
@@ -57,21 +57,21 @@ export class LockLog {
   }
 
   /**
-   * @param since when the programs had recovered from the previous fault. The long holds that it caused must not pass
+   * @param previousRecoveryAt when the programs had recovered from the previous fault. The long holds that it caused must not pass
    * for usual ones
    */
-  beginFault(at: number, since: number): void {
+  beginFault(at: number, previousRecoveryAt: number): void {
     this.#watchedLocks.clear();
     for (const [id, { location, actions, runs }] of new Map([...this.#olderKeys, ...this.#recentKeys])) {
       const cycle = findLockCycle(
         actions,
-        runs.filter(({ from }) => from >= since),
+        runs.filter(({ from }) => from >= previousRecoveryAt),
       );
       if (cycle) this.#watchedLocks.set(id, new WatchedLock(location, cycle, at));
     }
   }
 
-  #record(id: string, location: KeyLocation, step: KeyStep, at: number): void {
+  #record(id: string, location: KeyLocation, step: LockKeyStep, at: number): void {
     const { action, reply } = step;
     let history = this.#recentKeys.get(id);
     if (!history) {
@@ -85,9 +85,9 @@ export class LockLog {
       this.#recentKeys.set(id, history);
     }
     const { actions, runs } = history;
-    if (actions.length < MAX_ACTIONS && !actions.includes(action)) actions.push(action);
+    if (actions.length < MAX_ACTIONS_PER_KEY && !actions.includes(action)) actions.push(action);
     const lastRun = runs.at(-1);
-    if (lastRun && isSameStep(lastRun, step)) lastRun.to = at;
-    else if (runs.push({ action, reply, from: at, to: at }) > MAX_RUNS) runs.shift();
+    if (lastRun && isSameLockStep(lastRun, step)) lastRun.to = at;
+    else if (runs.push({ action, reply, from: at, to: at }) > MAX_RUNS_PER_KEY) runs.shift();
   }
 }

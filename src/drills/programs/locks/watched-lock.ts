@@ -3,7 +3,7 @@ import { type ByteString, printableKey } from '../../../core/model/slots/key-nam
 import type { LockEvidence } from '../evidence';
 import { overdueAfterMs } from '../work/arrival-times';
 import { RANDOM_TOKEN_PATTERN } from '../work/pattern-trackers';
-import { isDenial, isSameStep, type KeyStep, type LockCycle } from './lock-cycle';
+import { isLockDenial, isSameLockStep, type LockCycle, type LockKeyStep } from './lock-cycle';
 
 export interface KeyLocation {
   readonly node: string;
@@ -12,7 +12,7 @@ export interface KeyLocation {
 }
 
 /** The replies to TYPE and PTTL. */
-export interface KeyState {
+export interface KeyTypeAndTtl {
   readonly type: string;
   readonly expiresInMs: number;
 }
@@ -24,7 +24,7 @@ interface LockedPeriod {
   readonly deniedPrograms: Set<object>;
   /** How often the lock was taken and released, and yet stayed locked, as a reentrant lock does after a lost unlock. */
   reentries: number;
-  lastAt: number;
+  lastSeenLockedAt: number;
 }
 
 /** The lock of a session has the session's secret in its name. */
@@ -38,7 +38,7 @@ const maskTokens = (name: string): string =>
  */
 export class WatchedLock {
   /** The key's type and expiry, once the server has been asked. */
-  keyState: KeyState | undefined;
+  keyState: KeyTypeAndTtl | undefined;
   /** The programs that have asked for the lock since the recovery. */
   readonly #requesters = new Set<object>();
   #lockedPeriod: LockedPeriod | undefined;
@@ -46,7 +46,7 @@ export class WatchedLock {
   #holder: object | undefined;
   #awaitsRelease = false;
   #wasReleased = false;
-  #freeAt: number;
+  #lastFreeAt: number;
   readonly #outages = new Map<object, LockEvidence['outage']>();
 
   constructor(
@@ -54,27 +54,27 @@ export class WatchedLock {
     private readonly cycle: LockCycle,
     faultAt: number,
   ) {
-    this.#freeAt = faultAt;
+    this.#lastFreeAt = faultAt;
   }
 
-  add(step: KeyStep, program: object, at: number, recoveredAt: number): void {
+  add(step: LockKeyStep, program: object, at: number, recoveredAt: number): void {
     const { acquire, release } = this.cycle;
-    if (step.action === 'delete' || isSameStep(step, release)) {
+    if (step.action === 'delete' || isSameLockStep(step, release)) {
       this.#noteFree(at);
       this.#wasReleased = at >= recoveredAt;
       return;
     }
     if (at < recoveredAt) return;
     if (step.action === acquire.action) this.#requesters.add(program);
-    if (isSameStep(step, acquire)) {
+    if (isSameLockStep(step, acquire)) {
       if (!this.#lockedPeriod?.reentries) this.#noteFree(at);
       this.#holder = program;
       // SET NX succeeds only if the lock was free. A script may also succeed for a holder that takes its lock a second time.
       this.#awaitsRelease = acquire.action !== 'create';
-    } else if (isDenial(step, acquire)) this.#noteHeld(at).deniedPrograms.add(program);
+    } else if (isLockDenial(step, acquire)) this.#noteLocked(at).deniedPrograms.add(program);
     else if (step.action === release.action && this.#awaitsRelease) {
       this.#awaitsRelease = false;
-      this.#noteHeld(at).reentries++;
+      this.#noteLocked(at).reentries++;
     }
   }
 
@@ -86,15 +86,15 @@ export class WatchedLock {
   /** Undefined if the program has not asked for the lock since the recovery. */
   evidence(program: object, now: number): LockEvidence | undefined {
     if (!this.#requesters.has(program)) return undefined;
-    const stuck = this.#stuckLockFor(program, now);
-    const from = stuck && stuck.state !== 'held' ? this.#freeAt : now;
+    const stuckLock = this.#stuckLockFor(program, now);
+    const outageStart = stuckLock && stuckLock.state !== 'held' ? this.#lastFreeAt : now;
     return {
       node: this.location.node,
       isDue:
         !this.#wasReleased &&
-        (this.#lockedPeriod ? !this.isOverdue(now) : now - this.#freeAt <= this.#overdueMs),
-      stuck,
-      outage: this.#outages.get(program) ?? { from, ms: now - from },
+        (this.#lockedPeriod ? !this.isOverdue(now) : now - this.#lastFreeAt <= this.#overdueMs),
+      stuck: stuckLock,
+      outage: this.#outages.get(program) ?? { from: outageStart, ms: now - outageStart },
     };
   }
 
@@ -111,7 +111,7 @@ export class WatchedLock {
     const hasJustExpired =
       type === 'none' &&
       this.cycle.acquire.action === 'create' &&
-      now - lockedPeriod.lastAt <= this.#overdueMs;
+      now - lockedPeriod.lastSeenLockedAt <= this.#overdueMs;
     // A queue's push and pop scripts alternate just as lock and unlock do. But the key of a lock is a string or a hash.
     if (type !== 'string' && type !== 'hash' && !hasJustExpired) return undefined;
     const heldState = isDenied && lockedPeriod.reentries > 1 ? 'monopolized' : 'held';
@@ -122,18 +122,18 @@ export class WatchedLock {
     };
   }
 
-  #noteHeld(at: number): LockedPeriod {
-    this.#lockedPeriod ??= { since: at, deniedPrograms: new Set(), reentries: 0, lastAt: at };
-    this.#lockedPeriod.lastAt = at;
+  #noteLocked(at: number): LockedPeriod {
+    this.#lockedPeriod ??= { since: at, deniedPrograms: new Set(), reentries: 0, lastSeenLockedAt: at };
+    this.#lockedPeriod.lastSeenLockedAt = at;
     return this.#lockedPeriod;
   }
 
   #noteFree(at: number): void {
-    const outage = { from: this.#freeAt, ms: at - this.#freeAt };
+    const outage = { from: this.#lastFreeAt, ms: at - this.#lastFreeAt };
     // A program that waits for a working holder is not interrupted.
     if (this.#lockedPeriod && !this.#holder && !this.#wasReleased && this.isOverdue(at))
       for (const program of this.#lockedPeriod.deniedPrograms) this.#outages.set(program, outage);
-    this.#freeAt = at;
+    this.#lastFreeAt = at;
     this.#lockedPeriod = undefined;
     this.#holder = undefined;
     this.#awaitsRelease = false;

@@ -1,5 +1,9 @@
-import { clientAddressOf, type ListedClient, OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
-import { isScriptCall } from '../../../core/model/parse/monitor';
+import {
+  type ClientListEntry,
+  clientAddressOf,
+  TOPOLOGY_LAB_CLIENT_NAME,
+} from '../../../core/model/parse/client-list';
+import { isEvalshaCommand } from '../../../core/model/parse/monitor';
 import { type CounterDelta, isHousekeepingCommand, type NodeSample } from '../work/node-sample';
 
 /** An error that a program gets, although its other commands may work. */
@@ -8,7 +12,7 @@ export interface AttributedError {
   /** Since when, ms since 1970. */
   readonly from: number;
   /** Whether the error may just as well belong to another program. */
-  readonly isDoubtful: boolean;
+  readonly mayBelongToOtherProgram: boolean;
 }
 
 /** Errors that libraries handle by themselves. They only matter if nothing of the program is executed. */
@@ -34,19 +38,19 @@ export class RefusalAttributor<Program> {
     previousSample: NodeSample,
     sample: NodeSample,
     delta: CounterDelta,
-    activeClients: ReadonlyMap<Program, readonly ListedClient[]>,
+    activeClients: ReadonlyMap<Program, readonly ClientListEntry[]>,
   ): Map<Program, AttributedError[]> {
     const errorsByProgram = new Map<Program, AttributedError[]>();
     const attribute = (
       program: Program,
       codes: readonly string[],
       from: number,
-      isDoubtful = false,
+      mayBelongToOtherProgram = false,
     ): void => {
       if (codes.length === 0) return;
       errorsByProgram.set(program, [
         ...(errorsByProgram.get(program) ?? []),
-        ...codes.map((code) => ({ code, from, isDoubtful })),
+        ...codes.map((code) => ({ code, from, mayBelongToOtherProgram })),
       ]);
     };
     if (delta.refusals.has('NOSCRIPT')) {
@@ -57,36 +61,43 @@ export class RefusalAttributor<Program> {
           : previousSample.at;
       this.#noScriptPeriod = { from, to: sample.at };
       for (const [program, clients] of activeClients) {
-        const caller = clients.find((client) => sample.lackingScripts?.has(clientAddressOf(client)));
+        const caller = clients.find((client) => sample.missingScriptCallers?.has(clientAddressOf(client)));
         if (caller)
           attribute(program, ['NOSCRIPT'], Math.max(from, sample.at - (caller.ageSeconds + 1) * 1000));
       }
     }
-    const codesOf = (commands: readonly string[]): string[] =>
+    const errorCodesOf = (commands: readonly string[]): string[] =>
       [...delta.refusals.keys()].filter((code) =>
         code === 'NOSCRIPT'
-          ? sample.lackingScripts === undefined && commands.some(isScriptCall)
+          ? sample.missingScriptCallers === undefined && commands.some(isEvalshaCommand)
           : !CLIENT_HANDLED_ERRORS.includes(code) && commands.length > 0,
       );
-    const failing = failingCommands(sample, delta).filter((command) => codesOf([command]).length > 0);
-    if (failing.length === 0) return errorsByProgram;
+    const failingCommandNames = failingCommands(sample, delta).filter(
+      (command) => errorCodesOf([command]).length > 0,
+    );
+    if (failingCommandNames.length === 0) return errorsByProgram;
     for (const [program, clients] of activeClients) {
       const programCommands = this.#failingCommandsByProgram.get(program) ?? new Set();
-      for (const { command } of clients) if (failing.includes(command)) programCommands.add(command);
+      for (const { command } of clients)
+        if (failingCommandNames.includes(command)) programCommands.add(command);
       if (programCommands.size > 0) this.#failingCommandsByProgram.set(program, programCommands);
       attribute(
         program,
-        codesOf(failing.filter((command) => programCommands.has(command))),
+        errorCodesOf(failingCommandNames.filter((command) => programCommands.has(command))),
         previousSample.at,
       );
     }
     // CLIENT LIST shows only a connection's last command. A program that always follows a failing SET with a GET is never
     // seen with SET, so errors that nobody was blamed for go to all active programs.
-    const hasOwnTraffic = sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
-    if (errorsByProgram.size > 0 || hasOwnTraffic) return errorsByProgram;
-    const unexplained = codesOf(failing.filter((command) => !NON_PROGRAM_COMMANDS.includes(command)));
+    const hasTopologyLabTraffic = sample.clients.some(({ name }) =>
+      name.startsWith(`${TOPOLOGY_LAB_CLIENT_NAME}:`),
+    );
+    if (errorsByProgram.size > 0 || hasTopologyLabTraffic) return errorsByProgram;
+    const unattributedCodes = errorCodesOf(
+      failingCommandNames.filter((command) => !NON_PROGRAM_COMMANDS.includes(command)),
+    );
     for (const program of activeClients.keys())
-      attribute(program, unexplained, previousSample.at, activeClients.size > 1);
+      attribute(program, unattributedCodes, previousSample.at, activeClients.size > 1);
     return errorsByProgram;
   }
 }
@@ -98,6 +109,6 @@ const failingCommands = ({ isMaster }: NodeSample, { commands }: CounterDelta): 
   [...commands]
     .filter(
       ([name, { done, refused }]) =>
-        refused > 0 && !isHousekeepingCommand(name) && (done === 0 || (!isMaster && !isScriptCall(name))),
+        refused > 0 && !isHousekeepingCommand(name) && (done === 0 || (!isMaster && !isEvalshaCommand(name))),
     )
     .map(([name]) => name);

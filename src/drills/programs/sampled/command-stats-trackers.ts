@@ -1,16 +1,16 @@
 import type { RefusedCommands } from '../../../core/model/observed/program-impact';
-import { type ListedClient, OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
+import { type ClientListEntry, TOPOLOGY_LAB_CLIENT_NAME } from '../../../core/model/parse/client-list';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
-import { isScriptCall } from '../../../core/model/parse/monitor';
+import { isEvalshaCommand } from '../../../core/model/parse/monitor';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
 import { MIN_REGULAR_BURSTS, needsLongerBaseline } from '../work/arrival-times';
 import { CommandTracker } from '../work/command-tracker';
 import { isClientActive, isConsumerClient } from '../work/connection-work';
 import type { CounterDelta, NodeSample } from '../work/node-sample';
-import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
+import { isApplicationCommand, isScriptCommand } from '../work/work-kinds';
 import { NON_PROGRAM_COMMANDS } from './blame-refusals';
-import { type ConnectionLevelLookup, MonitorTrackers } from './monitor-trackers';
+import { type ConnectionLevelLookup, MonitoredCommandTrackers } from './monitor-trackers';
 
 /** The commands that servers, sentinels and our own monitoring send, beside those that set up connections. */
 const SERVER_COMMANDS_PATTERN =
@@ -31,7 +31,7 @@ class CountedCommand {
   /** Its errors since the fault that are not usual, by node and code. */
   readonly errors = new Map<string, RefusedCommands>();
   /** An error that the command got before the fault. */
-  usualError?: string;
+  errorBeforeFault?: string;
   /** How often the command was executed before the fault. */
   countBeforeFault = 0;
 
@@ -44,21 +44,23 @@ class ShardStats {
   readonly programs = new Set<string>();
   samples = 0;
   /** Whether its counts include commands that no connection of a program shows: those of scripts, or our own traffic. */
-  hasOtherSources = false;
+  countsNonProgramCommands = false;
   /** How many reads found no key before the fault, and since the recovery. */
-  readonly misses = { before: 0, after: 0 };
-  servedAt?: number;
+  readonly keyspaceMisses = { before: 0, after: 0 };
+  firstServedAfterRecoveryAt?: number;
 }
 
 /** Whether a command may only write what reads have missed. The first sample may have come between the two. */
-const mayBeCacheFill = ({ tracker, countBeforeFault }: CountedCommand, { misses }: ShardStats): boolean =>
-  /^SET(?:EX)?$/.test(tracker.label) && countBeforeFault <= misses.before + 1;
+const mayBeCacheFill = (
+  { tracker, countBeforeFault }: CountedCommand,
+  { keyspaceMisses }: ShardStats,
+): boolean => /^SET(?:EX)?$/.test(tracker.label) && countBeforeFault <= keyspaceMisses.before + 1;
 
 /** A program as its connections show it. */
-export interface SampledSender {
+export interface SampledProgram {
   /** The keys under which it is listed. */
   readonly keys: readonly string[];
-  readonly connectionsOn: ConnectionLevelLookup;
+  readonly connectionLevelOn: ConnectionLevelLookup;
 }
 
 /**
@@ -68,23 +70,23 @@ export interface SampledSender {
 export class CommandStatsTrackers {
   /** When a replica took over, or else when the fault ended. */
   recoveredAt = Number.POSITIVE_INFINITY;
-  readonly #monitorTrackers = new MonitorTrackers();
+  readonly #monitorTrackers = new MonitoredCommandTrackers();
   readonly #shards = new Map<number, ShardStats>();
-  readonly #usualErrors = new Set<string>();
+  readonly #errorCodesBeforeFault = new Set<string>();
   #firstSampleAt = Number.POSITIVE_INFINITY;
-  #hasFault = false;
+  #hasFaultBegun = false;
 
   needsLongerBaseline(now: number): boolean {
-    if (this.#monitorTrackers.isComplete && this.#monitorTrackers.needsLongerBaseline(now)) return true;
+    if (this.#monitorTrackers.coversAllNodes && this.#monitorTrackers.needsLongerBaseline(now)) return true;
     const usedShards = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
     return needsLongerBaseline(
-      usedShards.flatMap(({ commands }) => [...commands.values()].map(({ tracker }) => tracker.arrivals)),
+      usedShards.flatMap(({ commands }) => [...commands.values()].map(({ tracker }) => tracker.arrivalTimes)),
       now,
     );
   }
 
   beginFault(at: number): void {
-    this.#hasFault = true;
+    this.#hasFaultBegun = true;
     this.#monitorTrackers.beginFault(at);
     for (const { commands } of this.#shards.values())
       for (const { tracker } of commands.values()) tracker.beginFault(at, this.#firstSampleAt);
@@ -99,7 +101,7 @@ export class CommandStatsTrackers {
     sample: NodeSample,
     delta: CounterDelta,
     wasMaster: boolean,
-    clientsByProgram: ReadonlyMap<string, readonly ListedClient[]>,
+    clientsByProgram: ReadonlyMap<string, readonly ClientListEntry[]>,
   ): void {
     const { node, at, waiting = KNOWN_BLOCKING_COMMANDS } = sample;
     this.#firstSampleAt = Math.min(this.#firstSampleAt, at);
@@ -107,7 +109,7 @@ export class CommandStatsTrackers {
     const sendersByCommand = this.#monitorTrackers.add(
       shardIndex,
       sample,
-      delta.misses,
+      delta.keyspaceMisses,
       clientsByProgram,
       this.recoveredAt,
     );
@@ -116,20 +118,22 @@ export class CommandStatsTrackers {
       for (const client of clients.filter((one) => isClientActive(one) || isConsumerClient(one, sample))) {
         getOrCreate(sendersByCommand, client.command, () => new Set<string>()).add(program);
         if (client.blocked || client.idleSeconds > 1) blockedCommands.add(client.command);
-        if (!this.#hasFault) shard.programs.add(program);
+        if (!this.#hasFaultBegun) shard.programs.add(program);
       }
-    if (at >= this.recoveredAt) shard.misses.after += delta.misses;
-    if (!this.#hasFault) {
-      shard.misses.before += delta.misses;
+    if (at >= this.recoveredAt) shard.keyspaceMisses.after += delta.keyspaceMisses;
+    if (!this.#hasFaultBegun) {
+      shard.keyspaceMisses.before += delta.keyspaceMisses;
       shard.samples += Number(wasMaster);
-      shard.hasOtherSources ||= sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
-      for (const code of delta.errors.keys()) this.#usualErrors.add(code);
+      shard.countsNonProgramCommands ||= sample.clients.some(({ name }) =>
+        name.startsWith(`${TOPOLOGY_LAB_CLIENT_NAME}:`),
+      );
+      for (const code of delta.errors.keys()) this.#errorCodesBeforeFault.add(code);
     }
     for (const name of new Set([...delta.commands.keys(), ...sendersByCommand.keys()])) {
       const { done: counted = 0, refused = 0 } = delta.commands.get(name) ?? {};
       const done = counted || Number(waiting.has(name) && blockedCommands.has(name));
       const isProgramCommand =
-        isWorkCommand(name.replace(/\|.*/, '')) &&
+        isApplicationCommand(name.replace(/\|.*/, '')) &&
         !SERVER_COMMANDS_PATTERN.test(name) &&
         !NON_PROGRAM_COMMANDS.includes(name);
       if (
@@ -138,22 +142,23 @@ export class CommandStatsTrackers {
         !(wasMaster || (sendersByCommand.has(name) && refused === 0))
       )
         continue;
-      const command = this.#commandOf(shard, shardIndex, name, waiting.has(name));
+      const command = this.#getOrCreateCommand(shard, shardIndex, name, waiting.has(name));
       if (!command) continue;
-      if (!this.#hasFault) command.countBeforeFault += done;
+      if (!this.#hasFaultBegun) command.countBeforeFault += done;
       for (const program of sendersByCommand.get(name) ?? []) {
         const sender = getOrCreate(command.senders, program, () => ({ samples: 0, lastAt: at }));
-        sender.samples += Number(!this.#hasFault);
+        sender.samples += Number(!this.#hasFaultBegun);
         sender.lastAt = at;
       }
-      if (at >= this.recoveredAt) shard.servedAt ??= at;
-      const recovery = { at: this.recoveredAt, servedAt: shard.servedAt ?? at };
-      command.tracker.isIdle = mayBeCacheFill(command, shard) && shard.misses.after < MIN_REGULAR_BURSTS;
+      if (at >= this.recoveredAt) shard.firstServedAfterRecoveryAt ??= at;
+      const recovery = { at: this.recoveredAt, firstServedAt: shard.firstServedAfterRecoveryAt ?? at };
+      command.tracker.hasNothingToDo =
+        mayBeCacheFill(command, shard) && shard.keyspaceMisses.after < MIN_REGULAR_BURSTS;
       if (done > 0) command.tracker.noteServed(node, at, 'value', recovery, done);
       const code = refused > 0 ? this.#guessErrorCode(name, command, delta) : undefined;
       if (code === undefined) continue;
       command.tracker.noteError(node, at, code, recovery, refused);
-      if (!this.#hasFault) command.usualError = code;
+      if (!this.#hasFaultBegun) command.errorBeforeFault = code;
       else if (!command.tracker.replies.isUsualError(code)) {
         const times = refused + (command.errors.get(`${node} ${code}`)?.times ?? 0);
         command.errors.set(`${node} ${code}`, { node, code, times });
@@ -163,34 +168,35 @@ export class CommandStatsTrackers {
 
   /** The commands of one program, and their new errors. */
   evidence(
-    program: SampledSender,
+    program: SampledProgram,
     now: number,
-  ): { work: WorkEvidence[]; refusals: RefusedCommands[]; newWork: string[]; lacksKeys: boolean } {
+  ): { work: WorkEvidence[]; refusals: RefusedCommands[]; newWork: string[]; lacksKeyPatterns: boolean } {
     const [key = '', ...aliases] = program.keys;
-    const hasKeys = this.#monitorTrackers.isComplete && aliases.length === 0;
-    const countedEvidence = [...(this.#hasFault ? this.#shards : [])].flatMap(([shardIndex, shard]) =>
+    const hasKeyPatterns = this.#monitorTrackers.coversAllNodes && aliases.length === 0;
+    const counterEvidence = [...(this.#hasFaultBegun ? this.#shards : [])].flatMap(([shardIndex, shard]) =>
       [...shard.commands.values()].flatMap((command) => {
-        const work = this.#evidenceOf(program, program.connectionsOn(shardIndex), shard, command, now);
+        const work = this.#evidenceOf(program, program.connectionLevelOn(shardIndex), shard, command, now);
         const errors = work?.error ? [...command.errors.values()] : [];
         const refusals = errors.map((one) => (work?.isCertain ? one : { ...one, doubtful: true }));
-        const isKeyed = hasKeys && work?.kind === 'command' && !work.error && work.change !== 'errors';
-        return work && !isKeyed ? [{ work, refusals }] : [];
+        const isCoveredByMonitor =
+          hasKeyPatterns && work?.kind === 'command' && !work.error && work.change !== 'errors';
+        return work && !isCoveredByMonitor ? [{ work, refusals }] : [];
       }),
     );
-    const keyedEvidence = hasKeys
-      ? this.#monitorTrackers.evidence(key, program.connectionsOn, now, this.recoveredAt)
+    const monitorEvidence = hasKeyPatterns
+      ? this.#monitorTrackers.evidence(key, program.connectionLevelOn, now, this.recoveredAt)
       : [];
     return {
-      work: [...countedEvidence.map(({ work }) => work), ...keyedEvidence],
-      newWork: hasKeys ? this.#monitorTrackers.newWork(key, now, this.recoveredAt) : [],
-      lacksKeys: this.#hasFault && !hasKeys,
-      refusals: countedEvidence.flatMap(({ refusals }) => refusals),
+      work: [...counterEvidence.map(({ work }) => work), ...monitorEvidence],
+      newWork: hasKeyPatterns ? this.#monitorTrackers.newCommandPatterns(key, now, this.recoveredAt) : [],
+      lacksKeyPatterns: this.#hasFaultBegun && !hasKeyPatterns,
+      refusals: counterEvidence.flatMap(({ refusals }) => refusals),
     };
   }
 
   #evidenceOf(
-    { keys }: SampledSender,
-    connections: 'all' | 'fewer' | undefined,
+    { keys }: SampledProgram,
+    connectionLevel: 'all' | 'fewer' | undefined,
     shard: ShardStats,
     command: CountedCommand,
     now: number,
@@ -202,15 +208,15 @@ export class CommandStatsTrackers {
     // CLIENT LIST shows only a connection's last command, so an INCR that is always followed by EXPIRE has no known sender.
     // It may then be from any program on the shard.
     const possibleSenders =
-      tracker.baseline && !this.#monitorTrackers.isComplete && !shard.hasOtherSources
+      tracker.baseline && !this.#monitorTrackers.coversAllNodes && !shard.countsNonProgramCommands
         ? [...shard.programs]
         : [];
     const candidates =
       [regularSenders, sendersWith(1), possibleSenders].find(({ length }) => length > 0) ?? [];
     const otherSenders = candidates.filter((key) => !keys.includes(key));
     if (otherSenders.length === candidates.length) return undefined;
-    const baseEvidence = tracker.evidence(now, this.recoveredAt, connections === 'fewer');
-    if (connections === undefined && !baseEvidence.error) return undefined;
+    const baseEvidence = tracker.evidence(now, this.recoveredAt, connectionLevel === 'fewer');
+    if (connectionLevel === undefined && !baseEvidence.error) return undefined;
     const isServed = baseEvidence.servedAgain === 'regularly';
     const belongsToProgram = otherSenders.length === 0 || (regularSenders.length > 0 && !isServed);
     // Say two programs send SET, and this one has lost a connection.
@@ -220,38 +226,38 @@ export class CommandStatsTrackers {
       isServed &&
       !belongsToProgram &&
       regularSenders.length > 0 &&
-      connections === 'fewer' &&
+      connectionLevel === 'fewer' &&
       !wasSeenSending &&
       baseEvidence.kind === 'command'
     )
       return { ...baseEvidence, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
-    const mayFillCache = mayBeCacheFill(command, shard) && connections === 'all';
-    if (mayFillCache && shard.misses.after < MIN_REGULAR_BURSTS)
+    const mayFillCache = mayBeCacheFill(command, shard) && connectionLevel === 'all';
+    if (mayFillCache && shard.keyspaceMisses.after < MIN_REGULAR_BURSTS)
       return { ...baseEvidence, baseline: undefined };
     // A consumer whose connection is in use again may be busy with a long job.
-    const mayBeIdle = (baseEvidence.kind === 'blocking' && connections === 'all') || mayFillCache;
+    const mayBeIdle = (baseEvidence.kind === 'blocking' && connectionLevel === 'all') || mayFillCache;
     return {
       ...baseEvidence,
       isCertain: belongsToProgram && (baseEvidence.error !== undefined || !mayBeIdle),
-      isInTrouble: baseEvidence.isInTrouble || !isServed,
-      hasClientMoved: connections === 'all',
+      hasFailedSinceServed: baseEvidence.hasFailedSinceServed || !isServed,
+      hasClientMoved: connectionLevel === 'all',
       ...(otherSenders.length > 0 && { change: undefined, outage: { from: now, ms: 0 } }),
     };
   }
 
   /** Undefined for a command that is new since the fault. */
-  #commandOf(
+  #getOrCreateCommand(
     shard: ShardStats,
     shardIndex: number,
     name: string,
-    waits: boolean,
+    isBlocking: boolean,
   ): CountedCommand | undefined {
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
     const key = isScriptCommand(name) ? 'script' : name;
-    if (this.#hasFault) return shard.commands.get(key);
-    shard.hasOtherSources ||= isScriptCommand(name);
+    if (this.#hasFaultBegun) return shard.commands.get(key);
+    shard.countsNonProgramCommands ||= isScriptCommand(name);
     const label = name.toUpperCase().replace('|', ' ');
-    const kind = waits ? 'blocking' : 'command';
+    const kind = isBlocking ? 'blocking' : 'command';
     return getOrCreate(
       shard.commands,
       key,
@@ -265,12 +271,12 @@ export class CommandStatsTrackers {
    */
   #guessErrorCode(
     name: string,
-    { usualError }: CountedCommand,
+    { errorBeforeFault }: CountedCommand,
     { errors, refusals }: CounterDelta,
   ): string | undefined {
-    if ([...refusals.keys()].some((code) => code !== 'NOSCRIPT' || isScriptCall(name))) return undefined;
-    if (usualError && errors.has(usualError)) return usualError;
+    if ([...refusals.keys()].some((code) => code !== 'NOSCRIPT' || isEvalshaCommand(name))) return undefined;
+    if (errorBeforeFault && errors.has(errorBeforeFault)) return errorBeforeFault;
     const codes = [...errors].sort(([, a], [, b]) => b - a).map(([code]) => code);
-    return codes.find((code) => !this.#usualErrors.has(code)) ?? codes[0];
+    return codes.find((code) => !this.#errorCodesBeforeFault.has(code)) ?? codes[0];
   }
 }

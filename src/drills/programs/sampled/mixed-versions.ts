@@ -12,18 +12,18 @@ import {
 // Servers before Redis 7.2 do not list client libraries. So during an upgrade, or with mixed versions, one program has a
 // record without a library and another one with it.
 
-export interface JoinedRecord extends ProgramRecord {
+export interface JoinedProgramRecord extends ProgramRecord {
   /** The identities under which the nodes have listed it. */
-  readonly listedAs: readonly ProgramIdentity[];
+  readonly listedIdentities: readonly ProgramIdentity[];
   /** Other records that may be the same program. */
-  readonly lookalikes: readonly ProgramRecord[];
+  readonly possiblySameRecords: readonly ProgramRecord[];
 }
 
 /** Joins the records that old and new servers have of the same program. */
-export function joinAcrossVersions(
+export function joinRecordsAcrossServerVersions(
   records: readonly ProgramRecord[],
   period: ObservationPeriod,
-): JoinedRecord[] {
+): JoinedProgramRecord[] {
   return groupBy(records, ({ program }) => programKeyWithoutLibrary(program)).flatMap((group) => {
     const withoutLibrary = group.find(isLibraryUnknown);
     if (!withoutLibrary) return group.map((record) => toUnjoinedRecord(record, []));
@@ -43,23 +43,28 @@ export function joinAcrossVersions(
 }
 
 /** Whether the work that a program has stopped doing may go on under another of its possible identities. */
-export function mayContinueAsLookalike(record: JoinedRecord, period: ObservationPeriod): boolean {
+export function mayContinueUnderOtherIdentity(
+  record: JoinedProgramRecord,
+  period: ObservationPeriod,
+): boolean {
   const workloads = sampledWorkloadsOf(record, period);
-  return record.lookalikes.some(({ served }) =>
-    served.some(
-      ({ node, part, from, to }) =>
+  return record.possiblySameRecords.some(({ servedSpans }) =>
+    servedSpans.some(
+      ({ node, connectionGroup, from, to }) =>
         to > period.at &&
         // If one node listed both at the same time, one with a library name and one without, they are two programs.
-        !record.served.some((span) => span.node === node && span.from <= to && span.to >= from) &&
-        workloads.some((workload) => workload.part === part && workload.coversNode(node)),
+        !record.servedSpans.some((span) => span.node === node && span.from <= to && span.to >= from) &&
+        workloads.some(
+          (workload) => workload.connectionGroup === connectionGroup && workload.coversNode(node),
+        ),
     ),
   );
 }
 
 /** A client that names no library, and does its work on new servers, is known to be another program. */
-const isLibraryUnknown = ({ nodesWithoutLibraryInfo, served }: ProgramRecord): boolean =>
+const isLibraryUnknown = ({ nodesWithoutLibraryInfo, servedSpans }: ProgramRecord): boolean =>
   nodesWithoutLibraryInfo.size > 0 &&
-  (served.length === 0 || served.some(({ node }) => nodesWithoutLibraryInfo.has(node)));
+  (servedSpans.length === 0 || servedSpans.some(({ node }) => nodesWithoutLibraryInfo.has(node)));
 
 /**
  * Finds the records that are the same program as the one without a library. The result never has two records that are
@@ -70,52 +75,61 @@ function findRecordsOfSameProgram(
   withLibrary: readonly ProgramRecord[],
   period: ObservationPeriod,
 ): readonly ProgramRecord[] {
-  const workedBefore = ({ served }: ProgramRecord): boolean => served.some(({ from }) => from <= period.at);
-  const activeBefore = withLibrary.filter(workedBefore);
-  const activeOnlyAfter = withLibrary.filter((record) => !workedBefore(record));
-  if (!workedBefore(withoutLibrary)) {
+  const workedBeforeEvent = ({ servedSpans }: ProgramRecord): boolean =>
+    servedSpans.some(({ from }) => from <= period.at);
+  const activeBefore = withLibrary.filter(workedBeforeEvent);
+  const activeOnlyAfter = withLibrary.filter((record) => !workedBeforeEvent(record));
+  if (!workedBeforeEvent(withoutLibrary)) {
     const candidates = activeBefore.length > 0 ? activeBefore : withLibrary;
     return candidates.length === 1 ? candidates : [];
   }
-  if (activeBefore.length === 0 || activeOnlyAfter.some(({ served }) => served.length > 0))
+  if (activeBefore.length === 0 || activeOnlyAfter.some(({ servedSpans }) => servedSpans.length > 0))
     return activeOnlyAfter;
   // Both worked side by side. If they are two programs, one must not stand in for the other.
-  return activeBefore.length === 1 && !lacksConnections(joinRecords(withoutLibrary, activeBefore), period)
+  return activeBefore.length === 1 && !hasLostConnections(joinRecords(withoutLibrary, activeBefore), period)
     ? activeBefore
     : [];
 }
 
-const lacksConnections = (record: ProgramRecord, period: ObservationPeriod): boolean =>
+const hasLostConnections = (record: ProgramRecord, period: ObservationPeriod): boolean =>
   [period, ...(period.held ?? [])].some(({ until }) =>
     sampledWorkloadsOf(record, period).some(
       (workload) =>
         countMissingConnections(workload, { ...period, until }) > 0 ||
-        workload.served.every(({ to }) => to < until - PROGRAM_GONE_TIMEOUT_MS),
+        workload.servedSpans.every(({ to }) => to < until - PROGRAM_GONE_TIMEOUT_MS),
     ),
   );
 
-const toUnjoinedRecord = (record: ProgramRecord, lookalikes: readonly ProgramRecord[]): JoinedRecord => ({
+const toUnjoinedRecord = (
+  record: ProgramRecord,
+  possiblySameRecords: readonly ProgramRecord[],
+): JoinedProgramRecord => ({
   ...record,
-  listedAs: [record.program],
-  lookalikes,
+  listedIdentities: [record.program],
+  possiblySameRecords,
 });
 
-function joinRecords(withoutLibrary: ProgramRecord, withLibrary: readonly ProgramRecord[]): JoinedRecord {
+function joinRecords(
+  withoutLibrary: ProgramRecord,
+  withLibrary: readonly ProgramRecord[],
+): JoinedProgramRecord {
   const records = [withoutLibrary, ...withLibrary];
   const connections = sumByNode(records.map((record) => record.connections));
   const total = (counts: Iterable<number>): number => [...counts].reduce((sum, one) => sum + one, 0);
   return {
     program: ((withLibrary.length === 1 && withLibrary[0]) || withoutLibrary).program,
-    listedAs: records.map(({ program }) => program),
-    lookalikes: [],
-    served: records
-      .flatMap(({ program: { library }, served }) => served.map((span) => ({ ...span, library })))
+    listedIdentities: records.map(({ program }) => program),
+    possiblySameRecords: [],
+    servedSpans: records
+      .flatMap(({ program: { library }, servedSpans }) => servedSpans.map((span) => ({ ...span, library })))
       .sort((a, b) => a.from - b.from),
     refused: records.flatMap(({ refused }) => refused).sort((a, b) => a.from - b.from),
     connections,
-    consumers: new Map(records.flatMap(({ consumers }) => [...consumers])),
+    blockingPeriodByConnection: new Map(
+      records.flatMap(({ blockingPeriodByConnection }) => [...blockingPeriodByConnection]),
+    ),
     peakConnections: Math.max(total(connections.values()), ...records.map((one) => one.peakConnections)),
-    usualRates: sumByNode(records.map(({ usualRates }) => usualRates)),
+    baselineRateByNode: sumByNode(records.map(({ baselineRateByNode }) => baselineRateByNode)),
     nodesWithoutLibraryInfo: withoutLibrary.nodesWithoutLibraryInfo,
   };
 }

@@ -1,10 +1,10 @@
-import { clientAddressOf, type ListedClient } from '../../../core/model/parse/client-list';
+import { type ClientListEntry, clientAddressOf } from '../../../core/model/parse/client-list';
 import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
 import type { ExecutedCommand, NodeSample } from '../work/node-sample';
-import { PatternTrackers } from '../work/pattern-trackers';
-import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
+import { PatternTrackerSet } from '../work/pattern-trackers';
+import { isApplicationCommand, isScriptCommand } from '../work/work-kinds';
 import { Workload } from '../work/workload';
 
 /** Reads after which a program may fill a cache. */
@@ -20,85 +20,86 @@ export type ConnectionLevelLookup = (shard: number | undefined) => 'all' | 'fewe
  * The commands and key patterns of each program that connects directly, as MONITOR shows them. It shows no replies, and
  * no command that waits. Programs are named by their keys, and times are in ms since 1970.
  */
-export class MonitorTrackers {
+export class MonitoredCommandTrackers {
   /** False once a node has not shown its commands. */
-  isComplete = true;
-  readonly #programs = new Map<string, PatternTrackers>();
+  coversAllNodes = true;
+  readonly #trackersByProgram = new Map<string, PatternTrackerSet>();
   readonly #workloads = new Map<string, Workload>();
   /** When a read on each node last found no key. */
-  readonly #missedAt = new Map<string, number>();
+  readonly #lastKeyspaceMissAt = new Map<string, number>();
   /** How many reads on each shard have found no key since the recovery. */
   readonly #missesSinceRecovery = new Map<number, number>();
 
   needsLongerBaseline(now: number): boolean {
-    return [...this.#programs.values()].some((trackers) => trackers.needsLongerBaseline(now));
+    return [...this.#trackersByProgram.values()].some((trackers) => trackers.needsLongerBaseline(now));
   }
 
   beginFault(at: number): void {
-    for (const trackers of this.#programs.values()) trackers.beginFault(at);
+    for (const trackers of this.#trackersByProgram.values()) trackers.beginFault(at);
   }
 
   /** @returns the programs that sent each command */
   add(
     shard: number,
-    { node, at, executed, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
-    misses: number,
-    clientsByProgram: ReadonlyMap<string, readonly ListedClient[]>,
+    { node, at, monitoredCommands, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
+    keyspaceMisses: number,
+    clientsByProgram: ReadonlyMap<string, readonly ClientListEntry[]>,
     recoveredAt: number,
   ): Map<string, Set<string>> {
-    const senders = new Map<string, Set<string>>();
-    this.isComplete &&= executed !== undefined;
-    if (!executed) return senders;
-    if (misses > 0) this.#missedAt.set(node, at);
-    const mayHaveMissed = at - (this.#missedAt.get(node) ?? 0) < MISS_TOLERANCE_MS;
-    const missesAfter = at >= recoveredAt ? (this.#missesSinceRecovery.get(shard) ?? 0) + misses : 0;
-    this.#missesSinceRecovery.set(shard, missesAfter);
+    const sendersByCommand = new Map<string, Set<string>>();
+    this.coversAllNodes &&= monitoredCommands !== undefined;
+    if (!monitoredCommands) return sendersByCommand;
+    if (keyspaceMisses > 0) this.#lastKeyspaceMissAt.set(node, at);
+    const mayHaveMissed = at - (this.#lastKeyspaceMissAt.get(node) ?? 0) < MISS_TOLERANCE_MS;
+    const missesSinceRecovery =
+      at >= recoveredAt ? (this.#missesSinceRecovery.get(shard) ?? 0) + keyspaceMisses : 0;
+    this.#missesSinceRecovery.set(shard, missesSinceRecovery);
     const programByAddress = new Map(
       [...clientsByProgram].flatMap(([key, clients]) => clients.map((one) => [clientAddressOf(one), key])),
     );
-    for (const executedCommand of executed) {
+    for (const executedCommand of monitoredCommands) {
       const { command, source, database } = executedCommand;
       const { name, blocks, sentAt } = command;
       const program = programByAddress.get(source);
-      if (program === undefined || !isWorkCommand(name) || name.endsWith('subscribe')) continue;
-      getOrCreate(senders, name, () => new Set<string>()).add(program);
+      if (program === undefined || !isApplicationCommand(name) || name.endsWith('subscribe')) continue;
+      getOrCreate(sendersByCommand, name, () => new Set<string>()).add(program);
       if (blocks || (waiting.has(name) && !blocksOnlyWithOption(name))) continue;
       const reply = { kind: mayHaveMissed ? 'null' : 'value', code: undefined, at: sentAt } as const;
-      const trackers = getOrCreate(this.#programs, program, () => new PatternTrackers());
+      const trackers = getOrCreate(this.#trackersByProgram, program, () => new PatternTrackerSet());
       const workload = this.#workloadOf(executedCommand, shard);
-      trackers.add(command, reply, workload, { node, database }, recoveredAt, missesAfter);
+      trackers.add(command, reply, workload, { node, database }, recoveredAt, missesSinceRecovery);
     }
-    return senders;
+    return sendersByCommand;
   }
 
-  newWork(program: string, now: number, recoveredAt: number): string[] {
-    return this.#programs.get(program)?.newWork(now, recoveredAt) ?? [];
+  newCommandPatterns(program: string, now: number, recoveredAt: number): string[] {
+    return this.#trackersByProgram.get(program)?.newCommandPatterns(now, recoveredAt) ?? [];
   }
 
   evidence(
     program: string,
-    connectionsOn: ConnectionLevelLookup,
+    connectionLevelOn: ConnectionLevelLookup,
     now: number,
     recoveredAt: number,
   ): WorkEvidence[] {
-    const trackers = this.#programs.get(program);
+    const trackers = this.#trackersByProgram.get(program);
     if (!trackers) return [];
     return trackers.all.flatMap((tracker) => {
-      const connections = connectionsOn(tracker.shard);
-      if (!tracker.wasServedBeforeFault || connections === undefined) return [];
-      const baseEvidence = tracker.evidence(now, recoveredAt, connections === 'fewer');
+      const connectionLevel = connectionLevelOn(tracker.shard);
+      if (!tracker.wasServedBeforeFault || connectionLevel === undefined) return [];
+      const baseEvidence = tracker.evidence(now, recoveredAt, connectionLevel === 'fewer');
       // Which reads found nothing is only a guess.
       const change = baseEvidence.change === 'slower' ? baseEvidence.change : undefined;
-      const isBack = baseEvidence.servedAgain === 'regularly';
-      const isNeeded =
-        (isBack && !change) || (!tracker.fillsCache && trackers.isNeeded(tracker, recoveredAt));
+      const isRecovered = baseEvidence.servedAgain === 'regularly';
+      const mustResume =
+        (isRecovered && !change) || (!tracker.onlyFillsCache && trackers.mustResume(tracker, recoveredAt));
       return {
         ...baseEvidence,
         change,
-        baseline: isNeeded ? baseEvidence.baseline : undefined,
-        isCertain: isNeeded === true,
-        isInTrouble: !isBack,
-        hasClientMoved: connections === 'all',
+        baseline: mustResume ? baseEvidence.baseline : undefined,
+        isCertain: mustResume === true,
+        hasFailedSinceServed: !isRecovered,
+        hasClientMoved: connectionLevel === 'all',
       };
     });
   }

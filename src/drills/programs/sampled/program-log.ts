@@ -1,11 +1,11 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { isProgramClient, type ListedClient } from '../../../core/model/parse/client-list';
+import { type ClientListEntry, isProgramClient } from '../../../core/model/parse/client-list';
 import { getOrCreate } from '../../../core/model/util/collections';
-import { programIdentityOf, programKey } from '../program-identity';
+import { programIdentityKey, programIdentityOf } from '../program-identity';
 import { MasterSuccession } from '../succession';
 import {
-  findServedParts,
-  type IndexedSample,
+  findServedConnectionGroups,
+  type IndexedNodeSample,
   isClientActive,
   isConsumerClient,
   usualCommandRate,
@@ -23,9 +23,9 @@ import { CommandStatsTrackers } from './command-stats-trackers';
 export interface ServedSpan {
   readonly node: string;
   /** Parts of a program fail separately: its subscriptions, or else the name of the connections. */
-  readonly part: string;
+  readonly connectionGroup: string;
   /** When a sample first showed the span; `from` is an estimate. */
-  readonly seenAt: number;
+  readonly firstSampledAt: number;
   readonly from: number;
   readonly to: number;
   /** Commands executed after `from`; undefined if the server does not count them for each connection. */
@@ -37,12 +37,12 @@ export interface ServedSpan {
 }
 
 /** A period in which a node refused the commands of a program. */
-export interface RefusedSpan extends Pick<ServedSpan, 'node' | 'seenAt' | 'from' | 'to'> {
+export interface RefusedSpan extends Pick<ServedSpan, 'node' | 'firstSampledAt' | 'from' | 'to'> {
   readonly code: string;
   /** Refused commands of the node. Servers do not count them for each connection. */
   readonly times: number;
   /** The longest time between two refusals. */
-  readonly gapMs: number;
+  readonly longestGapMs: number;
   /**
    * `failing`: the program does not work, even if other commands of it are executed. `doubtful`: the same, unless the
    * errors are those of another program. `redirected`: it works as soon as any command is executed.
@@ -55,17 +55,17 @@ export class ProgramRecord {
    * The periods in which the program sent commands that were executed, waited in one such as BLPOP, or was subscribed;
    * but not on a master that had been replaced. They are in the order of their start.
    */
-  served: readonly ServedSpan[] = [];
+  servedSpans: readonly ServedSpan[] = [];
   refused: readonly RefusedSpan[] = [];
   /** Its current connections by node. A node that does not respond has none. */
   readonly connections = new Map<string, number>();
   /** When each connection was first and last seen to wait for data. */
-  readonly consumers = new Map<string, Pick<ServedSpan, 'from' | 'to'>>();
+  readonly blockingPeriodByConnection = new Map<string, Pick<ServedSpan, 'from' | 'to'>>();
   /** Since when the nodes that the program used have responded without listing it, if they have. */
-  leftAt?: number | undefined;
+  disconnectedAt?: number | undefined;
   peakConnections = 0;
   /** Commands per second on each node since its connections there were opened, as of the first sample. */
-  readonly usualRates = new Map<string, number>();
+  readonly baselineRateByNode = new Map<string, number>();
   /** The nodes that listed the program, but do not list client libraries. */
   readonly nodesWithoutLibraryInfo = new Set<string>();
 
@@ -82,12 +82,12 @@ export interface StaleMasterWork {
 /** The most periods kept for a program that works in bursts. */
 const MAX_SPANS = 500;
 
-interface LastSample extends IndexedSample {
+interface LastSample extends IndexedNodeSample {
   readonly attributor: RefusalAttributor<ProgramRecord>;
 }
 
 /** Turns the samples of the nodes' clients, several a second, into the history of each program. */
-export class ProgramLog {
+export class SampledProgramLog {
   readonly succession: MasterSuccession;
   readonly trackers = new CommandStatsTrackers();
   readonly #shardOf: (node: string) => number;
@@ -108,7 +108,7 @@ export class ProgramLog {
 
   /** @returns the node's work since the last sample, if it did that as a master that had been replaced */
   addSample(sample: NodeSample): StaleMasterWork | undefined {
-    const { node, at, askedAt, clients } = sample;
+    const { node, at, requestedAt, clients } = sample;
     const previousSample = this.#lastSamples.get(node);
     const wasUnreachable = this.#unreachableNodes.delete(node);
     const replacedAt = this.succession.isStaleMaster(node) ? this.succession.replacedAt(node) : undefined;
@@ -127,25 +127,28 @@ export class ProgramLog {
         .filter(([, programClients]) => programClients.length > 0),
     );
     const delta = previousSample && counterDeltaBetween(previousSample, sample);
-    if (replacedAt !== undefined && askedAt >= replacedAt) {
+    if (replacedAt !== undefined && requestedAt >= replacedAt) {
       // Otherwise the counts include commands that the node executed in time, or has received from its new master.
-      const isLate = sample.isMaster
-        ? wasUnreachable || (previousSample?.askedAt ?? 0) >= replacedAt
+      const isWorkAfterReplacement = sample.isMaster
+        ? wasUnreachable || (previousSample?.requestedAt ?? 0) >= replacedAt
         : wasUnreachable && !delta?.hasRestarted;
       const programs = [...activeClients.keys()].map(({ program }) => program);
-      return delta && isLate ? { commands: delta.commands, programs } : undefined;
+      return delta && isWorkAfterReplacement ? { commands: delta.commands, programs } : undefined;
     }
     if (previousSample && delta) {
       if (sample.isMaster && !previousSample.isMaster) this.trackers.recoveredAt = at;
-      const byKey = new Map(
-        [...clientsByProgram].map(([{ program }, programClients]) => [programKey(program), programClients]),
+      const clientsByProgramKey = new Map(
+        [...clientsByProgram].map(([{ program }, programClients]) => [
+          programIdentityKey(program),
+          programClients,
+        ]),
       );
       this.trackers.add(
         this.#shardOf(node),
         sample,
         delta,
         sample.isMaster && previousSample.isMaster,
-        byKey,
+        clientsByProgramKey,
       );
     }
     const errorsByProgram =
@@ -155,16 +158,24 @@ export class ProgramLog {
     // A late sample is no sign of a break. But if the node did not respond in between, it served nobody.
     const continuousSince = wasUnreachable ? undefined : previousSample?.at;
     for (const [program, programClients] of clientsByProgram) {
-      if (!previousSample) program.usualRates.set(node, usualCommandRate(programClients, sample));
+      if (!previousSample) program.baselineRateByNode.set(node, usualCommandRate(programClients, sample));
       for (const { id } of programClients.filter((client) => isConsumerClient(client, sample))) {
         const key = `${node} ${id}`;
-        program.consumers.set(key, { from: program.consumers.get(key)?.from ?? at, to: at });
+        program.blockingPeriodByConnection.set(key, {
+          from: program.blockingPeriodByConnection.get(key)?.from ?? at,
+          to: at,
+        });
       }
-      const { parts, isRefused } = findServedParts(programClients, indexedSample, previousSample, delta);
+      const { parts, isRefused } = findServedConnectionGroups(
+        programClients,
+        indexedSample,
+        previousSample,
+        delta,
+      );
       for (const [part, counts] of parts)
-        program.served = extendSpans(
-          program.served,
-          { node, part, seenAt: at, from, to: at, ...counts },
+        program.servedSpans = extendSpans(
+          program.servedSpans,
+          { node, connectionGroup: part, firstSampledAt: at, from, to: at, ...counts },
           continuousSince,
         );
       const attributedErrors = errorsByProgram?.get(program) ?? [];
@@ -189,18 +200,19 @@ export class ProgramLog {
   }
 
   /** Drops the spans that ended before a time (ms since 1970), and programs that have not been seen since. */
-  forgetBefore(until: number): void {
+  forgetBefore(cutoffAt: number): void {
     for (const [key, program] of this.#programs) {
-      const isLater = ({ to }: { readonly to: number }) => to >= until;
-      program.served = program.served.filter(isLater);
-      program.refused = program.refused.filter(isLater);
-      for (const [id, period] of program.consumers) if (!isLater(period)) program.consumers.delete(id);
-      if (program.served.length + program.connections.size === 0) this.#programs.delete(key);
+      const endsAfterCutoff = ({ to }: { readonly to: number }) => to >= cutoffAt;
+      program.servedSpans = program.servedSpans.filter(endsAfterCutoff);
+      program.refused = program.refused.filter(endsAfterCutoff);
+      for (const [id, period] of program.blockingPeriodByConnection)
+        if (!endsAfterCutoff(period)) program.blockingPeriodByConnection.delete(id);
+      if (program.servedSpans.length + program.connections.size === 0) this.#programs.delete(key);
     }
   }
 
   /** Updates who is connected to a node. @returns the connections of each program */
-  #updateConnections({ node, at, clients }: NodeSample): Map<ProgramRecord, ListedClient[]> {
+  #updateConnections({ node, at, clients }: NodeSample): Map<ProgramRecord, ClientListEntry[]> {
     const clientsByProgram = Map.groupBy(clients.filter(isProgramClient), (client) =>
       this.#getOrAddRecord(programIdentityOf(client)),
     );
@@ -210,8 +222,9 @@ export class ProgramLog {
       const count = clientsByProgram.get(program)?.length;
       if (count !== undefined) {
         program.connections.set(node, count);
-        program.leftAt = undefined;
-      } else if (program.connections.delete(node) && program.connections.size === 0) program.leftAt = at;
+        program.disconnectedAt = undefined;
+      } else if (program.connections.delete(node) && program.connections.size === 0)
+        program.disconnectedAt = at;
       const totalConnections = [...program.connections.values()].reduce((sum, one) => sum + one, 0);
       program.peakConnections = Math.max(program.peakConnections, totalConnections);
     }
@@ -219,7 +232,7 @@ export class ProgramLog {
   }
 
   #getOrAddRecord(program: ProgramIdentity): ProgramRecord {
-    return getOrCreate(this.#programs, programKey(program), () => new ProgramRecord(program));
+    return getOrCreate(this.#programs, programIdentityKey(program), () => new ProgramRecord(program));
   }
 }
 
@@ -232,7 +245,9 @@ function extendSpans(
   newSpan: ServedSpan,
   previousSampleAt: number | undefined,
 ): ServedSpan[] {
-  const lastIndex = spans.findLastIndex(({ node, part }) => node === newSpan.node && part === newSpan.part);
+  const lastIndex = spans.findLastIndex(
+    ({ node, connectionGroup }) => node === newSpan.node && connectionGroup === newSpan.connectionGroup,
+  );
   const last = spans[lastIndex];
   if (!last || (previousSampleAt ?? newSpan.from) - last.to > SAMPLE_GAP_TOLERANCE_MS)
     return [...spans, { ...newSpan, commands: newSpan.commands && 0 }].slice(-MAX_SPANS);
@@ -257,7 +272,7 @@ function withRefusals(
   for (const [code, times] of refusals) {
     const attributed = attributedErrors.find((one) => one.code === code);
     if (!attributed && (!isRefused || code === 'NOSCRIPT')) continue;
-    const kind = attributed ? (attributed.isDoubtful ? 'doubtful' : 'failing') : 'redirected';
+    const kind = attributed ? (attributed.mayBelongToOtherProgram ? 'doubtful' : 'failing') : 'redirected';
     const lastIndex = updatedSpans.findLastIndex(
       (span) => span.code === code && span.node === node && span.kind === kind,
     );
@@ -268,7 +283,7 @@ function withRefusals(
             ...last,
             to: at,
             times: last.times + times,
-            gapMs: Math.max(last.gapMs, at - last.to),
+            longestGapMs: Math.max(last.longestGapMs, at - last.to),
           })
         : [
             ...updatedSpans,
@@ -276,11 +291,11 @@ function withRefusals(
               node,
               code,
               kind,
-              seenAt: at,
+              firstSampledAt: at,
               from: attributed?.from ?? previousSample.at,
               to: at,
               times,
-              gapMs: 0,
+              longestGapMs: 0,
             },
           ];
   }

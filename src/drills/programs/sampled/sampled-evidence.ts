@@ -6,47 +6,51 @@ import type {
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ProgramEvidence, WaitingCommand, WorkEvidence } from '../evidence';
 import { judgeProgram } from '../judge';
-import { programKey, programKeyWithoutLibrary } from '../program-identity';
-import { MIN_NOTICEABLE_OUTAGE_MS, wasObserved } from '../program-impact';
-import { SUBSCRIBER_PART } from '../work/connection-work';
+import { programIdentityKey, programKeyWithoutLibrary } from '../program-identity';
+import { MIN_NOTICEABLE_OUTAGE_MS, wasProgramActive } from '../program-impact';
+import { SUBSCRIBER_CONNECTION_GROUP } from '../work/connection-work';
 import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../work/dropped-writes';
 import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
 import type { CommandStatsTrackers } from './command-stats-trackers';
-import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
+import {
+  type JoinedProgramRecord,
+  joinRecordsAcrossServerVersions,
+  mayContinueUnderOtherIdentity,
+} from './mixed-versions';
 import type { ConnectionLevelLookup } from './monitor-trackers';
-import { type ProgramLog, ProgramRecord, type RefusedSpan, type ServedSpan } from './program-log';
+import { ProgramRecord, type RefusedSpan, type SampledProgramLog, type ServedSpan } from './program-log';
 import {
   countMissingConnections,
   countMissingConsumers,
+  didNodeServeBeforeEvent,
   hasMovedToOtherNode,
   type ObservationPeriod,
   PROGRAM_GONE_TIMEOUT_MS,
   type SampledWorkload,
   sampledWorkloadsOf,
-  wasServedBefore,
 } from './sampled-workloads';
 
 /** A program whose commands were refused this recently is still trying. */
 const MAX_REFUSAL_AGE_MS = 5000;
 
 /** Returns the evidence that the samples give for each program. */
-export function sampledEvidence(
-  { records, trackers }: ProgramLog,
-  dropped: readonly DroppedWrites[],
+export function evidenceFromSamples(
+  { records, trackers }: SampledProgramLog,
+  droppedWrites: readonly DroppedWrites[],
   period: ObservationPeriod,
 ): ProgramEvidence[] {
-  const recordsByKey = new Map(records.map((record) => [programKey(record.program), record]));
-  for (const { program } of dropped)
-    getOrCreate(recordsByKey, programKey(program), () => ({
+  const recordsByKey = new Map(records.map((record) => [programIdentityKey(record.program), record]));
+  for (const { program } of droppedWrites)
+    getOrCreate(recordsByKey, programIdentityKey(program), () => ({
       ...new ProgramRecord(program),
       peakConnections: 1,
     }));
-  const evidence = joinAcrossVersions([...recordsByKey.values()], period).map((record) =>
-    programEvidenceOf(record, trackers, dropped, period),
+  const evidence = joinRecordsAcrossServerVersions([...recordsByKey.values()], period).map((record) =>
+    programEvidenceOf(record, trackers, droppedWrites, period),
   );
   return evidence.filter(
     (one) =>
-      wasObserved(judgeProgram(one, period)) ||
+      wasProgramActive(judgeProgram(one, period)) ||
       !(
         isAuxiliaryClient(one.facts) ||
         evidence.some((other) => isIncompleteIdentityOf(one.facts, other.facts))
@@ -71,52 +75,57 @@ const isIncompleteIdentityOf = (identity: ProgramIdentity, fullIdentity: Program
 const MIN_STEADY_DURATION_MS = 1500;
 
 /** Whether a program has been served for a while without a break, or at three separate times. */
-export const worksSteadily = ({ served }: ProgramRecord): boolean =>
-  served.some(
-    ({ node, part, from, to }) =>
+export const isProgramServedSteadily = ({ servedSpans }: ProgramRecord): boolean =>
+  servedSpans.some(
+    ({ node, connectionGroup, from, to }) =>
       to - from >= MIN_STEADY_DURATION_MS ||
-      served.filter((span) => span.node === node && span.part === part).length >= 3,
+      servedSpans.filter((span) => span.node === node && span.connectionGroup === connectionGroup).length >=
+        3,
   );
 
 /** A part of a program, with its longest break. */
-type ProgramPart = SampledWorkload &
-  ReturnType<typeof longestBreak> & {
+type WorkloadWithOutage = SampledWorkload &
+  ReturnType<typeof findLongestOutage> & {
     /** The master that the part had not left when its time was up. */
-    readonly strandedOn: string | undefined;
+    readonly stuckOnOldMaster: string | undefined;
     /** How many fewer connections the part has than before. */
     readonly missingConnections: number;
   };
 
-function toProgramPart(
-  { usualRates }: JoinedRecord,
+function toWorkloadWithOutage(
+  { baselineRateByNode }: JoinedProgramRecord,
   workload: SampledWorkload,
   period: ObservationPeriod,
-): ProgramPart {
-  const rate = [...usualRates].reduce((sum, [node, one]) => sum + (workload.coversNode(node) ? one : 0), 0);
-  const usualMs = rate > 0 && workload.part !== SUBSCRIBER_PART ? 1000 / rate : 0;
-  const strandedHold = period.held?.find(
+): WorkloadWithOutage {
+  const rate = [...baselineRateByNode].reduce(
+    (sum, [node, one]) => sum + (workload.coversNode(node) ? one : 0),
+    0,
+  );
+  const averageGapMs = rate > 0 && workload.connectionGroup !== SUBSCRIBER_CONNECTION_GROUP ? 1000 / rate : 0;
+  const stuckOnMaster = period.held?.find(
     (one) =>
-      wasServedBefore(workload.served, one.node, period) && !hasMovedToOtherNode(workload, period, one),
+      didNodeServeBeforeEvent(workload.servedSpans, one.node, period) &&
+      !hasMovedToOtherNode(workload, period, one),
   );
   return {
     ...workload,
-    ...longestBreak(spansWithoutFailures(workload, period), usualMs, period),
-    strandedOn: strandedHold?.node,
+    ...findLongestOutage(spansWithoutFailures(workload, period), averageGapMs, period),
+    stuckOnOldMaster: stuckOnMaster?.node,
     missingConnections: countMissingConnections(workload, period),
   };
 }
 
 /** Whether a program that worked with a failed master had not moved with all its connections by then. */
-const wasMoving = (
-  record: JoinedRecord,
-  parts: readonly ProgramPart[],
+const wasStillReconnecting = (
+  record: JoinedProgramRecord,
+  parts: readonly WorkloadWithOutage[],
   period: ObservationPeriod,
   until: number,
 ): boolean =>
-  (period.failed ?? []).some((node) =>
+  (period.faultedMasters ?? []).some((node) =>
     parts.some(
       (part) =>
-        wasServedBefore(part.served, node, period) &&
+        didNodeServeBeforeEvent(part.servedSpans, node, period) &&
         (!hasMovedToOtherNode(part, period, { node, until }) ||
           part.missingConnections > 0 ||
           countMissingConsumers(record, { ...period, until }) > 0),
@@ -124,55 +133,60 @@ const wasMoving = (
   );
 
 function programEvidenceOf(
-  record: JoinedRecord,
+  record: JoinedProgramRecord,
   trackers: CommandStatsTrackers,
-  dropped: readonly DroppedWrites[],
+  droppedWrites: readonly DroppedWrites[],
   period: ObservationPeriod,
 ): ProgramEvidence {
   const { at, until, held = [] } = period;
-  const keys = record.listedAs.map(programKey);
-  const parts = sampledWorkloadsOf(record, period).map((workload) => toProgramPart(record, workload, period));
-  const connectionsOn: ConnectionLevelLookup = (shard) => {
+  const programKeys = record.listedIdentities.map(programIdentityKey);
+  const parts = sampledWorkloadsOf(record, period).map((workload) =>
+    toWorkloadWithOutage(record, workload, period),
+  );
+  const connectionLevelOn: ConnectionLevelLookup = (shard) => {
     const shardParts = parts.filter((one) => shard === undefined || one.shard === shard);
     const isServed = ({ to }: ServedSpan): boolean => to >= trackers.recoveredAt;
-    if (!shardParts.some(({ isOver, served }) => isOver && served.some(isServed))) return undefined;
+    if (!shardParts.some(({ isOver, servedSpans }) => isOver && servedSpans.some(isServed))) return undefined;
     return shardParts.some(({ missingConnections }) => missingConnections > 0) ? 'fewer' : 'all';
   };
-  const commandEvidence = trackers.evidence({ keys, connectionsOn }, until);
-  const programDropped = dropped.filter(({ program }) => keys.includes(programKey(program)));
+  const commandEvidence = trackers.evidence({ keys: programKeys, connectionLevelOn }, until);
+  const programDroppedWrites = droppedWrites.filter(({ program }) =>
+    programKeys.includes(programIdentityKey(program)),
+  );
   const refusals = record.refused.filter(({ to }) => to >= at);
   const findLastingRefusal = (kind: RefusedSpan['kind']): RefusedSpan | undefined =>
     refusals.findLast(
-      (span) => span.kind === kind && beganAfterEvent(span, period) && isLasting(span, period),
+      (span) => span.kind === kind && beganAfterEvent(span, period) && isRefusalOngoing(span, period),
     );
   // The program sends so seldom that not even the whole fault shows as a break.
-  const isTooRare = parts.every(({ forMs }) => forMs === 0) && parts.some(({ strandedOn }) => strandedOn);
-  const isBack = parts.length > 0 && !isTooRare && parts.every(({ isOver }) => isOver);
+  const isTooRare =
+    parts.every(({ forMs }) => forMs === 0) && parts.some(({ stuckOnOldMaster }) => stuckOnOldMaster);
+  const isRecovered = parts.length > 0 && !isTooRare && parts.every(({ isOver }) => isOver);
   const recentRefusal = refusals.findLast(
     ({ to, kind }) => kind !== 'doubtful' && until - to <= MAX_REFUSAL_AGE_MS,
   );
   const lastingFailure = parts.every(({ isOver }) => isOver) ? findLastingRefusal('failing') : undefined;
   // A program that was listed under several identities has reconnected, however short the break was.
-  const reconnectedParts = parts.filter(({ forMs }) => forMs > 0 || record.listedAs.length > 1);
+  const reconnectedParts = parts.filter(({ forMs }) => forMs > 0 || record.listedIdentities.length > 1);
   const missingConnections = reconnectedParts.reduce(
     (sum, { missingConnections }) => sum + missingConnections,
     0,
   );
   const missingConsumerCount = countMissingConsumers(record, period);
   const suspectedError = findLastingRefusal('doubtful')?.code;
-  const strandedParts = parts.filter(({ strandedOn, forMs }) => strandedOn && forMs > 0);
-  const isMoving = wasMoving(record, parts, period, until);
+  const strandedParts = parts.filter(({ stuckOnOldMaster, forMs }) => stuckOnOldMaster && forMs > 0);
+  const isStillReconnecting = wasStillReconnecting(record, parts, period, until);
   return {
     facts: {
       ...record.program,
       connections: record.peakConnections,
-      perSecond: rateBefore(record, at),
+      perSecond: commandRateBefore(record, at),
       refusals: [...sumRefusals(refusals), ...commandEvidence.refusals],
-      ...countLostWrites(record, programDropped, period),
-      ...(isBack && missingConnections > 0 && { missingConnections }),
-      ...(isBack && commandEvidence.lacksKeys && { withoutKeys: true }),
-      ...(isBack && missingConsumerCount > 0 && { missingConsumers: missingConsumerCount }),
-      ...(isBack && suspectedError && { suspectedError }),
+      ...countLostWrites(record, programDroppedWrites, period),
+      ...(isRecovered && missingConnections > 0 && { missingConnections }),
+      ...(isRecovered && commandEvidence.lacksKeyPatterns && { withoutKeys: true }),
+      ...(isRecovered && missingConsumerCount > 0 && { missingConsumers: missingConsumerCount }),
+      ...(isRecovered && suspectedError && { suspectedError }),
     },
     work: [
       ...(isTooRare ? [] : parts.toSorted((a, b) => b.forMs - a.forMs)).map((part) =>
@@ -186,10 +200,12 @@ function programEvidenceOf(
     ],
     waits: [],
     newWork: commandEvidence.newWork,
-    atRelease:
+    stateAtFaultEnd:
       held.length > 0
         ? {
-            work: record.listedAs.flatMap((one) => period.workAtRelease?.get(programKey(one)) ?? []),
+            work: record.listedIdentities.flatMap(
+              (one) => period.workAtFaultEnd?.get(programIdentityKey(one)) ?? [],
+            ),
             // Errors that only the new master can have given show that the program had reached it.
             waits: strandedParts
               .filter(
@@ -200,11 +216,16 @@ function programEvidenceOf(
           }
         : undefined,
     pauseMs: Math.max(0, ...parts.map(({ pauseMs }) => pauseMs)),
-    hasLookalike: mayContinueAsLookalike(record, period),
-    isMoving,
-    isLingering: !isMoving && wasMoving(record, parts, period, until - CLIENT_LINGER_DURATION_MS),
+    hasLookalike: mayContinueUnderOtherIdentity(record, period),
+    isMoving: isStillReconnecting,
+    isLingering:
+      !isStillReconnecting && wasStillReconnecting(record, parts, period, until - CLIENT_LINGER_DURATION_MS),
     wroteTo: (node) =>
-      parts.some(({ part, served }) => part !== SUBSCRIBER_PART && wasServedBefore(served, node, period)),
+      parts.some(
+        ({ connectionGroup, servedSpans }) =>
+          connectionGroup !== SUBSCRIBER_CONNECTION_GROUP &&
+          didNodeServeBeforeEvent(servedSpans, node, period),
+      ),
   };
 }
 
@@ -213,14 +234,14 @@ const UNLABELED_WORK = { label: undefined, isCertain: true, hasClientMoved: fals
 
 /** @param refusal the error that the program still gets, if any */
 function partEvidence(
-  { connections }: JoinedRecord,
-  part: ProgramPart,
+  { connections }: JoinedProgramRecord,
+  part: WorkloadWithOutage,
   refusal: RefusedSpan | undefined,
 ): WorkEvidence {
   const { isOver, from, forMs, node, shard, coversNode } = part;
   return {
     ...UNLABELED_WORK,
-    kind: part.part === SUBSCRIBER_PART ? 'subscription' : 'command',
+    kind: part.connectionGroup === SUBSCRIBER_CONNECTION_GROUP ? 'subscription' : 'command',
     shard,
     node,
     // A break is only open once it is longer than usual.
@@ -228,7 +249,7 @@ function partEvidence(
     servedAgain: isOver ? 'regularly' : 'never',
     quietMs: isOver ? 0 : forMs,
     missedSince: from,
-    isInTrouble: !isOver,
+    hasFailedSinceServed: !isOver,
     error: refusal && !isOver ? { node: refusal.node, code: refusal.code, weight: 'last' } : undefined,
     outage: { from, ms: isOver ? forMs : 0 },
     connectedTo: [...connections.keys()].find(coversNode),
@@ -244,7 +265,7 @@ const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence =>
   servedAgain: 'never',
   quietMs: 0,
   missedSince: from,
-  isInTrouble: true,
+  hasFailedSinceServed: true,
   error: { node, code, weight: 'lasting' },
   outage: { from, ms: 0 },
   connectedTo: node,
@@ -255,17 +276,17 @@ const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence =>
  * before.
  */
 function inferWaits(
-  { consumers }: JoinedRecord,
-  part: ProgramPart,
+  { blockingPeriodByConnection }: JoinedProgramRecord,
+  part: WorkloadWithOutage,
   { at }: ObservationPeriod,
 ): WaitingCommand[] {
-  const { strandedOn: node, from: since, served } = part;
+  const { stuckOnOldMaster: node, from: since, servedSpans } = part;
   const wait = { on: 'oldMaster', node, since, goesOnElsewhere: false } as const;
-  if (part.part === SUBSCRIBER_PART) return [{ ...wait, kind: 'subscription' }];
-  const blockedCount = [...consumers].filter(
+  if (part.connectionGroup === SUBSCRIBER_CONNECTION_GROUP) return [{ ...wait, kind: 'subscription' }];
+  const blockedCount = [...blockingPeriodByConnection].filter(
     ([id, { from }]) => id.startsWith(`${node} `) && from <= at,
   ).length;
-  const usedCount = served.findLast((span) => span.node === node && span.from <= at)?.connections ?? 1;
+  const usedCount = servedSpans.findLast((span) => span.node === node && span.from <= at)?.connections ?? 1;
   return [
     ...(usedCount > blockedCount ? [{ ...wait, kind: 'command' } as const] : []),
     ...(blockedCount > 0 ? [{ ...wait, kind: 'blocking' } as const] : []),
@@ -285,60 +306,65 @@ function sumRefusals(refusals: readonly RefusedSpan[]): RefusedCommands[] {
   return [...totals.values()];
 }
 
-function rateBefore({ served, usualRates }: ProgramRecord, at: number): number | undefined {
-  const spansBefore = served.filter(({ from, part }) => from <= at && part !== SUBSCRIBER_PART);
+function commandRateBefore(
+  { servedSpans, baselineRateByNode }: ProgramRecord,
+  at: number,
+): number | undefined {
+  const spansBefore = servedSpans.filter(
+    ({ from, connectionGroup }) => from <= at && connectionGroup !== SUBSCRIBER_CONNECTION_GROUP,
+  );
   if (spansBefore.some(({ commands }) => commands === undefined)) return undefined;
   const rate = [...Map.groupBy(spansBefore, ({ node }) => node)].reduce((sum, [name, spans]) => {
     const ms = Math.max(...spans.map(({ to }) => to)) - Math.min(...spans.map(({ from }) => from));
     const commands = spans.reduce((total, span) => total + (span.commands ?? 0), 0);
-    return sum + (ms > 0 ? (commands * 1000) / ms : (usualRates.get(name) ?? 0));
+    return sum + (ms > 0 ? (commands * 1000) / ms : (baselineRateByNode.get(name) ?? 0));
   }, 0);
   return Math.round(rate * 10) / 10;
 }
 
 /** How much longer than usual a break must be to count as an interruption: requests do not arrive evenly. */
-const UNUSUAL_BREAK_FACTOR = 5;
+const UNUSUAL_GAP_FACTOR = 5;
 
 /** Errors that a program got before the event are not its effect. */
 const beganAfterEvent = ({ from }: RefusedSpan, { at }: ObservationPeriod): boolean =>
   from >= at - SAMPLE_GAP_TOLERANCE_MS;
 
-const isLasting = ({ to, gapMs }: RefusedSpan, { until }: ObservationPeriod): boolean =>
-  until - to <= gapMs + SAMPLE_GAP_TOLERANCE_MS;
+const isRefusalOngoing = ({ to, longestGapMs }: RefusedSpan, { until }: ObservationPeriod): boolean =>
+  until - to <= longestGapMs + SAMPLE_GAP_TOLERANCE_MS;
 
 /** Returns the periods in which a workload was served without getting errors as well. */
 function spansWithoutFailures(
-  { served, refused }: SampledWorkload,
+  { servedSpans, refused }: SampledWorkload,
   period: ObservationPeriod,
 ): readonly ServedSpan[] {
   return refused
     .filter((failure) => failure.kind === 'failing' && beganAfterEvent(failure, period))
     .reduce((spans, failure) => {
-      const end = isLasting(failure, period) ? period.until : failure.to;
+      const end = isRefusalOngoing(failure, period) ? period.until : failure.to;
       return spans.flatMap((span) => {
         if (span.to < failure.from || span.from > end) return span;
         // The commands that precede the first error on a new connection are no recovery.
-        const hasStart = span.from <= period.at || failure.from - span.from > SAMPLE_GAP_TOLERANCE_MS;
+        const keepsSpanStart = span.from <= period.at || failure.from - span.from > SAMPLE_GAP_TOLERANCE_MS;
         return [
-          ...(hasStart ? [{ ...span, to: Math.max(span.from, failure.from) }] : []),
+          ...(keepsSpanStart ? [{ ...span, to: Math.max(span.from, failure.from) }] : []),
           ...(span.to > end ? [{ ...span, from: end }] : []),
         ];
       });
-    }, served);
+    }, servedSpans);
 }
 
 /**
  * The longest break after the event, or the one that still lasts; and the longest pause, however usual it is.
- * @param usualMs the average time between two commands
+ * @param averageGapMs the average time between two commands
  */
-function longestBreak(
+function findLongestOutage(
   spans: readonly ServedSpan[],
-  usualMs: number,
+  averageGapMs: number,
   { at, until, goneAfterMs = PROGRAM_GONE_TIMEOUT_MS }: ObservationPeriod,
 ) {
   const [first, ...rest] = spans.toSorted((a, b) => a.from - b.from);
   let servedUntil = first?.to ?? until;
-  let usualGapMs = usualMs;
+  let usualGapMs = averageGapMs;
   let pauseMs = 0;
   let longest = { from: at, forMs: 0, node: rest.at(-1)?.node ?? first?.node, isOver: true };
   for (const { from, to, node } of rest) {
@@ -347,33 +373,38 @@ function longestBreak(
     if (from <= at) usualGapMs = Math.max(usualGapMs, forMs);
     else if (
       forMs > longest.forMs &&
-      forMs > Math.max(MIN_NOTICEABLE_OUTAGE_MS, usualGapMs * UNUSUAL_BREAK_FACTOR)
+      forMs > Math.max(MIN_NOTICEABLE_OUTAGE_MS, usualGapMs * UNUSUAL_GAP_FACTOR)
     )
       longest = { from: servedUntil, forMs, node, isOver: true };
     servedUntil = Math.max(servedUntil, to);
   }
   const forMs = until - servedUntil;
-  const isOpen = forMs > Math.max(goneAfterMs, usualGapMs * UNUSUAL_BREAK_FACTOR);
-  return { ...(isOpen ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest), pauseMs };
+  const isOutageOngoing = forMs > Math.max(goneAfterMs, usualGapMs * UNUSUAL_GAP_FACTOR);
+  return {
+    ...(isOutageOngoing ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest),
+    pauseMs,
+  };
 }
 
 /** A program that had moved on well before the old master answered was no longer waiting for it, unless it stayed connected. */
 function countLostWrites(
   record: ProgramRecord,
-  dropped: readonly DroppedWrites[],
+  droppedWrites: readonly DroppedWrites[],
   period: ObservationPeriod,
 ): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites'> {
   let lost = 0;
   let possiblyLost = 0;
-  const workloads = sampledWorkloadsOf(record, period).filter(({ part }) => part !== SUBSCRIBER_PART);
-  for (const { node, at, writes, acknowledgment, inFlight = 0 } of dropped) {
+  const workloads = sampledWorkloadsOf(record, period).filter(
+    ({ connectionGroup }) => connectionGroup !== SUBSCRIBER_CONNECTION_GROUP,
+  );
+  for (const { node, at, writes, acknowledgment, inFlightWrites = 0 } of droppedWrites) {
     const nodeWorkloads = workloads.filter(({ coversNode }) => coversNode(node));
     const hadMovedBy = (until: number): boolean =>
       nodeWorkloads.length > 0 &&
       nodeWorkloads.every((workload) => hasMovedToOtherNode(workload, period, { node, until }));
     if (acknowledgment === 'received' || (acknowledgment === 'likely' && !hadMovedBy(at))) {
-      lost += writes - inFlight;
-      possiblyLost += inFlight;
+      lost += writes - inFlightWrites;
+      possiblyLost += inFlightWrites;
     } else if (acknowledgment === 'unknown' || !hadMovedBy(at - CLIENT_LINGER_DURATION_MS))
       possiblyLost += writes;
     // A server needs a moment for a long backlog, so that alone does not show that a connection was left behind.

@@ -1,6 +1,6 @@
 import type { WorkEvidence } from '../evidence';
 import { overdueAfterMs } from '../work/arrival-times';
-import { SUBSCRIBER_PART } from '../work/connection-work';
+import { SUBSCRIBER_CONNECTION_GROUP } from '../work/connection-work';
 import { SAMPLE_GAP_TOLERANCE_MS } from '../work/node-sample';
 import type { ProgramRecord, RefusedSpan, ServedSpan } from './program-log';
 
@@ -17,10 +17,10 @@ export interface ObservationPeriod {
   /** A program counts as gone if its last interruption has lasted this long, in ms. */
   readonly goneAfterMs?: number;
   /** The masters that a drill has broken. */
-  readonly failed?: readonly string[];
+  readonly faultedMasters?: readonly string[];
   readonly held?: readonly AbsentMaster[];
   /** The evidence of each program's commands when its time to move was up, by the program's key. */
-  readonly workAtRelease?: ReadonlyMap<string, readonly WorkEvidence[]>;
+  readonly workAtFaultEnd?: ReadonlyMap<string, readonly WorkEvidence[]>;
 }
 
 /** A master that a drill kept away after it had been replaced, and until when (ms since 1970). */
@@ -37,41 +37,43 @@ export const PROGRAM_GONE_TIMEOUT_MS = 3000;
  * shard.
  */
 export interface SampledWorkload {
-  readonly part: string;
+  readonly connectionGroup: string;
   readonly shard: number | undefined;
   readonly coversNode: (node: string) => boolean;
-  readonly served: readonly ServedSpan[];
+  readonly servedSpans: readonly ServedSpan[];
   readonly refused: readonly RefusedSpan[];
 }
 
 /** The workloads of a program that were going on at the event. */
 export function sampledWorkloadsOf(
-  { served, refused, leftAt }: ProgramRecord,
+  { servedSpans, refused, disconnectedAt }: ProgramRecord,
   { at, shardOf }: ObservationPeriod,
 ): SampledWorkload[] {
-  if (leftAt !== undefined && leftAt < at) return [];
+  if (disconnectedAt !== undefined && disconnectedAt < at) return [];
   const workloads = new Map<string, SampledWorkload>();
-  for (const { part, node, from, to } of served) {
-    const isSubscription = part === SUBSCRIBER_PART;
-    const key = isSubscription ? part : `${shardOf(node)} ${part}`;
+  for (const { connectionGroup, node, from, to } of servedSpans) {
+    const isSubscription = connectionGroup === SUBSCRIBER_CONNECTION_GROUP;
+    const key = isSubscription ? connectionGroup : `${shardOf(node)} ${connectionGroup}`;
     if (from > at || workloads.has(key) || (isSubscription && to < at - PROGRAM_GONE_TIMEOUT_MS)) continue;
     const coversNode = (other: string): boolean => isSubscription || shardOf(other) === shardOf(node);
     workloads.set(key, {
-      part,
+      connectionGroup,
       shard: isSubscription ? undefined : shardOf(node),
       coversNode,
-      served: served.filter((span) => span.part === part && coversNode(span.node)),
+      servedSpans: servedSpans.filter(
+        (span) => span.connectionGroup === connectionGroup && coversNode(span.node),
+      ),
       refused: isSubscription ? [] : refused.filter((span) => coversNode(span.node) && span.to >= at),
     });
   }
-  const ongoing = [...workloads.values()].filter((workload) => !hadEnded(workload, at));
+  const ongoing = [...workloads.values()].filter((workload) => !hadWorkloadEndedBefore(workload, at));
   // A program that has nothing else may only be quiet.
   return ongoing.length > 0 ? ongoing : [...workloads.values()];
 }
 
 /** Whether work had stayed away for unusually long before the event, as that of a program's start does. */
-function hadEnded({ served }: SampledWorkload, at: number): boolean {
-  const spansBefore = served.filter(({ from }) => from <= at);
+function hadWorkloadEndedBefore({ servedSpans }: SampledWorkload, at: number): boolean {
+  const spansBefore = servedSpans.filter(({ from }) => from <= at);
   const gaps = spansBefore.slice(1).map(({ from }, i) => from - (spansBefore[i]?.to ?? from));
   return (
     at - Math.max(...spansBefore.map(({ to }) => to)) >
@@ -80,7 +82,7 @@ function hadEnded({ served }: SampledWorkload, at: number): boolean {
 }
 
 /** Whether a node served one of these spans before the event. */
-export const wasServedBefore = (
+export const didNodeServeBeforeEvent = (
   served: readonly ServedSpan[],
   node: string,
   { at }: ObservationPeriod,
@@ -88,21 +90,21 @@ export const wasServedBefore = (
 
 /** Errors of a cluster that is down or redirects do not show that a program has found the new master. */
 export const hasMovedToOtherNode = (
-  { served, refused }: Pick<SampledWorkload, 'served' | 'refused'>,
+  { servedSpans, refused }: Pick<SampledWorkload, 'servedSpans' | 'refused'>,
   { at }: ObservationPeriod,
   { node, until }: AbsentMaster,
 ): boolean =>
-  [...served, ...refused.filter(({ kind, code }) => kind === 'failing' && code !== 'CLUSTERDOWN')].some(
-    (span) => span.node !== node && span.to > at && span.seenAt <= until,
+  [...servedSpans, ...refused.filter(({ kind, code }) => kind === 'failing' && code !== 'CLUSTERDOWN')].some(
+    (span) => span.node !== node && span.to > at && span.firstSampledAt <= until,
   );
 
 /** How many fewer connections a workload uses in the end than at the event. */
 export function countMissingConnections(
-  { served }: SampledWorkload,
+  { servedSpans }: SampledWorkload,
   { at, until }: ObservationPeriod,
 ): number {
   const connectionsAt = (moment: number): number => {
-    const startedSpans = served.filter(({ from }) => from <= moment);
+    const startedSpans = servedSpans.filter(({ from }) => from <= moment);
     const lastServedAt = Math.min(moment, Math.max(...startedSpans.map(({ to }) => to)));
     const byNode = new Map(
       startedSpans
@@ -119,11 +121,13 @@ export function countMissingConnections(
  * shrink, but a consumer that stays away has ended or hangs, unless it is busy with a long job.
  */
 export function countMissingConsumers(
-  { consumers }: ProgramRecord,
+  { blockingPeriodByConnection }: ProgramRecord,
   { at, until, held = [] }: ObservationPeriod,
 ): number {
   const consumersAt = (moment: number, withinMs: number): number =>
-    [...consumers.values()].filter(({ from, to }) => from <= moment && to >= moment - withinMs).length;
+    [...blockingPeriodByConnection.values()].filter(
+      ({ from, to }) => from <= moment && to >= moment - withinMs,
+    ).length;
   const countsAfterwards = [until, ...held.map((one) => one.until)].map((moment) =>
     consumersAt(moment, PROGRAM_GONE_TIMEOUT_MS),
   );

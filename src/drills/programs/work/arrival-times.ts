@@ -1,4 +1,4 @@
-import type { Baseline } from '../evidence';
+import type { WorkBaseline } from '../evidence';
 
 /** Commands that follow each other more closely count as one burst of work. */
 export const BURST_DURATION_MS = 200;
@@ -139,26 +139,26 @@ export class ArrivalTimes {
 
   /**
    * The baseline for a fault that begins now.
-   * @param watchedSince when the program began to work, and so from when on this could have come
+   * @param programStartedAt when the program began to work, and so from when on this could have come
    * @returns undefined if the work has ended, is dying down, or is too rare for its absence to mean anything
    */
-  baselineAt(now: number, watchedSince: number): Baseline | undefined {
+  baselineAt(now: number, programStartedAt: number): WorkBaseline | undefined {
     if (!this.isOngoing(now)) return undefined;
     const { burstCount, oldestBurstAt, perSecond, longestGapMs } = this;
-    const leadMs =
-      burstCount < MAX_BURSTS ? Math.min(oldestBurstAt - watchedSince, MAX_OVERDUE_DURATION_MS) : 0;
+    const silenceBeforeFirstBurstMs =
+      burstCount < MAX_BURSTS ? Math.min(oldestBurstAt - programStartedAt, MAX_OVERDUE_DURATION_MS) : 0;
     const gaps = gapsOf(independentBurstsOf(this.#bursts));
     const independentCount = gaps.length + 1;
     if (independentCount < MIN_REGULAR_BURSTS) return undefined;
     const longestMs = Math.max(...gaps);
-    const hasTimer =
+    const isTimerDriven =
       Math.max(longestMs, now - this.lastAt) <=
         MAX_TIMER_GAP_RATIO[gaps.length > 2 ? 'ofMore' : 'ofTwo'] * Math.min(...gaps) &&
       // Three evenly spaced commands after a long silence may be one batch.
       // So work that began late counts as a timer only with more repeats, and longer gaps.
-      (leadMs <= MAX_TIMER_GAP_RATIO.ofMore * longestMs ||
+      (silenceBeforeFirstBurstMs <= MAX_TIMER_GAP_RATIO.ofMore * longestMs ||
         (gaps.length > MIN_REGULAR_BURSTS && longestMs > LATENESS_TOLERANCE_MS));
-    if (hasTimer)
+    if (isTimerDriven)
       return {
         perSecond,
         overdueMs: overdueAfterMs(longestMs),
@@ -166,12 +166,12 @@ export class ArrivalTimes {
         isSteady: true,
       };
     // Of work that came at random n times in a period T, none comes in a further time t with a chance of (T / (T + t))^n.
-    const chanceSilenceMs =
-      (now - oldestBurstAt + leadMs) * (SIGNIFICANCE_LEVEL ** (-1 / independentCount) - 1);
+    const maxRandomSilenceMs =
+      (now - oldestBurstAt + silenceBeforeFirstBurstMs) * (SIGNIFICANCE_LEVEL ** (-1 / independentCount) - 1);
     const isDyingDown =
       this.burstsSince((oldestBurstAt + now) / 2) * 4 <= burstCount && longestGapMs > MAX_STEADY_INTERVAL_MS;
-    if (chanceSilenceMs > MAX_OVERDUE_DURATION_MS || isDyingDown) return undefined;
-    const overdueMs = Math.max(chanceSilenceMs, overdueAfterMs(longestGapMs));
+    if (maxRandomSilenceMs > MAX_OVERDUE_DURATION_MS || isDyingDown) return undefined;
+    const overdueMs = Math.max(maxRandomSilenceMs, overdueAfterMs(longestGapMs));
     const longestPauseMs = Math.max(...gapsOf(this.#bursts));
     const isSteady = longestPauseMs <= MAX_STEADY_INTERVAL_MS && independentCount > 2 * RECENT_GAP_COUNT;
     return {
@@ -201,13 +201,13 @@ export function needsLongerBaseline(series: readonly ArrivalTimes[], now: number
     rangeOf(firstArrivals) <= BURST_DURATION_MS &&
     rangeOf(activeSeries.map(({ burstCount }) => burstCount)) <= 1;
   // Work that has just missed its turn may have finished. A fault that began now would expect it back.
-  const hasMissedTurn = (arrivals: ArrivalTimes): boolean =>
+  const hasMissedInterval = (arrivals: ArrivalTimes): boolean =>
     arrivals.isOngoing(now) &&
     arrivals.burstCount > RECENT_GAP_COUNT &&
     now - arrivals.lastAt > arrivals.longestGapMs + BURST_DURATION_MS;
   return (
     activeSeries.length > 0 &&
     (now - Math.min(...firstArrivals) < BASELINE_DURATION_MS[isOneLoop ? 'oneLoop' : 'mixed'] ||
-      activeSeries.some(hasMissedTurn))
+      activeSeries.some(hasMissedInterval))
   );
 }

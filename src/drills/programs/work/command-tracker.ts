@@ -1,7 +1,7 @@
-import type { WorkKind } from '../../../core/model/observed/program-impact';
-import type { Baseline, WorkEvidence } from '../evidence';
+import type { ProgramWorkKind } from '../../../core/model/observed/program-impact';
+import type { WorkBaseline, WorkEvidence } from '../evidence';
 import { ArrivalTimes } from './arrival-times';
-import { isTransientError, ReplyStats, type ServedReplyKind } from './reply-record';
+import { isTransientFailoverError, ReplyStats, type ServedReplyKind } from './reply-record';
 
 /** Work is slower than before below these shares of its rate. The rate alone also depends on how busy the machine is. */
 const SLOWDOWN_THRESHOLDS = { withFewerConnections: 0.65, otherwise: 0.2 };
@@ -10,11 +10,11 @@ const SLOWDOWN_THRESHOLDS = { withFewerConnections: 0.65, otherwise: 0.2 };
 const MIN_RATE_DURATION_MS = 1500;
 
 /** When a topology could serve programs again after a fault. Times are in ms since 1970. */
-export interface Recovery {
+export interface RecoveryTimes {
   /** Infinite until the recovery. */
   readonly at: number;
   /** When the topology first served this program's work on this shard again. */
-  readonly servedAt: number;
+  readonly firstServedAt: number;
 }
 
 /**
@@ -22,66 +22,73 @@ export interface Recovery {
  * and how afterwards. Times are in ms since 1970.
  */
 export class CommandTracker {
-  arrivals = new ArrivalTimes();
+  arrivalTimes = new ArrivalTimes();
   readonly replies = new ReplyStats();
   /** The command's rate and timing before the fault; undefined unless it was regular then. */
-  baseline: Baseline | undefined;
+  baseline: WorkBaseline | undefined;
   wasServedBeforeFault = false;
   node: string | undefined;
   /** Whether the command has met an error or a broken connection since it was last served. */
-  isInTrouble = false;
+  hasFailedSinceLastServed = false;
   /**
    * Whether the command has had nothing to do, like the writes to a cache without misses. It is then not late either.
    */
-  isIdle = false;
-  #beforeFault = { gapMs: 0, perSecond: 0, at: 0 };
-  #outage = { from: 0, ms: 0 };
+  hasNothingToDo = false;
+  #timingBeforeFault = { gapMs: 0, perSecond: 0, at: 0 };
+  #longestOutage = { from: 0, ms: 0 };
   /** The highest rate since the recovery. Work that was back in full may slow down for reasons of its own. */
-  #bestPerSecond = 0;
+  #peakRateSinceRecovery = 0;
 
   constructor(
     public label: string,
-    readonly kind: WorkKind,
+    readonly kind: ProgramWorkKind,
     readonly shard: number | undefined,
   ) {}
 
-  /** @param watchedSince when the program began to work */
-  beginFault(at: number, watchedSince: number): void {
-    const { medianGapMs: gapMs, sustainedPerSecond: perSecond, burstCount, oldestBurstAt } = this.arrivals;
-    this.baseline = this.arrivals.baselineAt(at, watchedSince);
+  /** @param programStartedAt when the program began to work */
+  beginFault(at: number, programStartedAt: number): void {
+    const {
+      medianGapMs: gapMs,
+      sustainedPerSecond: perSecond,
+      burstCount,
+      oldestBurstAt,
+    } = this.arrivalTimes;
+    this.baseline = this.arrivalTimes.baselineAt(at, programStartedAt);
     this.wasServedBeforeFault = burstCount > 0;
-    this.isInTrouble = false;
+    this.hasFailedSinceLastServed = false;
     this.replies.beginFault(oldestBurstAt);
-    this.#beforeFault = { gapMs, perSecond, at };
-    this.#outage = { from: at, ms: 0 };
-    this.#bestPerSecond = 0;
+    this.#timingBeforeFault = { gapMs, perSecond, at };
+    this.#longestOutage = { from: at, ms: 0 };
+    this.#peakRateSinceRecovery = 0;
   }
 
-  noteServed(node: string, at: number, replyKind: ServedReplyKind, recovery: Recovery, count = 1): void {
-    const { lastAt } = this.arrivals;
+  noteServed(node: string, at: number, replyKind: ServedReplyKind, recovery: RecoveryTimes, count = 1): void {
+    const { lastAt } = this.arrivalTimes;
     this.node = node;
-    this.isInTrouble = false;
+    this.hasFailedSinceLastServed = false;
     this.replies.answer(replyKind, count);
-    if (!this.arrivals.add(at, count) || !this.baseline || at < recovery.at || this.kind !== 'command')
+    if (!this.arrivalTimes.add(at, count) || !this.baseline || at < recovery.at || this.kind !== 'command')
       return;
-    const { perSecond, forMs } = this.arrivals.rateSince(recovery.at);
-    if (forMs >= MIN_RATE_DURATION_MS) this.#bestPerSecond = Math.max(this.#bestPerSecond, perSecond);
+    const { perSecond, forMs } = this.arrivalTimes.rateSince(recovery.at);
+    if (forMs >= MIN_RATE_DURATION_MS)
+      this.#peakRateSinceRecovery = Math.max(this.#peakRateSinceRecovery, perSecond);
     // The program's first work shows when its client was back. This command only adds an outage if it came clearly
     // later.
-    const { gapMs } = this.#beforeFault;
+    const { gapMs } = this.#timingBeforeFault;
     const isLate =
-      !this.isIdle &&
-      this.arrivals.burstsSince(recovery.at) <= 2 &&
-      at - Math.max(lastAt, recovery.servedAt) > this.baseline.lateMs;
+      !this.hasNothingToDo &&
+      this.arrivalTimes.burstsSince(recovery.at) <= 2 &&
+      at - Math.max(lastAt, recovery.firstServedAt) > this.baseline.lateMs;
     const outageMs = at - lastAt - gapMs;
-    if (isLate && outageMs > this.#outage.ms) this.#outage = { from: lastAt + gapMs, ms: outageMs };
+    if (isLate && outageMs > this.#longestOutage.ms)
+      this.#longestOutage = { from: lastAt + gapMs, ms: outageMs };
   }
 
   /** Takes in an error, which counts as served if it is a usual one. */
-  noteError(node: string, at: number, code: string, recovery: Recovery, count = 1): void {
+  noteError(node: string, at: number, code: string, recovery: RecoveryTimes, count = 1): void {
     this.replies.noteError(code, node, at, count, at >= recovery.at);
     if (this.replies.isUsualError(code)) this.noteServed(node, at, 'error', recovery, count);
-    else this.isInTrouble = true;
+    else this.hasFailedSinceLastServed = true;
   }
 
   /**
@@ -89,26 +96,28 @@ export class CommandTracker {
    * such as `connectedTo`.
    */
   evidence(now: number, recoveredAt: number, hasFewerConnections: boolean): WorkEvidence {
-    const { label, kind, shard, baseline, node, isInTrouble, arrivals } = this;
-    const error = this.replies.newError(now);
-    const burstsSinceRecovery = arrivals.burstsSince(recoveredAt);
-    const dueAt = Math.max(this.#beforeFault.at, arrivals.lastAt + this.#beforeFault.gapMs);
+    const { label, kind, shard, baseline, node, hasFailedSinceLastServed, arrivalTimes } = this;
+    const error = this.replies.worstNewError(now);
+    const burstsSinceRecovery = arrivalTimes.burstsSince(recoveredAt);
+    const dueAt = Math.max(this.#timingBeforeFault.at, arrivalTimes.lastAt + this.#timingBeforeFault.gapMs);
     return {
       label,
       kind,
       shard,
       baseline,
       node,
-      isInTrouble,
+      hasFailedSinceServed: hasFailedSinceLastServed,
       error,
       isCertain: true,
-      servedAgain: burstsSinceRecovery > 1 ? 'regularly' : arrivals.lastAt >= recoveredAt ? 'once' : 'never',
-      quietMs: now - Math.max(recoveredAt, arrivals.lastAt),
+      servedAgain:
+        burstsSinceRecovery > 1 ? 'regularly' : arrivalTimes.lastAt >= recoveredAt ? 'once' : 'never',
+      quietMs: now - Math.max(recoveredAt, arrivalTimes.lastAt),
       missedSince: Math.min(baseline ? dueAt : now, error?.since ?? now),
       change:
-        this.replies.change ?? (this.#isSlower(recoveredAt, hasFewerConnections) ? 'slower' : undefined),
-      hasClientMoved: error !== undefined && !isTransientError(error.code) && error.code !== 'READONLY',
-      outage: this.#outage,
+        this.replies.replyChange ?? (this.#isSlower(recoveredAt, hasFewerConnections) ? 'slower' : undefined),
+      hasClientMoved:
+        error !== undefined && !isTransientFailoverError(error.code) && error.code !== 'READONLY',
+      outage: this.#longestOutage,
     };
   }
 
@@ -116,11 +125,15 @@ export class CommandTracker {
   #isSlower(recoveredAt: number, hasFewerConnections: boolean): boolean {
     if (!this.baseline?.isSteady || this.kind !== 'command') return false;
     if (hasFewerConnections)
-      return this.#bestPerSecond < SLOWDOWN_THRESHOLDS.withFewerConnections * this.#beforeFault.perSecond;
-    const { perSecond, forMs } = this.arrivals.rateSince(recoveredAt);
+      return (
+        this.#peakRateSinceRecovery <
+        SLOWDOWN_THRESHOLDS.withFewerConnections * this.#timingBeforeFault.perSecond
+      );
+    const { perSecond, forMs } = this.arrivalTimes.rateSince(recoveredAt);
     return (
       forMs > 0 &&
-      Math.max(perSecond, this.#bestPerSecond) < SLOWDOWN_THRESHOLDS.otherwise * this.#beforeFault.perSecond
+      Math.max(perSecond, this.#peakRateSinceRecovery) <
+        SLOWDOWN_THRESHOLDS.otherwise * this.#timingBeforeFault.perSecond
     );
   }
 }

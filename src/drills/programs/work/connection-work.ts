@@ -1,18 +1,18 @@
-import type { CommandCount, ListedClient } from '../../../core/model/parse/client-list';
+import type { ClientListEntry, CommandCount } from '../../../core/model/parse/client-list';
 import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { bullQueueOf } from '../bullmq';
 import { type CounterDelta, isHousekeepingCommand, type NodeSample } from './node-sample';
 
 /** The key for the part of a program that is connected to receive messages of channels. */
-export const SUBSCRIBER_PART = ' subscription';
+export const SUBSCRIBER_CONNECTION_GROUP = ' subscription';
 
 /** A sample, with what earlier samples have shown about its connections. */
-export interface IndexedSample extends NodeSample {
-  readonly clientsById: ReadonlyMap<string, ListedClient>;
+export interface IndexedNodeSample extends NodeSample {
+  readonly clientsById: ReadonlyMap<string, ClientListEntry>;
   readonly used: Set<string>;
 }
 
-interface PartUsage {
+interface ConnectionGroupUsage {
   /** Undefined if the server does not count commands for each connection. */
   readonly commands: number | undefined;
   /** How many of the connections have been served at some time. */
@@ -23,12 +23,12 @@ interface PartUsage {
  * Whether a connection has just been used for work. Servers subtract whole seconds, so a connection that was used a
  * millisecond ago is listed as idle for a second if a new second has just begun.
  */
-export const isClientActive = ({ kind, command, idleSeconds }: ListedClient): boolean =>
+export const isClientActive = ({ kind, command, idleSeconds }: ClientListEntry): boolean =>
   kind !== 'subscriber' && idleSeconds <= 1 && !isHousekeepingCommand(command);
 
 /** Whether a connection waits for data, or has just done so. A worker of BullMQ leaves it unused while it has jobs. */
 export const isConsumerClient = (
-  { name, command, blocked, idleSeconds }: ListedClient,
+  { name, command, blocked, idleSeconds }: ClientListEntry,
   { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): boolean =>
   waiting.has(command) && (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
@@ -38,7 +38,7 @@ export const isConsumerClient = (
  * send a command.
  */
 export const usualCommandRate = (
-  clients: readonly ListedClient[],
+  clients: readonly ClientListEntry[],
   { waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): number =>
   clients
@@ -46,35 +46,36 @@ export const usualCommandRate = (
     .reduce((sum, { commands = 0, ageSeconds }) => sum + commands / Math.max(1, ageSeconds), 0);
 
 /** The parts of a program that a node has served since the last sample, and whether it refused a connection's commands. */
-export function findServedParts(
-  clients: readonly ListedClient[],
-  sample: IndexedSample,
-  previousSample: IndexedSample | undefined,
+export function findServedConnectionGroups(
+  clients: readonly ClientListEntry[],
+  sample: IndexedNodeSample,
+  previousSample: IndexedNodeSample | undefined,
   counterDelta: CounterDelta | undefined,
-): { parts: Map<string, PartUsage>; isRefused: boolean } {
-  const usageByPart = new Map<string, PartUsage>();
-  const servedParts = new Set<string>();
+): { parts: Map<string, ConnectionGroupUsage>; isRefused: boolean } {
+  const usageByGroup = new Map<string, ConnectionGroupUsage>();
+  const servedGroups = new Set<string>();
   let isRefused = false;
   for (const client of clients) {
     const previousClient = previousSample?.clientsById.get(client.id);
     const counts = counterDelta && (counterDelta.commands.get(client.command) ?? { done: 0, refused: 0 });
     const outcome = clientOutcomeOf(client, previousClient, counts, sample);
-    const part = client.kind === 'subscriber' ? SUBSCRIBER_PART : client.name;
+    const connectionGroup = client.kind === 'subscriber' ? SUBSCRIBER_CONNECTION_GROUP : client.name;
     if (outcome === 'served') {
-      servedParts.add(part);
+      servedGroups.add(connectionGroup);
       sample.used.add(client.id);
     }
     isRefused ||= outcome === 'refused';
-    const sum = usageByPart.get(part) ?? { commands: 0, connections: 0 };
-    usageByPart.set(part, {
+    const usageSoFar = usageByGroup.get(connectionGroup) ?? { commands: 0, connections: 0 };
+    usageByGroup.set(connectionGroup, {
       commands:
-        sum.commands === undefined || client.commands === undefined
+        usageSoFar.commands === undefined || client.commands === undefined
           ? undefined
-          : sum.commands + Math.max(0, client.commands - (previousClient?.commands ?? client.commands)),
-      connections: sum.connections + Number(sample.used.has(client.id)),
+          : usageSoFar.commands +
+            Math.max(0, client.commands - (previousClient?.commands ?? client.commands)),
+      connections: usageSoFar.connections + Number(sample.used.has(client.id)),
     });
   }
-  return { parts: new Map([...usageByPart].filter(([part]) => servedParts.has(part))), isRefused };
+  return { parts: new Map([...usageByGroup].filter(([part]) => servedGroups.has(part))), isRefused };
 }
 
 /**
@@ -84,8 +85,8 @@ export function findServedParts(
  * replica a refusal of that command decides.
  */
 function clientOutcomeOf(
-  client: ListedClient,
-  previousClient: ListedClient | undefined,
+  client: ClientListEntry,
+  previousClient: ClientListEntry | undefined,
   counts: CommandCount | undefined,
   { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): 'served' | 'refused' | undefined {

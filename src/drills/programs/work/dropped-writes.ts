@@ -1,6 +1,10 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { clientAddressOf, isProgramClient, type ListedClient } from '../../../core/model/parse/client-list';
-import type { MonitoredCommand } from '../../../core/model/parse/monitor';
+import {
+  type ClientListEntry,
+  clientAddressOf,
+  isProgramClient,
+} from '../../../core/model/parse/client-list';
+import type { CommandWithoutArguments } from '../../../core/model/parse/monitor';
 import { programIdentityOf } from '../program-identity';
 
 /**
@@ -22,7 +26,7 @@ export interface DroppedWrites {
   readonly writes: number;
   readonly acknowledgment: Acknowledgment;
   /** How many of the writes the master began before it was replaced, and may have replicated in time. */
-  readonly inFlight?: number;
+  readonly inFlightWrites?: number;
 }
 
 /** After this long, a server has worked off and closed any connection that its client had closed before. */
@@ -47,8 +51,8 @@ interface WritingConnection {
 }
 
 /** Counts the writes of each connection to a replaced master. A script counts as one. */
-export class WriteTally {
-  readonly #clients = new Map<string, ListedClient>();
+export class DroppedWriteCounter {
+  readonly #clients = new Map<string, ClientListEntry>();
   /** By address. */
   readonly #writers = new Map<string, WritingConnection>();
   /** The address that sent the last command, until that command has been counted as a write. */
@@ -64,7 +68,7 @@ export class WriteTally {
    * @param isInFlight whether the server began the command before it was replaced, and only answered afterwards
    * @returns whether the command was the first write of its connection
    */
-  add({ at, source, name }: MonitoredCommand, isInFlight = false): boolean {
+  add({ at, source, name }: CommandWithoutArguments, isInFlight = false): boolean {
     this.#firstCommandAt ??= at;
     if (source !== 'lua') this.#callerAddress = source;
     const caller = this.#callerAddress;
@@ -81,7 +85,7 @@ export class WriteTally {
   }
 
   /** @param at ms since 1970 */
-  addClientList(clients: readonly ListedClient[], at: number): void {
+  addClientList(clients: readonly ClientListEntry[], at: number): void {
     for (const client of clients) {
       this.#clients.set(clientAddressOf(client), client);
       const writer = this.#writers.get(clientAddressOf(client));
@@ -92,7 +96,12 @@ export class WriteTally {
   get dropped(): DroppedWrites[] {
     return [...this.#writers].flatMap(([address, writer]): DroppedWrites[] => {
       const client = this.#clients.get(address);
-      const counts = { node: this.node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
+      const counts = {
+        node: this.node,
+        at: writer.at,
+        writes: writer.writes,
+        inFlightWrites: writer.inFlight,
+      };
       if (client)
         return isProgramClient(client)
           ? [{ ...counts, program: programIdentityOf(client), acknowledgment: acknowledgmentOf(writer) }]

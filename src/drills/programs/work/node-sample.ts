@@ -1,4 +1,4 @@
-import type { CommandCount, ListedClient } from '../../../core/model/parse/client-list';
+import type { ClientListEntry, CommandCount } from '../../../core/model/parse/client-list';
 import type { ForwardedCommand } from '../../forwarder/exchange';
 
 /** A command that MONITOR has shown, with the address of its connection. */
@@ -13,12 +13,12 @@ export interface NodeSample {
   /** Name of the node. */
   readonly node: string;
   /** When the node was asked and when it answered, ms since 1970. */
-  readonly askedAt: number;
+  readonly requestedAt: number;
   readonly at: number;
   readonly isMaster: boolean;
   /** The replication id, which a master and its replicas share. */
   readonly replicationId: string;
-  readonly clients: readonly ListedClient[];
+  readonly clients: readonly ClientListEntry[];
   /** The commands that can wait for data, once a node has been asked for them. */
   readonly waiting?: ReadonlySet<string> | undefined;
   readonly commands: ReadonlyMap<string, CommandCount>;
@@ -27,11 +27,11 @@ export interface NodeSample {
   /** How often the node has returned any other error so far, by code. */
   readonly errors?: ReadonlyMap<string, number>;
   /** The commands that the node has executed since the last sample; undefined if they are not recorded. */
-  readonly executed?: readonly ExecutedCommand[] | undefined;
+  readonly monitoredCommands?: readonly ExecutedCommand[] | undefined;
   /** How many reads have found no key so far. */
-  readonly misses?: number;
+  readonly keyspaceMisses?: number;
   /** The addresses of the connections that call scripts which the node lacks; undefined if it does not show that. */
-  readonly lackingScripts: ReadonlySet<string> | undefined;
+  readonly missingScriptCallers: ReadonlySet<string> | undefined;
 }
 
 /** Shorter breaks between two samples mean nothing: samples are up to this far apart on a busy machine. */
@@ -49,27 +49,27 @@ export interface CounterDelta {
   readonly commands: ReadonlyMap<string, CommandCount>;
   /** Only the codes that occurred. */
   readonly refusals: ReadonlyMap<string, number>;
-  readonly misses: number;
+  readonly keyspaceMisses: number;
   readonly errors: ReadonlyMap<string, number>;
 }
 
 export function counterDeltaBetween(previousSample: NodeSample, sample: NodeSample): CounterDelta {
   // Each sample sends INFO, so its count only falls if the node has restarted and counts anew.
   const infoCallCount = ({ commands }: NodeSample): number => commands.get('info')?.done ?? 0;
-  const base = infoCallCount(sample) < infoCallCount(previousSample) ? undefined : previousSample;
+  const baseSample = infoCallCount(sample) < infoCallCount(previousSample) ? undefined : previousSample;
   const increaseOf = (current: number, previous = 0): number =>
     current >= previous ? current - previous : current;
   const increasesByCode = (counterName: 'refusals' | 'errors'): Map<string, number> =>
     new Map(
       [...(sample[counterName] ?? [])]
-        .map(([code, count]) => [code, increaseOf(count, base?.[counterName]?.get(code))] as const)
+        .map(([code, count]) => [code, increaseOf(count, baseSample?.[counterName]?.get(code))] as const)
         .filter(([, times]) => times > 0),
     );
   return {
-    hasRestarted: base === undefined,
+    hasRestarted: baseSample === undefined,
     commands: new Map(
       [...sample.commands].map(([name, { done, refused }]) => {
-        const previousCount = base?.commands.get(name);
+        const previousCount = baseSample?.commands.get(name);
         return [
           name,
           {
@@ -80,7 +80,7 @@ export function counterDeltaBetween(previousSample: NodeSample, sample: NodeSamp
       }),
     ),
     refusals: increasesByCode('refusals'),
-    misses: increaseOf(sample.misses ?? 0, base?.misses),
+    keyspaceMisses: increaseOf(sample.keyspaceMisses ?? 0, baseSample?.keyspaceMisses),
     errors: increasesByCode('errors'),
   };
 }

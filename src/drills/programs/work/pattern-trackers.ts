@@ -2,13 +2,13 @@ import { keyPatternOf, keyPrefixPatternOf, printableKey } from '../../../core/mo
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand, ForwardedReply } from '../../forwarder/exchange';
 import { ArrivalTimes, MIN_REGULAR_BURSTS, needsLongerBaseline } from './arrival-times';
-import { CommandTracker, type Recovery } from './command-tracker';
+import { CommandTracker, type RecoveryTimes } from './command-tracker';
 import type { Workload } from './workload';
 
 /** Groups of keys that are told apart. Further keys are counted together, as `*`. */
-const MAX_GROUPS = 200;
+const MAX_TRACKER_GROUPS = 200;
 /** Key patterns that are told apart in one group. */
-const MAX_PATTERNS = 30;
+const MAX_PATTERNS_PER_GROUP = 30;
 /** Keys in each cache, which is emptied when it is full. */
 const MAX_CACHED_KEYS = 5000;
 
@@ -22,10 +22,10 @@ const MIN_CATCH_ALL_BURSTS = 10;
 export const RANDOM_TOKEN_PATTERN = /[a-z].*[A-Z]{2}.*[a-z][^a-z]*[A-Z]|[A-Z]{2}.*[a-z][A-Z].*[a-z][A-Z]/;
 
 /** An empty queue, or a transaction that lost a race, is no sign of trouble. */
-const OFTEN_EMPTY_COMMANDS = /pop|move|xread|exec|eval|fcall/;
+const OFTEN_NULL_REPLY_COMMAND_PATTERN = /pop|move|xread|exec|eval|fcall/;
 
 /** Such as `RPUSH jobs:*`. The prefix of keyspace notifications is no id, although it has a number. */
-export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'key'>): string =>
+export const formatCommandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'key'>): string =>
   [
     printableKey(name).toUpperCase(),
     ...(key === undefined
@@ -41,11 +41,11 @@ export const commandPattern = ({ name, key }: Pick<ForwardedCommand, 'name' | 'k
 /** Tracks one command with one key pattern, such as `GET user:*`. */
 export class PatternTracker extends CommandTracker {
   /** The trackers of all commands on the connection that last sent this one. */
-  companions: ReadonlyMap<PatternTracker, number> = new Map();
+  trackersOnSameConnection: ReadonlyMap<PatternTracker, number> = new Map();
   /** How many connections carried the command when the fault began. */
   connectionsBeforeFault = 0;
   /** Whether the command has only ever written what a read had missed, and so ends when its cache is warm. */
-  fillsCache = true;
+  onlyFillsCache = true;
 
   constructor(
     label: string,
@@ -54,7 +54,7 @@ export class PatternTracker extends CommandTracker {
     readonly family: string,
     readonly pattern: string,
   ) {
-    super(label, workload.waitsForData ? 'blocking' : 'command', workload.shard);
+    super(label, workload.blocksOrSubscribes ? 'blocking' : 'command', workload.shard);
   }
 }
 
@@ -67,23 +67,23 @@ interface TrackerGroup {
 }
 
 /** The pattern and prefix that are shared by keys that differ only in a number, such as `user:17` and `user:42`. */
-interface KeyShape {
+interface KeyPatternInfo {
   readonly pattern: string;
-  readonly stem: string;
+  readonly prefixPattern: string;
   /** Where each command with such a key was last counted. Most are counted there again. */
   known?: Map<string, { readonly group: TrackerGroup; readonly database: number }>;
 }
 
 /** Sorts the commands of one program by name and key pattern. Times are in ms since 1970. */
-export class PatternTrackers {
+export class PatternTrackerSet {
   /** When the program's first command was answered. */
   firstServedAt = Number.POSITIVE_INFINITY;
   readonly #groups = new Map<string, TrackerGroup>();
-  readonly #shapes = new Map<string, KeyShape>();
-  #lastShape: { readonly form: string; readonly shape: KeyShape } | undefined;
+  readonly #patternInfoByMaskedKey = new Map<string, KeyPatternInfo>();
+  #lastPatternInfo: { readonly maskedKey: string; readonly shape: KeyPatternInfo } | undefined;
   /** By key pattern: how many reads found nothing, and were not followed by a write. */
-  readonly #misses = new Map<string, number>();
-  readonly #recoveries = new Map<number | undefined, Recovery>();
+  readonly #unfilledMissesByPattern = new Map<string, number>();
+  readonly #recoveryByShard = new Map<number | undefined, RecoveryTimes>();
   #faultAt: number | undefined;
 
   /**
@@ -99,21 +99,21 @@ export class PatternTrackers {
   }
 
   /** The labels of the commands that were rare or unknown before the fault, and go on now. */
-  newWork(now: number, recoveredAt: number): string[] {
+  newCommandPatterns(now: number, recoveredAt: number): string[] {
     return [...this.#groups.values()]
       .flatMap(({ patterns }) => [...patterns.values()])
       .filter(
-        ({ baseline, arrivals }) =>
+        ({ baseline, arrivalTimes }) =>
           !baseline &&
-          arrivals.isOngoing(now) &&
-          arrivals.burstsSince(recoveredAt) >= Math.max(MIN_REGULAR_BURSTS, arrivals.burstCount - 1),
+          arrivalTimes.isOngoing(now) &&
+          arrivalTimes.burstsSince(recoveredAt) >= Math.max(MIN_REGULAR_BURSTS, arrivalTimes.burstCount - 1),
       )
       .map(({ label }) => label);
   }
 
   needsLongerBaseline(now: number): boolean {
     const allArrivals = [...this.#groups.values()].flatMap(({ patterns }) =>
-      [...patterns.values()].map(({ arrivals }) => arrivals),
+      [...patterns.values()].map(({ arrivalTimes }) => arrivalTimes),
     );
     return needsLongerBaseline(allArrivals, now);
   }
@@ -124,13 +124,16 @@ export class PatternTrackers {
       // The catch-all pools keys that are too rare to judge one by one.
       // A busy pattern, such as a heartbeat, is left out: it would make them look regular.
       const rareTrackers = [...patterns.values()].filter(
-        ({ baseline, arrivals }) => !baseline && arrivals.burstCount < MIN_CATCH_ALL_BURSTS,
+        ({ baseline, arrivalTimes }) => !baseline && arrivalTimes.burstCount < MIN_CATCH_ALL_BURSTS,
       );
       const usesCatchAll = rareTrackers.length > MIN_REGULAR_BURSTS;
       if (usesCatchAll)
-        catchAll.arrivals = ArrivalTimes.merge([catchAll, ...rareTrackers].map(({ arrivals }) => arrivals));
+        catchAll.arrivalTimes = ArrivalTimes.merge(
+          [catchAll, ...rareTrackers].map(({ arrivalTimes }) => arrivalTimes),
+        );
       catchAll.beginFault(at, this.firstServedAt);
-      if (!usesCatchAll || catchAll.arrivals.burstCount < MIN_CATCH_ALL_BURSTS) catchAll.baseline = undefined;
+      if (!usesCatchAll || catchAll.arrivalTimes.burstCount < MIN_CATCH_ALL_BURSTS)
+        catchAll.baseline = undefined;
       else if (catchAll.baseline)
         catchAll.baseline = { ...catchAll.baseline, lateMs: catchAll.baseline.overdueMs, isSteady: false };
     }
@@ -157,20 +160,21 @@ export class PatternTrackers {
     nodeMisses?: number,
   ): PatternTracker[] {
     const [patternTracker, catchAll] = this.#findTrackers(command, workload, database);
-    const at = workload.waitsForData ? repliedAt : command.sentAt;
+    const at = workload.blocksOrSubscribes ? repliedAt : command.sentAt;
     this.firstServedAt = Math.min(this.firstServedAt, at);
-    const answer = kind === 'null' && !OFTEN_EMPTY_COMMANDS.test(command.name) ? 'null' : 'value';
-    const misses = nodeMisses ?? this.#misses.get(patternTracker.pattern) ?? 0;
-    if (code === undefined) this.#trackCacheMisses(patternTracker, catchAll, answer === 'null');
-    patternTracker.isIdle = patternTracker.fillsCache && misses < MIN_REGULAR_BURSTS;
-    catchAll.isIdle = catchAll.fillsCache && misses < MIN_REGULAR_BURSTS;
+    const servedKind =
+      kind === 'null' && !OFTEN_NULL_REPLY_COMMAND_PATTERN.test(command.name) ? 'null' : 'value';
+    const misses = nodeMisses ?? this.#unfilledMissesByPattern.get(patternTracker.pattern) ?? 0;
+    if (code === undefined) this.#trackCacheMisses(patternTracker, catchAll, servedKind === 'null');
+    patternTracker.hasNothingToDo = patternTracker.onlyFillsCache && misses < MIN_REGULAR_BURSTS;
+    catchAll.hasNothingToDo = catchAll.onlyFillsCache && misses < MIN_REGULAR_BURSTS;
     const recovery = this.#recoveryOf(workload.shard, recoveredAt, at);
     const trackers =
       patternTracker === catchAll || patternTracker.baseline || this.#faultAt === undefined
         ? [patternTracker]
         : [patternTracker, catchAll];
     for (const tracker of trackers)
-      if (code === undefined) tracker.noteServed(node, at, answer, recovery);
+      if (code === undefined) tracker.noteServed(node, at, servedKind, recovery);
       else tracker.noteError(node, at, code, recovery);
     return trackers;
   }
@@ -179,59 +183,63 @@ export class PatternTrackers {
    * Whether a command that has not come back is still needed. It is not if its cache is warm, or if the program has
    * gone on to other keys with the same prefix, as with sessions or a key for each minute.
    */
-  isNeeded(tracker: PatternTracker, recoveredAt: number): boolean | 'perhaps' {
-    if (tracker.fillsCache)
-      return (this.#misses.get(tracker.pattern) ?? 0) >= MIN_REGULAR_BURSTS && 'perhaps';
-    const familyTrackers = [...this.#groups.values()]
+  mustResume(tracker: PatternTracker, recoveredAt: number): boolean | 'perhaps' {
+    if (tracker.onlyFillsCache)
+      return (this.#unfilledMissesByPattern.get(tracker.pattern) ?? 0) >= MIN_REGULAR_BURSTS && 'perhaps';
+    const samePrefixTrackers = [...this.#groups.values()]
       .filter(({ catchAll }) => catchAll.family === tracker.family)
       .flatMap(({ patterns }) => [...patterns.values()]);
-    const hasSuccessor = familyTrackers.some(
-      ({ baseline, arrivals }) =>
+    const hasSuccessor = samePrefixTrackers.some(
+      ({ baseline, arrivalTimes }) =>
         !baseline &&
-        arrivals.burstsSince(recoveredAt) >= MIN_REGULAR_BURSTS &&
-        arrivals.firstAt > tracker.arrivals.firstAt &&
-        arrivals.perSecond * 2 >= (tracker.baseline?.perSecond ?? 0),
+        arrivalTimes.burstsSince(recoveredAt) >= MIN_REGULAR_BURSTS &&
+        arrivalTimes.firstAt > tracker.arrivalTimes.firstAt &&
+        arrivalTimes.perSecond * 2 >= (tracker.baseline?.perSecond ?? 0),
     );
     if (!hasSuccessor) return true;
     const changesKeys =
-      familyTrackers.some(({ wasServedBeforeFault, baseline }) => wasServedBeforeFault && !baseline) ||
+      samePrefixTrackers.some(({ wasServedBeforeFault, baseline }) => wasServedBeforeFault && !baseline) ||
       tracker.pattern.includes('*');
     return !changesKeys && 'perhaps';
   }
 
-  #recoveryOf(shard: number | undefined, recoveredAt: number, at: number): Recovery {
-    const existingRecovery = this.#recoveries.get(shard);
+  #recoveryOf(shard: number | undefined, recoveredAt: number, at: number): RecoveryTimes {
+    const existingRecovery = this.#recoveryByShard.get(shard);
     if (existingRecovery?.at === recoveredAt) return existingRecovery;
-    const recovery = { at: recoveredAt, servedAt: at };
-    if (at >= recoveredAt) this.#recoveries.set(shard, recovery);
+    const recovery = { at: recoveredAt, firstServedAt: at };
+    if (at >= recoveredAt) this.#recoveryByShard.set(shard, recovery);
     return recovery;
   }
 
   #trackCacheMisses(patternTracker: PatternTracker, catchAll: PatternTracker, isEmpty: boolean): void {
     const { workload, pattern } = patternTracker;
-    const misses = this.#misses.get(pattern) ?? 0;
-    if (workload.kind === 'write' && misses > 0) this.#misses.set(pattern, misses - 1);
-    else patternTracker.fillsCache = catchAll.fillsCache = false;
+    const misses = this.#unfilledMissesByPattern.get(pattern) ?? 0;
+    if (workload.kind === 'write' && misses > 0) this.#unfilledMissesByPattern.set(pattern, misses - 1);
+    else patternTracker.onlyFillsCache = catchAll.onlyFillsCache = false;
     if (workload.kind !== 'read' || !isEmpty) return;
-    if (this.#misses.size >= MAX_CACHED_KEYS) this.#misses.clear();
-    this.#misses.set(pattern, misses + 1);
+    if (this.#unfilledMissesByPattern.size >= MAX_CACHED_KEYS) this.#unfilledMissesByPattern.clear();
+    this.#unfilledMissesByPattern.set(pattern, misses + 1);
   }
 
-  #shapeOf(key: string | undefined): KeyShape {
-    if (key === undefined) return { pattern: '', stem: '' };
-    if (this.#lastShape && hasKeyForm(key, this.#lastShape.form)) return this.#lastShape.shape;
-    if (this.#shapes.size >= MAX_CACHED_KEYS) this.#shapes.clear();
+  #patternInfoOf(key: string | undefined): KeyPatternInfo {
+    if (key === undefined) return { pattern: '', prefixPattern: '' };
+    if (this.#lastPatternInfo && matchesMaskedKey(key, this.#lastPatternInfo.maskedKey))
+      return this.#lastPatternInfo.shape;
+    if (this.#patternInfoByMaskedKey.size >= MAX_CACHED_KEYS) this.#patternInfoByMaskedKey.clear();
     // Most keys differ only in a number, and finding a pattern costs more than forwarding a command.
-    const form = keyFormOf(key);
-    const shape = getOrCreate(this.#shapes, form, () => {
-      const name = printableKey(key).replace(/[\w+/=-]{10,}/g, (word) =>
+    const maskedKey = maskNumbersInKey(key);
+    const patternInfo = getOrCreate(this.#patternInfoByMaskedKey, maskedKey, () => {
+      const keyWithoutTokens = printableKey(key).replace(/[\w+/=-]{10,}/g, (word) =>
         RANDOM_TOKEN_PATTERN.test(word) ? '0' : word,
       );
-      const stem = keyPrefixPatternOf(name);
-      return { pattern: keyPatternOf(name), stem: stem.endsWith('*') ? stem : '*' };
+      const prefixPattern = keyPrefixPatternOf(keyWithoutTokens);
+      return {
+        pattern: keyPatternOf(keyWithoutTokens),
+        prefixPattern: prefixPattern.endsWith('*') ? prefixPattern : '*',
+      };
     });
-    this.#lastShape = { form, shape };
-    return shape;
+    this.#lastPatternInfo = { maskedKey, shape: patternInfo };
+    return patternInfo;
   }
 
   #findTrackers(
@@ -239,21 +247,26 @@ export class PatternTrackers {
     workload: Workload,
     database: number,
   ): [own: PatternTracker, catchAll: PatternTracker] {
-    const shape = this.#shapeOf(key);
-    const { pattern, stem } = shape;
-    const lastGroup = shape.known?.get(name);
+    const patternInfo = this.#patternInfoOf(key);
+    const { pattern, prefixPattern } = patternInfo;
+    const lastGroup = patternInfo.known?.get(name);
     const cachedTracker =
       lastGroup?.database === database ? lastGroup.group.patterns.get(pattern) : undefined;
     if (lastGroup && cachedTracker?.workload === workload) return [cachedTracker, lastGroup.group.catchAll];
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
     const commandKey = `${workload.kind} ${workload.kind === 'script' ? '' : name} ${database}`;
-    const createTracker = (family: string, keyPattern: string): PatternTracker => {
+    const createTracker = (commandAndPrefixKey: string, keyPattern: string): PatternTracker => {
       const labelParts = [
         printableKey(name).toUpperCase(),
         keyPattern,
         database > 0 && `(database ${database})`,
       ];
-      const tracker = new PatternTracker(labelParts.filter(Boolean).join(' '), workload, family, keyPattern);
+      const tracker = new PatternTracker(
+        labelParts.filter(Boolean).join(' '),
+        workload,
+        commandAndPrefixKey,
+        keyPattern,
+      );
       if (this.#faultAt !== undefined) tracker.beginFault(this.#faultAt, this.firstServedAt);
       return tracker;
     };
@@ -264,11 +277,11 @@ export class PatternTrackers {
         prunedAt: sentAt,
       }));
     const group =
-      this.#groups.get(`${workload.shard} ${commandKey} ${stem}`) ??
-      groupOf(this.#groups.size < MAX_GROUPS ? stem : '*');
-    shape.known = (shape.known ?? new Map()).set(name, { group, database });
+      this.#groups.get(`${workload.shard} ${commandKey} ${prefixPattern}`) ??
+      groupOf(this.#groups.size < MAX_TRACKER_GROUPS ? prefixPattern : '*');
+    patternInfo.known = (patternInfo.known ?? new Map()).set(name, { group, database });
     const { patterns, catchAll } = group;
-    if (!patterns.has(pattern) && makeRoom(group, sentAt))
+    if (!patterns.has(pattern) && tryMakeRoomInGroup(group, sentAt))
       patterns.set(pattern, createTracker(catchAll.family, pattern));
     return [patterns.get(pattern) ?? catchAll, catchAll];
   }
@@ -278,21 +291,21 @@ export class PatternTrackers {
  * Makes room in a full group now and then, so that work which begins late is still learned. Returns whether there is
  * room.
  */
-function makeRoom(group: TrackerGroup, now: number): boolean {
+function tryMakeRoomInGroup(group: TrackerGroup, now: number): boolean {
   const { patterns } = group;
-  if (patterns.size >= MAX_PATTERNS && now - group.prunedAt > MAX_RARE_PATTERN_AGE_MS) {
+  if (patterns.size >= MAX_PATTERNS_PER_GROUP && now - group.prunedAt > MAX_RARE_PATTERN_AGE_MS) {
     group.prunedAt = now;
     const stale = [...patterns].filter(
-      ([, { baseline, arrivals }]) =>
-        !baseline && !arrivals.isOngoing(now) && now - arrivals.lastAt > MAX_RARE_PATTERN_AGE_MS,
+      ([, { baseline, arrivalTimes }]) =>
+        !baseline && !arrivalTimes.isOngoing(now) && now - arrivalTimes.lastAt > MAX_RARE_PATTERN_AGE_MS,
     );
-    for (const [pattern] of stale.slice(0, MAX_PATTERNS / 2)) patterns.delete(pattern);
+    for (const [pattern] of stale.slice(0, MAX_PATTERNS_PER_GROUP / 2)) patterns.delete(pattern);
   }
-  return patterns.size < MAX_PATTERNS;
+  return patterns.size < MAX_PATTERNS_PER_GROUP;
 }
 
 /** A key with each number of several digits replaced: `user:17` and `user:4711` both become `user:00`. */
-export const keyFormOf = (key: string): string => key.replace(/\d\d+/g, '00');
+export const maskNumbersInKey = (key: string): string => key.replace(/\d\d+/g, '00');
 
 const ZERO_CHAR_CODE = 48;
 
@@ -302,14 +315,14 @@ const isDigitAt = (key: string, index: number): boolean =>
   key.charCodeAt(index) <= ZERO_CHAR_CODE + 9;
 
 /** The same as `keyFormOf(key) === form`, without creating a string. */
-export function hasKeyForm(key: string, form: string): boolean {
-  let formIndex = 0;
+export function matchesMaskedKey(key: string, maskedKey: string): boolean {
+  let maskedIndex = 0;
   for (let keyIndex = 0; keyIndex < key.length;) {
     if (isDigitAt(key, keyIndex) && isDigitAt(key, keyIndex + 1)) {
-      if (!form.startsWith('00', formIndex)) return false;
-      formIndex += 2;
+      if (!maskedKey.startsWith('00', maskedIndex)) return false;
+      maskedIndex += 2;
       while (isDigitAt(key, keyIndex)) keyIndex++;
-    } else if (key.charCodeAt(keyIndex++) !== form.charCodeAt(formIndex++)) return false;
+    } else if (key.charCodeAt(keyIndex++) !== maskedKey.charCodeAt(maskedIndex++)) return false;
   }
-  return formIndex === form.length;
+  return maskedIndex === maskedKey.length;
 }

@@ -4,17 +4,17 @@ import { ArrivalTimes, MIN_REGULAR_BURSTS, SIGNIFICANCE_LEVEL } from './arrival-
 
 /** Errors that come from the state of a server. They are never a usual reply, as WRONGTYPE can be. */
 export const isServerStateError = (code: string): boolean =>
-  isTransientError(code) || /^(?:READONLY|NOSCRIPT|OOM|MISCONF|NOREPLICAS|NOAUTH|NOPERM)$/.test(code);
+  isTransientFailoverError(code) || /^(?:READONLY|NOSCRIPT|OOM|MISCONF|NOREPLICAS|NOAUTH|NOPERM)$/.test(code);
 
 /** The refusals that every failover causes for a moment. */
-export const isTransientError = (code: string): boolean =>
+export const isTransientFailoverError = (code: string): boolean =>
   isRedirection(code) || /^(?:LOADING|MASTERDOWN|UNBLOCKED|BUSY|CLUSTERDOWN)$/.test(code);
 
 /** Clients follow these by themselves, so they only matter if nothing is served in between. */
 const isRedirection = (code: string): boolean => /^(?:MOVED|ASK|TRYAGAIN|REDIRECT)$/.test(code);
 
 /** The error codes that are told apart. Scripts can make up any number of them. */
-const MAX_CODES = 20;
+const MAX_ERROR_CODES = 20;
 
 /** A reply that counts as served: with a value, without one, or with an error that is usual. */
 export type ServedReplyKind = 'value' | 'null' | 'error';
@@ -33,44 +33,45 @@ export class ReplyStats {
   #counts = { value: 0, null: 0, error: 0 };
   #countsBeforeFault = this.#counts;
   /** The replies since the last value. */
-  #streak = { null: 0, error: 0 };
+  #repliesSinceLastValue = { null: 0, error: 0 };
   readonly #lastErrorAtByCode = new Map<string, number>();
   /** Undefined before the first fault. */
-  #usualErrors: ReadonlySet<string> | undefined;
+  #errorCodesBeforeFault: ReadonlySet<string> | undefined;
   readonly #errorRuns = new Map<string, ErrorRun>();
-  #lastError: string | undefined;
+  #lastErrorCode: string | undefined;
 
   /** @param since errors from before then are forgotten */
   beginFault(since: number): void {
-    this.#usualErrors = new Set(
+    this.#errorCodesBeforeFault = new Set(
       [...this.#lastErrorAtByCode].flatMap(([code, at]) => (at >= since ? code : [])),
     );
     this.#countsBeforeFault = { ...this.#counts };
-    this.#streak = { null: 0, error: 0 };
+    this.#repliesSinceLastValue = { null: 0, error: 0 };
     this.#errorRuns.clear();
-    this.#lastError = undefined;
+    this.#lastErrorCode = undefined;
   }
 
   isUsualError(code: string): boolean {
-    return !isServerStateError(code) && (this.#usualErrors?.has(code) ?? true);
+    return !isServerStateError(code) && (this.#errorCodesBeforeFault?.has(code) ?? true);
   }
 
-  answer(noteReply: ServedReplyKind, count: number): void {
-    if (noteReply === 'value' && this.#counts.value === 0) {
+  answer(replyKind: ServedReplyKind, count: number): void {
+    if (replyKind === 'value' && this.#counts.value === 0) {
       this.#counts = { value: 0, null: 0, error: 0 };
       this.#lastErrorAtByCode.clear();
     }
-    this.#counts[noteReply] += count;
-    if (noteReply === 'value') this.#streak.null = this.#streak.error = 0;
-    else this.#streak[noteReply] += count;
-    this.#lastError = undefined;
+    this.#counts[replyKind] += count;
+    if (replyKind === 'value') this.#repliesSinceLastValue.null = this.#repliesSinceLastValue.error = 0;
+    else this.#repliesSinceLastValue[replyKind] += count;
+    this.#lastErrorCode = undefined;
   }
 
-  /** @param isJudged whether the error came after the recovery */
-  noteError(code: string, node: string, at: number, count: number, isJudged: boolean): void {
-    if (this.#lastErrorAtByCode.size < MAX_CODES || this.#lastErrorAtByCode.has(code))
+  /** @param isAfterRecovery whether the error came after the recovery */
+  noteError(code: string, node: string, at: number, count: number, isAfterRecovery: boolean): void {
+    if (this.#lastErrorAtByCode.size < MAX_ERROR_CODES || this.#lastErrorAtByCode.has(code))
       this.#lastErrorAtByCode.set(code, at);
-    if (!isJudged || this.#usualErrors?.has(code) || this.#errorRuns.size >= MAX_CODES) return;
+    if (!isAfterRecovery || this.#errorCodesBeforeFault?.has(code) || this.#errorRuns.size >= MAX_ERROR_CODES)
+      return;
     const run = getOrCreate(this.#errorRuns, code, () => ({
       arrivals: new ArrivalTimes(),
       node,
@@ -80,37 +81,41 @@ export class ReplyStats {
     run.arrivals.add(at);
     run.node = node;
     run.count += count;
-    this.#lastError = code;
+    this.#lastErrorCode = code;
   }
 
   /** Returns the error that counts most against this work, and when that error first came. */
-  newError(now: number): (NewWorkError & { readonly since: number }) | undefined {
+  worstNewError(now: number): (NewWorkError & { readonly since: number }) | undefined {
     const lastingCode = [...this.#errorRuns].find(([code, run]) => this.#isLasting(code, run, now))?.[0];
-    const code = lastingCode ?? this.#lastError;
+    const code = lastingCode ?? this.#lastErrorCode;
     const run = code === undefined ? undefined : this.#errorRuns.get(code);
     if (code === undefined || !run) return undefined;
     // What a program does at its start, such as creating a group, may fail when it is repeated after a reconnect.
-    const isSuspect = isServerStateError(code) ? !isTransientError(code) : this.#isSignificant(run);
+    const isSuspect = isServerStateError(code)
+      ? !isTransientFailoverError(code)
+      : this.#isStatisticallySignificant(run);
     const weight = lastingCode ? 'lasting' : isSuspect ? 'suspect' : 'last';
     return { node: run.node, code, weight, since: run.arrivals.firstAt };
   }
 
   /** Set if the work got values before the fault, and since gets only replies that were the exception. */
-  get change(): 'empty' | 'errors' | undefined {
+  get replyChange(): 'empty' | 'errors' | undefined {
     const { value, null: empty, error } = this.#countsBeforeFault;
     if (value < MIN_REGULAR_BURSTS) return undefined;
-    if (empty === 0 && isStreakUnlikely(this.#streak.null, empty, value)) return 'empty';
-    return error <= value && isStreakUnlikely(this.#streak.error, error, value) ? 'errors' : undefined;
+    if (empty === 0 && isStreakUnlikely(this.#repliesSinceLastValue.null, empty, value)) return 'empty';
+    return error <= value && isStreakUnlikely(this.#repliesSinceLastValue.error, error, value)
+      ? 'errors'
+      : undefined;
   }
 
   #isLasting(code: string, run: ErrorRun, now: number): boolean {
     if (!run.arrivals.isOngoing(now)) return false;
     if (isRedirection(code)) return run.servedBefore === totalOf(this.#counts);
-    return isServerStateError(code) || this.#isSignificant(run);
+    return isServerStateError(code) || this.#isStatisticallySignificant(run);
   }
 
   /** Whether an error that comes this often would have shown before the fault. */
-  #isSignificant({ count, servedBefore }: ErrorRun): boolean {
+  #isStatisticallySignificant({ count, servedBefore }: ErrorRun): boolean {
     const served = totalOf(this.#counts) - servedBefore;
     // The chance that of all its replies, taken in a random order, the early ones had none of the errors.
     return isStreakUnlikely(count, served, totalOf(this.#countsBeforeFault));

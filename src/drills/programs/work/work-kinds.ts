@@ -1,6 +1,6 @@
 import { blocksOnlyWithOption } from '../../../core/model/parse/command-flags';
 import type { SlotRange } from '../../../core/model/slot-ranges';
-import { slotOf } from '../../../core/model/slots/key-names';
+import { slotOfByteString } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../../forwarder/exchange';
 import { isHousekeepingCommand } from './node-sample';
@@ -16,16 +16,16 @@ const SUBSCRIBE_COMMAND_PATTERN = /^[ps]?subscribe$/;
 /** Every node of a cluster serves these, whatever their channel. */
 const ANY_NODE_COMMANDS = new Set(['subscribe', 'psubscribe', 'publish']);
 
-export const SUBSCRIBE_KIND = 'subscribe';
+export const SUBSCRIBE_WORK_KIND = 'subscribe';
 
 /** Whether a command does something for a program, rather than set up, check or accompany that. */
-export const isWorkCommand = (command: string): boolean =>
+export const isApplicationCommand = (command: string): boolean =>
   !isHousekeepingCommand(command) && !AUXILIARY_COMMAND_PATTERN.test(command);
 
 export const isScriptCommand = (command: string): boolean => SCRIPT_COMMAND_PATTERN.test(command);
 
 /** Sorts commands into kinds of work, which fail separately. */
-export class WorkClassifier {
+export class CommandClassifier {
   readonly #kindByCommand = new Map<string, string | undefined>();
   /** For each slot, the first slot of its master. That stays the same in a failover. Undefined outside a cluster. */
   #shardBySlot: Uint16Array | undefined;
@@ -51,11 +51,13 @@ export class WorkClassifier {
    */
   kindOf(command: ForwardedCommand): string | undefined {
     const { name } = command;
-    return this.blocks(command) ? name : getOrCreate(this.#kindByCommand, name, () => this.#classify(name));
+    return this.isBlockingCommand(command)
+      ? name
+      : getOrCreate(this.#kindByCommand, name, () => this.#classify(name));
   }
 
   /** Whether the server may hold the reply back until there is data. */
-  blocks({ name, blocks: isBlocking }: ForwardedCommand): boolean {
+  isBlockingCommand({ name, blocks: isBlocking }: ForwardedCommand): boolean {
     return isBlocking || (this.blockingCommands.has(name) && !blocksOnlyWithOption(name));
   }
 
@@ -66,7 +68,7 @@ export class WorkClassifier {
   shardOf({ name, key }: ForwardedCommand): number | undefined {
     return !this.#shardBySlot || key === undefined || ANY_NODE_COMMANDS.has(name)
       ? undefined
-      : this.#shardBySlot[slotOf(key)];
+      : this.#shardBySlot[slotOfByteString(key)];
   }
 
   isWrite({ name }: Pick<ForwardedCommand, 'name'>): boolean {
@@ -78,8 +80,8 @@ export class WorkClassifier {
   }
 
   #classify(command: string): string | undefined {
-    if (!isWorkCommand(command)) return undefined;
-    if (SUBSCRIBE_COMMAND_PATTERN.test(command)) return SUBSCRIBE_KIND;
+    if (!isApplicationCommand(command)) return undefined;
+    if (SUBSCRIBE_COMMAND_PATTERN.test(command)) return SUBSCRIBE_WORK_KIND;
     if (SCRIPT_COMMAND_PATTERN.test(command)) return 'script';
     if (command === 'exec') return 'transaction';
     return this.writeCommands.has(command) ? 'write' : 'read';

@@ -1,7 +1,7 @@
-import type { WorkKind } from '../../../core/model/observed/program-impact';
+import type { ProgramWorkKind } from '../../../core/model/observed/program-impact';
 import type { ForwardedCommand } from '../../forwarder/exchange';
 import { ArrivalTimes } from './arrival-times';
-import { SUBSCRIBE_KIND } from './work-kinds';
+import { SUBSCRIBE_WORK_KIND } from './work-kinds';
 
 /** Overdue work may only have been held up by a busy machine. This much later, it counts as finished. */
 const FINISHED_WORK_GRACE_MS = 3000;
@@ -17,24 +17,24 @@ export class Workload {
   lastCommand: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
   readonly lastKeyByCommand = new Map<string, string | undefined>();
   /** Whether the workload waits for data, so that a late reply is no trouble. */
-  readonly waitsForData: boolean;
+  readonly blocksOrSubscribes: boolean;
   /** Which node last served it, and when. */
   node: string | undefined;
-  servedAt = Number.NEGATIVE_INFINITY;
+  lastServedAt = Number.NEGATIVE_INFINITY;
   /** Since when it has been waiting or failing. */
-  troubleSince: number | undefined;
+  interruptedSince: number | undefined;
   /** The error that it has been getting since it was last served. */
   refusal:
     | { readonly node: string; readonly code: string; readonly times: number; readonly at: number }
     | undefined;
   /** Whether the workload was going on when the fault began, and so has to go on afterwards. */
-  isExpected = false;
+  mustResumeAfterFault = false;
   /** The longest usual time between its commands before the fault, ms. */
   usualGapMs = 0;
   /** A longer silence cannot be chance. */
-  overdueMs = 0;
+  overdueAfterSilenceMs = 0;
   /** Its commands per second before the fault. */
-  usualRate = 0;
+  rateBeforeFault = 0;
   /** How many connections were blocked or subscribed when the fault began, and the most at a time since the recovery. */
   waitersBeforeFault = 0;
   waitersAfterRecovery = 0;
@@ -45,62 +45,63 @@ export class Workload {
   #possibleResends = 0;
   #faultAt = 0;
   /** The median time between its commands before the fault. One long pause must not shorten an outage. */
-  #dueAfterMs = 0;
+  #medianGapBeforeFaultMs = 0;
   readonly #arrivals = new ArrivalTimes();
   /** Whether the time until its next success is an interruption. Work that comes at random may simply not be due. */
-  #measuresOutages = true;
+  #countsSilenceAsOutage = true;
   /** The state before `presumeServed`, which `undoPresumeServed` restores. */
-  #stateBeforePresumed: Pick<Workload, 'node' | 'servedAt' | 'troubleSince' | 'refusal'> | undefined;
+  #stateBeforePresumed: Pick<Workload, 'node' | 'lastServedAt' | 'interruptedSince' | 'refusal'> | undefined;
 
   constructor(
     readonly kind: string,
     readonly shard: number | undefined,
     blocks: boolean,
   ) {
-    this.waitsForData = blocks || kind === SUBSCRIBE_KIND;
+    this.blocksOrSubscribes = blocks || kind === SUBSCRIBE_WORK_KIND;
   }
 
   /**
    * Notes what is expected of each workload of a program after a fault.
-   * @param since when the program began to work
+   * @param programStartedAt when the program began to work
    */
   static beginFault(
     workloads: readonly Workload[],
     at: number,
-    since: number,
+    programStartedAt: number,
     countWaiters: (one: Workload) => number,
   ): void {
     for (const workload of workloads) {
-      const baseline = workload.#arrivals.baselineAt(at, since);
+      const baseline = workload.#arrivals.baselineAt(at, programStartedAt);
       // A program that has nothing more regular is judged by what it has.
       const hasMoreRegularWorkload = workloads.some(
         (other) =>
-          !other.waitsForData &&
+          !other.blocksOrSubscribes &&
           other.shard === workload.shard &&
-          other.#arrivals.baselineAt(at, since) !== undefined &&
+          other.#arrivals.baselineAt(at, programStartedAt) !== undefined &&
           (!baseline || other.#arrivals.longestGapMs < workload.#arrivals.longestGapMs),
       );
-      const isLeading = workload.waitsForData || !hasMoreRegularWorkload;
+      const isMostRegular = workload.blocksOrSubscribes || !hasMoreRegularWorkload;
       workload.#beginFault(
         at,
         countWaiters(workload),
-        workload.isRegular(at) && (isLeading || baseline !== undefined),
+        workload.isRegular(at) && (isMostRegular || baseline !== undefined),
       );
-      workload.#measuresOutages = isLeading || baseline?.isSteady === true;
-      workload.overdueMs = baseline?.overdueMs ?? 2 * workload.usualGapMs;
+      workload.#countsSilenceAsOutage = isMostRegular || baseline?.isSteady === true;
+      workload.overdueAfterSilenceMs = baseline?.overdueMs ?? 2 * workload.usualGapMs;
     }
   }
 
-  get workKind(): WorkKind {
-    if (this.kind === SUBSCRIBE_KIND) return 'subscription';
-    return this.waitsForData ? 'blocking' : 'command';
+  get workKind(): ProgramWorkKind {
+    if (this.kind === SUBSCRIBE_WORK_KIND) return 'subscription';
+    return this.blocksOrSubscribes ? 'blocking' : 'command';
   }
 
   /** Whether the workload has yet to show that it works after the fault. */
   isUnrecovered(recoveredAt: number): boolean {
-    if (this.troubleSince !== undefined) return true;
+    if (this.interruptedSince !== undefined) return true;
     return (
-      this.isExpected && (this.servedAt < recoveredAt || this.waitersAfterRecovery < this.waitersBeforeFault)
+      this.mustResumeAfterFault &&
+      (this.lastServedAt < recoveredAt || this.waitersAfterRecovery < this.waitersBeforeFault)
     );
   }
 
@@ -110,21 +111,21 @@ export class Workload {
   }
 
   /** Whether it is overdue, but not yet for long enough to count as finished. */
-  isLate(now: number): boolean {
+  isRecentlyOverdue(now: number): boolean {
     return !this.isRegular(now) && this.isRegular(now - FINISHED_WORK_GRACE_MS);
   }
 
   #beginFault(at: number, waiters: number, isRegular: boolean): void {
     this.#faultAt = at;
-    this.#dueAfterMs = this.#arrivals.medianGapMs;
-    const isBetweenWaits = this.workKind === 'blocking' && at - this.servedAt < CONSUMER_GAP_TOLERANCE_MS;
-    this.isExpected = waiters > 0 || isRegular || isBetweenWaits;
-    this.usualGapMs = this.isExpected && !this.waitsForData ? this.#arrivals.longestGapMs : 0;
-    this.usualRate = this.isExpected ? this.#arrivals.perSecond : 0;
+    this.#medianGapBeforeFaultMs = this.#arrivals.medianGapMs;
+    const isBetweenWaits = this.workKind === 'blocking' && at - this.lastServedAt < CONSUMER_GAP_TOLERANCE_MS;
+    this.mustResumeAfterFault = waiters > 0 || isRegular || isBetweenWaits;
+    this.usualGapMs = this.mustResumeAfterFault && !this.blocksOrSubscribes ? this.#arrivals.longestGapMs : 0;
+    this.rateBeforeFault = this.mustResumeAfterFault ? this.#arrivals.perSecond : 0;
     this.waitersBeforeFault = waiters;
     this.waitersAfterRecovery = 0;
     this.#possibleResends = waiters;
-    this.troubleSince = undefined;
+    this.interruptedSince = undefined;
     this.refusal = undefined;
     this.#stateBeforePresumed = undefined;
     this.longestOutage = { from: at, ms: 0 };
@@ -136,12 +137,12 @@ export class Workload {
   }
 
   /** The first wait on a new connection has ended. Its client may have resent it for a consumer that has died. */
-  endFirstWait(): void {
+  onFirstBlockingReply(): void {
     if (this.#possibleResends-- > 0 && this.waitersAfterRecovery > 1) this.waitersAfterRecovery--;
   }
 
   noteFailure(since: number): void {
-    this.troubleSince = Math.min(this.troubleSince ?? since, since);
+    this.interruptedSince = Math.min(this.interruptedSince ?? since, since);
   }
 
   noteRefusal(since: number, node: string, code: string, at: number): void {
@@ -151,16 +152,16 @@ export class Workload {
 
   /** A client without a connection holds its commands back, so it counts as waiting from when the next one is due. */
   noteDisconnect(): void {
-    if (this.isExpected && !this.waitsForData)
-      this.noteFailure(Math.max(this.#faultAt, this.servedAt + this.#dueAfterMs));
+    if (this.mustResumeAfterFault && !this.blocksOrSubscribes)
+      this.noteFailure(Math.max(this.#faultAt, this.lastServedAt + this.#medianGapBeforeFaultMs));
   }
 
   /** A command that waits has reached a node, which may still refuse it. */
   presumeServed(node: string, at: number): void {
     const previousState = {
       node: this.node,
-      servedAt: this.servedAt,
-      troubleSince: this.troubleSince,
+      lastServedAt: this.lastServedAt,
+      interruptedSince: this.interruptedSince,
       refusal: this.refusal,
     };
     this.noteServed(node, at, at, 0);
@@ -174,9 +175,10 @@ export class Workload {
   }
 
   /** The workload has had nothing to send, so its trouble lasted only until it could have been served. */
-  endTrouble(at: number): void {
-    if (this.#measuresOutages && this.troubleSince !== undefined) this.#noteOutage(this.troubleSince, at);
-    this.troubleSince = undefined;
+  endInterruption(at: number): void {
+    if (this.#countsSilenceAsOutage && this.interruptedSince !== undefined)
+      this.#noteOutage(this.interruptedSince, at);
+    this.interruptedSince = undefined;
   }
 
   #noteOutage(from: number, to: number): void {
@@ -184,12 +186,15 @@ export class Workload {
   }
 
   noteServed(node: string, sentAt: number, at: number, commands = 1): void {
-    this.#noteOutage(this.#measuresOutages ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt, at);
-    this.troubleSince = undefined;
+    this.#noteOutage(
+      this.#countsSilenceAsOutage ? Math.min(sentAt, this.interruptedSince ?? sentAt) : sentAt,
+      at,
+    );
+    this.interruptedSince = undefined;
     this.refusal = undefined;
     this.#stateBeforePresumed = undefined;
     this.node = node;
-    this.servedAt = at;
+    this.lastServedAt = at;
     this.#arrivals.add(at, commands);
   }
 }

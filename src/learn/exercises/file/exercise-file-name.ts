@@ -1,4 +1,4 @@
 /** Finds exercise files, such as `quorum.redis-exercise.json`. VS Code's globs are case-sensitive. */
-export const EXERCISE_GLOB = '**/*[rR]edis-[eE]xercise.[jJ][sS][oO][nN]';
+export const EXERCISE_FILE_GLOB = '**/*[rR]edis-[eE]xercise.[jJ][sS][oO][nN]';
 
 export const isExerciseFile = (path: string): boolean => /redis-exercise\.json$/i.test(path);

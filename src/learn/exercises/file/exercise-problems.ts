@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Spec } from '../../../core/model/spec';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { closestWord } from '../../../core/model/util/closest-word';
-import { BUILT_IN_STEPS } from '../../../core/stored/built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS } from '../../../core/stored/built-in-steps';
 import {
   EXERCISE_PLACEHOLDER,
   type ExerciseAction,
@@ -19,17 +19,17 @@ import {
   type ReplyExpectation,
 } from '../../../core/stored/exercise-plan';
 import { ALL_RULES } from '../../../diagnosis/findings/evaluate-rules';
-import { nodeSpecs } from '../../../topologies/create/plan-topology';
+import { nodeSpecsOf } from '../../../topologies/create/plan-topology';
 import {
   type FieldProblem,
   MAX_FIELD_PROBLEMS,
-  withSuggestion,
+  withDidYouMean,
 } from '../../../topologies/topology-file/topology-fields';
 import { splitCommandLine } from '../../console/command-line';
 import { decodeUtf8 } from '../../console/typed-command';
-import { WIRING_PLANS } from '../plan-of';
-import { whyCommandNotAllowed, whyNotSettable } from '../runner/allowed-commands';
-import { expectsSomething } from '../runner/commands';
+import { WIRING_EXERCISE_BY_SHAPE } from '../plan-of';
+import { whyCommandNotAllowed, whySettingNotAllowed } from '../runner/allowed-commands';
+import { hasReplyCondition } from '../runner/commands';
 
 type FieldPath = FieldProblem['path'];
 
@@ -57,11 +57,11 @@ export class ExerciseValidator {
     plan: ExercisePlan,
     private readonly spec: Spec,
   ) {
-    this.#nodeNames = Object.keys(mapRolesToNodeNames(spec.shape, nodeSpecs(spec)));
+    this.#nodeNames = Object.keys(mapRolesToNodeNames(spec.shape, nodeSpecsOf(spec)));
     this.#checkTexts([], { title: plan.title, summary: plan.summary });
     for (const [index, line] of spec.extraConfig.entries()) {
       const [name] = /^[^\s#]+/.exec(line.trim()) ?? [];
-      this.#addProblem(['topology', 'extraConfig', index], name && whyNotSettable(name));
+      this.#addProblem(['topology', 'extraConfig', index], name && whySettingNotAllowed(name));
     }
     this.#checkActions(['prepare'], plan.prepare);
     if (hasBuiltInSteps(plan)) this.#checkBuiltInPlan(plan);
@@ -74,8 +74,8 @@ export class ExerciseValidator {
 
   /** The code behind these checks knows only our own steps and nodes. */
   #checkBuiltInPlan({ kind, topology: { image: _, ...topology }, prepare, steps }: ExercisePlan): void {
-    const ids = BUILT_IN_STEPS[this.spec.shape];
-    const wiringTopology = WIRING_PLANS[this.spec.shape].topology;
+    const builtInStepIds = BUILT_IN_EXERCISE_STEPS[this.spec.shape];
+    const wiringTopology = WIRING_EXERCISE_BY_SHAPE[this.spec.shape].topology;
     const mustBeMessage = (field: string, value: unknown): Text =>
       text('With “builtIn” checks, “{0}” must be {1}.', field, JSON.stringify(value));
     const forbiddenMessage = (field: string): Text =>
@@ -88,14 +88,14 @@ export class ExerciseValidator {
       );
     this.#addProblem(['prepare'], prepare && forbiddenMessage('prepare'));
     const wrongStepIndex = steps.findIndex(
-      ({ check }, i) => !isDeepStrictEqual(check, [{ builtIn: ids[i] }]),
+      ({ check }, i) => !isDeepStrictEqual(check, [{ builtIn: builtInStepIds[i] }]),
     );
-    if (wrongStepIndex >= 0 || steps.length !== ids.length)
+    if (wrongStepIndex >= 0 || steps.length !== builtInStepIds.length)
       this.#addProblem(
         wrongStepIndex < 0 ? ['steps'] : ['steps', wrongStepIndex, 'check'],
         text(
           'With “builtIn” checks, the steps must have exactly these, one each and in this order: {0}.',
-          nameList(ids),
+          nameList(builtInStepIds),
         ),
       );
     for (const [index, step] of steps.entries())
@@ -140,17 +140,17 @@ export class ExerciseValidator {
       if (!('run' in action)) continue;
       for (const [i, line] of [action.run].flat().entries())
         this.#checkCommand([...path, 'run', i], line, false);
-      this.#checkExpected(path, action);
+      this.#checkReplyExpectation(path, action);
     }
   }
 
   #checkCondition(path: FieldPath, check: ExerciseCheck): void {
     this.#checkTexts(path, { missing: check.missing });
     if ('finding' in check) {
-      const ids = ['any', ...ALL_RULES.map(({ id }) => id)];
+      const ruleIds = ['any', ...ALL_RULES.map(({ id }) => id)];
       const message = text('“finding” must be “any”, or the id of a finding that the manual lists.');
-      if (!ids.includes(check.finding))
-        this.#addProblem([...path, 'finding'], withSuggestion(message, closestWord(check.finding, ids)));
+      if (!ruleIds.includes(check.finding))
+        this.#addProblem([...path, 'finding'], withDidYouMean(message, closestWord(check.finding, ruleIds)));
       return;
     }
     this.#checkNodes(path, check.on, 'reply' in check);
@@ -158,16 +158,16 @@ export class ExerciseValidator {
     if ('reply' in check) this.#checkCommand([...path, 'reply'], check.reply, true);
     this.#addProblem(
       path,
-      !expectsSomething(check) && text('The check compares nothing. Add “is”, “contains” or “atLeast”.'),
+      !hasReplyCondition(check) && text('The check compares nothing. Add “is”, “contains” or “atLeast”.'),
     );
-    this.#checkExpected(path, check);
+    this.#checkReplyExpectation(path, check);
   }
 
-  #checkNodes(path: FieldPath, on: NodeSelector, hasKeys: boolean): void {
+  #checkNodes(path: FieldPath, selector: NodeSelector, actsOnKeys: boolean): void {
     const { shape } = this.spec;
     const groups = NODE_GROUPS.filter((group) => group !== 'sentinels' || shape === 'sentinel');
-    for (const [index, name] of [on].flat().entries()) {
-      const isAmbiguous = name === 'current-master' && shape === 'cluster' && !hasKeys;
+    for (const [index, name] of [selector].flat().entries()) {
+      const isAmbiguous = name === 'current-master' && shape === 'cluster' && !actsOnKeys;
       this.#addProblem(
         [...path, 'on', index],
         isAmbiguous ? currentMasterInClusterMessage() : this.#explainUnknownNode(name, groups),
@@ -183,7 +183,7 @@ export class ExerciseValidator {
       name.slice(0, 60),
       nameList(knownNames),
     );
-    return withSuggestion(message, closestWord(name, knownNames));
+    return withDidYouMean(message, closestWord(name, knownNames));
   }
 
   #checkCommand(path: FieldPath, line: string, isCheck: boolean): void {
@@ -199,7 +199,7 @@ export class ExerciseValidator {
       );
   }
 
-  #checkExpected(path: FieldPath, { is, contains }: ReplyExpectation): void {
+  #checkReplyExpectation(path: FieldPath, { is, contains }: ReplyExpectation): void {
     for (const [field, value] of Object.entries({ is, contains }))
       this.#addProblem([...path, field], this.#explainWrongPlaceholder(String(value), false));
   }
@@ -214,27 +214,31 @@ export class ExerciseValidator {
     else this.#checkTexts(path, planText);
   }
 
-  #explainWrongPlaceholder(value: string, isText: boolean): Text | undefined {
+  #explainWrongPlaceholder(value: string, isDisplayText: boolean): Text | undefined {
     for (const match of value.matchAll(PLACEHOLDER_LIKE_PATTERN)) {
-      const why = this.#whyPlaceholderIsUnknown(match[1] ?? match[3] ?? '', match[2] ?? match[4], isText);
+      const why = this.#whyPlaceholderIsUnknown(
+        match[1] ?? match[3] ?? '',
+        match[2] ?? match[4],
+        isDisplayText,
+      );
       if (why) return text('{0}: {1}', match[0].slice(0, 60), why);
     }
     return undefined;
   }
 
-  #whyPlaceholderIsUnknown(name: string, part: string | undefined, isText: boolean): Text | undefined {
+  #whyPlaceholderIsUnknown(name: string, part: string | undefined, isDisplayText: boolean): Text | undefined {
     const { shape, auth } = this.spec;
-    if (isText && (part || name === 'password' || name === 'current-master'))
+    if (isDisplayText && (part || name === 'password' || name === 'current-master'))
       return text('This works only in commands and expected values. A text can have the name of a node.');
     if (name === 'password' && !part)
       return auth === 'none' ? text('There is no password unless the topology has “auth”.') : undefined;
     if (name === 'current-master' && shape === 'cluster') return currentMasterInClusterMessage();
     if (part && !PLACEHOLDER_PARTS.includes(part))
-      return withSuggestion(
+      return withDidYouMean(
         text('A node has only {0}.', nameList(PLACEHOLDER_PARTS)),
         closestWord(part, PLACEHOLDER_PARTS),
       );
     if (part === 'id' && shape !== 'cluster') return text('Only the nodes of a cluster have an id.');
-    return this.#explainUnknownNode(name, isText || shape === 'cluster' ? [] : ['current-master']);
+    return this.#explainUnknownNode(name, isDisplayText || shape === 'cluster' ? [] : ['current-master']);
   }
 }

@@ -6,11 +6,11 @@
 import * as z from 'zod/mini';
 import { EXERCISE_NODE_ACTIONS, NODE_GROUPS } from '../../../core/stored/exercise-plan';
 
-const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
+const withDescription = <T extends z.ZodMiniType>(type: T, description: string): T =>
   type.check(z.describe(description));
 
 const optionalField = <T extends z.ZodMiniType>(type: T, description: string): z.ZodMiniOptional<T> =>
-  described(z.optional(type), description);
+  withDescription(z.optional(type), description);
 
 const intBetween = (min: number, max: number) => z.int().check(z.gte(min), z.lte(max));
 
@@ -22,12 +22,12 @@ const nonEmptyString = z.string().check(z.minLength(1));
 const localizedText = z.union([
   nonEmptyString,
   z.strictObject({
-    en: described(nonEmptyString, 'In English.'),
+    en: withDescription(nonEmptyString, 'In English.'),
     'zh-cn': optionalField(nonEmptyString, 'In Simplified Chinese.'),
   }),
 ]);
 
-const nodesSchema = described(
+const nodeSelectorSchema = withDescription(
   z.union([nonEmptyString, arrayOf(nonEmptyString, 100)]),
   `A node or a list of nodes, by the role that each was created for: \`master\` (in a cluster, \`master1\`), \`replica1\`, \`sentinel1\` and so on. Also ${NODE_GROUPS.map((one) => `\`${one}\``).join(', ')}.`,
 );
@@ -41,7 +41,7 @@ const comparisonFields = {
   atLeast: optionalField(z.number(), 'The lowest number that the value may be.'),
 };
 
-const expectedFields = {
+const replyExpectationFields = {
   field: optionalField(
     nonEmptyString,
     'Compares only this field of a reply such as that of CONFIG GET or CLUSTER INFO.',
@@ -49,78 +49,81 @@ const expectedFields = {
   ...comparisonFields,
 };
 
-const missingTextSchema = optionalField(
+const failedCheckMessageSchema = optionalField(
   localizedText,
   'What the learner reads while the check does not pass.',
 );
 
 const checkSchemas = [
   z.strictObject({
-    reply: described(nonEmptyString, 'A command that only reads. Its reply is compared.'),
-    on: nodesSchema,
-    ...expectedFields,
-    missing: missingTextSchema,
+    reply: withDescription(nonEmptyString, 'A command that only reads. Its reply is compared.'),
+    on: nodeSelectorSchema,
+    ...replyExpectationFields,
+    missing: failedCheckMessageSchema,
   }),
   z.strictObject({
-    info: described(nonEmptyString, 'The field of INFO that is compared.'),
-    on: nodesSchema,
+    info: withDescription(nonEmptyString, 'The field of INFO that is compared.'),
+    on: nodeSelectorSchema,
     ...comparisonFields,
-    missing: missingTextSchema,
+    missing: failedCheckMessageSchema,
   }),
   z.strictObject({
-    role: described(z.enum(['master', 'replica']), 'The role that the node must have.'),
-    on: nodesSchema,
-    missing: missingTextSchema,
+    role: withDescription(z.enum(['master', 'replica']), 'The role that the node must have.'),
+    on: nodeSelectorSchema,
+    missing: failedCheckMessageSchema,
   }),
   z.strictObject({
-    finding: described(nonEmptyString, 'The id of a finding, or `any` for every warning and error.'),
-    present: described(z.boolean(), 'Whether the finding must be present or absent.'),
-    missing: missingTextSchema,
+    finding: withDescription(nonEmptyString, 'The id of a finding, or `any` for every warning and error.'),
+    present: withDescription(z.boolean(), 'Whether the finding must be present or absent.'),
+    missing: failedCheckMessageSchema,
   }),
 ] as const;
 
 const builtInCheckSchema = z.strictObject({
-  builtIn: described(nonEmptyString, 'A step of one of the wiring exercises that come with Topology Lab.'),
+  builtIn: withDescription(
+    nonEmptyString,
+    'A step of one of the wiring exercises that come with Topology Lab.',
+  ),
 });
 
 const actionSchema = z.union([
   z.strictObject({
-    run: described(
+    run: withDescription(
       z.union([nonEmptyString, arrayOf(nonEmptyString, 100)]),
       'A command, or a list that is sent on one connection. A comparison applies to the last reply.',
     ),
-    on: nodesSchema,
-    ...expectedFields,
+    on: nodeSelectorSchema,
+    ...replyExpectationFields,
   }),
   z.strictObject({
-    do: described(
+    do: withDescription(
       z.enum([...EXERCISE_NODE_ACTIONS, 'heal']),
       'What happens to the nodes. `heal` ends a partition, and has no `on`.',
     ),
-    on: z.optional(nodesSchema),
+    on: z.optional(nodeSelectorSchema),
   }),
   z.strictObject({
-    traffic: described(intBetween(1, 20_000), 'Sets this many keys.'),
-    on: nodesSchema,
+    traffic: withDescription(intBetween(1, 20_000), 'Sets this many keys.'),
+    on: nodeSelectorSchema,
     prefix: optionalField(z.string(), 'What comes before the number of each key. Default: `key:`.'),
     valueBytes: optionalField(intBetween(1, 2000), 'The size of each value. Default: 1.'),
     contains: optionalField(nonEmptyString, 'What every reply must contain.'),
   }),
-  z.strictObject({ wait: described(z.union(checkSchemas), 'Waits until this check passes.') }),
+  z.strictObject({ wait: withDescription(z.union(checkSchemas), 'Waits until this check passes.') }),
 ]);
 
 const actionListSchema = arrayOf(actionSchema, 100);
 
 const stepSchema = z.strictObject({
-  title: described(localizedText, 'The heading of the step.'),
-  text: described(
+  title: withDescription(localizedText, 'The heading of the step.'),
+  text: withDescription(
     localizedText,
     'What happens, or what the learner has to do. `<replica1>` becomes the name of that node.',
   ),
   question: optionalField(
     z.strictObject({
-      text: described(localizedText, 'The question.'),
-      choices: described(arrayOf(localizedText, 8, 2), 'The answers to choose from.'),
+      text: withDescription(localizedText, 'The question.'),
+      choices: withDescription(arrayOf(localizedText, 8, 2), 'The answers to choose from.'),
       answer: optionalField(z.int(), 'The number of the right choice, from 1.'),
     }),
     'The learner answers it before the actions run.',
@@ -139,17 +142,17 @@ const stepSchema = z.strictObject({
 });
 
 export const exerciseSchema = z.strictObject({
-  title: described(localizedText, 'The name of the exercise.'),
+  title: withDescription(localizedText, 'The name of the exercise.'),
   summary: optionalField(localizedText, 'What it teaches, in one sentence.'),
   kind: optionalField(
     z.enum(['experiment', 'repair', 'wiring']),
     '`repair` hides the findings, and `wiring` leaves the nodes unconnected. Default: `experiment`.',
   ),
   help: optionalField(z.boolean(), '`false` removes hints and solutions.'),
-  topology: described(
+  topology: withDescription(
     z.record(z.string(), z.unknown()),
     'The fields of a topology file, except `name` and `seed`.',
   ),
   prepare: optionalField(actionListSchema, 'Actions that run unseen before the first step.'),
-  steps: described(arrayOf(stepSchema, 50), 'The steps, in their order.'),
+  steps: withDescription(arrayOf(stepSchema, 50), 'The steps, in their order.'),
 });

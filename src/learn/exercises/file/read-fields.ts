@@ -7,22 +7,22 @@ import { isRecord } from '../../../core/model/util/json';
 import {
   type FieldProblem,
   MAX_FIELD_PROBLEMS,
-  withSuggestion,
+  withDidYouMean,
 } from '../../../topologies/topology-file/topology-fields';
 
 type Schema = z.core.$ZodType;
 type FieldPath = FieldProblem['path'];
 
-const defOf = (schema: Schema) => (schema as z.core.$ZodTypes)._zod.def;
+const zodDefOf = (schema: Schema) => (schema as z.core.$ZodTypes)._zod.def;
 
-function fieldsOf(schema: Schema): string[] {
-  const def = defOf(schema);
+function fieldNamesOf(schema: Schema): string[] {
+  const def = zodDefOf(schema);
   return def.type === 'object' ? Object.keys(def.shape) : [];
 }
 
 /** The lowest and the highest value of a number, or length of a list. */
 const limitsOf = (schema: Schema): number[] =>
-  (defOf(schema).checks ?? []).flatMap((check) => {
+  (zodDefOf(schema).checks ?? []).flatMap((check) => {
     const { value, minimum, maximum } = check._zod.def as {
       value?: number;
       minimum?: number;
@@ -36,25 +36,25 @@ const fieldNameAt = (path: FieldPath): string => String(path.findLast((step) => 
 /**
  * Normalizes input that can have only one meaning, such as one item for a list, and adds what is wrong to `problems`.
  */
-export function readFields(
+export function readFieldsBySchema(
   schema: Schema,
   input: unknown,
   path: FieldPath,
   problems: FieldProblem[],
 ): unknown {
   if (problems.length >= MAX_FIELD_PROBLEMS) return undefined;
-  const def = defOf(schema);
+  const def = zodDefOf(schema);
   const addTypeProblem = (expected: Text, suggestion?: string): void =>
     void problems.push({
       path,
-      what: withSuggestion(text('“{0}” must be {1}.', fieldNameAt(path), expected), suggestion),
+      what: withDidYouMean(text('“{0}” must be {1}.', fieldNameAt(path), expected), suggestion),
     });
   switch (def.type) {
     case 'optional':
-      return readFields(def.innerType, input, path, problems);
+      return readFieldsBySchema(def.innerType, input, path, problems);
     case 'union': {
       const option = chooseUnionOption(def.options, input, path, problems);
-      return option && readFields(option, input, path, problems);
+      return option && readFieldsBySchema(option, input, path, problems);
     }
     case 'object':
       return isRecord(input)
@@ -65,11 +65,11 @@ export function readFields(
       const [minimum = 0, maximum = 0] = limitsOf(schema);
       if (items.length < minimum || items.length > maximum)
         return addTypeProblem(text('a list of {0} to {1} items', minimum, maximum));
-      return items.map((item, index) => readFields(def.element, item, [...path, index], problems));
+      return items.map((item, index) => readFieldsBySchema(def.element, item, [...path, index], problems));
     }
     default: {
       // An answer in quotes may be the text of a choice.
-      const value = fieldNameAt(path) === 'answer' ? input : coerce(schema, input);
+      const value = fieldNameAt(path) === 'answer' ? input : coerceToSchemaType(schema, input);
       if ((schema as z.ZodMiniType).safeParse(value).success) return value;
       const suggestion =
         def.type === 'enum' ? closestWord(String(input), Object.keys(def.entries)) : undefined;
@@ -97,19 +97,19 @@ function readObject(
     if (value === null || writtenName === '$schema' || problems.length >= MAX_FIELD_PROBLEMS) continue;
     const name = /^zh[-_]cn$/i.test(writtenName) ? 'zh-cn' : writtenName;
     const schema = knownFields.includes(name) ? shape[name] : undefined;
-    if (schema) fields[name] = readFields(schema, value, [...path, writtenName], problems);
+    if (schema) fields[name] = readFieldsBySchema(schema, value, [...path, writtenName], problems);
     else {
       const suggestion = closestWord(name, knownFields);
       mistypedFields.add(suggestion);
       const message = text('“{0}” is not supported here.', name.slice(0, 60));
       const messageWithHint = suggestion
-        ? withSuggestion(message, suggestion)
+        ? withDidYouMean(message, suggestion)
         : text('{0} The fields are {1}.', message, nameList(knownFields));
-      problems.push({ path: [...path, writtenName], isInName: true, what: messageWithHint });
+      problems.push({ path: [...path, writtenName], isInFieldName: true, what: messageWithHint });
     }
   }
   for (const [name, schema] of Object.entries(shape))
-    if (defOf(schema).type !== 'optional' && !(name in fields) && !mistypedFields.has(name))
+    if (zodDefOf(schema).type !== 'optional' && !(name in fields) && !mistypedFields.has(name))
       problems.push({ path, what: text('“{0}” is missing.', name) });
   return fields;
 }
@@ -120,33 +120,33 @@ function chooseUnionOption(
   path: FieldPath,
   problems: FieldProblem[],
 ): Schema | undefined {
-  const kinds = options.flatMap((option) => fieldsOf(option).slice(0, 1));
-  if (kinds.length < 2) {
+  const discriminatorFields = options.flatMap((option) => fieldNamesOf(option).slice(0, 1));
+  if (discriminatorFields.length < 2) {
     const type = Array.isArray(input) ? 'array' : typeof input;
-    return options.find((option) => defOf(option).type === type) ?? options[0];
+    return options.find((option) => zodDefOf(option).type === type) ?? options[0];
   }
   const names = isRecord(input) ? Object.keys(input).filter((name) => input[name] !== null) : [];
-  const [kind, secondKind] = names.filter((name) => kinds.includes(name));
-  if (kind && !secondKind) return options[kinds.indexOf(kind)];
+  const [kind, secondKind] = names.filter((name) => discriminatorFields.includes(name));
+  if (kind && !secondKind) return options[discriminatorFields.indexOf(kind)];
   const message = text(
     'Each item of “{0}” must be an object with exactly one of {1}.',
     fieldNameAt(path),
-    nameList(kinds),
+    nameList(discriminatorFields),
   );
-  const knownFields = options.flatMap(fieldsOf);
+  const knownFields = options.flatMap(fieldNamesOf);
   const wrongField =
-    secondKind ?? names.find((name) => !knownFields.includes(name) && closestWord(name, kinds));
-  const suggestion = wrongField && !secondKind ? closestWord(wrongField, kinds) : undefined;
+    secondKind ?? names.find((name) => !knownFields.includes(name) && closestWord(name, discriminatorFields));
+  const suggestion = wrongField && !secondKind ? closestWord(wrongField, discriminatorFields) : undefined;
   problems.push({
     path: wrongField ? [...path, wrongField] : path,
-    ...(wrongField && { isInName: true }),
-    what: withSuggestion(message, suggestion),
+    ...(wrongField && { isInFieldName: true }),
+    what: withDidYouMean(message, suggestion),
   });
   return undefined;
 }
 
-function coerce(schema: Schema, input: unknown): unknown {
-  const def = defOf(schema);
+function coerceToSchemaType(schema: Schema, input: unknown): unknown {
+  const def = zodDefOf(schema);
   if (def.type === 'string' && typeof input === 'number') return String(input);
   if (typeof input !== 'string') return input;
   const normalized = input.trim().toLowerCase();
@@ -156,7 +156,7 @@ function coerce(schema: Schema, input: unknown): unknown {
 }
 
 function describeExpectedType(schema: Schema, value: unknown): Text {
-  const def = defOf(schema);
+  const def = zodDefOf(schema);
   const [minimum = 0, maximum] = limitsOf(schema);
   switch (def.type) {
     case 'enum':

@@ -6,16 +6,16 @@ import {
   unpauseContainer,
 } from '../../../core/docker/containers/containers';
 import { startServerContainer } from '../../../core/docker/servers/start-server';
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
-import { hasProcess, isPaused } from '../../../core/model/node-presence';
+import { isPaused, isRunningOrPaused } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { requireContainer, votingMasters } from '../../../core/model/topology';
-import type { NodeControl } from '../../../core/monitor/roles';
+import { requireContainer, slotOwningMasters } from '../../../core/model/topology';
+import type { ServerAndContainerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import type {
   EXERCISE_NODE_ACTIONS,
@@ -24,15 +24,15 @@ import type {
 } from '../../../core/stored/exercise-plan';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { poll } from '../../../core/wait';
-import { failWith } from '../../../topologies/nodes/server-errors';
+import { rethrowAsFailure } from '../../../topologies/nodes/server-errors';
 import { settleAll } from '../../../topologies/nodes/wait';
 import { cutOffNodes, removePartition } from '../../../topologies/partition/cut';
 import { planPartition } from '../../../topologies/partition/plan-partition';
-import { confirmKilled, confirmStarted, confirmStopped } from '../../../topologies/verify/node-states';
-import { type CheckResult, runExerciseChecks } from './checks';
-import { ExerciseConnections, excerptOfReply } from './clients';
-import { compareReply, expectsSomething, sendPlanLine } from './commands';
-import { requirePlanNodes } from './plan-nodes';
+import { confirmKilled, confirmNodesStarted, confirmStopped } from '../../../topologies/verify/node-states';
+import { type ExerciseCheckResult, runExerciseChecks } from './checks';
+import { ExerciseConnections, truncateRecordedReply } from './clients';
+import { compareReplyToExpectation, hasReplyCondition, sendExerciseCommand } from './commands';
+import { requireSelectedNodes } from './plan-nodes';
 
 /** Enough for a failover after a split vote, on a busy machine. */
 export const EXERCISE_CHECK_TIMEOUT_MS = 90_000;
@@ -43,7 +43,7 @@ const REPLY_TIMEOUT_MS = 30_000;
 export interface ActionRunnerOptions {
   /** Whether an error that the action does not expect ends the run. Otherwise it is evidence. */
   readonly isStrict: boolean;
-  readonly onReply: (seen: RecordedReply, isError: boolean) => void;
+  readonly onReply: (reply: RecordedReply, isError: boolean) => void;
 }
 
 type ActionWith<Field extends string> = Extract<ExerciseAction, Record<Field, unknown>>;
@@ -67,13 +67,13 @@ export class ExerciseActionRunner {
 
   /** @throws Failure, Cancelled; what has been done stays done */
   async perform(actions: readonly ExerciseAction[]): Promise<void> {
-    using clients = new ExerciseConnections(this.app.monitor, REPLY_TIMEOUT_MS, this.operation.signal);
+    using connections = new ExerciseConnections(this.app.monitor, REPLY_TIMEOUT_MS, this.operation.signal);
     for (const action of actions) {
       throwIfCancelled(this.operation.signal);
-      await this.operation.proveLock?.();
+      await this.operation.assertLockHeld?.();
       const topology = await this.app.monitor.query(this.topologyId, { retry: true });
       if ('wait' in action) await this.#waitForCheck(action.wait);
-      else if ('run' in action) await this.#runCommands(action, topology, clients);
+      else if ('run' in action) await this.#runCommands(action, topology, connections);
       else if ('traffic' in action) await this.#sendTraffic(action, topology);
       else await this.#runNodeAction(action, topology);
     }
@@ -81,7 +81,7 @@ export class ExerciseActionRunner {
 
   async #waitForCheck(check: ExerciseCheck): Promise<void> {
     const { signal, step } = this.operation;
-    const runCheck = async (): Promise<CheckResult> => {
+    const runCheck = async (): Promise<ExerciseCheckResult> => {
       const topology = await this.app.monitor.query(this.topologyId);
       const result = await runExerciseChecks(this.app, topology, [check], signal);
       if (result.missing) step(text('Waiting. {0}', result.missing));
@@ -99,19 +99,23 @@ export class ExerciseActionRunner {
   async #runCommands(
     action: ActionWith<'run'>,
     topology: TopologySnapshot,
-    clients: ExerciseConnections,
+    connections: ExerciseConnections,
   ): Promise<void> {
     const { on } = action;
     const lines = [action.run].flat();
-    for (const node of requirePlanNodes(on, topology))
+    for (const node of requireSelectedNodes(on, topology))
       for (const [i, line] of lines.entries()) {
-        const response = await sendPlanLine({ clients, topology, on, isCheck: false }, node, line);
-        const expected = i === lines.length - 1 ? action : {};
-        const { seen, differs } = compareReply(response, expected, topology);
+        const response = await sendExerciseCommand(
+          { clients: connections, topology, on, isForCheck: false },
+          node,
+          line,
+        );
+        const expectation = i === lines.length - 1 ? action : {};
+        const { seen, mismatchMessage } = compareReplyToExpectation(response, expectation, topology);
         const isError = response.reply.kind === 'error';
-        this.options.onReply(excerptOfReply(seen), isError);
-        if (differs) throw new UnexpectedReply(differs);
-        if (isError && this.options.isStrict && !expectsSomething(expected))
+        this.options.onReply(truncateRecordedReply(seen), isError);
+        if (mismatchMessage) throw new UnexpectedReply(mismatchMessage);
+        if (isError && this.options.isStrict && !hasReplyCondition(expectation))
           throw new Failure(text('{0} refused {1}', seen.node, seen.line), { why: seen.reply[0] });
       }
   }
@@ -120,12 +124,12 @@ export class ExerciseActionRunner {
     const { on, traffic, prefix = 'key:', valueBytes = 1, contains } = action;
     const keys = Array.from({ length: traffic }, (_, i) => `${prefix}${i + 1}`);
     const value = 'x'.repeat(valueBytes);
-    const ownerOf = (key: string, fallback: NodeSnapshot): NodeSnapshot =>
+    const slotOwnerOf = (key: string, fallback: NodeSnapshot): NodeSnapshot =>
       ([on].flat().includes('current-master') && topology.shape === 'cluster'
-        ? votingMasters(topology).find((node) => includesSlot(ownSlots(node), keySlot(key)))
+        ? slotOwningMasters(topology).find((node) => includesSlot(claimedSlotsOf(node), keySlot(key)))
         : undefined) ?? fallback;
-    const keysByNode = requirePlanNodes(on, topology).flatMap((node) => [
-      ...Map.groupBy(keys, (key) => ownerOf(key, node)),
+    const keysByNode = requireSelectedNodes(on, topology).flatMap((node) => [
+      ...Map.groupBy(keys, (key) => slotOwnerOf(key, node)),
     ]);
     for (const [{ id, name }, nodeKeys] of keysByNode) {
       const line = `SET ${nodeKeys[0]} … SET ${nodeKeys.at(-1)}`;
@@ -133,15 +137,15 @@ export class ExerciseActionRunner {
       const commands = nodeKeys.map((key) => ['SET', key, value]);
       const replies = await connection
         .batch(commands, REPLY_TIMEOUT_MS)
-        .catch(failWith(text('{0} did not reply to {1}', name, line)));
+        .catch(rethrowAsFailure(text('{0} did not reply to {1}', name, line)));
       const replyTexts = replies.map((reply) =>
         reply instanceof ServerError ? reply.message : String(reply),
       );
-      const counts = [...Map.groupBy(replyTexts, (one) => one.split(' ')[0]).values()].map(
+      const replyCountLines = [...Map.groupBy(replyTexts, (one) => one.split(' ')[0]).values()].map(
         (group) => `${group.length} × ${group[0]}`,
       );
       const isError = replies.some((reply) => reply instanceof ServerError);
-      this.options.onReply(excerptOfReply({ node: name, line, reply: counts }), isError);
+      this.options.onReply(truncateRecordedReply({ node: name, line, reply: replyCountLines }), isError);
       const expectedText = contains ?? (this.options.isStrict ? 'OK' : '');
       const unexpectedReply = replyTexts.find((one) => !one.includes(expectedText));
       if (unexpectedReply)
@@ -158,7 +162,7 @@ export class ExerciseActionRunner {
       await removePartition(monitor, topology.id, this.operation);
       return reportLine(`redis-topology-lab heal ${topology.name}`);
     }
-    const nodes = requirePlanNodes(action.on, topology);
+    const nodes = requireSelectedNodes(action.on, topology);
     if (action.do === 'partition') {
       const ids = nodes.map(({ id }) => id);
       const isAlreadyPartitioned = topology.partition?.nodes.toSorted().join() === ids.toSorted().join();
@@ -170,7 +174,7 @@ export class ExerciseActionRunner {
     }
     const line = `docker ${action.do} ${nodes.map((node) => requireContainer(node).name).join(' ')}`;
     this.operation.step(text('{0}', line));
-    await actOnContainers(monitor, action.do, nodes, this.operation);
+    await applyContainerAction(monitor, action.do, nodes, this.operation);
     reportLine(line);
   }
 }
@@ -180,8 +184,8 @@ export class ExerciseActionRunner {
  * state is left alone, since the learner may have been quicker.
  * @throws Failure, Cancelled
  */
-async function actOnContainers(
-  monitor: NodeControl,
+async function applyContainerAction(
+  monitor: ServerAndContainerAccess,
   action: Exclude<(typeof EXERCISE_NODE_ACTIONS)[number], 'partition'>,
   nodes: readonly NodeSnapshot[],
   operation: OperationContext,
@@ -190,9 +194,9 @@ async function actOnContainers(
   await settleAll(
     nodes.map(async (node) => {
       const { id } = requireContainer(node);
-      if (action === 'kill' && hasProcess(node)) await killContainer(engine, id, 'SIGKILL');
+      if (action === 'kill' && isRunningOrPaused(node)) await killContainer(engine, id, 'SIGKILL');
       if (action === 'stop' || action === 'restart') await stopContainer(engine, id);
-      if (action === 'restart' || (action === 'start' && !hasProcess(node)))
+      if (action === 'restart' || (action === 'start' && !isRunningOrPaused(node)))
         await startServerContainer(engine, id);
       if (action === 'pause' && !isPaused(node)) await pauseContainer(engine, id);
       if (action === 'unpause') await unpauseContainer(engine, id);
@@ -202,8 +206,8 @@ async function actOnContainers(
   const confirmByAction = {
     kill: confirmKilled,
     stop: confirmStopped,
-    start: confirmStarted,
-    restart: confirmStarted,
+    start: confirmNodesStarted,
+    restart: confirmNodesStarted,
   };
   const ids = nodes.map(({ id }) => id);
   if (action !== 'pause' && action !== 'unpause') await confirmByAction[action](monitor, ids, operation);

@@ -6,10 +6,10 @@
 
 import { type Text, text } from '../../../core/model/text';
 import { closestWord } from '../../../core/model/util/closest-word';
-import { withSuggestion } from '../../../topologies/topology-file/topology-fields';
+import { withDidYouMean } from '../../../topologies/topology-file/topology-fields';
 import { hostArgIndex } from '../../console/addresses';
-import { subcommandNames } from '../../console/command-line';
-import { isCommand } from '../../console/typed-command';
+import { fullSubcommandNames } from '../../console/command-line';
+import { matchesCommandName } from '../../console/typed-command';
 
 const splitNames = (list: string): string[] => list.split(/\s+/);
 
@@ -23,28 +23,28 @@ export const ALLOWED_READ_COMMANDS = [
   'MEMORY USAGE',
   'OBJECT ENCODING',
   'SLOWLOG LEN',
-  ...subcommandNames('ACL', 'LOG USERS WHOAMI'),
-  ...subcommandNames(
+  ...fullSubcommandNames('ACL', 'LOG USERS WHOAMI'),
+  ...fullSubcommandNames(
     'CLUSTER',
     'INFO NODES SLOTS SHARDS MYID REPLICAS KEYSLOT COUNTKEYSINSLOT GETKEYSINSLOT',
   ),
-  ...subcommandNames('SENTINEL', 'MASTER MASTERS REPLICAS SENTINELS CKQUORUM GET-MASTER-ADDR-BY-NAME'),
+  ...fullSubcommandNames('SENTINEL', 'MASTER MASTERS REPLICAS SENTINELS CKQUORUM GET-MASTER-ADDR-BY-NAME'),
 ];
 
 export const ALLOWED_WRITE_COMMANDS = [
   ...splitNames(`SET SETEX SETNX MSET APPEND SETBIT INCR INCRBY DECR DECRBY DEL UNLINK RENAME EXPIRE PEXPIRE PERSIST HSET HDEL
     HINCRBY LPUSH RPUSH LPOP RPOP SADD SREM ZADD ZREM ZINCRBY XADD PFADD FLUSHDB FLUSHALL SELECT MULTI EXEC DISCARD WATCH
     WAIT WAITAOF ASKING READONLY READWRITE SAVE BGSAVE BGREWRITEAOF REPLICAOF SLAVEOF FAILOVER MIGRATE`),
-  ...subcommandNames('CONFIG', 'SET REWRITE RESETSTAT'),
-  ...subcommandNames('CLIENT', 'KILL PAUSE UNPAUSE'),
-  ...subcommandNames(
+  ...fullSubcommandNames('CONFIG', 'SET REWRITE RESETSTAT'),
+  ...fullSubcommandNames('CLIENT', 'KILL PAUSE UNPAUSE'),
+  ...fullSubcommandNames(
     'CLUSTER',
     'MEET FORGET REPLICATE FAILOVER RESET BUMPEPOCH SETSLOT ADDSLOTS ADDSLOTSRANGE DELSLOTS DELSLOTSRANGE FLUSHSLOTS',
   ),
-  ...subcommandNames('SENTINEL', 'MONITOR REMOVE SET RESET FAILOVER DEBUG'),
+  ...fullSubcommandNames('SENTINEL', 'MONITOR REMOVE SET RESET FAILOVER DEBUG'),
 ];
 
-const ALLOWED_SETTINGS =
+const ALLOWED_DATA_NODE_SETTINGS =
   splitNames(`appendfsync appendonly save stop-writes-on-bgsave-error maxmemory maxmemory-policy maxclients
   timeout client-output-buffer-limit slowlog-log-slower-than masterauth masteruser replica-priority replica-read-only
   replica-serve-stale-data repl-backlog-size repl-backlog-ttl repl-diskless-sync repl-diskless-sync-delay repl-diskless-load
@@ -57,19 +57,19 @@ const ALLOWED_SENTINEL_SETTINGS = splitNames(
 );
 
 /** Why an exercise may not change this setting; undefined if it may. */
-export const whyNotSettable = (
+export const whySettingNotAllowed = (
   name: string,
-  allowed: readonly string[] = ALLOWED_SETTINGS,
+  allowed: readonly string[] = ALLOWED_DATA_NODE_SETTINGS,
 ): Text | undefined =>
   allowed.includes(name.toLowerCase())
     ? undefined
-    : withSuggestion(
+    : withDidYouMean(
         text('An exercise may not set “{0}”. It may set: {1}.', name.slice(0, 60), allowed.join(', ')),
         closestWord(name, allowed),
       );
 
 /** Why an exercise may not send this command; undefined if it may. @param args with their placeholders */
-export function whyCommandNotAllowed(args: readonly string[], isCheck: boolean): Text | undefined {
+export function whyCommandNotAllowed(args: readonly string[], isForCheck: boolean): Text | undefined {
   const hasSubcommands = [...ALLOWED_READ_COMMANDS, ...ALLOWED_WRITE_COMMANDS].some((one) =>
     one.startsWith(`${args[0]?.toUpperCase()} `),
   );
@@ -77,25 +77,26 @@ export function whyCommandNotAllowed(args: readonly string[], isCheck: boolean):
     .slice(0, hasSubcommands ? 2 : 1)
     .join(' ')
     .slice(0, 60);
-  const isReading = isCommand(args, ...ALLOWED_READ_COMMANDS);
-  if (isReading && !isCommand(args, 'ACL LOG RESET')) return undefined;
-  if (!isReading && !isCommand(args, ...ALLOWED_WRITE_COMMANDS))
-    return withSuggestion(
+  const isReadCommand = matchesCommandName(args, ...ALLOWED_READ_COMMANDS);
+  if (isReadCommand && !matchesCommandName(args, 'ACL LOG RESET')) return undefined;
+  if (!isReadCommand && !matchesCommandName(args, ...ALLOWED_WRITE_COMMANDS))
+    return withDidYouMean(
       text('An exercise may not send “{0}”. The manual lists the commands that it may send.', name),
       closestWord(name.toUpperCase(), [...ALLOWED_READ_COMMANDS, ...ALLOWED_WRITE_COMMANDS]),
     );
-  if (isCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);
+  if (isForCheck) return text('A check may only read, but “{0}” changes something. Make it an action.', name);
   const whyFirstSettingRefused = (startIndex: number, allowed?: readonly string[]): Text | undefined =>
     args.flatMap(
-      (word, i) => (i >= startIndex && (i - startIndex) % 2 === 0 && whyNotSettable(word, allowed)) || [],
+      (word, i) =>
+        (i >= startIndex && (i - startIndex) % 2 === 0 && whySettingNotAllowed(word, allowed)) || [],
     )[0];
-  if (isCommand(args, 'CONFIG SET')) return whyFirstSettingRefused(2);
+  if (matchesCommandName(args, 'CONFIG SET')) return whyFirstSettingRefused(2);
   // A sentinel may write a name or password into its file unquoted, where a line break would begin any other directive.
-  if (isCommand(args, 'SENTINEL') && args.some((word) => /[\s\p{Cc}"']/u.test(word)))
+  if (matchesCommandName(args, 'SENTINEL') && args.some((word) => /[\s\p{Cc}"']/u.test(word)))
     return text('The arguments of “{0}” may not contain spaces, quotes or control characters.', name);
-  if (isCommand(args, 'SENTINEL SET')) return whyFirstSettingRefused(3, ALLOWED_SENTINEL_SETTINGS);
+  if (matchesCommandName(args, 'SENTINEL SET')) return whyFirstSettingRefused(3, ALLOWED_SENTINEL_SETTINGS);
   // A third argument would be the port of the cluster bus.
-  const hasBusPort = isCommand(args, 'CLUSTER MEET') && args.length > 4;
+  const hasBusPort = matchesCommandName(args, 'CLUSTER MEET') && args.length > 4;
   const isNodePlaceholder = (hostIndex: number): boolean =>
     HOST_PLACEHOLDER.test(args[hostIndex] ?? '') && PORT_PLACEHOLDER.test(args[hostIndex + 1] ?? '');
   return !hasBusPort && hostArgIndexes(args).every(isNodePlaceholder)
@@ -115,6 +116,9 @@ const PORT_PLACEHOLDER = new RegExp(String.raw`^<${NODE_NAME_SOURCE}\.port>$`);
 /** The indexes of the arguments in which a command takes a host, which its port follows. */
 function hostArgIndexes(args: readonly string[]): number[] {
   // FAILOVER takes its options in any order.
-  if (isCommand(args, 'FAILOVER')) return args.flatMap((word, i) => (/^to$/i.test(word) ? i + 1 : []));
-  return isCommand(args, 'REPLICAOF NO ONE', 'SLAVEOF NO ONE') ? [] : [hostArgIndex(args) ?? []].flat();
+  if (matchesCommandName(args, 'FAILOVER'))
+    return args.flatMap((word, i) => (/^to$/i.test(word) ? i + 1 : []));
+  return matchesCommandName(args, 'REPLICAOF NO ONE', 'SLAVEOF NO ONE')
+    ? []
+    : [hostArgIndex(args) ?? []].flat();
 }

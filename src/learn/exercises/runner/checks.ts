@@ -1,5 +1,5 @@
 import type { Application } from '../../../core/application';
-import { describeWithCause, onFailure, requireExisting } from '../../../core/model/failure';
+import { catchFailure, describeWithCause, requireTopologyExists } from '../../../core/model/failure';
 import { seriousFindings } from '../../../core/model/health/topology-health';
 import { hidesFindings } from '../../../core/model/manual-mode';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
@@ -8,12 +8,12 @@ import { observedRole } from '../../../core/model/topology';
 import type { ExerciseCheck } from '../../../core/stored/exercise-plan';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { timeLimits } from '../../../core/time-limits';
-import { exerciseTextOf } from '../plan-of';
-import { ExerciseConnections, excerptOfReply } from './clients';
-import { compareReply, sendPlanLine } from './commands';
-import { requirePlanNodes } from './plan-nodes';
+import { planTextWithNodeNames } from '../plan-of';
+import { ExerciseConnections, truncateRecordedReply } from './clients';
+import { compareReplyToExpectation, sendExerciseCommand } from './commands';
+import { requireSelectedNodes } from './plan-nodes';
 
-export interface CheckResult {
+export interface ExerciseCheckResult {
   /** Why the first check that fails does so; undefined if all pass. */
   readonly missing?: Text | undefined;
   readonly seen: readonly RecordedReply[];
@@ -28,44 +28,50 @@ export async function runExerciseChecks(
   topology: TopologySnapshot,
   checks: readonly ExerciseCheck[],
   signal: AbortSignal,
-): Promise<CheckResult> {
-  using clients = new ExerciseConnections(app.monitor, timeLimits.reply, signal);
-  const seen: RecordedReply[] = [];
+): Promise<ExerciseCheckResult> {
+  using connections = new ExerciseConnections(app.monitor, timeLimits.reply, signal);
+  const recordedReplies: RecordedReply[] = [];
   for (const check of checks) {
     const pendingVerdict =
       'finding' in check
         ? checkFinding(app, topology, check, signal)
-        : checkReplies(clients, topology, check);
-    const result = await pendingVerdict.catch(onFailure(describeWithCause));
+        : checkReplies(connections, topology, check);
+    const result = await pendingVerdict.catch(catchFailure(describeWithCause));
     if (!Array.isArray(result))
       return {
-        missing: check.missing ? exerciseTextOf(requireExisting(topology.exercise), check.missing) : result,
-        seen,
+        missing: check.missing
+          ? planTextWithNodeNames(requireTopologyExists(topology.exercise), check.missing)
+          : result,
+        seen: recordedReplies,
       };
-    seen.push(...result.map(excerptOfReply));
+    recordedReplies.push(...result.map(truncateRecordedReply));
   }
-  return { seen };
+  return { seen: recordedReplies };
 }
 
 /** The replies that show that a check passes, or else why it does not. */
 type CheckVerdict = RecordedReply[] | Text;
 
 async function checkReplies(
-  clients: ExerciseConnections,
+  connections: ExerciseConnections,
   topology: TopologySnapshot,
   check: Exclude<ExerciseCheck, { finding: string }>,
 ): Promise<CheckVerdict> {
   const { on } = check;
-  const expected =
+  const expectation =
     'role' in check
       ? { field: 'role', is: check.role === 'replica' ? 'slave' : 'master' }
       : { ...check, ...('info' in check && { field: check.info }) };
   const line = 'reply' in check ? check.reply : 'INFO everything';
   const replies: RecordedReply[] = [];
-  for (const node of requirePlanNodes(on, topology)) {
-    const response = await sendPlanLine({ clients, topology, on, isCheck: true }, node, line);
-    const comparison = compareReply(response, expected, topology);
-    if (comparison.differs) return comparison.differs;
+  for (const node of requireSelectedNodes(on, topology)) {
+    const response = await sendExerciseCommand(
+      { clients: connections, topology, on, isForCheck: true },
+      node,
+      line,
+    );
+    const comparison = compareReplyToExpectation(response, expectation, topology);
+    if (comparison.mismatchMessage) return comparison.mismatchMessage;
     replies.push('reply' in check ? comparison.seen : { ...comparison.seen, line: 'INFO' });
   }
   return replies;
@@ -77,7 +83,7 @@ async function checkFinding(
   { finding, present }: Extract<ExerciseCheck, { finding: string }>,
   signal: AbortSignal,
 ): Promise<CheckVerdict> {
-  const { findings, gaps = [] } = requireExisting(
+  const { findings, uncheckedInputs = [] } = requireTopologyExists(
     await diagnostics.diagnose(topology.id, signal, { evenIfHidden: true }),
   );
   const [match] =
@@ -89,6 +95,6 @@ async function checkFinding(
   const isUnchecked =
     topology.partition !== undefined ||
     !topology.nodes.some(observedRole) ||
-    gaps.some(({ rules }) => rules.some((rule) => rule === finding));
+    uncheckedInputs.some(({ rules }) => rules.some((rule) => rule === finding));
   return isUnchecked ? text('This cannot be checked unless the nodes respond and reach each other.') : [];
 }

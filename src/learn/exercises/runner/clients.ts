@@ -2,24 +2,24 @@ import {
   Cancelled,
   errorMessage,
   Failure,
-  requireExisting,
+  requireTopologyExists,
   throwIfCancelled,
 } from '../../../core/model/failure';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
 import type { RecordedReply } from '../../../core/stored/exercise-progress';
 import { joinCommandLine } from '../../console/command-line';
 import { ConsoleConnection } from '../../console/console-connection';
-import { maskLine, maskReply } from '../../console/hide-passwords';
-import { formatReply } from '../../console/print-reply';
-import { decodeUtf8, type TypedReply } from '../../console/typed-command';
+import { maskPasswordsInLine, maskPasswordsInReply } from '../../console/hide-passwords';
+import { formatReplyLikeRedisCli } from '../../console/print-reply';
+import { decodeUtf8, type RespReply } from '../../console/typed-command';
 
-export interface CommandResponse {
+export interface ExerciseCommandResponse {
   readonly seen: RecordedReply;
   /** Without passwords. */
-  readonly reply: TypedReply;
+  readonly reply: RespReply;
 }
 
 /** A value is cut after this many characters. */
@@ -29,7 +29,7 @@ const MAX_LINE_LENGTH = 300;
 const MAX_LINES = 60;
 
 /** The part of a reply that is kept as evidence. */
-export const excerptOfReply = ({ reply, isCut, ...rest }: RecordedReply): RecordedReply => ({
+export const truncateRecordedReply = ({ reply, isCut, ...rest }: RecordedReply): RecordedReply => ({
   ...rest,
   reply: reply.slice(0, MAX_LINES).map((line) => line.slice(0, MAX_LINE_LENGTH)),
   isCut: isCut || reply.length > MAX_LINES || reply.some((line) => line.length > MAX_LINE_LENGTH),
@@ -41,7 +41,7 @@ export class ExerciseConnections {
 
   /** @param timeoutMs for each reply */
   constructor(
-    private readonly monitor: ServerAccess,
+    private readonly monitor: RedisServerAccess,
     private readonly timeoutMs: number,
     private readonly signal: AbortSignal,
   ) {}
@@ -52,29 +52,29 @@ export class ExerciseConnections {
   }
 
   /** An error of the server is a reply like any other. @throws Failure, Cancelled */
-  async send(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<CommandResponse> {
+  async send(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<ExerciseCommandResponse> {
     const { id, name, container } = node;
     if (container?.state === 'paused') throw new Failure(text('{0} is paused', name));
     if (container?.state !== 'running') throw new Failure(text('{0} is not running', name));
     const passwords = new Set([(await this.passwordOf(node)) ?? []].flat());
-    const masked = maskLine(joinCommandLine(command.map(decodeUtf8)), passwords);
+    const maskedLine = maskPasswordsInLine(joinCommandLine(command.map(decodeUtf8)), passwords);
     const connection = getOrCreate(this.#connections, id, () => new ConsoleConnection());
-    const noReplyMessage = text('{0} did not reply to {1}', name, masked.line);
+    const noReplyMessage = text('{0} did not reply to {1}', name, maskedLine.line);
     try {
-      const open = (): Promise<void> => connection.open(requireExisting(this.monitor.targetTo(id)));
+      const open = (): Promise<void> => connection.open(requireTopologyExists(this.monitor.targetTo(id)));
       // Sentinels close all connections of a node that they reconfigure. Nothing has been sent yet.
       await open().catch((error: unknown) => (error instanceof Failure ? Promise.reject(error) : open()));
       const response = await connection.send(
         command,
         AbortSignal.any([this.signal, AbortSignal.timeout(this.timeoutMs)]),
       );
-      const reply = maskReply(response.reply, masked, passwords);
+      const reply = maskPasswordsInReply(response.reply, maskedLine, passwords);
       return {
         reply,
         seen: {
           node: name,
-          line: masked.line,
-          reply: formatReply(reply, masked.args),
+          line: maskedLine.line,
+          reply: formatReplyLikeRedisCli(reply, maskedLine.args),
           isCut: response.isTruncated,
         },
       };

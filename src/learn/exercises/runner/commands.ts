@@ -8,41 +8,42 @@ import {
 } from '../../../core/stored/exercise-plan';
 import { parseConsoleRedirection } from '../../console/addresses';
 import { splitCommandLine } from '../../console/command-line';
-import { decodeUtf8, type TypedReply } from '../../console/typed-command';
+import { decodeUtf8, type RespReply } from '../../console/typed-command';
 import { whyCommandNotAllowed } from './allowed-commands';
-import type { CommandResponse, ExerciseConnections } from './clients';
-import { fillPlaceholders } from './plan-nodes';
+import type { ExerciseCommandResponse, ExerciseConnections } from './clients';
+import { fillExercisePlaceholders } from './plan-nodes';
 
 /** Nodes that disagree about a slot would otherwise send a command back and forth. */
 const MAX_REDIRECTIONS = 5;
 
-export interface SendContext {
+export interface ExerciseSendContext {
   readonly clients: ExerciseConnections;
   readonly topology: TopologySnapshot;
   readonly on: NodeSelector;
-  readonly isCheck: boolean;
+  readonly isForCheck: boolean;
 }
 
 /** Sends a line of a plan. Only `current-master` follows redirections. @throws Failure, Cancelled */
-export async function sendPlanLine(
-  { clients, topology, on, isCheck }: SendContext,
+export async function sendExerciseCommand(
+  { clients, topology, on, isForCheck }: ExerciseSendContext,
   firstNode: NodeSnapshot,
   line: string,
-): Promise<CommandResponse> {
+): Promise<ExerciseCommandResponse> {
   const rawArgs = splitCommandLine(line) ?? [];
   // The file has been checked, but the plan comes from a label.
-  const refusal = whyCommandNotAllowed(rawArgs.map(decodeUtf8), isCheck);
-  if (refusal) throw new Failure(text('A command of the exercise was not sent'), { next: refusal });
+  const whyNotAllowed = whyCommandNotAllowed(rawArgs.map(decodeUtf8), isForCheck);
+  if (whyNotAllowed)
+    throw new Failure(text('A command of the exercise was not sent'), { next: whyNotAllowed });
   const password = await clients.passwordOf(firstNode);
   const command = rawArgs.map((bytes) => {
     const arg = decodeUtf8(bytes);
     if (arg.search(EXERCISE_PLACEHOLDER) < 0) return bytes;
     const unknownPlaceholder = arg
       .match(EXERCISE_PLACEHOLDER)
-      ?.find((one) => fillPlaceholders(one, topology) === one);
+      ?.find((one) => fillExercisePlaceholders(one, topology) === one);
     if (unknownPlaceholder)
       throw new Failure(text('{0} is unknown, because that node is not responding', unknownPlaceholder));
-    return Buffer.from(fillPlaceholders(arg, topology, password ?? ''));
+    return Buffer.from(fillExercisePlaceholders(arg, topology, password ?? ''));
   });
   const followsRedirections = [on].flat().includes('current-master');
   for (let node = firstNode, redirectionsLeft = MAX_REDIRECTIONS; ; redirectionsLeft--) {
@@ -58,13 +59,13 @@ export async function sendPlanLine(
   }
 }
 
-function replyToString(reply: TypedReply): string {
+function replyToString(reply: RespReply): string {
   if (reply.kind === 'nil') return '(nil)';
   if (reply.kind === 'array') return reply.items.map(replyToString).join(' ');
   return reply.kind === 'string' ? decodeUtf8(reply.bytes) : reply.value;
 }
 
-function fieldOf(reply: TypedReply, name: string): string | undefined {
+function replyFieldOf(reply: RespReply, name: string): string | undefined {
   if (reply.kind !== 'array')
     return replyToString(reply)
       .split(/\r?\n/)
@@ -75,21 +76,21 @@ function fieldOf(reply: TypedReply, name: string): string | undefined {
   return value && replyToString(value);
 }
 
-export const expectsSomething = ({ is, contains, atLeast }: ReplyExpectation): boolean =>
+export const hasReplyCondition = ({ is, contains, atLeast }: ReplyExpectation): boolean =>
   [is, contains, atLeast].some((one) => one !== undefined);
 
 /** @returns the reply, or only the field that is compared, and how it differs from what is expected */
-export function compareReply(
-  { seen, reply }: CommandResponse,
+export function compareReplyToExpectation(
+  { seen, reply }: ExerciseCommandResponse,
   { field, is, contains, atLeast }: ReplyExpectation,
   topology: TopologySnapshot,
-): { readonly seen: CommandResponse['seen']; readonly differs?: Text | undefined } {
-  const value = field === undefined ? replyToString(reply) : fieldOf(reply, field);
+): { readonly seen: ExerciseCommandResponse['seen']; readonly mismatchMessage?: Text | undefined } {
+  const value = field === undefined ? replyToString(reply) : replyFieldOf(reply, field);
   const { node, line } = seen;
   if (value === undefined)
     return {
       seen,
-      differs: text(
+      mismatchMessage: text(
         'The reply of {0} to {1} has no field {2}: {3}',
         node,
         line,
@@ -98,15 +99,15 @@ export function compareReply(
       ),
     };
   const [expectedValue, expectedPart] = [is, contains].map((one) =>
-    one === undefined ? one : fillPlaceholders(String(one), topology),
+    one === undefined ? one : fillExercisePlaceholders(String(one), topology),
   );
   const messageArgs = [node, field ?? line, value.slice(0, 200)] as const;
-  let differs: Text | undefined;
+  let mismatchMessage: Text | undefined;
   if (expectedValue !== undefined && value !== expectedValue)
-    differs = text('On {0}, {1} gives “{2}”, not “{3}”.', ...messageArgs, expectedValue);
+    mismatchMessage = text('On {0}, {1} gives “{2}”, not “{3}”.', ...messageArgs, expectedValue);
   else if (expectedPart !== undefined && !value.includes(expectedPart))
-    differs = text('On {0}, {1} gives “{2}”, without “{3}”.', ...messageArgs, expectedPart);
+    mismatchMessage = text('On {0}, {1} gives “{2}”, without “{3}”.', ...messageArgs, expectedPart);
   else if (atLeast !== undefined && !(value !== '' && Number(value) >= atLeast))
-    differs = text('On {0}, {1} gives “{2}”, not {3} or more.', ...messageArgs, atLeast);
-  return { seen: field === undefined ? seen : { node, line, reply: [`${field}:${value}`] }, differs };
+    mismatchMessage = text('On {0}, {1} gives “{2}”, not {3} or more.', ...messageArgs, atLeast);
+  return { seen: field === undefined ? seen : { node, line, reply: [`${field}:${value}`] }, mismatchMessage };
 }

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../../../core/docker/containers/logs';
 import { readContainerFile } from '../../../core/docker/files/files';
-import { ownSlots } from '../../../core/model/cluster-facts';
-import { requireExisting, warnOnError } from '../../../core/model/failure';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
+import { requireTopologyExists, warnOnError } from '../../../core/model/failure';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
@@ -25,20 +25,20 @@ import { type ConsoleTranscript, type TranscriptMonitor, transcriptOf } from '..
 import { decodeUtf8 } from '../../console/typed-command';
 import {
   EVIDENCE_IDS_BY_SHAPE,
-  type EvidenceId,
-  hasFailedOver,
+  type ExerciseEvidenceId,
+  haveSentinelsFailedOver,
+  INFO_REPLICATION_LINE_PATTERN,
   isEvidenceObservable,
   latestEvidenceEntries,
-  REPLICATION_FIELDS,
 } from '../../goals/evidence';
-import { builtInSteps, EXERCISE_MASTER_NAME } from '../../goals/exercise-steps';
-import { nodeLayoutsOf } from '../../goals/layout';
-import { ExerciseConnections, excerptOfReply } from './clients';
+import { builtInStepsOf, EXERCISE_MASTER_NAME } from '../../goals/exercise-steps';
+import { reportNodeInfosOf } from '../../goals/layout';
+import { ExerciseConnections, truncateRecordedReply } from './clients';
 
 interface EvidenceCollection {
   /** The ids of the evidence that is recorded. It spares most commands a reading of the stored transcript. */
   readonly collectedIds: Set<string>;
-  queue: Promise<void>;
+  pendingRecording: Promise<void>;
 }
 
 const collections = new WeakMap<ConsoleTranscript, EvidenceCollection>();
@@ -47,38 +47,41 @@ const collections = new WeakMap<ConsoleTranscript, EvidenceCollection>();
  * Records the evidence that the servers of an exercise show and its report still lacks. Await it before anything that
  * may end that state. A failure is logged, and tried again next time.
  */
-export async function collectExerciseEvidence(monitor: TranscriptMonitor, topologyId: string): Promise<void> {
+export async function recordEvidenceForExerciseReport(
+  monitor: TranscriptMonitor,
+  topologyId: string,
+): Promise<void> {
   const progress = monitor.store.get(topologyId)?.exercise;
-  if (!progress || builtInSteps(progress).length === 0) return;
+  if (!progress || builtInStepsOf(progress).length === 0) return;
   const collection = getOrCreate(collections, transcriptOf(monitor, topologyId), () => ({
     collectedIds: new Set<string>(),
-    queue: Promise.resolve(),
+    pendingRecording: Promise.resolve(),
   }));
-  collection.queue = collection.queue.then(async () => {
+  collection.pendingRecording = collection.pendingRecording.then(async () => {
     const shape = monitor.store.get(topologyId)?.exercise?.shape;
     for (const id of shape ? EVIDENCE_IDS_BY_SHAPE[shape] : [])
       await recordEvidence(monitor, topologyId, id, collection.collectedIds).catch(
         warnOnError(monitor.log, `evidence of an exercise (${id})`),
       );
   });
-  await collection.queue;
+  await collection.pendingRecording;
 }
 
 async function recordEvidence(
   monitor: TranscriptMonitor,
   topologyId: string,
-  id: EvidenceId,
+  id: ExerciseEvidenceId,
   collectedIds: Set<string>,
 ): Promise<void> {
   const topology = monitor.store.get(topologyId);
   if (!topology?.exercise || !isEvidenceObservable(id, topology, collectedIds)) return;
   // Learners go on changing settings, and the report needs those under which the master failed.
-  const mayChange = id === 'config' && !hasFailedOver(topology);
-  if (collectedIds.has(id) && !mayChange) return;
+  const mayStillChange = id === 'config' && !haveSentinelsFailedOver(topology);
+  if (collectedIds.has(id) && !mayStillChange) return;
   const transcript = transcriptOf(monitor, topologyId);
   const entries = await transcript.readExerciseEntries();
   for (const { evidence } of entries) if (evidence) collectedIds.add(evidence.id);
-  if (collectedIds.has(id) && !mayChange) return;
+  if (collectedIds.has(id) && !mayStillChange) return;
   const replies = await new EvidenceProbes(monitor, topology, entries).probe(id);
   if (deepEqual(replies[0]?.reply, latestEvidenceEntries(entries, id)[0]?.reply)) return;
   const evidence = { id, batch: randomUUID().slice(0, 8) };
@@ -90,7 +93,7 @@ async function recordEvidence(
       step,
       state: 'done',
       evidence,
-      ...(i === 0 && { layout: nodeLayoutsOf(topology) }),
+      ...(i === 0 && { layout: reportNodeInfosOf(topology) }),
     });
   collectedIds.add(id);
 }
@@ -127,13 +130,13 @@ class EvidenceProbes {
    * Returns no replies unless they bear out what the report says of them.
    * @throws Failure, NoRoute, NoReply, Cancelled
    */
-  async probe(id: EvidenceId): Promise<RecordedReply[]> {
+  async probe(id: ExerciseEvidenceId): Promise<RecordedReply[]> {
     const masters = mastersOf(this.topology);
     const replicas = this.topology.nodes.filter((node) => observedRole(node) === 'replica');
     const sentinels = sentinelNodes(this.topology);
     const firstMaster = masters.slice(0, 1);
     const queryRoles = (): Promise<RecordedReply[]> =>
-      this.#query([...masters, ...replicas], 'INFO replication', REPLICATION_FIELDS);
+      this.#query([...masters, ...replicas], 'INFO replication', INFO_REPLICATION_LINE_PATTERN);
     switch (id) {
       case 'unlinked':
         return repliesIfAllMatch(await queryRoles(), /^role:master$/);
@@ -145,7 +148,7 @@ class EvidenceProbes {
         );
       case 'copied':
       case 'copiedAgain':
-        return this.#readKey([...masters, ...replicas]);
+        return this.#readSampleKey([...masters, ...replicas]);
       case 'refused':
         // XX sets only a key that exists, so not even a writable replica stores this one.
         return repliesIfAllMatch(
@@ -154,7 +157,7 @@ class EvidenceProbes {
         );
       case 'config':
         return repliesIfAllMatch(
-          [await this.#readConfig(requireExisting(sentinels[0]))],
+          [await this.#readConfig(requireTopologyExists(sentinels[0]))],
           /^sentinel monitor/,
         );
       case 'quorum':
@@ -207,7 +210,7 @@ class EvidenceProbes {
   }
 
   /** Reads the key that was last written in the console, or else any key. */
-  async #readKey(nodes: readonly NodeSnapshot[]): Promise<RecordedReply[]> {
+  async #readSampleKey(nodes: readonly NodeSnapshot[]): Promise<RecordedReply[]> {
     const lastWrite = this.entries.findLast(
       (entry) =>
         entry.by !== 'check' && hasEntrySucceeded(entry) && (entry.path || /^set /i.test(entry.line)),
@@ -230,7 +233,7 @@ class EvidenceProbes {
   async #provokeRedirection(masters: readonly NodeSnapshot[]): Promise<RecordedReply[]> {
     const key = 'user:1';
     const slot = keySlot(key);
-    const owners = masters.filter((node) => includesSlot(ownSlots(node), slot));
+    const owners = masters.filter((node) => includesSlot(claimedSlotsOf(node), slot));
     const nonOwner = masters.filter((node) => !owners.includes(node)).slice(0, 1);
     const replies = [
       ...(await this.#query(nonOwner, `CLUSTER KEYSLOT ${key}`)),
@@ -261,11 +264,11 @@ class EvidenceProbes {
 
   async #query(nodes: readonly NodeSnapshot[], line: string, keptLines = /(?:)/): Promise<RecordedReply[]> {
     using clients = new ExerciseConnections(this.monitor, timeLimits.reply, NEVER_ABORTED);
-    const answers = await settleAll(
-      nodes.map((node) => clients.send(node, requireExisting(splitCommandLine(line)))),
+    const responses = await settleAll(
+      nodes.map((node) => clients.send(node, requireTopologyExists(splitCommandLine(line)))),
     );
-    return answers.map(({ seen }) =>
-      excerptOfReply({ ...seen, reply: seen.reply.filter((one) => keptLines.test(one)) }),
+    return responses.map(({ seen }) =>
+      truncateRecordedReply({ ...seen, reply: seen.reply.filter((one) => keptLines.test(one)) }),
     );
   }
 }

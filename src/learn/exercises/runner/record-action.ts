@@ -1,13 +1,13 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type TranscriptMonitor, transcriptOf } from '../../console/transcript';
-import { collectExerciseEvidence } from './exercise-evidence';
+import { recordEvidenceForExerciseReport } from './exercise-evidence';
 
 /**
  * Collects the evidence that an action on containers could destroy, for those that belong to an exercise.
  * @param verb Docker's name for the action
  * @returns a function that adds the action to the transcripts, once it has succeeded
  */
-export async function beginExerciseAction(
+export async function prepareToRecordNodeAction(
   monitor: TranscriptMonitor,
   verb: string,
   targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
@@ -16,7 +16,7 @@ export async function beginExerciseAction(
   const stepByTopology = new Map<string, number | undefined>();
   for (const id of new Set(exerciseTargets.map(({ topology }) => topology.id))) {
     stepByTopology.set(id, (await monitor.queryNodes(id))?.exercise?.done);
-    await collectExerciseEvidence(monitor, id);
+    await recordEvidenceForExerciseReport(monitor, id);
   }
   // Sentinels may have reacted by the time that a stop is confirmed.
   const startedAt = monitor.now();

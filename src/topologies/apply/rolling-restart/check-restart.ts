@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import { readTakeDownRecords } from '../../../core/docker/records/take-down-records';
 import { changedDirectives } from '../../../core/model/config/edit';
-import { holdsIn } from '../../../core/model/copies/take-down-record';
+import { holdRecordsIn } from '../../../core/model/copies/take-down-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
 import { withUntestedVersionAdvice } from '../../../core/model/images/untested-version';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
-import { refuseLoss } from '../../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../../core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, requireContainer, topologyStructure, usesTls } from '../../../core/model/topology';
@@ -14,55 +14,55 @@ import { getOrCreate } from '../../../core/model/util/collections';
 import { readLoadedModules } from '../../backup/restore/modules';
 import {
   readDumpFileLocation,
-  removeUnwantedSnapshot,
+  removeDumpUnlessSavePoints,
   waitForSnapshot,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
-import { checkFailover } from '../../failover/check-readiness';
+import { checkPlannedFailover } from '../../failover/check-readiness';
 import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
-import { REWRITE_COMMAND } from '../../nodes/commands';
+import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
 import { isFullCache } from '../../nodes/memory-limits';
-import { readInfo } from '../../nodes/node-state';
-import { readMemory } from '../../nodes/read-memory';
+import { readNodeInfo } from '../../nodes/node-state';
+import { readServerMemory } from '../../nodes/read-memory';
 import { wrapServerError } from '../../nodes/server-errors';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import { assertImageSupportsTls, ensureImage, readServerVersion } from '../../servers/inspect-image';
 import type { SettingValues } from '../../servers/node-change';
-import { isDataNode, needsImage, type RestartChange } from '../../servers/node-change';
+import { isDataNode, needsImageChange, type RollingRestartChange } from '../../servers/node-change';
 import {
   configAfterChange,
   findNodesLackingChange,
   readConfigValues,
   readNodeConfig,
 } from '../../servers/node-config';
-import { runningImage } from '../../servers/running-image';
+import { readContainerImageName } from '../../servers/running-image';
 import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../../servers/temporary-server';
 import {
+  isolateConfForTrial,
   TRIAL_DIR,
   TRIAL_OVERRIDDEN_DIRECTIVES,
-  TrialExited,
-  TrialRejected,
+  TrialFilesRejectedFailure,
+  TrialServerExitFailure,
   type TrialServerOptions,
-  trialConf,
   UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../../servers/trial-server';
-import { findInterruptedMasters } from './hand-over';
-import { liveConfigReader } from './live-config';
-import { findRevertTarget } from './predecessor';
+import { findNodesWithInterruptedFailover } from './hand-over';
+import { createLiveConfigReader } from './live-config';
+import { findRollbackStateForImage } from './predecessor';
 import {
   distinctTexts,
   mastersWithoutReplicas,
   nodesToRestart,
-  type RestartCheck,
+  type RestartTestResult,
   stoppedNodes,
 } from './restart-plan';
-import { type Rollout, waitUntilSettled } from './rollout';
+import { type RollingRestartTask, waitUntilSafeToRestart } from './rollout';
 import {
   planSettingsTransfers,
   type SettingsTransfer,
-  transferRemarks,
+  settingsTransferRemarks,
   withTransferredSettings,
 } from './transfer-settings';
 
@@ -71,34 +71,36 @@ import {
  * what those write. The nodes themselves only write a snapshot, for which the topology must be locked.
  * @throws Failure if the change is impossible; LossRefused, Cancelled
  */
-export async function checkRestart(
+export async function testRollingRestart(
   { monitor, operation }: Work,
   topologyId: string,
-  change: RestartChange,
-): Promise<RestartCheck> {
+  change: RollingRestartChange,
+): Promise<RestartTestResult> {
   const engine = await monitor.connect();
-  const queried = await monitor.query(topologyId, { relist: true });
-  assertManaged(queried);
+  const queriedTopology = await monitor.query(topologyId, { relist: true });
+  assertCreatedHereAndComplete(queriedTopology);
   if (change.image !== undefined) {
     await ensureImage(engine, change.image, operation);
     await readServerVersion(engine, change.image, operation.signal);
-    if (usesTls(queried)) await assertImageSupportsTls(engine, change.image, operation.signal);
+    if (usesTls(queriedTopology)) await assertImageSupportsTls(engine, change.image, operation.signal);
   }
   // An interrupted restart may have left a replica that cannot be promoted yet. The restart sets that back first.
   const isInterrupted =
-    holdsIn(await readTakeDownRecords(engine, queried.id)).length > 0 ||
-    (await findInterruptedMasters(engine, queried)).length > 0;
-  if (stoppedNodes(queried).length > 0 || isInterrupted) {
+    holdRecordsIn(await readTakeDownRecords(engine, queriedTopology.id)).length > 0 ||
+    (await findNodesWithInterruptedFailover(engine, queriedTopology)).length > 0;
+  if (stoppedNodes(queriedTopology).length > 0 || isInterrupted) {
     const remark = text(
       'The change has not been tested yet. It will be tested once all nodes are running again, before any node is restarted.',
     );
     return { canDowngrade: undefined, notes: [remark] };
   }
-  const outdatedIds = new Set(queried.nodes.filter((node) => needsImage(node, change)).map(({ id }) => id));
-  operation.step(text('Checking {0}', queried.name));
-  const topology = await waitUntilSettled(monitor, queried, outdatedIds, operation.signal);
-  return tryChange({ monitor, topology, change, operation }).catch(async (error: unknown) => {
-    if (error instanceof TrialExited && change.image !== undefined)
+  const outdatedIds = new Set(
+    queriedTopology.nodes.filter((node) => needsImageChange(node, change)).map(({ id }) => id),
+  );
+  operation.step(text('Checking {0}', queriedTopology.name));
+  const topology = await waitUntilSafeToRestart(monitor, queriedTopology, outdatedIds, operation.signal);
+  return testChange({ monitor, topology, change, operation }).catch(async (error: unknown) => {
+    if (error instanceof TrialServerExitFailure && change.image !== undefined)
       throw withUntestedVersionAdvice(
         error,
         change.image,
@@ -109,17 +111,17 @@ export async function checkRestart(
 }
 
 /** @throws Failure */
-export function assertManaged({ origin, state, name }: TopologySnapshot): void {
+export function assertCreatedHereAndComplete({ origin, state, name }: TopologySnapshot): void {
   if (origin !== 'created' || state !== 'complete')
     throw new Failure(text('{0} cannot be changed: it is incomplete, or was created elsewhere.', name));
 }
 
-async function tryChange(rollout: Rollout): Promise<RestartCheck> {
+async function testChange(rollout: RollingRestartTask): Promise<RestartTestResult> {
   const { monitor, topology, change } = rollout;
-  const { trials, revertingIds, settings } = await tryConfigurations(rollout);
+  const { trials, revertingIds, settings } = await testConfigurations(rollout);
   const pendingIds = await findNodesLackingChange(monitor, topology, change, settings);
   const transfers = await planSettingsTransfers(rollout, pendingIds);
-  const remarks = transfers.flatMap(transferRemarks);
+  const remarks = transfers.flatMap(settingsTransferRemarks);
   const dataTrials: { readonly trial: TrialServerOptions; readonly master: NodeSnapshot }[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master) continue;
@@ -135,7 +137,7 @@ async function tryChange(rollout: Rollout): Promise<RestartCheck> {
   }
   const firstDowngradeTests = new Map<string, Promise<DowngradeResult>>();
   const results = await inBatches(dataTrials, await concurrentTrialLimit(rollout), ({ trial, master }) =>
-    tryData(rollout, trial, master, firstDowngradeTests),
+    testDataLoading(rollout, trial, master, firstDowngradeTests),
   );
   const downgrade =
     results.find(({ downgrade }) => downgrade?.isPossible === false)?.downgrade ??
@@ -177,8 +179,8 @@ async function inBatches<T, R>(
 }
 
 /** A trial holds two more copies of a node. Together with the nodes, the trials stay within half of the engine's memory. */
-async function concurrentTrialLimit({ monitor, topology }: Rollout): Promise<number> {
-  const infos = await settleAll(dataNodes(topology).map((node) => readInfo(monitor, node, 'memory')));
+async function concurrentTrialLimit({ monitor, topology }: RollingRestartTask): Promise<number> {
+  const infos = await settleAll(dataNodes(topology).map((node) => readNodeInfo(monitor, node, 'memory')));
   const bytes = (field: string): number[] => infos.map((info) => Number(info.get(field)));
   const sizes = bytes('used_memory_rss');
   const spareBytes =
@@ -186,7 +188,7 @@ async function concurrentTrialLimit({ monitor, topology }: Rollout): Promise<num
   return Math.min(MAX_CONCURRENT_TRIALS, Math.max(1, Math.floor(spareBytes / (2 * Math.max(...sizes))) || 1));
 }
 
-interface TriedConfigurations {
+interface ConfigurationTestResult {
   /** By the id of the node. */
   readonly trials: ReadonlyMap<string, TrialServerOptions>;
   /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
@@ -195,38 +197,38 @@ interface TriedConfigurations {
 }
 
 /** Nodes that differ only in their address and role are tried once. */
-async function tryConfigurations(rollout: Rollout): Promise<TriedConfigurations> {
+async function testConfigurations(rollout: RollingRestartTask): Promise<ConfigurationTestResult> {
   const { monitor, topology, change, operation } = rollout;
   const engine = await monitor.connect();
   const directives = change.config
     ? changedDirectives(change.config).filter((name) => !TRIAL_OVERRIDDEN_DIRECTIVES.includes(name))
     : [];
   const trials = new Map<string, TrialServerOptions>();
-  const distinct = new Map<string, TrialServerOptions>();
+  const trialsByConfig = new Map<string, TrialServerOptions>();
   const revertingIds = new Set<string>();
-  const liveConfigOf = liveConfigReader(rollout);
+  const liveConfigOf = createLiveConfigReader(rollout);
   for (const node of nodesToRestart(topology, change)) {
-    const predecessor = await findRevertTarget(engine, topology, node, change);
-    if (predecessor) revertingIds.add(node.id);
-    const image = change.image ?? (await runningImage(engine, requireContainer(node).id));
-    const files = predecessor ?? (await liveConfigOf(node));
-    const config = await configAfterChange(engine, topology.spec, node, files, change, predecessor?.image);
+    const rollbackState = await findRollbackStateForImage(engine, topology, node, change);
+    if (rollbackState) revertingIds.add(node.id);
+    const image = change.image ?? (await readContainerImageName(engine, requireContainer(node).id));
+    const files = rollbackState ?? (await liveConfigOf(node));
+    const config = await configAfterChange(engine, topology.spec, node, files, change, rollbackState?.image);
     const trial = { topology, node, image, config };
     trials.set(node.id, trial);
-    const configKey = [image, ...trialConf(config.conf, 0).split('\n').sort()].join('\n');
-    if (!distinct.has(configKey)) distinct.set(configKey, trial);
+    const configKey = [image, ...isolateConfForTrial(config.conf, 0).split('\n').sort()].join('\n');
+    if (!trialsByConfig.has(configKey)) trialsByConfig.set(configKey, trial);
   }
-  const reported = await inBatches([...distinct.values()], MAX_CONCURRENT_TRIALS, (trial) => {
+  const reportedSettings = await inBatches([...trialsByConfig.values()], MAX_CONCURRENT_TRIALS, (trial) => {
     const { node, image } = trial;
     operation.step(text('Testing the configuration of {0} with the image {1}', node.name, image));
     return withTrialServer(monitor, trial, operation.signal, async (server) => {
       await server.connection.run(['PING']);
       if (!isDataNode(node)) return undefined;
-      await assertCommands(server);
+      await assertRequiredCommandsExist(server);
       return readConfigValues(server.connection, directives);
     });
   });
-  return { trials, revertingIds, settings: reported.findLast(Boolean) ?? new Map() };
+  return { trials, revertingIds, settings: reportedSettings.findLast(Boolean) ?? new Map() };
 }
 
 /** The commands that a rolling restart and replication need. `rename-command` can take them away. */
@@ -243,7 +245,7 @@ const REQUIRED_COMMANDS = [
   'BGSAVE',
 ];
 
-async function assertCommands({ connection }: TemporaryServer): Promise<void> {
+async function assertRequiredCommandsExist({ connection }: TemporaryServer): Promise<void> {
   const commandInfo = await connection.run(['COMMAND', 'INFO', ...REQUIRED_COMMANDS]);
   const missing = REQUIRED_COMMANDS.filter((_, i) => !(Array.isArray(commandInfo) && commandInfo[i]));
   if (missing.length > 0)
@@ -260,7 +262,7 @@ const DATA_FILE_SETTINGS = ['appendonly', 'dbfilename', 'appendfilename', 'appen
 
 /** A master has to be able to fail over or, without replicas, to find its data again. */
 async function assertRestartable(
-  rollout: Rollout,
+  rollout: RollingRestartTask,
   master: NodeSnapshot,
   settings: SettingValues,
   transfers: readonly SettingsTransfer[],
@@ -287,18 +289,25 @@ async function assertRestartable(
   const plan = planFailover(topology, master.id);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  await checkFailover(rollout, plan, (replica) => withTransferredSettings(transfers, replica));
+  await checkPlannedFailover(rollout, plan, (replica) => withTransferredSettings(transfers, replica));
 }
 
 async function rejectedWritesRemarks(
-  { monitor }: Rollout,
+  { monitor }: RollingRestartTask,
   master: NodeSnapshot,
   replicaCount: number,
 ): Promise<Text[]> {
   const name = 'min-replicas-to-write';
-  const needed = Number((await readConfigValues(await monitor.connectionTo(master.id), [name])).get(name));
-  return replicaCount > 0 && needed >= replicaCount
-    ? [text('Writes are rejected while a replica restarts, because min-replicas-to-write is {0}.', needed)]
+  const minReplicasToWrite = Number(
+    (await readConfigValues(await monitor.connectionTo(master.id), [name])).get(name),
+  );
+  return replicaCount > 0 && minReplicasToWrite >= replicaCount
+    ? [
+        text(
+          'Writes are rejected while a replica restarts, because min-replicas-to-write is {0}.',
+          minReplicasToWrite,
+        ),
+      ]
     : [];
 }
 
@@ -317,8 +326,8 @@ interface DataTrialResult {
 }
 
 /** @param firstDowngradeTests the first test of a downgrade to each image */
-async function tryData(
-  rollout: Rollout,
+async function testDataLoading(
+  rollout: RollingRestartTask,
   trial: TrialServerOptions,
   master: NodeSnapshot,
   firstDowngradeTests: Map<string, Promise<DowngradeResult>>,
@@ -343,9 +352,10 @@ async function tryData(
         ...lostModules.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
         ...(await assertEnoughMemory(rollout, server, master)),
       ];
-      if (!needsImage(node, { image }))
+      if (!needsImageChange(node, { image }))
         return { source: node.name, image, notes: remarks, downgrade: undefined };
-      const testDowngrade = (): Promise<DowngradeResult> => tryDowngrade(rollout, trial, server, dump.file);
+      const testDowngrade = (): Promise<DowngradeResult> =>
+        testDowngradeOnTrialServer(rollout, trial, server, dump.file);
       const oldImage = requireContainer(node).image;
       const isFirst = !firstDowngradeTests.has(oldImage);
       const firstResult = await getOrCreate(firstDowngradeTests, oldImage, testDowngrade);
@@ -355,8 +365,8 @@ async function tryData(
     });
   } finally {
     // Another operation may need the file to take the node's data through a restart.
-    await operation.proveLock?.();
-    await removeUnwantedSnapshot(
+    await operation.assertLockHeld?.();
+    await removeDumpUnlessSavePoints(
       await monitor.connect(),
       requireContainer(node).id,
       source,
@@ -371,38 +381,38 @@ async function tryData(
  * @returns the loss, if it is accepted
  */
 async function assertEnoughMemory(
-  { monitor, operation }: Rollout,
+  { monitor, operation }: RollingRestartTask,
   { name, connection }: TemporaryServer,
   master: NodeSnapshot,
 ): Promise<Text[]> {
-  const currentMemory = await readMemory(await monitor.connectionTo(master.id));
-  const { used, limit } = await readMemory(connection);
+  const currentMemory = await readServerMemory(await monitor.connectionTo(master.id));
+  const { used, limit } = await readServerMemory(connection);
   if (limit === 0 || used <= limit) return [];
   // The temporary server has another policy, so that it keeps all keys.
   if (isFullCache({ ...currentMemory, limit }, [currentMemory]))
-    return [text('The cache is full, so it goes on evicting keys ({0}).', currentMemory.policy)];
+    return [text('The cache is full, so it goes on evicting keys ({0}).', currentMemory.evictionPolicy)];
   const loss = text(
     '{0} would need {1} of memory, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
     name,
     formatBytes(used),
     formatBytes(limit),
   );
-  refuseLoss(operation, [loss], text('No node was changed. Raise the memory limit first.'));
+  assertLossAccepted(operation, [loss], text('No node was changed. Raise the memory limit first.'));
   return [loss];
 }
 
 /** Starts the node's present image with the files that the new server writes. */
-async function tryDowngrade(
-  { monitor, topology, operation }: Rollout,
+async function testDowngradeOnTrialServer(
+  { monitor, topology, operation }: RollingRestartTask,
   { node, image }: TrialServerOptions,
   { connection, containerId }: TemporaryServer,
   dumpFile: string,
 ): Promise<DowngradeResult> {
   const engine = await monitor.connect();
-  const oldImage = await runningImage(engine, requireContainer(node).id);
+  const oldImage = await readContainerImageName(engine, requireContainer(node).id);
   operation.step(text('Testing a downgrade to {0}', oldImage));
   await connection.run(['SAVE'], DATA_LOAD_TIMEOUT_MS);
-  await connection.run(REWRITE_COMMAND, DATA_LOAD_TIMEOUT_MS);
+  await connection.run(CONFIG_REWRITE_COMMAND, DATA_LOAD_TIMEOUT_MS);
   const files = await readNodeConfig(engine, node, containerId, TRIAL_DIR);
   const config = await configAfterChange(engine, topology.spec, node, files, { image: oldImage }, image);
   const snapshot = { container: containerId, path: `${TRIAL_DIR}/${dumpFile}` };
@@ -416,7 +426,7 @@ async function tryDowngrade(
     );
     return { isPossible: true, remark };
   } catch (error) {
-    if (!(error instanceof TrialRejected)) throw error;
+    if (!(error instanceof TrialFilesRejectedFailure)) throw error;
     const remark = text(
       'You cannot downgrade in place later, because {0} cannot read the data or the configuration that {1} writes ({2}).',
       oldImage,

@@ -3,23 +3,23 @@ import { parseMaskedLog } from '../../../core/known-passwords';
 import { writeFingerprint } from '../../../core/model/copies/running-copy';
 import { Failure } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
-import { type Info, parseServerFacts } from '../../../core/model/parse/info';
+import { type InfoFields, parseServerFacts } from '../../../core/model/parse/info';
 import { MAX_LOG_LINES } from '../../../core/model/parse/parse-log';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { NodeControl, ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess, ServerAndContainerAccess } from '../../../core/monitor/roles';
 import { cancelableDelay } from '../../../core/wait';
-import { compareReplica, type ReplicaComparison } from '../../compare-data/compare-replica';
+import { compareReplicaWithMaster, type ReplicaComparison } from '../../compare-data/compare-replica';
 import { queryInfo } from '../../nodes/keyspace';
-import { infoHasReached, positionFromInfo } from '../../nodes/master-data';
-import { readInfo } from '../../nodes/node-state';
+import { infoShowsPositionReached, streamPositionFromInfo } from '../../nodes/master-data';
+import { readNodeInfo } from '../../nodes/node-state';
 import { readConfigValues } from '../../servers/node-config';
 
 /** A replica does not have what its master has, so it must not take over. */
-export class ReplicaDiffers extends Failure {}
+export class ReplicaDiffersFailure extends Failure {}
 
 /** A replica differs because it cannot run some of its master's writes. */
-export class ReplicaRejects extends ReplicaDiffers {}
+export class ReplicaRejectsWritesFailure extends ReplicaDiffersFailure {}
 
 const REJECTED_COMMANDS_FIELD = 'unexpected_error_replies';
 
@@ -33,7 +33,7 @@ const REJECTED_COMMAND_PATTERN =
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function countRejectedCommands(
-  monitor: ServerAccess,
+  monitor: RedisServerAccess,
   { id, name }: NodeSnapshot,
 ): Promise<number> {
   const info = await queryInfo({ name, connection: await monitor.connectionTo(id) }, 'stats');
@@ -46,8 +46,8 @@ export async function countRejectedCommands(
  * @param containerId by default the one in the snapshot
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function readLastRejection(
-  monitor: NodeControl,
+export async function readLastRejectedCommandError(
+  monitor: ServerAndContainerAccess,
   node: NodeSnapshot,
   containerId: string = requireContainer(node).id,
 ): Promise<string | undefined> {
@@ -65,7 +65,7 @@ export async function readLastRejection(
 /** A replica that needs longer to apply what its master has just done is compared. In ms. */
 const CATCH_UP_TIMEOUT_MS = 1000;
 
-const serverBuildOf = (node: NodeSnapshot, info: Info): string => {
+const serverBuildOf = (node: NodeSnapshot, info: InfoFields): string => {
   const { product, version } = parseServerFacts(info);
   return `${requireContainer(node).image} ${product} ${version}`;
 };
@@ -73,21 +73,24 @@ const serverBuildOf = (node: NodeSnapshot, info: Info): string => {
 /** Compares restarted replicas with their masters, unless it is proven that they are the same. */
 export class ReplicaComparer {
   /** By the id of a replica: the writes that its master had run before it restarted. */
-  readonly #writesBefore = new Map<string, string | undefined>();
+  readonly #writeFingerprintsBeforeRestart = new Map<string, string | undefined>();
   /**
    * Each entry is a server build that has loaded the result of some writes, and was then found to have the same data as
    * its master.
    */
-  readonly #comparedLoads = new Set<string>();
+  readonly #verifiedLoadKeys = new Set<string>();
 
   constructor(
-    private readonly monitor: NodeControl,
+    private readonly monitor: ServerAndContainerAccess,
     private readonly operation: OperationContext,
   ) {}
 
   /** @throws Failure, and connection errors */
-  async beforeRestart(master: NodeSnapshot, replica: NodeSnapshot): Promise<void> {
-    this.#writesBefore.set(replica.id, writeFingerprint(await readInfo(this.monitor, master, 'all')));
+  async recordWritesBeforeRestart(master: NodeSnapshot, replica: NodeSnapshot): Promise<void> {
+    this.#writeFingerprintsBeforeRestart.set(
+      replica.id,
+      writeFingerprint(await readNodeInfo(this.monitor, master, 'all')),
+    );
   }
 
   /**
@@ -98,39 +101,45 @@ export class ReplicaComparer {
    */
   async compare(master: NodeSnapshot, replica: NodeSnapshot): Promise<ReplicaComparison> {
     const { monitor, operation } = this;
-    const masterInfo = await readInfo(monitor, master, 'all');
-    const build = serverBuildOf(replica, await readInfo(monitor, replica, 'server'));
+    const masterInfo = await readNodeInfo(monitor, master, 'all');
+    const build = serverBuildOf(replica, await readNodeInfo(monitor, replica, 'server'));
     const hasOnlyLoadedData = await this.#hasOnlyLoadedData(master, replica, masterInfo);
     if (hasOnlyLoadedData && build === serverBuildOf(master, masterInfo)) return { kind: 'same' };
-    const writes = writeFingerprint(masterInfo);
-    const isUnchanged =
-      hasOnlyLoadedData && writes !== undefined && writes === this.#writesBefore.get(replica.id);
-    const loadKey = `${build} ${writes}`;
-    if (isUnchanged && this.#comparedLoads.has(loadKey)) return { kind: 'same' };
-    const comparison = await compareReplica(monitor, master, replica, operation);
-    if (isUnchanged && comparison.kind === 'same') this.#comparedLoads.add(loadKey);
+    const fingerprint = writeFingerprint(masterInfo);
+    const isDataUnchanged =
+      hasOnlyLoadedData &&
+      fingerprint !== undefined &&
+      fingerprint === this.#writeFingerprintsBeforeRestart.get(replica.id);
+    const loadKey = `${build} ${fingerprint}`;
+    if (isDataUnchanged && this.#verifiedLoadKeys.has(loadKey)) return { kind: 'same' };
+    const comparison = await compareReplicaWithMaster(monitor, master, replica, operation);
+    if (isDataUnchanged && comparison.kind === 'same') this.#verifiedLoadKeys.add(loadKey);
     return comparison;
   }
 
   /** Whether nothing in a replica stems from its own files or from clients, and it has verified the snapshot's checksum. */
-  async #hasOnlyLoadedData(master: NodeSnapshot, replica: NodeSnapshot, masterInfo: Info): Promise<boolean> {
+  async #hasOnlyLoadedData(
+    master: NodeSnapshot,
+    replica: NodeSnapshot,
+    masterInfo: InfoFields,
+  ): Promise<boolean> {
     const { monitor, operation } = this;
-    let replicaInfo = await readInfo(monitor, replica, 'all');
+    let replicaInfo = await readNodeInfo(monitor, replica, 'all');
     if (replicaInfo.get('slave_read_only') !== '1') return false;
     for (const { id } of [master, replica]) {
       const values = await readConfigValues(await monitor.connectionTo(id), ['rdbchecksum']);
       if (values.get('rdbchecksum') !== 'yes') return false;
     }
-    const position = positionFromInfo(masterInfo);
+    const position = streamPositionFromInfo(masterInfo);
     const log = await readLogTail(await monitor.connect(), requireContainer(replica).id, MAX_LOG_LINES);
     if (lastFullSyncId(log) !== position.replicationId) return false;
     for (
       const deadline = performance.now() + CATCH_UP_TIMEOUT_MS;
-      !infoHasReached(replicaInfo, position);
+      !infoShowsPositionReached(replicaInfo, position);
       await cancelableDelay(5, operation.signal)
     ) {
       if (performance.now() > deadline) return false;
-      replicaInfo = await readInfo(monitor, replica, 'all');
+      replicaInfo = await readNodeInfo(monitor, replica, 'all');
     }
     return replicaInfo.get('master_link_status') === 'up';
   }

@@ -2,27 +2,33 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import { readExitReport } from '../../../core/docker/containers/logs';
 import type { Engine } from '../../../core/docker/engine';
 import {
-  type ContainerDifference,
+  type ContainerChanges,
   type ContainerReplacement,
   replaceContainer,
 } from '../../../core/docker/servers/replace-container';
-import { causedBy, errorMessage, Failure, requireExisting, warnOnError } from '../../../core/model/failure';
-import { LockLost, NEVER_ABORTED } from '../../../core/model/operation-context';
+import {
+  causeOptionsOf,
+  errorMessage,
+  Failure,
+  requireTopologyExists,
+  warnOnError,
+} from '../../../core/model/failure';
+import { LockLostFailure, NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf, requireContainer } from '../../../core/model/topology';
-import type { Provisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
-import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
+import { replicaOfCommand, toNodeRef } from '../../failover/failover-plan';
 import type { NodeInTopology } from '../../nodes/node-handle';
 import type { Remark } from '../../nodes/remark';
 import type { Task } from '../../nodes/task';
-import { NotYet, waitUntil } from '../../nodes/wait';
-import { takeDown } from '../../start-stop/take-down';
+import { ConditionNotMet, waitUntil } from '../../nodes/wait';
+import { takeServersDown } from '../../start-stop/take-down';
 
 /** A node that gets a new container, as it was before that. */
 interface ReplacedNode extends NodeInTopology {
-  readonly monitor: Provisioner;
+  readonly monitor: NodeProvisioner;
 }
 
 /**
@@ -30,17 +36,17 @@ interface ReplacedNode extends NodeInTopology {
  * @returns the id of the new container
  * @throws DataNotLoaded, Failure, Cancelled
  */
-export async function replaceNode(
-  task: Task<Provisioner>,
+export async function replaceNodeContainer(
+  task: Task<NodeProvisioner>,
   node: NodeSnapshot,
-  options: ReplacementOptions,
+  options: NodeReplacementOptions,
   remarks: Text[],
 ): Promise<string> {
   const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
   const takeDownRemarks: Remark[] = [];
   let createdReplacement: ContainerReplacement | undefined;
-  const replacement = (): ContainerReplacement => requireExisting(createdReplacement);
+  const requireReplacement = (): ContainerReplacement => requireTopologyExists(createdReplacement);
   const replacedNode = { monitor, topology, node };
   const steps = {
     async stop(beforeStop: () => Promise<void>): Promise<void> {
@@ -52,13 +58,13 @@ export async function replaceNode(
         operation.signal,
       );
     },
-    start: async (): Promise<void> => options.restore?.(replacement().id),
+    start: async (): Promise<void> => options.restore?.(requireReplacement().id),
   };
   try {
-    const policy = { comesBack: true, saves: !options.needsNoSnapshot };
-    await takeDown(task, [{ node, topology }], policy, steps, takeDownRemarks);
-    await replacement().commit();
-    return replacement().id;
+    const policy = { isPartOfRestart: true, savesBeforeStop: !options.needsNoSnapshot };
+    await takeServersDown(task, [{ node, topology }], policy, steps, takeDownRemarks);
+    await requireReplacement().commit();
+    return requireReplacement().id;
   } finally {
     remarks.push(...takeDownRemarks.map(({ what }) => what));
     await monitor.relistAfterOperation();
@@ -68,33 +74,33 @@ export async function replaceNode(
 async function replaceAndWaitForServer(
   replacedNode: ReplacedNode,
   engine: Engine,
-  { difference, fill, beforeStop, undo, confirm }: ReplacementOptions,
-  proveSaved: () => Promise<void>,
+  { containerChanges, prepareNewContainer, beforeStop, undoPreparation, confirm }: NodeReplacementOptions,
+  assertDataSaved: () => Promise<void>,
   signal: AbortSignal,
 ): Promise<ContainerReplacement> {
   const { monitor, node } = replacedNode;
   // The login is copied before the new container starts: if that fails, no write is lost.
   const prepare = async (newId: string, fillSignal: AbortSignal) => {
     await monitor.discovery.copyLogin(node, newId);
-    await fill(newId, fillSignal);
+    await prepareNewContainer(newId, fillSignal);
   };
   const waitForOldAndRethrow = async (error: unknown): Promise<never> => {
-    if (!(error instanceof LockLost)) await waitForRestoredContainer(replacedNode);
+    if (!(error instanceof LockLostFailure)) await waitForRestoredContainer(replacedNode);
     throw error;
   };
   const assertMayStop = async (): Promise<void> => {
     await beforeStop?.();
-    await proveSaved();
+    await assertDataSaved();
   };
   const oldId = requireContainer(node).id;
   const replacement = await replaceContainer(
     engine,
     oldId,
-    difference,
+    containerChanges,
     assertMayStop,
     prepare,
     signal,
-    undo,
+    undoPreparation,
   ).catch(waitForOldAndRethrow);
   try {
     // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
@@ -134,22 +140,22 @@ async function waitForRestoredContainer(replacedNode: ReplacedNode): Promise<voi
 
 const notRespondingFailure = (node: NodeSnapshot, error: unknown): Failure =>
   new Failure(text('The new container of {0} has not responded yet', node.name), {
-    ...causedBy(error),
+    ...causeOptionsOf(error),
     next: text(
       'The new container may have accepted writes, so it was kept. The old container is stopped, but still exists.',
     ),
     remedies: ['showLog'],
   });
 
-export interface ReplacementOptions {
-  readonly difference: ContainerDifference;
-  readonly fill: (newId: string, signal: AbortSignal) => Promise<void>;
+export interface NodeReplacementOptions {
+  readonly containerChanges: ContainerChanges;
+  readonly prepareNewContainer: (newId: string, signal: AbortSignal) => Promise<void>;
   /** Only for a replica: its next server would not load a snapshot. */
   readonly needsNoSnapshot?: boolean;
   /** Runs once the data is saved. If it throws, the node keeps running. */
   readonly beforeStop?: () => Promise<void>;
   /** Reverts what `fill` did to the node's volume. */
-  readonly undo?: () => Promise<void>;
+  readonly undoPreparation?: () => Promise<void>;
   /** Runs once the new server responds. If it throws, that counts as no response. */
   readonly confirm?: (newId: string) => Promise<void>;
   /** Runs once the new container is there to stay, before its data is checked. */
@@ -174,18 +180,18 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
         const currentNode = monitor.store
           .get(topology.id)
           ?.nodes.find((n) => n.container?.id === containerId);
-        if (!currentNode) return new NotYet(`${node.name}: its new container is not listed`);
+        if (!currentNode) return new ConditionNotMet(`${node.name}: its new container is not listed`);
         const exitReason = await readExitReport(await monitor.connect(), containerId);
         if (exitReason !== undefined)
           return new Failure(text('{0}: its server exited', node.name), { why: exitReason });
         const connection = await monitor.connectionTo(currentNode.id);
         const commands = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
         const [reply] = await connection.batch(commands, 2000);
-        if (reply instanceof Error) return new NotYet(`${node.name}: ${reply.message}`);
+        if (reply instanceof Error) return new ConditionNotMet(`${node.name}: ${reply.message}`);
         await restoreRole(replacedNode, connection, reply);
         return true;
       } catch (error) {
-        return new NotYet(`${node.name}: ${errorMessage(error)}`);
+        return new ConditionNotMet(`${node.name}: ${errorMessage(error)}`);
       }
     },
     { signal: NEVER_ABORTED, timeoutMs: SERVER_START_TIMEOUT_MS, everyMs: 100 },
@@ -196,21 +202,21 @@ async function waitForServer(replacedNode: ReplacedNode, containerId: string): P
 /**
  * Gives a restarted server the role that it had. It starts with the role in its command or file, which may be from
  * before a failover.
- * @param role the server's reply to ROLE
+ * @param roleReply the server's reply to ROLE
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 async function restoreRole(
   replacedNode: ReplacedNode,
   connection: NodeConnection,
-  role: unknown,
+  roleReply: unknown,
 ): Promise<void> {
   const { node } = replacedNode;
-  if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(role)) return;
+  if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(roleReply)) return;
   const previous = node.answer.replication;
-  const [currentRole, host, port] = role;
+  const [currentRole, host, port] = roleReply;
   const previousReplicaOf =
     previous.role === 'replica' &&
-    replicaOfCommand({ ...nodeRef(node), ip: previous.masterHost, port: previous.masterPort });
+    replicaOfCommand({ ...toNodeRef(node), ip: previous.masterHost, port: previous.masterPort });
   if (currentRole === 'master')
     return previousReplicaOf ? void (await connection.run(previousReplicaOf)) : undefined;
   if (previous.role === 'replica' && host === previous.masterHost && Number(port) === previous.masterPort)

@@ -1,24 +1,24 @@
 import { addChangesToFailure, Failure } from '../../../core/model/failure';
-import { LockLost, NEVER_ABORTED } from '../../../core/model/operation-context';
+import { LockLostFailure, NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { masterOf, shardNodesOf, topologyStructure } from '../../../core/model/topology';
-import type { Provisioner } from '../../../core/monitor/roles';
-import { removeUnwantedSnapshots } from '../../data-files/discard-sync-snapshots';
+import type { NodeProvisioner } from '../../../core/monitor/roles';
+import { removeDumpsUnlessSavePoints } from '../../data-files/discard-sync-snapshots';
 import { releaseHolds, releaseHoldsAfterFailure } from '../../holds/release-holds';
-import { nodeHandles } from '../../nodes/node-handle';
+import { createNodeHandles } from '../../nodes/node-handle';
 import {
   countRejectedCommands,
   ReplicaComparer,
-  ReplicaDiffers,
-  ReplicaRejects,
-  readLastRejection,
+  ReplicaDiffersFailure,
+  ReplicaRejectsWritesFailure,
+  readLastRejectedCommandError,
 } from './compare-replicas';
-import { handOver } from './hand-over';
-import { readPredecessor } from './predecessor';
-import { restartNode } from './restart-node';
+import { failOverForRestart } from './hand-over';
+import { readRollbackState } from './predecessor';
+import { restartNodeWithChange } from './restart-node';
 import { nextRestartStep } from './restart-plan';
-import { type Rollout, waitUntilSettled } from './rollout';
+import { type RollingRestartTask, waitUntilSafeToRestart } from './rollout';
 
 export interface RestartAllResult {
   /** Names of the nodes, in order. */
@@ -28,10 +28,10 @@ export interface RestartAllResult {
 }
 
 /** A change was given up before any master had it, and the replicas are as they were. */
-export class ChangeRolledBack extends Failure {}
+export class ChangeRolledBackFailure extends Failure {}
 
 /** The state of a rolling restart. Its topology is the one before the first restart. */
-interface RestartRun extends Rollout<Provisioner> {
+interface RestartRun extends RollingRestartTask<NodeProvisioner> {
   /** Ids of the nodes that lack the change. */
   readonly pendingIds: Set<string>;
   /** Ids of the replicas whose data is yet to be compared with their master's. */
@@ -47,8 +47,8 @@ interface RestartRun extends Rollout<Provisioner> {
  * @param nodeIds the nodes that lack the change
  * @throws ChangeRolledBack, Failure, Cancelled, and connection errors
  */
-export async function restartAll(
-  rollout: Rollout<Provisioner>,
+export async function restartNodesOneByOne(
+  rollout: RollingRestartTask<NodeProvisioner>,
   nodeIds: ReadonlySet<string>,
 ): Promise<RestartAllResult> {
   const { monitor, topology: initialTopology, operation } = rollout;
@@ -65,51 +65,55 @@ export async function restartAll(
     notes: [],
   };
   const demotedIds = new Set<string>();
-  const restarted: string[] = [];
+  const restartedNodeNames: string[] = [];
   try {
     for (;;) {
       if (
         !(await verifyReplicas(
           run,
-          await waitUntilSettled(monitor, initialTopology, pendingIds, operation.signal),
+          await waitUntilSafeToRestart(monitor, initialTopology, pendingIds, operation.signal),
         ))
       )
         continue;
       // The restarted replicas have been barred from promotion since their restart.
       for (const { what } of await releaseHolds(rollout, initialTopology.id)) run.notes.push(what);
-      const topology = await waitUntilSettled(monitor, initialTopology, pendingIds, operation.signal);
+      const topology = await waitUntilSafeToRestart(monitor, initialTopology, pendingIds, operation.signal);
       const step = nextRestartStep(topology, pendingIds);
-      if (!step) return { restarted, failovers: demotedIds.size, notes: run.notes };
+      if (!step) return { restarted: restartedNodeNames, failovers: demotedIds.size, notes: run.notes };
       const { id, name } = step.node;
       if (step.kind === 'failover') {
         if (demotedIds.has(id))
           throw new Failure(text('{0} became master again before it could restart', name), {
             remedies: ['retry', 'openDashboard'],
           });
-        const vet = async (): Promise<void> => {
+        const verifySuccessor = async (): Promise<void> => {
           if ((await countRejectedCommands(monitor, step.to)) > 0)
-            throw new ReplicaRejects(describeRejectedWrites(step.to, step.node));
+            throw new ReplicaRejectsWritesFailure(describeRejectedWrites(step.to, step.node));
         };
-        run.notes.push(...(await handOver({ ...rollout, topology }, step, vet)));
+        run.notes.push(...(await failOverForRestart({ ...rollout, topology }, step, verifySuccessor)));
         demotedIds.add(id);
       } else {
-        operation.step(text('Restarting {0} ({1} of {2})', name, restarted.length + 1, nodeIds.size));
+        operation.step(
+          text('Restarting {0} ({1} of {2})', name, restartedNodeNames.length + 1, nodeIds.size),
+        );
         const master = masterOf(step.node, topology);
-        if (master) await comparer.beforeRestart(master, step.node);
-        run.notes.push(...(await restartNode(step.node, { ...run, topology })));
+        if (master) await comparer.recordWritesBeforeRestart(master, step.node);
+        run.notes.push(...(await restartNodeWithChange(step.node, { ...run, topology })));
         pendingIds.delete(id);
-        restarted.push(name);
+        restartedNodeNames.push(name);
         operation.step(text('Waiting for {0} to rejoin', name));
       }
     }
   } catch (error) {
-    if (error instanceof LockLost) throw error;
+    if (error instanceof LockLostFailure) throw error;
     try {
-      throw error instanceof ReplicaDiffers
+      throw error instanceof ReplicaDiffersFailure
         ? await rollBack(run, error)
         : addChangesToFailure(
             error,
-            restarted.length > 0 ? [text('Already restarted: {0}.', nameList(restarted))] : [],
+            restartedNodeNames.length > 0
+              ? [text('Already restarted: {0}.', nameList(restartedNodeNames))]
+              : [],
           );
     } finally {
       await releaseHoldsAfterFailure(rollout, initialTopology.id);
@@ -137,17 +141,17 @@ async function verifyReplicas(run: RestartRun, topology: TopologySnapshot): Prom
       if (!master || pendingIds.has(replica.id)) continue;
       const mismatch = await findMismatch(run, topology, master, replica);
       if (!mismatch) continue;
-      const rejectsWrites = mismatch instanceof ReplicaRejects;
+      const rejectsWrites = mismatch instanceof ReplicaRejectsWritesFailure;
       if (
         resyncedIds.has(replica.id) ||
-        (rejectsWrites && (await readPredecessor(engine, topology, replica)))
+        (rejectsWrites && (await readRollbackState(engine, topology, replica)))
       )
         throw mismatch;
       monitor.log.warn(mismatch.message);
       operation.step(
         text('{0} differs from its master {1}, so it is copying all data again', replica.name, master.name),
       );
-      await restartNode(replica, { ...run, topology, change: {}, startsEmpty: true });
+      await restartNodeWithChange(replica, { ...run, topology, change: {}, startsEmpty: true });
       resyncedIds.add(replica.id);
       run.uncomparedIds.add(replica.id);
       return false;
@@ -160,23 +164,24 @@ async function findMismatch(
   topology: TopologySnapshot,
   master: NodeSnapshot,
   replica: NodeSnapshot,
-): Promise<ReplicaDiffers | undefined> {
+): Promise<ReplicaDiffersFailure | undefined> {
   const isFirstCheck = uncomparedIds.delete(replica.id);
   const comparison = isFirstCheck ? await comparer.compare(master, replica) : undefined;
   const why =
     isFirstCheck || (await countRejectedCommands(monitor, replica)) > 0
-      ? await readLastRejection(monitor, replica)
+      ? await readLastRejectedCommandError(monitor, replica)
       : undefined;
-  if (why !== undefined) return new ReplicaRejects(describeRejectedWrites(replica, master), { why });
+  if (why !== undefined)
+    return new ReplicaRejectsWritesFailure(describeRejectedWrites(replica, master), { why });
   if (comparison?.kind === 'different') {
     const what = text('After its restart, {0} does not have the same data as {1}', replica.name, master.name);
-    return new ReplicaDiffers(what, { why: comparison.example });
+    return new ReplicaDiffersFailure(what, { why: comparison.example });
   }
   if (comparison?.kind === 'unchecked') notes.push(comparison.remark);
   if (isFirstCheck)
-    await removeUnwantedSnapshots(
+    await removeDumpsUnlessSavePoints(
       monitor,
-      await nodeHandles(monitor, { ...topology, nodes: [master, replica] }),
+      await createNodeHandles(monitor, { ...topology, nodes: [master, replica] }),
     );
   return undefined;
 }
@@ -186,43 +191,43 @@ async function findMismatch(
  * promote them if their master failed.
  * @returns the failure to report
  */
-async function rollBack(run: RestartRun, mismatch: ReplicaDiffers): Promise<Failure> {
+async function rollBack(run: RestartRun, mismatch: ReplicaDiffersFailure): Promise<Failure> {
   const { monitor, topology: initialTopology, pendingIds } = run;
   const operation = { ...run.operation, signal: NEVER_ABORTED };
   const { what, why } = mismatch;
   const engine = await monitor.connect();
   for (const { id } of initialTopology.nodes.filter((node) => !pendingIds.has(node.id))) {
-    const topology = await waitUntilSettled(monitor, initialTopology, pendingIds, NEVER_ABORTED);
+    const topology = await waitUntilSafeToRestart(monitor, initialTopology, pendingIds, NEVER_ABORTED);
     const node = topology.nodes.find((one) => one.id === id);
-    const predecessor = node && (await readPredecessor(engine, topology, node));
-    if (!node || !predecessor) continue;
+    const rollbackState = node && (await readRollbackState(engine, topology, node));
+    if (!node || !rollbackState) continue;
     operation.step(text('Rolling back the change on {0}', node.name));
-    await restartNode(node, {
+    await restartNodeWithChange(node, {
       ...run,
       topology,
-      change: { image: predecessor.image },
+      change: { image: rollbackState.image },
       operation,
-      predecessor,
+      rollbackState,
     });
     pendingIds.add(id);
   }
-  const topology = await waitUntilSettled(monitor, initialTopology, new Set(), NEVER_ABORTED);
+  const topology = await waitUntilSafeToRestart(monitor, initialTopology, new Set(), NEVER_ABORTED);
   const stillChangedNames = topologyStructure(topology)
     .shards.flatMap(shardNodesOf)
     .filter(({ id }) => !pendingIds.has(id))
     .map(({ name }) => name);
   const advice =
-    mismatch instanceof ReplicaRejects
+    mismatch instanceof ReplicaRejectsWritesFailure
       ? text('Stop the programs that send such writes, or choose another image or other settings.')
       : text('Choose another image or other settings.');
   if (stillChangedNames.length === 0) {
     const next = text('The change was rolled back, and no data was lost. {0}', advice);
-    return new ChangeRolledBack(what, { why, next, remedies: ['showLog'] });
+    return new ChangeRolledBackFailure(what, { why, next, remedies: ['showLog'] });
   }
   const next = text(
     'The masters still have all the data. The change was not rolled back on these nodes: {0}. {1}',
     stillChangedNames.join(', '),
     advice,
   );
-  return new ReplicaDiffers(what, { why, next, remedies: ['showLog'] });
+  return new ReplicaDiffersFailure(what, { why, next, remedies: ['showLog'] });
 }

@@ -1,54 +1,59 @@
 import { posix } from 'node:path';
 import type { Engine } from '../../../core/docker/engine';
-import { putFiles } from '../../../core/docker/files/files';
-import type { ContainerDifference } from '../../../core/docker/servers/replace-container';
+import { writeContainerFiles } from '../../../core/docker/files/files';
+import type { ContainerChanges } from '../../../core/docker/servers/replace-container';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, requireContainer } from '../../../core/model/topology';
-import type { Provisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/roles';
 import {
   readDumpFileLocation,
-  removeUnwantedSnapshot,
-  type SavingMaster,
+  removeDumpUnlessSavePoints,
+  type SnapshotServer,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
 import { compactAppendOnlyFile, removeAppendOnlyFile } from '../../data-files/data-files';
 import { EMPTY_SNAPSHOT } from '../../data-files/sync-snapshot';
-import { failsOverByItself, holdReplica } from '../../holds/holds';
-import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../../nodes/master-data';
+import { hasAutomaticFailover, holdReplicaFromPromotion } from '../../holds/holds';
+import { STOP_WRITE_PAUSE_DURATION_MS, writePauseMethodForStop } from '../../nodes/master-data';
 import { readRole } from '../../nodes/node-handle';
-import { pauseCommands } from '../../nodes/pause-commands';
-import { serverCommand } from '../../server-config/server-config';
+import { writePauseCommands } from '../../nodes/pause-commands';
+import { serverStartCommand } from '../../server-config/server-config';
 import { readImageStartOptions, readServerVersion } from '../../servers/inspect-image';
-import { isDataNode, needsImage } from '../../servers/node-change';
+import { isDataNode, needsImageChange } from '../../servers/node-change';
 import {
   configAfterChange,
-  configFiles,
   type NodeConfig,
+  nodeConfigTarFiles,
   readConfigValues,
   readNodeConfig,
   saveNodeConfig,
-  serverFile,
+  serverOwnedTarFile,
 } from '../../servers/node-config';
-import { imageIdOf, runningImage } from '../../servers/running-image';
+import { imageIdOf, readContainerImageName } from '../../servers/running-image';
 import { waitUntilLoaded } from '../../servers/temporary-server';
-import { DataNotLoaded } from '../../start-stop/confirm-data';
-import { countRejectedCommands, readLastRejection } from './compare-replicas';
-import { findRevertTarget, type Predecessor, readPredecessor, writePredecessor } from './predecessor';
-import { type ReplacementOptions, replaceNode } from './replace-node';
+import { DataNotLoadedFailure } from '../../start-stop/confirm-data';
+import { countRejectedCommands, readLastRejectedCommandError } from './compare-replicas';
+import {
+  findRollbackStateForImage,
+  type ReplicaRollbackState,
+  readRollbackState,
+  writeRollbackState,
+} from './predecessor';
+import { type NodeReplacementOptions, replaceNodeContainer } from './replace-node';
 import { CONF_AFTER_FILE, CONF_BEFORE_FILE } from './restore-containers';
-import type { Rollout } from './rollout';
+import type { RollingRestartTask } from './rollout';
 
-interface NodeRestart extends Rollout<Provisioner> {
+interface NodeRestart extends RollingRestartTask<NodeProvisioner> {
   /** Ids of the nodes that lack the change. */
   readonly pendingIds: ReadonlySet<string>;
   /** For a replica: it gives up its files, and copies its master. */
   readonly startsEmpty?: boolean;
   /** For a replica: the image and configuration that it goes back to. */
-  readonly predecessor?: Predecessor;
+  readonly rollbackState?: ReplicaRollbackState;
 }
 
 /**
@@ -57,12 +62,12 @@ interface NodeRestart extends Rollout<Provisioner> {
  * @returns remarks for the user
  * @throws Failure, Cancelled, and connection errors
  */
-export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Promise<Text[]> {
+export async function restartNodeWithChange(node: NodeSnapshot, restart: NodeRestart): Promise<Text[]> {
   const { monitor, topology, change, operation, pendingIds } = restart;
   const engine = await monitor.connect();
   const oldId = requireContainer(node).id;
   const master = masterOf(node, topology);
-  const connectToServer = async (): Promise<SavingMaster> => ({
+  const connectToServer = async (): Promise<SnapshotServer> => ({
     name: node.name,
     connection: await monitor.connectionTo(node.id),
   });
@@ -70,73 +75,81 @@ export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Pro
   // A server refuses to exit while it writes its first append-only file.
   if (dump) await waitUntilNotSaving(await connectToServer(), operation.signal);
   // Also if the image stays: the container's own options name a tag, which may have moved to another version.
-  const image = await runningImage(engine, oldId);
-  const revertTarget = restart.predecessor ?? (await findRevertTarget(engine, topology, node, change));
-  const startsEmpty = master && (restart.startsEmpty || revertTarget !== undefined);
+  const image = await readContainerImageName(engine, oldId);
+  const rollbackTarget =
+    restart.rollbackState ?? (await findRollbackStateForImage(engine, topology, node, change));
+  const startsEmpty = master && (restart.startsEmpty || rollbackTarget !== undefined);
   // A replica skips commands that it does not know: Redis 8 sends HINCRBYFLOAT as HSETEX. With its snapshot, it would
   // continue from there and differ for good.
-  const mayHaveSkipped = master && needsImage(node, change) && !needsImage(master, change);
-  const resyncs =
-    startsEmpty || mayHaveSkipped || (master && (await countRejectedCommands(monitor, node)) > 0);
-  const emptySnapshotFiles = dump && resyncs ? [serverFile(dump.file, EMPTY_SNAPSHOT)] : [];
-  const isAheadOfMaster = master && pendingIds.has(master.id) && !revertTarget;
-  const existingPredecessor = isAheadOfMaster ? await readPredecessor(engine, topology, node) : undefined;
+  const mayHaveSkippedCommands =
+    master && needsImageChange(node, change) && !needsImageChange(master, change);
+  const needsFullSync =
+    startsEmpty || mayHaveSkippedCommands || (master && (await countRejectedCommands(monitor, node)) > 0);
+  const emptySnapshotFiles = dump && needsFullSync ? [serverOwnedTarFile(dump.file, EMPTY_SNAPSHOT)] : [];
+  const isAheadOfMaster = master && pendingIds.has(master.id) && !rollbackTarget;
+  const existingRollbackState = isAheadOfMaster ? await readRollbackState(engine, topology, node) : undefined;
   const loadsAppendOnlyFile = async (): Promise<boolean> =>
     !change.config &&
     (await readConfigValues((await connectToServer()).connection, ['appendonly'])).get('appendonly') ===
       'yes';
   let configBefore: NodeConfig | undefined;
-  const options: ReplacementOptions = {
-    difference: await containerDifferenceFor(engine, node, change.image ?? image),
-    needsNoSnapshot: master !== undefined && (resyncs || (await loadsAppendOnlyFile())),
+  const options: NodeReplacementOptions = {
+    containerChanges: await containerDifferenceFor(engine, node, change.image ?? image),
+    needsNoSnapshot: master !== undefined && (needsFullSync || (await loadsAppendOnlyFile())),
     beforeStop: async () => {
       await saveNodeConfig(monitor, node);
       const pause =
-        pauseMethodForStop(node) === 'pause' ? pauseCommands('pause', STOP_PAUSE_DURATION_MS) : [];
+        writePauseMethodForStop(node) === 'pause'
+          ? writePauseCommands('pause', STOP_WRITE_PAUSE_DURATION_MS)
+          : [];
       if (dump && !startsEmpty) await compactAppendOnlyFile(await connectToServer(), pause);
-      if (master) await assertRoles(restart, node, master);
+      if (master) await assertRolesUnchanged(restart, node, master);
       if (!startsEmpty) return;
-      await operation.proveLock?.();
+      await operation.assertLockHeld?.();
       await removeAppendOnlyFile(engine, oldId, await connectToServer());
     },
-    fill: async (newId) => {
+    prepareNewContainer: async (newId) => {
       configBefore = await readNodeConfig(engine, node);
-      const writerImage = revertTarget?.image ?? image;
+      const writerImage = rollbackTarget?.image ?? image;
       const configAfter = await configAfterChange(
         engine,
         topology.spec,
         node,
-        revertTarget ?? configBefore,
+        rollbackTarget ?? configBefore,
         change,
         writerImage,
       );
-      await putFiles(engine, oldId, '/', [
-        serverFile(CONF_BEFORE_FILE, configBefore.conf),
-        serverFile(CONF_AFTER_FILE, configAfter.conf),
+      await writeContainerFiles(engine, oldId, '/', [
+        serverOwnedTarFile(CONF_BEFORE_FILE, configBefore.conf),
+        serverOwnedTarFile(CONF_AFTER_FILE, configAfter.conf),
       ]);
-      if (existingPredecessor) await writePredecessor(engine, newId, existingPredecessor);
+      if (existingRollbackState) await writeRollbackState(engine, newId, existingRollbackState);
       else if (isAheadOfMaster && pendingIds.has(node.id)) {
         const imageId = (await imageIdOf(engine, image)) ?? image;
-        await writePredecessor(engine, newId, {
+        await writeRollbackState(engine, newId, {
           ...configBefore,
           image,
           imageId,
           master: requireContainer(master).id,
         });
       }
-      await operation.proveLock?.();
-      if (master && resyncs) await (await monitor.connectionTo(master.id)).run(['PING']);
-      await putFiles(engine, newId, DATA_DIR, [...configFiles(node, configAfter), ...emptySnapshotFiles]);
+      await operation.assertLockHeld?.();
+      if (master && needsFullSync) await (await monitor.connectionTo(master.id)).run(['PING']);
+      await writeContainerFiles(engine, newId, DATA_DIR, [
+        ...nodeConfigTarFiles(node, configAfter),
+        ...emptySnapshotFiles,
+      ]);
     },
-    undo: async () => configBefore && putFiles(engine, oldId, DATA_DIR, configFiles(node, configBefore)),
+    undoPreparation: async () =>
+      configBefore && writeContainerFiles(engine, oldId, DATA_DIR, nodeConfigTarFiles(node, configBefore)),
     async confirm(newId) {
       // Until it was compared with its master, it must not replace one that crashes. restart-all.ts releases it.
-      if (master && failsOverByItself(topology)) await holdReplica(monitor, topology, node);
+      if (master && hasAutomaticFailover(topology)) await holdReplicaFromPromotion(monitor, topology, node);
       await waitUntilLoaded(monitor, node, newId);
     },
   };
-  const dataNotLoadedFailure = (why: string | undefined): DataNotLoaded =>
-    new DataNotLoaded(text('{0} has restarted, but did not load all of its data', node.name), {
+  const dataNotLoadedFailure = (why: string | undefined): DataNotLoadedFailure =>
+    new DataNotLoadedFailure(text('{0} has restarted, but did not load all of its data', node.name), {
       why,
       next: text(
         'The node’s previous data is in the file {0} in the container {1}. Copy that file out now with docker cp, and import it.',
@@ -148,16 +161,19 @@ export async function restartNode(node: NodeSnapshot, restart: NodeRestart): Pro
   const remarks: Text[] = [];
   const uncancelable = { ...operation, signal: NEVER_ABORTED };
   // The container is replaced even if only a setting changes, so that rollback and recovery need only one code path.
-  const newId = await replaceNode({ ...restart, operation: uncancelable }, node, options, remarks).catch(
-    (error: unknown) => {
-      throw error instanceof DataNotLoaded ? dataNotLoadedFailure(error.why) : error;
-    },
-  );
+  const newId = await replaceNodeContainer(
+    { ...restart, operation: uncancelable },
+    node,
+    options,
+    remarks,
+  ).catch((error: unknown) => {
+    throw error instanceof DataNotLoadedFailure ? dataNotLoadedFailure(error.why) : error;
+  });
   // A replica is compared with its master instead, and may be receiving a snapshot under the same name.
   if (!dump || master) return remarks;
-  const why = await readLastRejection(monitor, node, newId);
+  const why = await readLastRejectedCommandError(monitor, node, newId);
   if (why !== undefined) throw dataNotLoadedFailure(why);
-  await removeUnwantedSnapshot(engine, newId, await connectToServer(), dump, monitor.log);
+  await removeDumpUnlessSavePoints(engine, newId, await connectToServer(), dump, monitor.log);
   return remarks;
 }
 
@@ -165,20 +181,27 @@ async function containerDifferenceFor(
   engine: Engine,
   node: NodeSnapshot,
   image: string,
-): Promise<ContainerDifference> {
+): Promise<ContainerChanges> {
   const { runsAs, entryPoint } = await readImageStartOptions(engine, image, NEVER_ABORTED);
-  const command = serverCommand(await readServerVersion(engine, image, NEVER_ABORTED), !isDataNode(node));
+  const command = serverStartCommand(
+    await readServerVersion(engine, image, NEVER_ABORTED),
+    !isDataNode(node),
+  );
   return {
     image: { name: image, command, entryPoint: isDataNode(node) ? entryPoint : undefined, ...runsAs },
   };
 }
 
 /** A replica must not stop if it has been elected meanwhile, or is about to be needed. */
-async function assertRoles({ monitor }: Rollout, replica: NodeSnapshot, master: NodeSnapshot): Promise<void> {
-  const role = async ({ id }: NodeSnapshot): Promise<string> =>
+async function assertRolesUnchanged(
+  { monitor }: RollingRestartTask,
+  replica: NodeSnapshot,
+  master: NodeSnapshot,
+): Promise<void> {
+  const queryRole = async ({ id }: NodeSnapshot): Promise<string> =>
     readRole({ connection: await monitor.connectionTo(id) }).catch(errorMessage);
-  const masterRole = await role(master);
-  const replicaRole = await role(replica);
+  const masterRole = await queryRole(master);
+  const replicaRole = await queryRole(replica);
   if (masterRole !== 'master' || replicaRole !== 'slave')
     throw new Failure(text('{0} was not restarted, because its master has changed or failed', replica.name), {
       why: `${master.name}: ${masterRole}; ${replica.name}: ${replicaRole}`,

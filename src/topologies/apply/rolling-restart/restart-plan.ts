@@ -4,11 +4,16 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapsho
 import { render, type Text, text } from '../../../core/model/text';
 import { isPeerReachable, observedRole, topologyStructure } from '../../../core/model/topology';
 import { distinctBy } from '../../../core/model/util/collections';
-import { successorIn } from '../../failover/plan-failover';
-import { isDataNode, needsImage, type RestartChange, type SettingValues } from '../../servers/node-change';
+import { findBestSuccessor } from '../../failover/plan-failover';
+import {
+  isDataNode,
+  needsImageChange,
+  type RollingRestartChange,
+  type SettingValues,
+} from '../../servers/node-change';
 
 /** The result of trying a change on temporary servers. */
-export interface RestartCheck {
+export interface RestartTestResult {
   /** Whether the old image reads what the new one writes; undefined if the image stays, or nothing could be tried. */
   readonly canDowngrade: boolean | undefined;
   /** The consequences that the trials have shown. */
@@ -23,8 +28,8 @@ export interface RestartCheck {
 export const distinctTexts = (texts: readonly Text[]): Text[] => distinctBy(texts, render);
 
 /** The nodes that may have to restart. A snapshot does not tell which ones have the configuration already. */
-export const nodesToRestart = ({ nodes }: TopologySnapshot, change: RestartChange): NodeSnapshot[] =>
-  nodes.filter((node) => needsImage(node, change) || (change.config !== undefined && isDataNode(node)));
+export const nodesToRestart = ({ nodes }: TopologySnapshot, change: RollingRestartChange): NodeSnapshot[] =>
+  nodes.filter((node) => needsImageChange(node, change) || (change.config !== undefined && isDataNode(node)));
 
 export const stoppedNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ container }) => container?.state === 'exited');
@@ -52,7 +57,7 @@ export function nextRestartStep(
   );
   if (!node) return undefined;
   const shard = topologyStructure(topology).shards.find(({ master }) => master?.id === node.id);
-  const successor = shard && (successorIn(shard, topology)?.node ?? shard.replicas[0]);
+  const successor = shard && (findBestSuccessor(shard, topology)?.node ?? shard.replicas[0]);
   return successor ? { kind: 'failover', node, to: successor } : { kind: 'restart', node };
 }
 
@@ -60,7 +65,7 @@ export function nextRestartStep(
  * Why no node may be taken away now; undefined if one may.
  * @param pendingIds ids of the nodes that lack the change. These may be unable to follow a master that has it
  */
-export function whyUnsettled(
+export function whyRestartIsUnsafe(
   topology: TopologySnapshot,
   pendingIds: ReadonlySet<string>,
 ): string | undefined {
@@ -97,15 +102,15 @@ export function whyUnsettled(
 }
 
 /** The order of a rolling restart, and what clients will notice. */
-export function describeRestart(topology: TopologySnapshot, change: RestartChange): Text[] {
-  const pending = nodesToRestart(topology, change);
+export function describeRollingRestart(topology: TopologySnapshot, change: RollingRestartChange): Text[] {
+  const pendingNodes = nodesToRestart(topology, change);
   const withoutReplicas = mastersWithoutReplicas(topology);
-  const masters = pending.filter((node) => observedRole(node) === 'master');
+  const masters = pendingNodes.filter((node) => observedRole(node) === 'master');
   const stoppedNames = joinNames(stoppedNodes(topology));
-  const replicaNames = joinNames(pending.filter((node) => isDataNode(node) && !masters.includes(node)));
+  const replicaNames = joinNames(pendingNodes.filter((node) => isDataNode(node) && !masters.includes(node)));
   const failoverNames = joinNames(masters.filter((node) => !withoutReplicas.includes(node)));
   const loneMasterNames = joinNames(masters.filter((node) => withoutReplicas.includes(node)));
-  const sentinelNames = joinNames(pending.filter((node) => !isDataNode(node)));
+  const sentinelNames = joinNames(pendingNodes.filter((node) => !isDataNode(node)));
   return [
     stoppedNames && text('Stopped nodes are started first: {0}.', stoppedNames),
     replicaNames &&

@@ -1,8 +1,11 @@
-import { isReplacementFor, nameBeforeSetAside } from '../../../core/docker/containers/container-row';
+import {
+  containerNameBeforeSetAside,
+  isPendingReplacementFor,
+} from '../../../core/docker/containers/container-row';
 import { inspectContainer, renameContainer } from '../../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../../core/docker/containers/list-containers';
 import type { Engine } from '../../../core/docker/engine';
-import { putFiles, readContainerFile } from '../../../core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../core/docker/files/files';
 import {
   removeSetAsideContainers,
   removeUnstartedReplacements,
@@ -13,7 +16,7 @@ import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
 import type { TopologyReader } from '../../../core/monitor/roles';
 import type { Task } from '../../nodes/task';
-import { configFiles, readNodeConfig } from '../../servers/node-config';
+import { nodeConfigTarFiles, readNodeConfig } from '../../servers/node-config';
 
 /** Both containers share the configuration file. The old one keeps these copies of it, outside the volume. */
 export const CONF_BEFORE_FILE = '.topology-conf-before';
@@ -32,10 +35,13 @@ export async function resolveInterruptedReplacements(
   const containers = (await listTopologyContainers(engine)).map(({ facts }) => facts);
   for (const node of topology.nodes) {
     const { id, name } = requireContainer(node);
-    if (nameBeforeSetAside(name, id) !== undefined || containers.some((one) => isReplacementFor(one, id)))
+    if (
+      containerNameBeforeSetAside(name, id) !== undefined ||
+      containers.some((one) => isPendingReplacementFor(one, id))
+    )
       await restoreOldContainer(engine, id, node, operation);
-    else if (containers.some((one) => nameBeforeSetAside(one.name, one.id) === name)) {
-      await operation.proveLock?.();
+    else if (containers.some((one) => containerNameBeforeSetAside(one.name, one.id) === name)) {
+      await operation.assertLockHeld?.();
       await removeSetAsideContainers(engine, name);
     }
   }
@@ -50,27 +56,27 @@ export async function restoreOldContainer(
   engine: Engine,
   id: string,
   createdNode: NodeSnapshot | undefined,
-  { proveLock }: OperationContext,
+  { assertLockHeld }: OperationContext,
 ): Promise<void> {
   const currentName = (await inspectContainer(engine, id)).Name.replace(/^\//, '');
-  const originalName = nameBeforeSetAside(currentName, id) ?? currentName;
+  const originalName = containerNameBeforeSetAside(currentName, id) ?? currentName;
   const [confBefore, confAfter] = createdNode
     ? [
         await readContainerFile(engine, id, `/${CONF_BEFORE_FILE}`),
         await readContainerFile(engine, id, `/${CONF_AFTER_FILE}`),
       ]
     : [];
-  const isChanged =
+  const hasNewConfig =
     createdNode &&
     confAfter &&
     confAfter.toString('latin1') === (await readNodeConfig(engine, createdNode)).conf;
-  await proveLock?.();
-  if (confBefore && isChanged)
-    await putFiles(
+  await assertLockHeld?.();
+  if (confBefore && hasNewConfig)
+    await writeContainerFiles(
       engine,
       id,
       DATA_DIR,
-      configFiles(createdNode, { conf: confBefore.toString('latin1'), nodesConf: undefined }),
+      nodeConfigTarFiles(createdNode, { conf: confBefore.toString('latin1'), nodesConf: undefined }),
     );
   await removeUnstartedReplacements(engine, id, originalName);
   if (originalName !== currentName) await renameContainer(engine, id, originalName);

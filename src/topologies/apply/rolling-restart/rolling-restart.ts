@@ -1,35 +1,35 @@
 import { removeUnstartedHelpers } from '../../../core/docker/containers/helper-container';
 import { listBackups, listBackupVolumes } from '../../../core/docker/volumes/volumes';
 import type { Backup } from '../../../core/model/backup';
-import { assertChecks } from '../../../core/model/checks';
+import { assertChecksPassed } from '../../../core/model/checks';
 import { Failure, withAdvice } from '../../../core/model/failure';
 import { monitoredMasterName } from '../../../core/model/health/node-health';
-import { LockLost } from '../../../core/model/operation-context';
-import { LossRefused } from '../../../core/model/refuse-loss';
+import { LockLostFailure } from '../../../core/model/operation-context';
+import { LossNotAcceptedFailure } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { mastersOf } from '../../../core/model/topology';
-import type { Provisioner } from '../../../core/monitor/roles';
+import type { NodeProvisioner } from '../../../core/monitor/roles';
 import { LABEL } from '../../../core/stored/labels';
 import { suggestedBackupName } from '../../backup/backup-layout';
 import { createBackup, deleteBackup } from '../../backup/create-backup';
 import { releaseHolds } from '../../holds/release-holds';
-import { nodeHandles } from '../../nodes/node-handle';
+import { createNodeHandles } from '../../nodes/node-handle';
 import { wrapServerError } from '../../nodes/server-errors';
 import type { Task, Work } from '../../nodes/task';
 import type { SettingValues } from '../../servers/node-change';
-import { needsImage, type RestartChange } from '../../servers/node-change';
+import { needsImageChange, type RollingRestartChange } from '../../servers/node-change';
 import { findNodesLackingChange } from '../../servers/node-config';
-import { trialPurpose } from '../../servers/trial-server';
-import { DataNotLoaded } from '../../start-stop/confirm-data';
+import { trialContainerPurpose } from '../../servers/trial-server';
+import { DataNotLoadedFailure } from '../../start-stop/confirm-data';
 import { startNodes } from '../../start-stop/lifecycle';
-import { checkTopology } from '../../verify/verify-topology';
-import { assertManaged, checkRestart } from './check-restart';
-import { ReplicaDiffers } from './compare-replicas';
-import { finishHandOver } from './hand-over';
-import { ChangeRolledBack, type RestartAllResult, restartAll } from './restart-all';
-import { distinctTexts, type RestartCheck, stoppedNodes } from './restart-plan';
+import { runReadinessChecks } from '../../verify/verify-topology';
+import { assertCreatedHereAndComplete, testRollingRestart } from './check-restart';
+import { ReplicaDiffersFailure } from './compare-replicas';
+import { finishInterruptedFailover } from './hand-over';
+import { ChangeRolledBackFailure, type RestartAllResult, restartNodesOneByOne } from './restart-all';
+import { distinctTexts, type RestartTestResult, stoppedNodes } from './restart-plan';
 import { resolveInterruptedReplacements } from './restore-containers';
-import { type Rollout, SETTLE_TIMEOUT_MS } from './rollout';
+import { type RollingRestartTask, STABILIZATION_TIMEOUT_MS } from './rollout';
 import { planSettingsTransfers, transferSettings } from './transfer-settings';
 
 export interface RestartOutcome extends RestartAllResult {
@@ -40,25 +40,25 @@ export interface RestartOutcome extends RestartAllResult {
 /**
  * Restarts the nodes that lack a change one at a time, without losing an acknowledged write. Each step follows from
  * what the nodes report, so after a failure, a cancellation or a crash, running it again finishes the job.
- * @param restartCheck the result of {@link checkRestart} for this change, if the caller has it
+ * @param restartCheck the result of {@link testRollingRestart} for this change, if the caller has it
  * @throws Failure, Cancelled
  */
 export async function rollingRestart(
-  work: Work<Provisioner>,
+  work: Work<NodeProvisioner>,
   topologyId: string,
-  change: RestartChange,
-  restartCheck?: RestartCheck,
+  change: RollingRestartChange,
+  restartCheck?: RestartTestResult,
 ): Promise<RestartOutcome> {
   const { monitor, operation } = work;
   await monitor.connect();
   const initialTopology = await monitor.query(topologyId, { relist: true });
-  assertManaged(initialTopology);
+  assertCreatedHereAndComplete(initialTopology);
   const unfinishedMessage = text('The rolling restart of {0} was not finished', initialTopology.name);
   try {
     await recoverInterruptedRestart({ ...work, topology: initialTopology });
     const { settings, notes } = restartCheck?.settings
       ? restartCheck
-      : await checkRestart(work, topologyId, change);
+      : await testRollingRestart(work, topologyId, change);
     if (!settings)
       throw new Failure(unfinishedMessage, {
         why: 'a node has stopped, or may not be promoted',
@@ -71,7 +71,7 @@ export async function rollingRestart(
     const settingsRemarks: Text[] = [];
     for (const transfer of await planSettingsTransfers(rollout, pendingIds))
       settingsRemarks.push(...(await transferSettings(rollout, transfer)));
-    const outcome = await restartAll(rollout, pendingIds).catch((error: unknown) => {
+    const outcome = await restartNodesOneByOne(rollout, pendingIds).catch((error: unknown) => {
       throw withPartialProgressAdvice(wrapServerError(unfinishedMessage, error));
     });
     await verifyRestarted(rollout, settings);
@@ -83,8 +83,15 @@ export async function rollingRestart(
 
 /** The advice of a single step may say that nothing was changed, which is not true of the whole. */
 function withPartialProgressAdvice(error: unknown): unknown {
-  const keepsAdvice = [LockLost, LossRefused, ChangeRolledBack, ReplicaDiffers, DataNotLoaded];
-  if (!(error instanceof Failure) || keepsAdvice.some((kind) => error instanceof kind)) return error;
+  const failuresWithCorrectAdvice = [
+    LockLostFailure,
+    LossNotAcceptedFailure,
+    ChangeRolledBackFailure,
+    ReplicaDiffersFailure,
+    DataNotLoadedFailure,
+  ];
+  if (!(error instanceof Failure) || failuresWithCorrectAdvice.some((kind) => error instanceof kind))
+    return error;
   const next = text(
     'Nodes that have already restarted keep the change. Fix the cause, then apply the change again to continue. As long as no master has the change, you can also go back by applying the previous image and settings.',
   );
@@ -92,14 +99,14 @@ function withPartialProgressAdvice(error: unknown): unknown {
 }
 
 /** Cleans up after an interrupted run. */
-async function recoverInterruptedRestart(task: Task<Provisioner>): Promise<void> {
+async function recoverInterruptedRestart(task: Task<NodeProvisioner>): Promise<void> {
   const { monitor, topology, operation } = task;
   const engine = await monitor.connect();
-  await removeUnstartedHelpers(engine, trialPurpose(topology.id));
+  await removeUnstartedHelpers(engine, trialContainerPurpose(topology.id));
   await resolveInterruptedReplacements(engine, task);
   const stoppedIds = stoppedNodes(await monitor.query(topology.id, { relist: true })).map(({ id }) => id);
   if (stoppedIds.length > 0) await startNodes(monitor, stoppedIds, operation);
-  await finishHandOver(task, topology.id);
+  await finishInterruptedFailover(task, topology.id);
   await releaseHolds(task, topology.id);
 }
 
@@ -109,25 +116,26 @@ async function backUpBeforeImageChange({
   topology,
   change,
   operation,
-}: Rollout): Promise<Backup | undefined> {
-  if (!topology.nodes.some((node) => needsImage(node, change))) return undefined;
+}: RollingRestartTask): Promise<Backup | undefined> {
+  if (!topology.nodes.some((node) => needsImageChange(node, change))) return undefined;
   const engine = await monitor.connect();
   const name = `${topology.name.slice(0, 40)} before ${change.image?.slice(-45)}`;
-  const { saved } = await listBackups(engine, operation.signal);
-  const [earlierBackup] = saved
+  const { saved: existingBackups } = await listBackups(engine, operation.signal);
+  const [earlierBackup] = existingBackups
     .filter((backup) => backup.topology.id === topology.id && backup.name.startsWith(name))
     .sort((a, b) => b.at - a.at);
-  if (earlierBackup && mastersOf(topology).some((node) => !needsImage(node, change))) return earlierBackup;
-  const unusedName = suggestedBackupName(name, saved);
+  if (earlierBackup && mastersOf(topology).some((node) => !needsImageChange(node, change)))
+    return earlierBackup;
+  const unusedName = suggestedBackupName(name, existingBackups);
   for (const { labels } of await listBackupVolumes(engine)) {
     // No finished backup has this name, so an interrupted run has left the volume.
-    const id = labels[LABEL.savedName] === unusedName ? labels[LABEL.saved] : undefined;
+    const id = labels[LABEL.backupName] === unusedName ? labels[LABEL.saved] : undefined;
     if (id !== undefined) await deleteBackup(engine, id);
   }
   return createBackup({ monitor, operation }, topology.id, unusedName);
 }
 
-async function verifyRestarted(rollout: Rollout, settings: SettingValues): Promise<void> {
+async function verifyRestarted(rollout: RollingRestartTask, settings: SettingValues): Promise<void> {
   const { monitor, change, operation } = rollout;
   const topology = await monitor.query(rollout.topology.id, { relist: true });
   operation.step(text('Checking {0}', topology.name));
@@ -138,11 +146,11 @@ async function verifyRestarted(rollout: Rollout, settings: SettingValues): Promi
       remedies: ['retry', 'showLog'],
     });
   const expected = { shape: topology.shape, name: monitoredMasterName(topology) };
-  assertChecks(
-    await checkTopology(
+  assertChecksPassed(
+    await runReadinessChecks(
       expected,
-      await nodeHandles(monitor, topology),
-      SETTLE_TIMEOUT_MS,
+      await createNodeHandles(monitor, topology),
+      STABILIZATION_TIMEOUT_MS,
       operation.signal,
       false,
     ),

@@ -1,11 +1,11 @@
 import { changedDirectives } from '../../../core/model/config/edit';
 import {
   aclEntryName,
+  differingAclUsers,
   differingSettingNames,
-  differingUsers,
   isNodeSpecificSetting,
-  keepsOwnValue,
   type ServerSettings,
+  shouldSkipCopyingSetting,
   turnsPersistenceOff,
 } from '../../../core/model/config/server-settings';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
@@ -13,10 +13,10 @@ import { type Text, text } from '../../../core/model/text';
 import { requireContainer, topologyStructure } from '../../../core/model/topology';
 import { timeLimits } from '../../../core/time-limits';
 import type { FailoverParticipant } from '../../failover/readiness';
-import { REWRITE_COMMAND } from '../../nodes/commands';
-import { applySettings, readSettings } from '../../nodes/server-settings';
-import { manuallyChangedSettings, readBaselineSettings } from '../../servers/manual-changes';
-import type { Rollout } from './rollout';
+import { CONFIG_REWRITE_COMMAND } from '../../nodes/commands';
+import { applyServerSettings, readServerSettings } from '../../nodes/server-settings';
+import { manuallyChangedSettings, readSettingsOfFreshServer } from '../../servers/manual-changes';
+import type { RollingRestartTask } from './rollout';
 
 /** The settings and users that a master was given by hand, and that its replica lacks. Contains passwords. */
 export interface SettingsTransfer {
@@ -25,7 +25,7 @@ export interface SettingsTransfer {
   readonly config: ReadonlyMap<string, string>;
   readonly users: ReadonlyMap<string, readonly string[]>;
   /** The names of the settings in which the two will still differ. */
-  readonly stillDiffering: readonly string[];
+  readonly stillDifferingNames: readonly string[];
 }
 
 /**
@@ -35,35 +35,35 @@ export interface SettingsTransfer {
  * @throws Failure, Cancelled, and connection errors
  */
 export async function planSettingsTransfers(
-  rollout: Rollout,
+  rollout: RollingRestartTask,
   pendingIds: ReadonlySet<string>,
 ): Promise<SettingsTransfer[]> {
   const { monitor, topology, change, operation } = rollout;
   const { spec } = topology;
   if (!spec) return [];
   const changingDirectives = change.config ? changedDirectives(change.config) : [];
-  const read = async ({ id }: NodeSnapshot): Promise<ServerSettings> =>
-    readSettings(await monitor.connectionTo(id));
+  const readNodeSettings = async ({ id }: NodeSnapshot): Promise<ServerSettings> =>
+    readServerSettings(await monitor.connectionTo(id));
   const specSettingsByImage = new Map<string, ServerSettings>();
   const transfers: SettingsTransfer[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master || !pendingIds.has(master.id)) continue;
     const { image } = requireContainer(master);
-    const masterSettings = await read(master);
+    const masterSettings = await readNodeSettings(master);
     for (const replica of replicas) {
-      const replicaSettings = await read(replica);
+      const replicaSettings = await readNodeSettings(replica);
       // Other versions have other defaults, and spell the same permissions differently.
       const hasSameImage = replica.container?.image === image;
-      const differing = differingSettingNames(masterSettings, replicaSettings).filter(
+      const differingNames = differingSettingNames(masterSettings, replicaSettings).filter(
         (name) =>
           !isNodeSpecificSetting(name) &&
-          !keepsOwnValue(name, [masterSettings, replicaSettings]) &&
+          !shouldSkipCopyingSetting(name, [masterSettings, replicaSettings]) &&
           !changingDirectives.includes(name),
       );
-      if (differing.length > 0 && !specSettingsByImage.has(image))
+      if (differingNames.length > 0 && !specSettingsByImage.has(image))
         specSettingsByImage.set(
           image,
-          await readBaselineSettings(monitor, topology, spec, master, operation.signal),
+          await readSettingsOfFreshServer(monitor, topology, spec, master, operation.signal),
         );
       const manualNames = manuallyChangedSettings(
         masterSettings,
@@ -72,36 +72,36 @@ export async function planSettingsTransfers(
       const config = new Map(
         [...(masterSettings.config ?? [])].filter(
           ([name, value]) =>
-            differing.includes(name) && manualNames.includes(name) && !turnsPersistenceOff(name, value),
+            differingNames.includes(name) && manualNames.includes(name) && !turnsPersistenceOff(name, value),
         ),
       );
-      const userNames = differingUsers(masterSettings, replicaSettings).filter(
+      const userNames = differingAclUsers(masterSettings, replicaSettings).filter(
         (name) => hasSameImage || !replicaSettings.users?.has(name),
       );
       const users = new Map([...(masterSettings.users ?? [])].filter(([name]) => userNames.includes(name)));
-      const stillDiffering = differing.filter(
+      const stillDiffering = differingNames.filter(
         (name) => !config.has(name) && (hasSameImage || manualNames.includes(name)),
       );
-      transfers.push({ master, replica, config, users, stillDiffering });
+      transfers.push({ master, replica, config, users, stillDifferingNames: stillDiffering });
     }
   }
   return transfers;
 }
 
-export function transferRemarks({
+export function settingsTransferRemarks({
   master,
   replica,
   config,
   users,
-  stillDiffering,
+  stillDifferingNames,
 }: SettingsTransfer): Text[] {
   const names = [...[...config.keys()].sort(), ...[...users.keys()].map(aclEntryName)].join(', ');
   const { name } = master;
   return [
     names &&
       text('Settings that were changed manually on {0} are also applied to its replicas: {1}.', name, names),
-    stillDiffering.length > 0 &&
-      text('{0} differs from {1} in: {2}.', replica.name, name, stillDiffering.join(', ')),
+    stillDifferingNames.length > 0 &&
+      text('{0} differs from {1} in: {2}.', replica.name, name, stillDifferingNames.join(', ')),
   ].flatMap((remark) => remark || []);
 }
 
@@ -115,7 +115,7 @@ export function withTransferredSettings(
 ): FailoverParticipant {
   const transfer = transfers.find((one) => one.replica.name === replica.name);
   if (!transfer) return replica;
-  const memory = ['maxmemory', 'maxmemory-policy'].flatMap((name): [string, string][] => {
+  const memoryInfoFields = ['maxmemory', 'maxmemory-policy'].flatMap((name): [string, string][] => {
     const value = transfer.config.get(name);
     return value === undefined ? [] : [[name.replace('-', '_'), value]];
   });
@@ -123,7 +123,7 @@ export function withTransferredSettings(
     ...replica,
     config: replica.config && new Map([...replica.config, ...transfer.config]),
     users: replica.users && new Map([...replica.users, ...transfer.users]),
-    info: new Map([...replica.info, ...memory, ['unexpected_error_replies', '0']]),
+    info: new Map([...replica.info, ...memoryInfoFields, ['unexpected_error_replies', '0']]),
   };
 }
 
@@ -133,21 +133,24 @@ export function withTransferredSettings(
  * @throws Failure, and connection errors
  */
 export async function transferSettings(
-  { monitor, operation }: Rollout,
+  { monitor, operation }: RollingRestartTask,
   transfer: SettingsTransfer,
 ): Promise<Text[]> {
   const { replica, config, users } = transfer;
-  if (config.size + users.size === 0) return transferRemarks(transfer);
+  if (config.size + users.size === 0) return settingsTransferRemarks(transfer);
   const connection = await monitor.connectionTo(replica.id);
-  const replicaSettings = await readSettings(connection);
-  await operation.proveLock?.();
-  const { refused } = await applySettings(connection, {
+  const replicaSettings = await readServerSettings(connection);
+  await operation.assertLockHeld?.();
+  const { refused } = await applyServerSettings(connection, {
     config,
     users: replicaSettings.users && new Map([...replicaSettings.users, ...users]),
   });
-  await connection.run(REWRITE_COMMAND, timeLimits.stalledReply);
-  return transferRemarks({
+  await connection.run(CONFIG_REWRITE_COMMAND, timeLimits.stalledReply);
+  return settingsTransferRemarks({
     ...transfer,
-    stillDiffering: [...transfer.stillDiffering, ...refused.map(({ name, why }) => `${name} (${why})`)],
+    stillDifferingNames: [
+      ...transfer.stillDifferingNames,
+      ...refused.map(({ name, why }) => `${name} (${why})`),
+    ],
   });
 }

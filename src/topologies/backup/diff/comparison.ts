@@ -5,31 +5,31 @@ import { text } from '../../../core/model/text';
 import { getOrCreate } from '../../../core/model/util/collections';
 import { ServerError } from '../../../core/redis/reply';
 import {
-  compareDigests,
-  type KeyVerdict,
-  probeComparisonSide,
+  compareKeyDigests,
+  type KeyComparisonVerdict,
+  probeComparedServer,
   readServerTime,
 } from '../../compare-data/compare-keys';
 import {
-  type ComparisonSide,
+  type ComparedServer,
   type DigestLine,
-  digestLine,
   digestLinesIn,
-  parseDigest,
+  formatDigestLine,
+  parseDigestLine,
   readDigestBuffer,
 } from '../../compare-data/key-digests';
-import { type KeyPage, keyBuffer } from '../../compare-data/key-pages';
-import { readPlainDigests } from '../../compare-data/plain-digests';
+import { type KeyPage, keyToBuffer } from '../../compare-data/key-pages';
+import { readDigestsWithoutScript } from '../../compare-data/plain-digests';
 import { type ConnectedServer, runInDatabase, sum, tryInDatabase } from '../../nodes/keyspace';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
-import { findDataMasters, mastersImage } from '../data-masters';
-import { createSourceComparer, INEXACT_EXPIRY_TOLERANCE_MS } from '../restore/compare-keys';
-import { type LoadedServer, withLoadedServers } from '../restore/loaded-server';
+import { findDataMasters, oldestOrNewestMasterImage } from '../data-masters';
+import { createBackupKeyComparer, INEXACT_EXPIRY_TOLERANCE_MS } from '../restore/compare-keys';
+import { type LoadedBackupServer, withLoadedBackupServers } from '../restore/loaded-server';
 import { readLoadedModules } from '../restore/modules';
-import { removeHiddenDuplicates } from '../restore/overlap';
-import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
-import { CurrentMasters, MastersChanged } from './current-masters';
+import { removeDuplicatesInUnownedSlots } from '../restore/overlap';
+import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
+import { MasterConnections, MastersChangedFailure } from './current-masters';
 
 /** Fields that expire this soon are left out on both sides, so that they cannot expire between two reads. In ms. */
 const EXPIRY_TOLERANCE_MS = 2000;
@@ -37,7 +37,7 @@ const EXPIRY_TOLERANCE_MS = 2000;
 /** Up to this much memory for each key on average, a backup's strings are read many at once. */
 const SMALL_KEY_BYTES = 1024;
 
-const NO_LINES = Buffer.alloc(0);
+const EMPTY_DIGEST_BUFFER = Buffer.alloc(0);
 
 /**
  * Keeps a backup loaded while `action` runs.
@@ -51,37 +51,47 @@ export async function withBackupComparison<T>(
 ): Promise<T> {
   const { monitor, operation } = work;
   const currentMasters = await findDataMasters(monitor, topologyId);
-  using masters = new CurrentMasters(work, currentMasters);
+  using masters = new MasterConnections(work, currentMasters);
   operation.step(text('Loading {0}', backup.name));
   const engine = await monitor.connect();
   const modules = await readLoadedModules(masters.target.masters[0]);
-  const image = await mastersImage(engine, currentMasters.masters, 'oldest');
-  return await withLoadedServers(engine, { image, modules }, backup, operation.signal, async (loaded) => {
-    const { from: sources } = await removeHiddenDuplicates(loaded, backup.shards, operation.signal);
-    return action(new BackupComparison(sources, masters, operation.signal));
-  });
+  const image = await oldestOrNewestMasterImage(engine, currentMasters.masters, 'oldest');
+  return await withLoadedBackupServers(
+    engine,
+    { image, modules },
+    backup,
+    operation.signal,
+    async (loadedServers) => {
+      const { from: sources } = await removeDuplicatesInUnownedSlots(
+        loadedServers,
+        backup.shards,
+        operation.signal,
+      );
+      return action(new BackupComparison(sources, masters, operation.signal));
+    },
+  );
 }
 
 /** The keys of a page that one master owns. */
-interface OwnedKeys extends KeyPage {
-  readonly master: TargetMaster;
+interface KeyPageOfMaster extends KeyPage {
+  readonly master: RestoreTargetMaster;
 }
 
 /** Asks each master about its keys of a page. @returns the answers in the order of the page */
-export async function queryOwners<T>(
+export async function queryOwningMasters<T>(
   target: RestoreTarget,
   page: KeyPage,
-  query: (owned: OwnedKeys) => Promise<readonly T[]>,
+  query: (masterPage: KeyPageOfMaster) => Promise<readonly T[]>,
 ): Promise<T[]> {
   const { db, keys } = page;
-  const master = target.ownerOf(keys[0] ?? '');
+  const master = target.masterOfKey(keys[0] ?? '');
   // Unless slots have moved, a page of one shard's backup belongs to one master.
-  if (target.masters.length === 1 || keys.every((key) => target.ownerOf(key) === master))
+  if (target.masters.length === 1 || keys.every((key) => target.masterOfKey(key) === master))
     return [...(await query({ ...page, master }))];
   const answers = new Array<T>(page.keys.length);
   await settleAll(
     Array.from(
-      Map.groupBy(keys.keys(), (i) => target.ownerOf(keys[i] ?? '')),
+      Map.groupBy(keys.keys(), (i) => target.masterOfKey(keys[i] ?? '')),
       async ([owner, indexes]) => {
         const ownerAnswers = await query({ db, keys: indexes.map((i) => keys[i] ?? ''), master: owner });
         indexes.forEach((index, i) => {
@@ -94,37 +104,37 @@ export async function queryOwners<T>(
 }
 
 export class BackupComparison {
-  readonly #sides = new WeakMap<ConnectedServer, Promise<ComparisonSide>>();
+  readonly #comparedServers = new WeakMap<ConnectedServer, Promise<ComparedServer>>();
   readonly #clockOffsets = new Map<ConnectedServer, Promise<number>>();
-  readonly #databases = new Map<number, boolean>();
+  readonly #hasDatabaseByIndex = new Map<number, boolean>();
 
   constructor(
     /** The temporary servers, one for each shard of the backup. */
-    readonly sources: readonly LoadedServer[],
-    readonly masters: CurrentMasters,
+    readonly backupServers: readonly LoadedBackupServer[],
+    readonly masters: MasterConnections,
     readonly signal: AbortSignal,
   ) {}
 
-  /** See {@link CurrentMasters.retry}. */
+  /** See {@link MasterConnections.retry}. */
   retry<T>(action: (target: RestoreTarget) => Promise<T>): Promise<T> {
-    return this.masters.retry(action, () => !this.sources.some((source) => source.hasEnded()));
+    return this.masters.retry(action, () => !this.backupServers.some((source) => source.hasEnded()));
   }
 
-  sideOf(server: ConnectedServer): Promise<ComparisonSide> {
-    const side = this.#sides.get(server) ?? probeComparisonSide(server, false);
-    this.#sides.set(server, side);
+  comparedServerOf(server: ConnectedServer): Promise<ComparedServer> {
+    const side = this.#comparedServers.get(server) ?? probeComparedServer(server, false);
+    this.#comparedServers.set(server, side);
     return side;
   }
 
   /** Clusters usually have only database 0. */
   async hasDatabase(db: number): Promise<boolean> {
-    if (!this.#databases.has(db)) {
-      const select = async (master: TargetMaster) =>
+    if (!this.#hasDatabaseByIndex.has(db)) {
+      const select = async (master: RestoreTargetMaster) =>
         (await tryInDatabase(master, 0, [['SELECT', String(db)]]))[0];
       const replies = await settleAll(this.masters.target.masters.map(select));
-      this.#databases.set(db, !replies.some((reply) => reply instanceof ServerError));
+      this.#hasDatabaseByIndex.set(db, !replies.some((reply) => reply instanceof ServerError));
     }
-    return this.#databases.get(db) === true;
+    return this.#hasDatabaseByIndex.get(db) === true;
   }
 
   /**
@@ -135,57 +145,64 @@ export class BackupComparison {
    */
   async compare(
     target: RestoreTarget,
-    source: LoadedServer,
+    source: LoadedBackupServer,
     page: KeyPage,
     onPresent?: (count: number) => void,
-  ): Promise<KeyVerdict[]> {
+  ): Promise<KeyComparisonVerdict[]> {
     if (!(await this.hasDatabase(page.db))) return page.keys.map(() => 'missing');
-    return queryOwners(target, page, (owned) => this.#compareOwned(source, owned, onPresent));
+    return queryOwningMasters(target, page, (masterPage) =>
+      this.#compareOnMaster(source, masterPage, onPresent),
+    );
   }
 
   /**
    * Digests of these keys on a master now, exact enough to notice a later change.
    * @throws as compare
    */
-  async fingerprints(master: ConnectedServer, page: KeyPage): Promise<DigestLine[]> {
-    const side = await this.sideOf(master);
-    const request = { db: page.db, horizon: 0, signal: this.signal };
+  async readFingerprints(master: ConnectedServer, page: KeyPage): Promise<DigestLine[]> {
+    const side = await this.comparedServerOf(master);
+    const request = { db: page.db, expiryCutoff: 0, signal: this.signal };
     const lines = side.command
       ? digestLinesIn(await readDigestBuffer(side, side.command, page, request))
-      : (await readPlainDigests(side, { ...request, keys: page.keys.map(keyBuffer) })).map(digestLine);
-    await this.#assertServed(master, page, lines);
+      : (await readDigestsWithoutScript(side, { ...request, keys: page.keys.map(keyToBuffer) })).map(
+          formatDigestLine,
+        );
+    await this.#assertNoKeyRefused(master, page, lines);
     return lines;
   }
 
   /** A digest does not say why a key was refused. It may have moved, or our login may lack the permission. */
-  async #assertServed(
+  async #assertNoKeyRefused(
     master: ConnectedServer,
     { db, keys }: KeyPage,
     lines: readonly DigestLine[],
   ): Promise<void> {
     const refusedKey = keys[lines.findIndex((line) => line.startsWith('refused '))];
     if (refusedKey === undefined) return;
-    await runInDatabase(master, db, [['TYPE', keyBuffer(refusedKey)]]);
-    throw new MastersChanged(this.masters.target.topology.name);
+    await runInDatabase(master, db, [['TYPE', keyToBuffer(refusedKey)]]);
+    throw new MastersChangedFailure(this.masters.target.topology.name);
   }
 
   /** The later of two clocks, in ms since 1970. */
-  async #latestClock(servers: readonly ConnectedServer[]): Promise<number> {
+  async #latestServerTime(servers: readonly ConnectedServer[]): Promise<number> {
     const clockOffsetOf = (server: ConnectedServer): Promise<number> =>
       getOrCreate(this.#clockOffsets, server, async () => (await readServerTime(server)) - performance.now());
     return Math.ceil(Math.max(...(await Promise.all(servers.map(clockOffsetOf)))) + performance.now());
   }
 
   /** Only keys whose first reading leaves a doubt are read again, since a backup changes only by expiry. */
-  async #compareOwned(
-    source: LoadedServer,
-    owned: OwnedKeys,
+  async #compareOnMaster(
+    source: LoadedBackupServer,
+    masterPage: KeyPageOfMaster,
     onPresent?: (count: number) => void,
-  ): Promise<KeyVerdict[]> {
-    const { master, db, keys } = owned;
-    const [backupSide, liveSide] = await Promise.all([this.sideOf(source), this.sideOf(master)]);
-    const compareSlowly = async (keysToCompare: readonly string[]): Promise<KeyVerdict[]> =>
-      (await createSourceComparer(source, master, this.signal))(db, keysToCompare.map(keyBuffer));
+  ): Promise<KeyComparisonVerdict[]> {
+    const { master, db, keys } = masterPage;
+    const [backupSide, liveSide] = await Promise.all([
+      this.comparedServerOf(source),
+      this.comparedServerOf(master),
+    ]);
+    const compareSlowly = async (keysToCompare: readonly string[]): Promise<KeyComparisonVerdict[]> =>
+      (await createBackupKeyComparer(source, master, this.signal))(db, keysToCompare.map(keyToBuffer));
     if (!backupSide.command || !liveSide.command) {
       const verdicts = await compareSlowly(keys);
       // That comparison takes a refused key for a missing one.
@@ -193,18 +210,18 @@ export class BackupComparison {
       await runInDatabase(
         master,
         db,
-        missing.map((key) => ['TYPE', keyBuffer(key)]),
+        missing.map((key) => ['TYPE', keyToBuffer(key)]),
       );
-      return verdicts.map(changingAsUnchecked);
+      return verdicts.map(treatChangingAsUnchecked);
     }
     const request = {
-      horizon: (await this.#latestClock([source, master])) + EXPIRY_TOLERANCE_MS,
+      expiryCutoff: (await this.#latestServerTime([source, master])) + EXPIRY_TOLERANCE_MS,
       signal: this.signal,
     };
     const usesMget = source.bytes <= SMALL_KEY_BYTES * sum(source.keys.values());
-    const [backupDigests = NO_LINES, masterDigests = NO_LINES] = await settleAll([
-      readDigestBuffer(backupSide, backupSide.command, owned, { ...request, usesMget }),
-      readDigestBuffer(liveSide, liveSide.command, owned, request),
+    const [backupDigests = EMPTY_DIGEST_BUFFER, masterDigests = EMPTY_DIGEST_BUFFER] = await settleAll([
+      readDigestBuffer(backupSide, backupSide.command, masterPage, { ...request, usesMget }),
+      readDigestBuffer(liveSide, liveSide.command, masterPage, request),
     ]);
     if (backupDigests.equals(masterDigests) && !masterDigests.includes('none ')) {
       onPresent?.(keys.length);
@@ -212,29 +229,29 @@ export class BackupComparison {
     }
     const backupLines = digestLinesIn(backupDigests);
     const masterLines = digestLinesIn(masterDigests);
-    await this.#assertServed(master, owned, masterLines);
+    await this.#assertNoKeyRefused(master, masterPage, masterLines);
     onPresent?.(masterLines.filter((line) => !line.startsWith('none ')).length);
-    const now = await this.#latestClock([source, master]);
+    const now = await this.#latestServerTime([source, master]);
     const toleranceMs =
       backupSide.hasExactExpiry && liveSide.hasExactExpiry ? 0 : INEXACT_EXPIRY_TOLERANCE_MS;
     const uncertainIndexes: number[] = [];
-    const verdicts = backupLines.map((line, i): KeyVerdict => {
+    const verdicts = backupLines.map((line, i): KeyComparisonVerdict => {
       if (line === masterLines[i]) return 'same';
-      const backupDigest = parseDigest(line);
-      const verdict = compareDigests(backupDigest, parseDigest(masterLines[i] ?? ''), toleranceMs);
+      const backupDigest = parseDigestLine(line);
+      const verdict = compareKeyDigests(backupDigest, parseDigestLine(masterLines[i] ?? ''), toleranceMs);
       const mayHaveExpired =
-        now > request.horizon || (backupDigest.expires > 0 && backupDigest.expires <= now);
+        now > request.expiryCutoff || (backupDigest.expiresAt > 0 && backupDigest.expiresAt <= now);
       if (mayHaveExpired || verdict === 'unchecked' || verdict === 'extra') uncertainIndexes.push(i);
       return verdict;
     });
     if (uncertainIndexes.length === 0) return verdicts;
     const secondVerdicts = await compareSlowly(uncertainIndexes.map((i) => keys[i] ?? ''));
     for (const [i, index] of uncertainIndexes.entries())
-      verdicts[index] = changingAsUnchecked(secondVerdicts[i] ?? 'unchecked');
+      verdicts[index] = treatChangingAsUnchecked(secondVerdicts[i] ?? 'unchecked');
     return verdicts;
   }
 }
 
 /** The key or some of its fields have expired in the backup between two readings, so nothing is known of the rest. */
-const changingAsUnchecked = (verdict: KeyVerdict): KeyVerdict =>
+const treatChangingAsUnchecked = (verdict: KeyComparisonVerdict): KeyComparisonVerdict =>
   verdict === 'changing' ? 'unchecked' : verdict;

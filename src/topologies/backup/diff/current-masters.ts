@@ -1,6 +1,6 @@
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
-import { OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../../../core/model/parse/client-list';
 import { text } from '../../../core/model/text';
 import { runIdOf } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
@@ -8,13 +8,13 @@ import { scaleTimeout } from '../../../core/time-limits';
 import { cancelableDelay } from '../../../core/wait';
 import { isExpectedError, isServerRequestError } from '../../nodes/server-errors';
 import type { Work } from '../../nodes/task';
-import { type DataMasters, findDataMasters } from '../data-masters';
+import { findDataMasters, type TopologyWithMasters } from '../data-masters';
 import { openRestoreTarget, type RestoreTarget } from '../restore/restore-target';
 
 /** Keys are no longer where they were when the work began. */
-export class MastersChanged extends Failure {
-  constructor(topology: string) {
-    super(text('The masters or slots of {0} keep changing', topology), {
+export class MastersChangedFailure extends Failure {
+  constructor(topologyName: string) {
+    super(text('The masters or slots of {0} keep changing', topologyName), {
       next: text('Wait until it is ready.'),
       remedies: ['retry', 'openDashboard'],
     });
@@ -26,7 +26,7 @@ const TRANSIENT_ERROR_PATTERN =
   /\b(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|LOADING|READONLY|MASTERDOWN|UNBLOCKED|NOREPLICAS)\b|non local key|cluster is down|migrat|replica instances/;
 
 function isTransientError(error: unknown): boolean {
-  if (error instanceof MastersChanged) return true;
+  if (error instanceof MastersChangedFailure) return true;
   if (error instanceof ServerError) return TRANSIENT_ERROR_PATTERN.test(error.message);
   return (
     isServerRequestError(error) || (error instanceof Failure && TRANSIENT_ERROR_PATTERN.test(error.why ?? ''))
@@ -34,25 +34,25 @@ function isTransientError(error: unknown): boolean {
 }
 
 /** Sentinels with default settings need 30 s to begin a failover. In ms. */
-const SETTLE_TIMEOUT_MS = 60_000;
+const FAILOVER_WAIT_TIMEOUT_MS = 60_000;
 const RETRY_INTERVAL_MS = 250;
 
-const layoutOf = ({ masters }: DataMasters): string =>
-  JSON.stringify(masters.map((node) => [node.id, runIdOf(node), ownSlots(node)]).sort());
+const slotLayoutKeyOf = ({ masters }: TopologyWithMasters): string =>
+  JSON.stringify(masters.map((node) => [node.id, runIdOf(node), claimedSlotsOf(node)]).sort());
 
 /** Connections to the masters of a topology, which follow failovers and slot moves. */
-export class CurrentMasters {
+export class MasterConnections {
   #target: RestoreTarget;
-  #layout: string;
+  #slotLayoutKey: string;
   readonly #close = (): void => this.#target.close();
 
   /** @throws Failure if a slot has no owner */
   constructor(
     private readonly work: Work,
-    masters: DataMasters,
+    masters: TopologyWithMasters,
   ) {
-    this.#target = openRestoreTarget(work.monitor, masters, OWN_CLIENT_NAME);
-    this.#layout = layoutOf(masters);
+    this.#target = openRestoreTarget(work.monitor, masters, TOPOLOGY_LAB_CLIENT_NAME);
+    this.#slotLayoutKey = slotLayoutKeyOf(masters);
     // Otherwise, a frozen server would delay a cancellation by minutes.
     work.operation.signal.addEventListener('abort', this.#close);
   }
@@ -64,8 +64,8 @@ export class CurrentMasters {
   /** Asks the nodes. @throws MastersChanged if a master was replaced or restarted, or if slots have moved; Failure */
   async assertUnchanged(): Promise<void> {
     const current = await this.#findMasters();
-    if (current instanceof Error || layoutOf(current) !== this.#layout)
-      throw new MastersChanged(this.#target.topology.name);
+    if (current instanceof Error || slotLayoutKeyOf(current) !== this.#slotLayoutKey)
+      throw new MastersChangedFailure(this.#target.topology.name);
   }
 
   /**
@@ -75,7 +75,7 @@ export class CurrentMasters {
    */
   async retry<T>(action: (target: RestoreTarget) => Promise<T>, canRetry: () => boolean): Promise<T> {
     const { signal, step } = this.work.operation;
-    for (let remainingMs = scaleTimeout(SETTLE_TIMEOUT_MS); ;) {
+    for (let remainingMs = scaleTimeout(FAILOVER_WAIT_TIMEOUT_MS); ;) {
       try {
         return await action(this.#target);
       } catch (error) {
@@ -95,10 +95,10 @@ export class CurrentMasters {
       await cancelableDelay(RETRY_INTERVAL_MS, operation.signal);
       try {
         const masters = await findDataMasters(monitor, this.#target.topology.id);
-        const target = openRestoreTarget(monitor, masters, OWN_CLIENT_NAME);
+        const target = openRestoreTarget(monitor, masters, TOPOLOGY_LAB_CLIENT_NAME);
         this.#close();
         this.#target = target;
-        this.#layout = layoutOf(masters);
+        this.#slotLayoutKey = slotLayoutKeyOf(masters);
         return;
       } catch (error) {
         if (!isExpectedError(error) || performance.now() > deadline) throw error;
@@ -107,7 +107,7 @@ export class CurrentMasters {
   }
 
   /** @returns the failure if a shard has no master now, or has two */
-  #findMasters(): Promise<DataMasters | Failure> {
+  #findMasters(): Promise<TopologyWithMasters | Failure> {
     return findDataMasters(this.work.monitor, this.#target.topology.id).catch((error: unknown) => {
       if (error instanceof Failure) return error;
       throw error;

@@ -5,14 +5,14 @@ import { formatBytes, formatCount } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { shortKey } from '../../compare-data/printable-bytes';
+import { formatKeyName } from '../../compare-data/printable-bytes';
 import type { ValuePreview } from '../../compare-data/value-previews';
 import { runOperation } from '../../run-operation';
 import {
   type BackupDiff,
-  type DifferenceKind,
   findKeyDifferences,
   type KeyDifference,
+  type KeyDifferenceKind,
 } from './find-differences';
 
 /** Compares a backup with a topology, which stays as it is. The lock keeps a restore from running meanwhile. @throws Failure, Cancelled */
@@ -20,25 +20,28 @@ export function diffBackup(
   app: Application,
   topology: TopologySnapshot,
   backup: Backup,
-  limit: number,
+  maxListedPerKind: number,
   operation: OperationContext,
 ): Promise<BackupDiff> {
   assertActionPossible(topology, 'restore');
-  const operationOptions = { doing: describeComparing(backup, topology), leavesNothing: true };
+  const operationOptions = {
+    progressTitle: describeBackupComparison(backup, topology),
+    leavesNoUserChanges: true,
+  };
   return runOperation(app, topology, operationOptions, operation, (context) =>
-    findKeyDifferences({ monitor: app.monitor, operation: context }, backup, topology.id, limit),
+    findKeyDifferences({ monitor: app.monitor, operation: context }, backup, topology.id, maxListedPerKind),
   );
 }
 
-export const describeComparing = (backup: Backup, topology: TopologySnapshot): Text =>
+export const describeBackupComparison = (backup: Backup, topology: TopologySnapshot): Text =>
   text('Comparing "{0}" with {1}', backup.name, topology.name);
 
-export const hasDifferences = ({ counts }: BackupDiff): boolean =>
+export const hasKeyDifferences = ({ counts }: BackupDiff): boolean =>
   counts.onlyInBackup + counts.different + counts.unchecked + counts.onlyInTopology > 0;
 
-export function diffSummary(diff: BackupDiff, backup: Backup, { name }: TopologySnapshot): Text {
+export function summarizeBackupDiff(diff: BackupDiff, backup: Backup, { name }: TopologySnapshot): Text {
   const { same, onlyInBackup, different, unchecked, onlyInTopology } = diff.counts;
-  if (!hasDifferences(diff))
+  if (!hasKeyDifferences(diff))
     return text(
       '"{0}" and {1} have the same keys and values (keys: {2})',
       backup.name,
@@ -57,12 +60,16 @@ export function diffSummary(diff: BackupDiff, backup: Backup, { name }: Topology
 }
 
 /** The heading of the keys of one kind. */
-export function kindHeading(kind: DifferenceKind, { counts, keys }: BackupDiff, topology: string): Text {
+export function differenceKindHeading(
+  kind: KeyDifferenceKind,
+  { counts, keys }: BackupDiff,
+  topologyName: string,
+): Text {
   const heading = {
     onlyInBackup: text('Only in the backup'),
     different: text('Different'),
     unchecked: text('Values not comparable'),
-    onlyInTopology: text('Only in {0}', topology),
+    onlyInTopology: text('Only in {0}', topologyName),
   }[kind];
   const listedCount = keys.filter((key) => key.kind === kind).length;
   const total = formatCount(counts[kind]);
@@ -74,17 +81,17 @@ export function kindHeading(kind: DifferenceKind, { counts, keys }: BackupDiff, 
 }
 
 /** The name of a key, after its database unless that is 0. */
-export const keyLabel = ({ db, key }: Pick<KeyDifference, 'db' | 'key'>): string =>
-  db === 0 ? shortKey(key) : `[db ${db}] ${shortKey(key)}`;
+export const formatKeyWithDatabase = ({ db, key }: Pick<KeyDifference, 'db' | 'key'>): string =>
+  db === 0 ? formatKeyName(key) : `[db ${db}] ${formatKeyName(key)}`;
 
 /** The last time that a Date can hold, in ms since 1970. A key may expire later. */
 const MAX_DATE = 8.64e15;
 
-export const expiryDate = (expiresAt: number): string =>
+export const formatExpiryDate = (expiresAt: number): string =>
   new Date(Math.min(expiresAt, MAX_DATE)).toISOString();
 
 /** A value on one line. Undefined stands for one that has gone since it was compared. */
-export function describeValue(value: ValuePreview | undefined): Text {
+export function describeValuePreview(value: ValuePreview | undefined): Text {
   if (!value) return text('deleted or expired meanwhile');
   const { type, size, start, expiresAt } = value;
   const count = size === undefined ? '' : ` (${formatCount(size)})`;
@@ -94,7 +101,7 @@ export function describeValue(value: ValuePreview | undefined): Text {
     type === 'string' ? `"${start}"${length}` : `${type}${count} ${start}`.trimEnd(),
   );
   if (expiresAt === undefined) return content;
-  const time = expiryDate(expiresAt)
+  const time = formatExpiryDate(expiresAt)
     .replace('T', ' ')
     .replace(/(\.000)?Z$/, ' UTC');
   return joinTexts([content, text('expires {0}', time)], ', ') ?? content;

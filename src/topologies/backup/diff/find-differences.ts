@@ -1,32 +1,32 @@
 import type { Backup } from '../../../core/model/backup';
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import { keyCountIn } from '../../../core/model/parse/info';
 import { eachSlot, SLOT_COUNT, type SlotRange } from '../../../core/model/slot-ranges';
-import { type ByteString, slotOf } from '../../../core/model/slots/key-names';
+import { type ByteString, slotOfByteString } from '../../../core/model/slots/key-names';
 import { text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import type { KeyVerdict } from '../../compare-data/compare-keys';
+import type { KeyComparisonVerdict } from '../../compare-data/compare-keys';
 import type { DigestLine } from '../../compare-data/key-digests';
-import { checkKeysExist, type KeyPage, scanPages } from '../../compare-data/key-pages';
+import { checkKeysExist, type KeyPage, scanKeyPages } from '../../compare-data/key-pages';
 import { readValuePreviews, type ValuePreview } from '../../compare-data/value-previews';
-import { forEachWithReadAhead, keyCounts, queryInfo, sum } from '../../nodes/keyspace';
+import { forEachWithReadAhead, keyCountsByDatabase, queryInfo, sum } from '../../nodes/keyspace';
 import { wrapServerError } from '../../nodes/server-errors';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
-import { isOneShardBackup } from '../one-shard';
-import type { LoadedServer } from '../restore/loaded-server';
-import { progressCounter } from '../restore/progress';
-import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
-import { type BackupComparison, queryOwners, withBackupComparison } from './comparison';
+import { isSingleShardBackup } from '../one-shard';
+import type { LoadedBackupServer } from '../restore/loaded-server';
+import { createProgressCounter } from '../restore/progress';
+import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
+import { type BackupComparison, queryOwningMasters, withBackupComparison } from './comparison';
 
 /** `unchecked`: type and expiry are the same, but equal values of this type may look different, as those of modules do. */
-export const DIFFERENCE_KINDS = ['onlyInBackup', 'different', 'unchecked', 'onlyInTopology'] as const;
+export const KEY_DIFFERENCE_KINDS = ['onlyInBackup', 'different', 'unchecked', 'onlyInTopology'] as const;
 
-export type DifferenceKind = (typeof DIFFERENCE_KINDS)[number];
+export type KeyDifferenceKind = (typeof KEY_DIFFERENCE_KINDS)[number];
 
 export interface KeyDifference {
-  readonly kind: DifferenceKind;
+  readonly kind: KeyDifferenceKind;
   readonly db: number;
   readonly key: ByteString;
   readonly inBackup: ValuePreview | undefined;
@@ -39,12 +39,12 @@ export interface KeyDifference {
 }
 
 export interface BackupDiff {
-  readonly counts: Readonly<Record<DifferenceKind | 'same', number>>;
+  readonly counts: Readonly<Record<KeyDifferenceKind | 'same', number>>;
   /** Up to the limit for each kind, ordered by kind, database and name. */
   readonly keys: readonly KeyDifference[];
 }
 
-const KIND_BY_VERDICT: Readonly<Partial<Record<KeyVerdict, DifferenceKind | 'same'>>> = {
+const KIND_BY_VERDICT: Readonly<Partial<Record<KeyComparisonVerdict, KeyDifferenceKind | 'same'>>> = {
   same: 'same',
   missing: 'onlyInBackup',
   different: 'different',
@@ -76,7 +76,7 @@ const WRITE_COUNTERS = ['rdb_changes_since_last_save', 'rdb_last_save_time', 'ma
 const MAX_CONCURRENT_PAGES = 3;
 
 interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
-  readonly source: LoadedServer | undefined;
+  readonly source: LoadedBackupServer | undefined;
 }
 
 class DifferenceSearch {
@@ -94,54 +94,66 @@ class DifferenceSearch {
     private readonly backup: Backup,
     private readonly limit: number,
   ) {
-    this.#slotsBySource = comparison.sources.map(() => new Uint8Array(SLOT_COUNT));
+    this.#slotsBySource = comparison.backupServers.map(() => new Uint8Array(SLOT_COUNT));
   }
 
   async run(): Promise<BackupDiff> {
-    const { sources, masters } = this.comparison;
+    const { backupServers, masters } = this.comparison;
     const { operation } = this.work;
-    const total = formatCount(sum(sources.map(({ keys }) => sum(keys.values()))));
-    const onCompared = progressCounter(operation, (count) =>
+    const total = formatCount(sum(backupServers.map(({ keys }) => sum(keys.values()))));
+    const onCompared = createProgressCounter(operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), total),
     );
-    const stateBefore = await this.#readState();
-    await settleAll(sources.map((source, i) => this.#compareBackupKeys(source, i, onCompared)));
-    const onScanned = progressCounter(operation, (count) =>
+    const stateBefore = await this.#readKeyCountAndWriteCounters();
+    await settleAll(backupServers.map((source, i) => this.#compareBackupKeys(source, i, onCompared)));
+    const onScanned = createProgressCounter(operation, (count) =>
       text('Looking for keys that the backup lacks: {0} checked', formatCount(count)),
     );
     const coveredSlotFlags = this.#coveredSlotFlags();
     // If nobody has written, and every key of the topology was found in the backup, the topology has no other keys.
-    const hasNoOthers =
-      this.#presentKeyCount === stateBefore.keys && (await this.#readState()).writes === stateBefore.writes;
-    if (!hasNoOthers)
+    const hasNoExtraKeys =
+      this.#presentKeyCount === stateBefore.keys &&
+      (await this.#readKeyCountAndWriteCounters()).writes === stateBefore.writes;
+    if (!hasNoExtraKeys)
       await settleAll(
-        this.target.masters.map((master) => this.#findNewKeys(master, coveredSlotFlags, onScanned)),
+        this.target.masters.map((master) =>
+          this.#findKeysOnlyInTopology(master, coveredSlotFlags, onScanned),
+        ),
       );
-    const keys = await this.#describeListed();
+    const keys = await this.#readListedDifferences();
     await masters.assertUnchanged();
     return { counts: this.#counts, keys };
   }
 
   /** The masters' number of keys, and a text that changes with every write. */
-  async #readState(): Promise<{ readonly keys: number; readonly writes: string }> {
+  async #readKeyCountAndWriteCounters(): Promise<{ readonly keys: number; readonly writes: string }> {
     const infos = await settleAll(this.target.masters.map((master) => queryInfo(master)));
     const writes = infos.flatMap((info) => WRITE_COUNTERS.map((field) => info.get(field))).join();
     return { keys: sum(infos.map(keyCountIn)), writes };
   }
 
-  #add(kind: DifferenceKind | 'same', db: number, key: ByteString, source?: LoadedServer): void {
+  #recordKey(
+    kind: KeyDifferenceKind | 'same',
+    db: number,
+    key: ByteString,
+    source?: LoadedBackupServer,
+  ): void {
     if (++this.#counts[kind] <= this.limit && kind !== 'same')
       this.#listedKeys.push({ kind, db, key, source });
   }
 
   async #compareBackupKeys(
-    source: LoadedServer,
+    source: LoadedBackupServer,
     index: number,
     onCompared: (keys: number) => void,
   ): Promise<void> {
     const { comparison, target } = this;
     const slots = this.#slotsBySource[index] ?? [];
-    const pages = scanPages(await comparison.sideOf(source), source.keys.keys(), comparison.signal);
+    const pages = scanKeyPages(
+      await comparison.comparedServerOf(source),
+      source.keys.keys(),
+      comparison.signal,
+    );
     await forEachWithReadAhead(
       pages,
       async (page) => {
@@ -149,9 +161,9 @@ class DifferenceSearch {
           this.#presentKeyCount += count;
         });
         page.keys.forEach((key, i) => {
-          slots[slotOf(key)] = 1;
+          slots[slotOfByteString(key)] = 1;
           const kind = KIND_BY_VERDICT[verdicts[i] ?? 'unchecked'];
-          if (kind) this.#add(kind, page.db, key, source);
+          if (kind) this.#recordKey(kind, page.db, key, source);
         });
         onCompared(page.keys.length);
       },
@@ -161,37 +173,39 @@ class DifferenceSearch {
 
   /** A 1 for each slot that the backup covers. Call it once the backup's keys have been read. */
   #coveredSlotFlags(): Uint8Array {
-    if (!isOneShardBackup(this.backup)) return new Uint8Array(SLOT_COUNT).fill(1);
+    if (!isSingleShardBackup(this.backup)) return new Uint8Array(SLOT_COUNT).fill(1);
     const coveredSlotFlags = Uint8Array.from(this.#slotsBySource[0] ?? []);
     for (const slot of eachSlot(coveredSlots(this.backup, this.target))) coveredSlotFlags[slot] = 1;
     return coveredSlotFlags;
   }
 
-  async #findNewKeys(
-    master: TargetMaster,
+  async #findKeysOnlyInTopology(
+    master: RestoreTargetMaster,
     coveredSlotFlags: Uint8Array,
     onScanned: (keys: number) => void,
   ): Promise<void> {
     const { comparison, target } = this;
     const isCluster = target.topology.shape === 'cluster';
-    if (isCluster && !eachSlot(ownSlots(master.node)).some((slot) => coveredSlotFlags[slot] === 1)) return;
-    const side = await comparison.sideOf(master);
-    const databases = keyCounts(await queryInfo(master, 'keyspace')).keys();
+    if (isCluster && !eachSlot(claimedSlotsOf(master.node)).some((slot) => coveredSlotFlags[slot] === 1))
+      return;
+    const side = await comparison.comparedServerOf(master);
+    const databases = keyCountsByDatabase(await queryInfo(master, 'keyspace')).keys();
     await forEachWithReadAhead(
-      scanPages(side, databases, comparison.signal),
+      scanKeyPages(side, databases, comparison.signal),
       async ({ db, keys }) => {
         // No client sees the keys that a master has left in the slots of another.
-        const visible = keys.filter(
-          (key) => coveredSlotFlags[slotOf(key)] === 1 && target.ownerOf(key) === master,
+        const visibleKeys = keys.filter(
+          (key) => coveredSlotFlags[slotOfByteString(key)] === 1 && target.masterOfKey(key) === master,
         );
-        const notInBackup = await this.#withoutBackupKeys({ db, keys: visible });
+        const notInBackup = await this.#withoutBackupKeys({ db, keys: visibleKeys });
         // A key that is in neither place by now has expired in both.
         const exists = await checkKeysExist(
           side,
           { db, keys: notInBackup },
           isCluster ? 'singly' : 'together',
         );
-        for (const [i, key] of notInBackup.entries()) if (exists[i]) this.#add('onlyInTopology', db, key);
+        for (const [i, key] of notInBackup.entries())
+          if (exists[i]) this.#recordKey('onlyInTopology', db, key);
         onScanned(keys.length);
       },
       MAX_CONCURRENT_PAGES,
@@ -200,12 +214,14 @@ class DifferenceSearch {
 
   async #withoutBackupKeys({ db, keys }: KeyPage): Promise<readonly ByteString[]> {
     let notInBackup = keys;
-    for (const [i, source] of this.comparison.sources.entries()) {
+    for (const [i, source] of this.comparison.backupServers.entries()) {
       if (!source.keys.has(db)) continue;
       const slots = this.#slotsBySource[i] ?? [];
-      const { yes = [], no = [] } = Object.groupBy(notInBackup, (key) => (slots[slotOf(key)] ? 'yes' : 'no'));
+      const { yes = [], no = [] } = Object.groupBy(notInBackup, (key) =>
+        slots[slotOfByteString(key)] ? 'yes' : 'no',
+      );
       const exists = await checkKeysExist(
-        await this.comparison.sideOf(source),
+        await this.comparison.comparedServerOf(source),
         { db, keys: yes },
         'together',
       );
@@ -214,40 +230,49 @@ class DifferenceSearch {
     return notInBackup;
   }
 
-  async #describeListed(): Promise<KeyDifference[]> {
-    const { sources } = this.comparison;
+  async #readListedDifferences(): Promise<KeyDifference[]> {
+    const { backupServers } = this.comparison;
     const groups = groupBy(
       this.#listedKeys,
-      ({ kind, db, source }) => `${kind} ${db} ${source && sources.indexOf(source)}`,
+      ({ kind, db, source }) => `${kind} ${db} ${source && backupServers.indexOf(source)}`,
     );
     const differences: KeyDifference[][] = [];
     for (const group of groups)
       for (let offset = 0; offset < group.length; offset += KEYS_PER_PAGE)
         differences.push(
-          await this.#describe(
+          await this.#readDifferences(
             group[0],
             group.slice(offset, offset + KEYS_PER_PAGE).map(({ key }) => key),
           ),
         );
-    return differences.flat().sort(inListOrder);
+    return differences.flat().sort(compareDifferences);
   }
 
-  async #describe({ kind, db, source }: ListedKey, keys: readonly ByteString[]): Promise<KeyDifference[]> {
+  async #readDifferences(
+    { kind, db, source }: ListedKey,
+    keys: readonly ByteString[],
+  ): Promise<KeyDifference[]> {
     const { comparison, target } = this;
     const page = { db, keys };
     // The fingerprints come first, so that they are never newer than what the user sees.
     const fingerprints =
       kind === 'different' || kind === 'unchecked'
-        ? await queryOwners(target, page, (owned) => comparison.fingerprints(owned.master, owned))
+        ? await queryOwningMasters(target, page, (masterPage) =>
+            comparison.readFingerprints(masterPage.master, masterPage),
+          )
         : [];
     const backupPreviews = source
-      ? await readValuePreviews(await comparison.sideOf(source), page, comparison.signal)
+      ? await readValuePreviews(await comparison.comparedServerOf(source), page, comparison.signal)
       : [];
     const livePreviews =
       kind === 'onlyInBackup'
         ? []
-        : await queryOwners(target, page, async (owned) =>
-            readValuePreviews(await comparison.sideOf(owned.master), owned, comparison.signal),
+        : await queryOwningMasters(target, page, async (masterPage) =>
+            readValuePreviews(
+              await comparison.comparedServerOf(masterPage.master),
+              masterPage,
+              comparison.signal,
+            ),
           );
     return keys.map((key, i) => ({
       kind,
@@ -262,8 +287,8 @@ class DifferenceSearch {
 
 const KEYS_PER_PAGE = 1000;
 
-const inListOrder = (a: KeyDifference, b: KeyDifference): number =>
-  DIFFERENCE_KINDS.indexOf(a.kind) - DIFFERENCE_KINDS.indexOf(b.kind) ||
+const compareDifferences = (a: KeyDifference, b: KeyDifference): number =>
+  KEY_DIFFERENCE_KINDS.indexOf(a.kind) - KEY_DIFFERENCE_KINDS.indexOf(b.kind) ||
   a.db - b.db ||
   (a.key < b.key ? -1 : 1);
 
@@ -272,5 +297,5 @@ function coveredSlots({ shards: [shard] }: Backup, { masters }: RestoreTarget): 
   const master = masters.find(({ node, replicas }) =>
     [node, ...replicas].some(({ name }) => name === shard?.node),
   );
-  return shard?.slots ?? (master ? ownSlots(master.node) : []);
+  return shard?.slots ?? (master ? claimedSlotsOf(master.node) : []);
 }

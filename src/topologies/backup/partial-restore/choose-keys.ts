@@ -8,24 +8,24 @@ import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import type { EngineAccess, TopologyReader } from '../../../core/monitor/roles';
-import { type DigestLine, digestLine, NO_KEY_DIGEST } from '../../compare-data/key-digests';
+import { type DigestLine, formatDigestLine, NO_KEY_DIGEST } from '../../compare-data/key-digests';
 import {
   checkKeysExist,
+  decodeMsgpackStrings,
+  encodeMsgpackStrings,
   type KeyPage,
-  keyBuffer,
-  packStrings,
-  scanPages,
-  unpackStrings,
+  keyToBuffer,
+  scanKeyPages,
 } from '../../compare-data/key-pages';
 import { type ConnectedServer, runInDatabase, sum } from '../../nodes/keyspace';
 import { describeContainerMemoryShortage, describeMemoryShortage } from '../../nodes/memory-limits';
-import { readMemory } from '../../nodes/read-memory';
+import { readServerMemory } from '../../nodes/read-memory';
 import type { Work } from '../../nodes/task';
-import { type BackupComparison, queryOwners } from '../diff/comparison';
+import { type BackupComparison, queryOwningMasters } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
-import type { LoadedServer } from '../restore/loaded-server';
-import { progressCounter } from '../restore/progress';
-import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
+import type { LoadedBackupServer } from '../restore/loaded-server';
+import { createProgressCounter } from '../restore/progress';
+import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
 
 /** Which keys of a backup to restore. With both `missing` and `pattern`, only the missing keys that match are added. */
 export interface KeySelection {
@@ -37,34 +37,38 @@ export interface KeySelection {
   readonly listed?: readonly Pick<KeyDifference, 'db' | 'key' | 'fingerprint'>[];
 }
 
-export const ABSENT_DIGEST: DigestLine = digestLine(NO_KEY_DIGEST);
+export const ABSENT_KEY_DIGEST: DigestLine = formatDigestLine(NO_KEY_DIGEST);
 
 /** Keys to write. They stay packed, because there may be millions. */
-export class ChosenPage {
+export class KeyPageToRestore {
   readonly #keys: Buffer;
   readonly #fingerprints: Buffer;
   readonly count: number;
   /** How many of the keys replace a value. */
-  readonly replacements: number;
+  readonly replacementCount: number;
 
   constructor(
-    readonly source: LoadedServer,
+    readonly source: LoadedBackupServer,
     readonly db: number,
     entries: readonly (readonly [key: ByteString, fingerprint: DigestLine])[],
   ) {
-    this.#keys = packStrings(entries.map(([key]) => key));
-    this.#fingerprints = packStrings(entries.map(([, fingerprint]) => fingerprint));
+    this.#keys = encodeMsgpackStrings(entries.map(([key]) => key));
+    this.#fingerprints = encodeMsgpackStrings(entries.map(([, fingerprint]) => fingerprint));
     this.count = entries.length;
-    this.replacements = entries.filter(([, fingerprint]) => fingerprint !== ABSENT_DIGEST).length;
+    this.replacementCount = entries.filter(([, fingerprint]) => fingerprint !== ABSENT_KEY_DIGEST).length;
   }
 
   unpack(): KeyPage & { readonly fingerprints: readonly DigestLine[] } {
-    return { db: this.db, keys: unpackStrings(this.#keys), fingerprints: unpackStrings(this.#fingerprints) };
+    return {
+      db: this.db,
+      keys: decodeMsgpackStrings(this.#keys),
+      fingerprints: decodeMsgpackStrings(this.#fingerprints),
+    };
   }
 }
 
-export interface ChosenKeys {
-  readonly pages: readonly ChosenPage[];
+export interface KeysToRestore {
+  readonly pages: readonly KeyPageToRestore[];
   /** How many keys of the backup were selected, including those that need no restore. */
   readonly selected: number;
   /** How many of the listed keys have expired in the backup since the list was made. */
@@ -74,28 +78,28 @@ export interface ChosenKeys {
 const KEYS_PER_PAGE = 1000;
 
 /** @throws Failure if the topology lacks the database of a key; Cancelled */
-export async function chooseKeys(
+export async function findKeysToRestore(
   { operation }: Work<TopologyReader>,
   comparison: BackupComparison,
   { missing, pattern, listed = [] }: KeySelection,
-): Promise<ChosenKeys> {
-  const pages: ChosenPage[] = [];
+): Promise<KeysToRestore> {
+  const pages: KeyPageToRestore[] = [];
   let selectedCount = listed.length;
   let expiredCount = listed.length;
-  const onChecked = progressCounter(operation, (count) =>
+  const onChecked = createProgressCounter(operation, (count) =>
     text('Looking for keys to restore: {0} checked', formatCount(count)),
   );
-  for (const source of comparison.sources) {
-    const side = await comparison.sideOf(source);
+  for (const source of comparison.backupServers) {
+    const side = await comparison.comparedServerOf(source);
     const databases = missing || pattern !== undefined ? source.keys.keys() : [];
-    for await (const page of scanPages(side, databases, operation.signal, pattern)) {
+    for await (const page of scanKeyPages(side, databases, operation.signal, pattern)) {
       const entries = await comparison.retry(async (target) => {
-        await assertDatabase(comparison, page.db);
+        await assertDatabaseExists(comparison, page.db);
         return missing
           ? findAbsentKeys(comparison, target, page)
           : findDifferingKeys(comparison, target, source, page);
       });
-      pages.push(new ChosenPage(source, page.db, entries));
+      pages.push(new KeyPageToRestore(source, page.db, entries));
       selectedCount += page.keys.length;
       onChecked(page.keys.length);
     }
@@ -103,7 +107,7 @@ export async function chooseKeys(
       for (let offset = 0; offset < group.length; offset += KEYS_PER_PAGE) {
         const { db } = group[0];
         const listedPage = group.slice(offset, offset + KEYS_PER_PAGE);
-        await assertDatabase(comparison, db);
+        await assertDatabaseExists(comparison, db);
         const existsInSource = await checkKeysExist(
           side,
           { db, keys: listedPage.map(({ key }) => key) },
@@ -111,15 +115,15 @@ export async function chooseKeys(
         );
         const entries = listedPage
           .filter((_, i) => existsInSource[i])
-          .map(({ key, fingerprint = ABSENT_DIGEST }) => [key, fingerprint] as const);
-        pages.push(new ChosenPage(source, db, entries));
+          .map(({ key, fingerprint = ABSENT_KEY_DIGEST }) => [key, fingerprint] as const);
+        pages.push(new KeyPageToRestore(source, db, entries));
         expiredCount -= entries.length;
       }
   }
   return { pages: pages.filter(({ count }) => count > 0), selected: selectedCount, expired: expiredCount };
 }
 
-async function assertDatabase(comparison: BackupComparison, db: number): Promise<void> {
+async function assertDatabaseExists(comparison: BackupComparison, db: number): Promise<void> {
   if (await comparison.hasDatabase(db)) return;
   const { name } = comparison.masters.target.topology;
   throw new Failure(text('{0} has no database {1}, but the data has keys in it', name, db), {
@@ -135,38 +139,38 @@ async function findAbsentKeys(
   page: KeyPage,
 ): Promise<[ByteString, DigestLine][]> {
   const mode = target.topology.shape === 'cluster' ? 'singly' : 'together';
-  const exists = await queryOwners(target, page, async (owned) =>
-    checkKeysExist(await comparison.sideOf(owned.master), owned, mode),
+  const exists = await queryOwningMasters(target, page, async (masterPage) =>
+    checkKeysExist(await comparison.comparedServerOf(masterPage.master), masterPage, mode),
   );
-  return page.keys.filter((_, i) => !exists[i]).map((key) => [key, ABSENT_DIGEST]);
+  return page.keys.filter((_, i) => !exists[i]).map((key) => [key, ABSENT_KEY_DIGEST]);
 }
 
 async function findDifferingKeys(
   comparison: BackupComparison,
   target: RestoreTarget,
-  source: LoadedServer,
+  source: LoadedBackupServer,
   page: KeyPage,
 ): Promise<[ByteString, DigestLine][]> {
   // The fingerprints come first. Otherwise, a client's write after the comparison would pass for the value to replace.
-  const fingerprints = await queryOwners(target, page, (owned) =>
-    comparison.fingerprints(owned.master, owned),
+  const fingerprints = await queryOwningMasters(target, page, (masterPage) =>
+    comparison.readFingerprints(masterPage.master, masterPage),
   );
   const verdicts = await comparison.compare(target, source, page);
   return page.keys.flatMap((key, i): [ByteString, DigestLine][] =>
-    verdicts[i] === 'same' || verdicts[i] === 'extra' ? [] : [[key, fingerprints[i] ?? ABSENT_DIGEST]],
+    verdicts[i] === 'same' || verdicts[i] === 'extra' ? [] : [[key, fingerprints[i] ?? ABSENT_KEY_DIGEST]],
   );
 }
 
 /** A sentence for each shard that would have to evict or refuse keys to take the chosen ones. @throws Failure, Cancelled */
-export async function findMemoryProblems(
+export async function findKeyRestoreMemoryProblems(
   { monitor }: Work<EngineAccess>,
   target: RestoreTarget,
-  pages: readonly ChosenPage[],
+  pages: readonly KeyPageToRestore[],
 ): Promise<Text[]> {
   const engine = await monitor.connect();
   const problems: Text[] = [];
   for (const master of target.masters) {
-    const memory = await readMemory(master.connection);
+    const memory = await readServerMemory(master.connection);
     const containers = await Promise.all(
       [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
         name,
@@ -187,16 +191,16 @@ export async function findMemoryProblems(
 
 /** By how many bytes a master's data grows. */
 async function estimateGrowthBytes(
-  master: TargetMaster,
+  master: RestoreTargetMaster,
   target: RestoreTarget,
-  pages: readonly ChosenPage[],
+  pages: readonly KeyPageToRestore[],
 ): Promise<number> {
   let bytes = 0;
   for (const page of pages) {
     const { db, keys } = page.unpack();
     const commands = keys
-      .filter((key) => target.ownerOf(key) === master)
-      .map((key) => ['MEMORY', 'USAGE', keyBuffer(key)]);
+      .filter((key) => target.masterOfKey(key) === master)
+      .map((key) => ['MEMORY', 'USAGE', keyToBuffer(key)]);
     const usageOn = async (server: ConnectedServer, ...options: string[]): Promise<number> =>
       sum(
         (
@@ -209,7 +213,7 @@ async function estimateGrowthBytes(
       );
     // Measuring every element would hold up the clients of the master.
     bytes +=
-      (await usageOn(page.source, 'SAMPLES', '0')) - (page.replacements > 0 ? await usageOn(master) : 0);
+      (await usageOn(page.source, 'SAMPLES', '0')) - (page.replacementCount > 0 ? await usageOn(master) : 0);
   }
   return Math.max(0, bytes);
 }

@@ -3,31 +3,31 @@ import { parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { poll } from '../../../core/wait';
-import type { KeyBatch } from '../../compare-data/key-batch';
-import { checkKeysExist, packStrings } from '../../compare-data/key-pages';
+import type { DumpedKeyBatch } from '../../compare-data/key-batch';
+import { checkKeysExist, encodeMsgpackStrings } from '../../compare-data/key-pages';
 import { type ConnectedServer, queryInfo, sum, tryInDatabase } from '../../nodes/keyspace';
 import { describeEvictions, type ServerMemory } from '../../nodes/memory-limits';
-import { readMemory } from '../../nodes/read-memory';
+import { readServerMemory } from '../../nodes/read-memory';
 import { isServerRequestError } from '../../nodes/server-errors';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
 import type { BackupComparison } from '../diff/comparison';
 import {
-  copyWithProtection,
-  hasProtectedKeys,
-  lostProtectionRemark,
+  copyKeepingEvictionProtection,
+  hasEvictionProtectedKeys,
+  lostEvictionProtectionRemark,
   type SendBatch,
 } from '../restore/eviction-protection';
 import { unconfirmedReplicasRemark } from '../restore/load-snapshot';
-import type { LoadedServer } from '../restore/loaded-server';
-import { progressCounter } from '../restore/progress';
+import type { LoadedBackupServer } from '../restore/loaded-server';
+import { createProgressCounter } from '../restore/progress';
 import { readKeyBatches } from '../restore/restore-keys';
-import type { RestoreTarget, TargetMaster } from '../restore/restore-target';
-import { ABSENT_DIGEST, type ChosenPage } from './choose-keys';
-import { writeUnlessChanged } from './write-unless-changed';
+import type { RestoreTarget, RestoreTargetMaster } from '../restore/restore-target';
+import { ABSENT_KEY_DIGEST, type KeyPageToRestore } from './choose-keys';
+import { writeKeysUnlessChanged } from './write-unless-changed';
 
 /** The numbers of keys, as they were read back from the masters. */
-export interface WrittenKeys {
+export interface KeyWriteResult {
   readonly added: number;
   readonly replaced: number;
   /** Left as they were, because a client had written them since they were chosen. */
@@ -41,17 +41,17 @@ export interface WrittenKeys {
 }
 
 /** A position in the replication stream of a shard. */
-interface StreamPosition {
+interface ReplicationPosition {
   readonly replicationId: string;
   readonly offset: number;
 }
 
 /** The progress of each key of a page. */
-interface PageState {
-  readonly page: ChosenPage;
+interface PageWriteState {
+  readonly page: KeyPageToRestore;
   readonly isWritten: Uint8Array;
   /** Where its master's stream was once the key had been written or skipped. Undefined while it has to be tried. */
-  readonly positions: (StreamPosition | undefined)[];
+  readonly positions: (ReplicationPosition | undefined)[];
 }
 
 /**
@@ -60,9 +60,9 @@ interface PageState {
 const REPLICA_ACK_TIMEOUT_MS = 10_000;
 
 /** Writes the chosen keys. After a failover, it writes again what the new master had not received. */
-export class KeyWriter {
-  readonly total: number;
-  readonly #states: readonly PageState[];
+export class RestoredKeyWriter {
+  readonly totalKeyCount: number;
+  readonly #pageStates: readonly PageWriteState[];
   /** The memory of each master before the first write, by node id. */
   readonly #memoryBefore = new Map<string, ServerMemory>();
   #lostProtectionRemark: Text | undefined;
@@ -70,10 +70,10 @@ export class KeyWriter {
   constructor(
     private readonly work: Work,
     private readonly comparison: BackupComparison,
-    pages: readonly ChosenPage[],
+    pages: readonly KeyPageToRestore[],
   ) {
-    this.total = sum(pages.map(({ count }) => count));
-    this.#states = pages.map((page) => ({
+    this.totalKeyCount = sum(pages.map(({ count }) => count));
+    this.#pageStates = pages.map((page) => ({
       page,
       isWritten: new Uint8Array(page.count),
       positions: Array.from({ length: page.count }),
@@ -81,25 +81,28 @@ export class KeyWriter {
   }
 
   countWritten(): number {
-    return sum(this.#states.map(({ isWritten }) => sum(isWritten)));
+    return sum(this.#pageStates.map(({ isWritten }) => sum(isWritten)));
   }
 
   /** @throws Failure, Cancelled, and connection errors */
-  run(): Promise<WrittenKeys> {
+  run(): Promise<KeyWriteResult> {
     const { operation } = this.work;
     return this.comparison.retry(async (target) => {
       await this.#forgetLostWrites(target);
       for (const { node, connection } of target.masters)
-        if (!this.#memoryBefore.has(node.id)) this.#memoryBefore.set(node.id, await readMemory(connection));
-      const onCopied = progressCounter(operation, (count) =>
-        text('Restoring keys: {0} of {1}', formatCount(count), formatCount(this.total)),
+        if (!this.#memoryBefore.has(node.id))
+          this.#memoryBefore.set(node.id, await readServerMemory(connection));
+      const onCopied = createProgressCounter(operation, (count) =>
+        text('Restoring keys: {0} of {1}', formatCount(count), formatCount(this.totalKeyCount)),
       );
-      for (const state of this.#states) {
+      for (const state of this.#pageStates) {
         await this.#writePage(target, state);
         onCopied(state.page.count);
       }
       const remarks =
-        this.total === 0 ? [] : await settleAll(target.masters.map((one) => this.#waitForReplicas(one)));
+        this.totalKeyCount === 0
+          ? []
+          : await settleAll(target.masters.map((one) => this.#waitForReplicas(one)));
       const result = await this.#verifyWrites(target);
       await this.comparison.masters.assertUnchanged();
       const protectionRemarks = this.#lostProtectionRemark ? [this.#lostProtectionRemark] : [];
@@ -117,7 +120,7 @@ export class KeyWriter {
       offsetByReplicationId.set(info.get('master_replid2'), Number(info.get('second_repl_offset')) - 1);
       offsetByReplicationId.set(info.get('master_replid'), Number(info.get('master_repl_offset')));
     }
-    for (const { positions, isWritten } of this.#states)
+    for (const { positions, isWritten } of this.#pageStates)
       positions.forEach((position, i) => {
         if (!position || position.offset <= (offsetByReplicationId.get(position.replicationId) ?? -1)) return;
         positions[i] = undefined;
@@ -125,21 +128,21 @@ export class KeyWriter {
       });
   }
 
-  async #writePage(target: RestoreTarget, { page, positions, isWritten }: PageState): Promise<void> {
+  async #writePage(target: RestoreTarget, { page, positions, isWritten }: PageWriteState): Promise<void> {
     const { operation } = this.work;
     const { source } = page;
     const { db, keys, fingerprints } = page.unpack();
-    const pending = keys.filter((_, i) => positions[i] === undefined);
-    if (pending.length === 0) return;
+    const pendingKeys = keys.filter((_, i) => positions[i] === undefined);
+    if (pendingKeys.length === 0) return;
     const indexOf = new Map(keys.map((key, i) => [key, i]));
-    const write = async (master: TargetMaster, batch: KeyBatch): Promise<void> => {
+    const write = async (master: RestoreTargetMaster, batch: DumpedKeyBatch): Promise<void> => {
       const names = batch.keys();
       const indexes = names.map((key) => indexOf.get(key.toString('latin1')) ?? 0);
-      await writeUnlessChanged(this.work, this.comparison, {
+      await writeKeysUnlessChanged(this.work, this.comparison, {
         source,
         master,
         batch,
-        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT_DIGEST),
+        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT_KEY_DIGEST),
         onWritten(index) {
           isWritten[indexes[index] ?? 0] = 1;
         },
@@ -149,29 +152,36 @@ export class KeyWriter {
       const position = await readStreamPosition(master);
       for (const i of indexes) positions[i] = position;
     };
-    for await (const batch of readKeyBatches(source, db, packStrings(pending), operation.signal)) {
-      await operation.proveLock?.();
-      await settleAll(batch.groupBy(target.ownerOf).map(([master, ownedKeys]) => write(master, ownedKeys)));
+    for await (const batch of readKeyBatches(
+      source,
+      db,
+      encodeMsgpackStrings(pendingKeys),
+      operation.signal,
+    )) {
+      await operation.assertLockHeld?.();
+      await settleAll(
+        batch.groupBy(target.masterOfKey).map(([master, ownedKeys]) => write(master, ownedKeys)),
+      );
     }
   }
 
   async #copyEvictionProtection(
-    source: LoadedServer,
-    master: TargetMaster,
+    source: LoadedBackupServer,
+    master: RestoreTargetMaster,
     db: number,
     keys: readonly Buffer[],
   ): Promise<void> {
-    if (!(await hasProtectedKeys(source.connection))) return;
+    if (!(await hasEvictionProtectedKeys(source.connection))) return;
     const sendTo =
       (server: ConnectedServer): SendBatch =>
       (commands) =>
         tryInDatabase(server, db, commands);
-    await copyWithProtection(
+    await copyKeepingEvictionProtection(
       keys,
       { source: sendTo(source), target: sendTo(master) },
       async () => {},
       (why) => {
-        this.#lostProtectionRemark ??= lostProtectionRemark(master.name, why);
+        this.#lostProtectionRemark ??= lostEvictionProtectionRemark(master.name, why);
       },
     );
   }
@@ -180,7 +190,7 @@ export class KeyWriter {
    * Waits for the master's replicas, and returns remarks on them and on evictions. WAIT cannot do that, because large
    * keys went over other connections.
    */
-  async #waitForReplicas(master: TargetMaster): Promise<Text[]> {
+  async #waitForReplicas(master: RestoreTargetMaster): Promise<Text[]> {
     const { monitor, operation } = this.work;
     const { replicationId, offset } = await readStreamPosition(master);
     const hasReceived = async ({ id }: NodeSnapshot): Promise<boolean> => {
@@ -202,7 +212,7 @@ export class KeyWriter {
     );
     const memoryBefore = this.#memoryBefore.get(master.node.id);
     const evictions =
-      memoryBefore && describeEvictions(master.name, memoryBefore, await readMemory(master.connection));
+      memoryBefore && describeEvictions(master.name, memoryBefore, await readServerMemory(master.connection));
     return [
       ...(evictions ? [evictions] : []),
       ...(confirmedCount < replicaCount
@@ -211,36 +221,40 @@ export class KeyWriter {
     ];
   }
 
-  async #verifyWrites(target: RestoreTarget): Promise<WrittenKeys> {
+  async #verifyWrites(target: RestoreTarget): Promise<KeyWriteResult> {
     const { comparison } = this;
     const counts = { added: 0, replaced: 0, skipped: 0, changedSince: 0, expired: 0 };
-    let unchecked = 0;
-    const onChecked = progressCounter(this.work.operation, (count) =>
-      text('Checking keys: {0} of {1}', formatCount(count), formatCount(this.total)),
+    let uncheckedCount = 0;
+    const onChecked = createProgressCounter(this.work.operation, (count) =>
+      text('Checking keys: {0} of {1}', formatCount(count), formatCount(this.totalKeyCount)),
     );
-    for (const { page, isWritten } of this.#states) {
+    for (const { page, isWritten } of this.#pageStates) {
       const { fingerprints, ...keys } = page.unpack();
       const verdicts = await comparison.compare(target, page.source, keys);
-      const isAlive = await checkKeysExist(await comparison.sideOf(page.source), keys, 'together');
+      const existsInBackup = await checkKeysExist(
+        await comparison.comparedServerOf(page.source),
+        keys,
+        'together',
+      );
       for (const [i, verdict] of verdicts.entries()) {
-        const isPlausible = verdict === 'unchecked' && isWritten[i] === 1;
-        if (isPlausible) unchecked++;
-        if (!isAlive[i]) counts.expired++;
-        else if (verdict === 'same' || isPlausible)
-          counts[fingerprints[i] === ABSENT_DIGEST ? 'added' : 'replaced']++;
+        const isWrittenButUnchecked = verdict === 'unchecked' && isWritten[i] === 1;
+        if (isWrittenButUnchecked) uncheckedCount++;
+        if (!existsInBackup[i]) counts.expired++;
+        else if (verdict === 'same' || isWrittenButUnchecked)
+          counts[fingerprints[i] === ABSENT_KEY_DIGEST ? 'added' : 'replaced']++;
         else counts[isWritten[i] ? 'changedSince' : 'skipped']++;
       }
       onChecked(page.count);
     }
     const remark = text(
       'For {0} keys with module data types, only the type and expiry could be checked.',
-      formatCount(unchecked),
+      formatCount(uncheckedCount),
     );
-    return { ...counts, remarks: unchecked > 0 ? [remark] : [] };
+    return { ...counts, remarks: uncheckedCount > 0 ? [remark] : [] };
   }
 }
 
-async function readStreamPosition(master: ConnectedServer): Promise<StreamPosition> {
+async function readStreamPosition(master: ConnectedServer): Promise<ReplicationPosition> {
   const info = await queryInfo(master, 'replication');
   return { replicationId: info.get('master_replid') ?? '', offset: Number(info.get('master_repl_offset')) };
 }

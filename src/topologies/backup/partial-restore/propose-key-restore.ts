@@ -9,17 +9,17 @@ import { queryTopology } from '../../find-topologies';
 import { outcomeWithRemarks } from '../../operations/activity-entry';
 import type { Confirmation, Proposal } from '../../proposal';
 import { runOperation } from '../../run-operation';
-import { describeSafetyBackup, withSafetyBackup } from '../backup-layout';
-import { keyLabel } from '../diff/diff';
+import { describeSafetyBackup, withSafetyBackupNote } from '../backup-layout';
+import { formatKeyWithDatabase } from '../diff/diff';
 import type { KeySelection } from './choose-keys';
 import {
+  type KeyRestoreCounts,
   type KeyRestoreProgress,
   planKeyRestore,
-  type RestoredKeys,
-  restoreSomeKeys,
+  restoreSelectedKeys,
 } from './restore-some-keys';
 
-export interface KeyRestoreResult extends RestoredKeys {
+export interface KeyRestoreResult extends KeyRestoreCounts {
   /** The result in words. It has no name of a key, and so may enter the activity. */
   readonly what: Text;
 }
@@ -59,12 +59,14 @@ export async function proposeKeyRestore(
         selection,
       );
       const lines = examples.map((example) =>
-        example.replaces ? text('Replace {0}', keyLabel(example)) : text('Add {0}', keyLabel(example)),
+        example.replaces
+          ? text('Replace {0}', formatKeyWithDatabase(example))
+          : text('Add {0}', formatKeyWithDatabase(example)),
       );
       const remainingCount = additions + replacements - lines.length;
       return {
         title,
-        remarks: [describeKeyCounts(additions, replacements), ...remarksFor(replacements > 0)],
+        remarks: [describeKeyRestoreCounts(additions, replacements), ...remarksFor(replacements > 0)],
         lines: remainingCount > 0 ? [...lines, text('and {0} more', formatCount(remainingCount))] : lines,
         losses,
       };
@@ -72,10 +74,10 @@ export async function proposeKeyRestore(
   };
 }
 
-export const describeKeyCounts = (additions: number, replacements: number): Text =>
+export const describeKeyRestoreCounts = (additions: number, replacements: number): Text =>
   text('Keys to add: {0}; to replace: {1}.', formatCount(additions), formatCount(replacements));
 
-export const describeRestoringKeys = ({ name }: TopologySnapshot): Text =>
+export const keyRestoreProgressText = ({ name }: TopologySnapshot): Text =>
   text('Restoring keys into {0}', name);
 
 async function restoreKeysInto(
@@ -91,16 +93,17 @@ async function restoreKeysInto(
     const restored = await runOperation(
       app,
       topology,
-      { doing: describeRestoringKeys(topology), effects: {} },
+      { progressTitle: keyRestoreProgressText(topology), effects: {} },
       operation,
-      (context) => restoreSomeKeys({ monitor, operation: context }, backup, topology.id, selection, progress),
+      (context) =>
+        restoreSelectedKeys({ monitor, operation: context }, backup, topology.id, selection, progress),
     );
     const outcome = outcomeWithRemarks(summaryOf(restored, backup, selection))(remarksOn(restored));
-    const what = withSafetyBackup(outcome, restored.safetyBackup);
+    const what = withSafetyBackupNote(outcome, restored.safetyBackup);
     activity.addEvent(topology.id, { severity: outcome.severity, topic: 'data', what, nodes: [] });
     return { ...restored, what };
   } catch (error) {
-    const what = describeInterruption(backup, progress);
+    const what = describeInterruptedKeyRestore(backup, progress);
     if (!what) throw error;
     activity.addEvent(topology.id, { severity: 'warning', topic: 'data', what, nodes: [] });
     (operation.onRemark ?? app.notify)(what);
@@ -112,7 +115,7 @@ async function restoreKeysInto(
 }
 
 function summaryOf(
-  { added, replaced, selected }: RestoredKeys,
+  { added, replaced, selected }: KeyRestoreCounts,
   { name }: Backup,
   { pattern }: KeySelection,
 ): Text {
@@ -125,7 +128,7 @@ function summaryOf(
   );
 }
 
-function remarksOn({ skipped, changedSince, expired, remarks }: RestoredKeys): Text[] {
+function remarksOn({ skipped, changedSince, expired, remarks }: KeyRestoreCounts): Text[] {
   const countedRemarks: [number, Text][] = [
     [skipped, text('Keys that changed meanwhile were left as they are: {0}.', formatCount(skipped))],
     [
@@ -138,7 +141,7 @@ function remarksOn({ skipped, changedSince, expired, remarks }: RestoredKeys): T
 }
 
 /** Undefined if nothing was written. */
-function describeInterruption(
+function describeInterruptedKeyRestore(
   { name }: Backup,
   { written, safetyBackup }: KeyRestoreProgress,
 ): Text | undefined {

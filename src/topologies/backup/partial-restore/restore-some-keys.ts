@@ -1,7 +1,7 @@
 import { listBackups } from '../../../core/docker/volumes/volumes';
 import type { Backup } from '../../../core/model/backup';
 import { formatCount } from '../../../core/model/format';
-import { refuseLoss } from '../../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import { sum } from '../../nodes/keyspace';
 import { wrapServerError } from '../../nodes/server-errors';
@@ -11,14 +11,14 @@ import { createBackup } from '../create-backup';
 import { type BackupComparison, withBackupComparison } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
 import {
-  ABSENT_DIGEST,
-  type ChosenKeys,
-  type ChosenPage,
-  chooseKeys,
-  findMemoryProblems,
+  ABSENT_KEY_DIGEST,
+  findKeyRestoreMemoryProblems,
+  findKeysToRestore,
+  type KeyPageToRestore,
   type KeySelection,
+  type KeysToRestore,
 } from './choose-keys';
-import { KeyWriter, type WrittenKeys } from './key-writer';
+import { type KeyWriteResult, RestoredKeyWriter } from './key-writer';
 
 /** The keys that a partial restore would write now. */
 export interface KeyRestorePlan {
@@ -30,7 +30,7 @@ export interface KeyRestorePlan {
   readonly losses: readonly Text[];
 }
 
-export interface RestoredKeys extends WrittenKeys {
+export interface KeyRestoreCounts extends KeyWriteResult {
   /** How many keys of the backup were selected, including those that needed no restore. */
   readonly selected: number;
   /** The name of the backup that has the replaced values. Undefined if none was to be replaced. */
@@ -53,16 +53,16 @@ export function planKeyRestore(
   topologyId: string,
   selection: KeySelection,
 ): Promise<KeyRestorePlan> {
-  return withChosenKeys(work, backup, topologyId, selection, async (_, { pages }, losses) => {
-    const replacements = sum(pages.map((page) => page.replacements));
+  return withKeysToRestore(work, backup, topologyId, selection, async (_, { pages }, losses) => {
+    const replacements = sum(pages.map((page) => page.replacementCount));
     const examples = pages.values().flatMap(examplesOf).take(MAX_EXAMPLES).toArray();
     return { additions: sum(pages.map(({ count }) => count)) - replacements, replacements, examples, losses };
   });
 }
 
-function examplesOf(page: ChosenPage): KeyRestorePlan['examples'] {
+function examplesOf(page: KeyPageToRestore): KeyRestorePlan['examples'] {
   const { db, keys, fingerprints } = page.unpack();
-  return keys.map((key, i) => ({ db, key, replaces: fingerprints[i] !== ABSENT_DIGEST }));
+  return keys.map((key, i) => ({ db, key, replaces: fingerprints[i] !== ABSENT_KEY_DIGEST }));
 }
 
 /**
@@ -71,28 +71,32 @@ function examplesOf(page: ChosenPage): KeyRestorePlan['examples'] {
  * @param progress is kept up to date, for the caller to report a failure or cancellation
  * @throws LossRefused if the keys do not fit; Failure, Cancelled
  */
-export function restoreSomeKeys(
+export function restoreSelectedKeys(
   work: Work,
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
   progress: KeyRestoreProgress = {},
-): Promise<RestoredKeys> {
+): Promise<KeyRestoreCounts> {
   const { monitor, operation } = work;
-  return withChosenKeys(
+  return withKeysToRestore(
     work,
     backup,
     topologyId,
     selection,
     async (comparison, { pages, selected, expired }, losses) => {
-      refuseLoss(operation, losses, text('Raise the memory limit.'));
-      if (pages.some(({ replacements }) => replacements > 0)) {
-        const { saved } = await listBackups(await monitor.connect(), operation.signal);
-        const name = safetyBackupName(comparison.masters.target.topology.name, monitor.now(), saved);
+      assertLossAccepted(operation, losses, text('Raise the memory limit.'));
+      if (pages.some(({ replacementCount }) => replacementCount > 0)) {
+        const { saved: existingBackups } = await listBackups(await monitor.connect(), operation.signal);
+        const name = safetyBackupName(
+          comparison.masters.target.topology.name,
+          monitor.now(),
+          existingBackups,
+        );
         progress.safetyBackup = (await createBackup(work, topologyId, name)).name;
       }
-      const writer = new KeyWriter(work, comparison, pages);
-      operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.total)));
+      const writer = new RestoredKeyWriter(work, comparison, pages);
+      operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.totalKeyCount)));
       try {
         const writtenKeys = await writer.run();
         return {
@@ -108,19 +112,19 @@ export function restoreSomeKeys(
   );
 }
 
-function withChosenKeys<T>(
+function withKeysToRestore<T>(
   work: Work,
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
-  action: (comparison: BackupComparison, chosen: ChosenKeys, losses: readonly Text[]) => Promise<T>,
+  action: (comparison: BackupComparison, chosen: KeysToRestore, losses: readonly Text[]) => Promise<T>,
 ): Promise<T> {
   return withBackupComparison(work, backup, topologyId, async (comparison) => {
-    const chosenKeys = await chooseKeys(work, comparison, selection);
+    const chosenKeys = await findKeysToRestore(work, comparison, selection);
     return action(
       comparison,
       chosenKeys,
-      await comparison.retry((target) => findMemoryProblems(work, target, chosenKeys.pages)),
+      await comparison.retry((target) => findKeyRestoreMemoryProblems(work, target, chosenKeys.pages)),
     );
   }).catch((error: unknown) => {
     throw wrapServerError(text('{0} was not restored', backup.name), error);

@@ -2,18 +2,18 @@
 
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../core/redis/reply';
-import { compareDigests } from '../../compare-data/compare-keys';
-import { KEY_RECORD_FORMAT, type KeyBatch } from '../../compare-data/key-batch';
+import { compareKeyDigests } from '../../compare-data/compare-keys';
+import { type DumpedKeyBatch, KEY_RECORD_FORMAT } from '../../compare-data/key-batch';
 import {
-  DIGEST_FUNCTIONS,
+  DIGEST_LUA_FUNCTIONS,
   DIGEST_PAGE_BYTES,
   type DigestLine,
-  parseDigest,
+  parseDigestLine,
 } from '../../compare-data/key-digests';
-import { packStrings } from '../../compare-data/key-pages';
+import { encodeMsgpackStrings } from '../../compare-data/key-pages';
 import {
   BULK_TIMEOUT_MS,
   type ConnectedServer,
@@ -21,13 +21,13 @@ import {
   runInDatabase,
   tryInDatabase,
 } from '../../nodes/keyspace';
-import { targetOf } from '../../nodes/node-handle';
+import { serverTargetOf } from '../../nodes/node-handle';
 import type { Work } from '../../nodes/task';
 import type { BackupComparison } from '../diff/comparison';
-import type { LoadedServer } from '../restore/loaded-server';
+import type { LoadedBackupServer } from '../restore/loaded-server';
 import { encodeRestoreCommands } from '../restore/restore-keys';
-import type { TargetMaster } from '../restore/restore-target';
-import { ABSENT_DIGEST } from './choose-keys';
+import type { RestoreTargetMaster } from '../restore/restore-target';
+import { ABSENT_KEY_DIGEST } from './choose-keys';
 
 /** Before Redis 7.0, two readings of one expiry differ by the time between two commands. In ms. */
 const EXPIRY_TOLERANCE_MS = 50;
@@ -41,7 +41,7 @@ const OUTCOME_TOO_LARGE = 'l';
  * ARGV[2] has the records of the keys, and ARGV[3] their fingerprints. Returns a letter for each key until it has read a
  * page, and the error that stopped it, if any.
  */
-const GUARDED_WRITE_SCRIPT = `${DIGEST_FUNCTIONS}
+const GUARDED_WRITE_SCRIPT = `${DIGEST_LUA_FUNCTIONS}
 local function isUnchanged(line, expected)
   if line == expected or exact then return line == expected end
   local value, expires = line:match('(.*) (%d+)')
@@ -55,7 +55,7 @@ for i, expected in ipairs(cmsgpack.unpack(ARGV[3])) do
   local exists = redis.pcall('EXISTS', key)
   if type(exists) == 'table' then return {table.concat(outcomes), exists.err} end
   read = 0
-  local line = #dump == bytes and (exists == 0 and '${ABSENT_DIGEST}' or expected == '${ABSENT_DIGEST}' and 'other 0' or digestOf(key))
+  local line = #dump == bytes and (exists == 0 and '${ABSENT_KEY_DIGEST}' or expected == '${ABSENT_KEY_DIGEST}' and 'other 0' or digestOf(key))
   outcomes[i], total = not line and '${OUTCOME_TOO_LARGE}' or '${OUTCOME_CHANGED}', total + read
   if line and isUnchanged(line, expected) then
     local reply = redis.pcall('RESTORE', key, format('%.0f', expires), dump, 'REPLACE', 'ABSTTL')
@@ -66,10 +66,10 @@ for i, expected in ipairs(cmsgpack.unpack(ARGV[3])) do
 end
 return {table.concat(outcomes)}`;
 
-export interface GuardedWrite {
-  readonly source: LoadedServer;
-  readonly master: TargetMaster;
-  readonly batch: KeyBatch;
+export interface ConditionalKeyWrite {
+  readonly source: LoadedBackupServer;
+  readonly master: RestoreTargetMaster;
+  readonly batch: DumpedKeyBatch;
   /** The digest that the master must have for each key, in the order of the batch. */
   readonly fingerprints: readonly DigestLine[];
   /** Called with the position of each key that was written, also if a later one fails. */
@@ -80,13 +80,13 @@ const keysRejectedFailure = ({ name }: ConnectedServer, why: string): Failure =>
   new Failure(text('{0} rejected the keys', name), { why, remedies: ['showLog'] });
 
 /** @throws Failure, Cancelled, and connection errors */
-export async function writeUnlessChanged(
-  work: Work<ServerAccess>,
+export async function writeKeysUnlessChanged(
+  work: Work<RedisServerAccess>,
   comparison: BackupComparison,
-  write: GuardedWrite,
+  write: ConditionalKeyWrite,
 ): Promise<void> {
   const { master, batch, fingerprints, onWritten } = write;
-  const { command } = await comparison.sideOf(master);
+  const { command } = await comparison.comparedServerOf(master);
   const indexesToWatch: number[] = command ? [] : [...fingerprints.keys()];
   for (let doneCount = indexesToWatch.length; doneCount < batch.count;) {
     const script = [
@@ -94,8 +94,8 @@ export async function writeUnlessChanged(
       GUARDED_WRITE_SCRIPT,
       '0',
       '0',
-      batch.slice(doneCount).packed(),
-      packStrings(fingerprints.slice(doneCount)),
+      batch.slice(doneCount).packRecords(),
+      encodeMsgpackStrings(fingerprints.slice(doneCount)),
     ];
     const [reply] = await tryInDatabase(master, batch.db, [script]);
     if (reply instanceof ServerError) {
@@ -117,13 +117,13 @@ export async function writeUnlessChanged(
 
 /** Uses WATCH, for large values and for servers without scripts. It takes several round trips for each key. */
 async function writeWithWatch(
-  { monitor }: Work<ServerAccess>,
+  { monitor }: Work<RedisServerAccess>,
   comparison: BackupComparison,
-  { source, master, batch, fingerprints, onWritten }: GuardedWrite,
+  { source, master, batch, fingerprints, onWritten }: ConditionalKeyWrite,
   indexes: readonly number[],
 ): Promise<void> {
   const { db } = batch;
-  const target = targetOf(monitor, master.node);
+  const target = serverTargetOf(monitor, master.node);
   let wasConnected = false;
   // A connection reopens by itself, and would then write without having watched the key.
   const login = async () => {
@@ -134,15 +134,18 @@ async function writeWithWatch(
   await connection.connect(BULK_TIMEOUT_MS);
   wasConnected = true;
   const server = { name: master.name, connection };
-  const toleranceMs = (await comparison.sideOf(server)).hasExactExpiry ? 0 : EXPIRY_TOLERANCE_MS;
+  const toleranceMs = (await comparison.comparedServerOf(server)).hasExactExpiry ? 0 : EXPIRY_TOLERANCE_MS;
   for (const index of indexes) {
     const singleKeyBatch = batch.slice(index, index + 1);
     await runInDatabase(server, db, [['UNWATCH'], ['WATCH', ...singleKeyBatch.keys()]]);
     const keys = singleKeyBatch.keys().map((key) => key.toString('latin1'));
-    const [currentDigest = ''] = await comparison.fingerprints(server, { db, keys });
+    const [currentDigest = ''] = await comparison.readFingerprints(server, { db, keys });
     if (
-      compareDigests(parseDigest(fingerprints[index] ?? ''), parseDigest(currentDigest), toleranceMs) !==
-      'same'
+      compareKeyDigests(
+        parseDigestLine(fingerprints[index] ?? ''),
+        parseDigestLine(currentDigest),
+        toleranceMs,
+      ) !== 'same'
     )
       continue;
     // If MULTI were refused within the pipe, RESTORE would run unguarded.

@@ -1,21 +1,25 @@
 import { getOrCreate, groupBy } from '../../../core/model/util/collections';
-import { createKeyComparer, type KeyComparer, type KeyVerdict } from '../../compare-data/compare-keys';
+import {
+  createKeyComparer,
+  type KeyComparer,
+  type KeyComparisonVerdict,
+} from '../../compare-data/compare-keys';
 import {
   type ConnectedServer,
   forEachWithReadAhead,
-  keyCounts,
+  keyCountsByDatabase,
   queryInfo,
   runInDatabase,
   scanKeys,
   sum,
 } from '../../nodes/keyspace';
 import { settleAll } from '../../nodes/wait';
-import type { LoadedServer } from './loaded-server';
+import type { LoadedBackupServer } from './loaded-server';
 import type { RestoreTarget } from './restore-target';
-import { isSameSeries, SERIES_TYPE } from './time-series';
+import { isSameTimeSeries, TIME_SERIES_TYPE } from './time-series';
 
 /** How the keys of a topology differ from those of a backup. Keys that have expired count as equal. */
-export interface DifferenceCounts {
+export interface KeyDifferenceCounts {
   missing: number;
   /** In type, value or expiry. */
   different: number;
@@ -31,7 +35,7 @@ export interface DifferenceCounts {
 export const INEXACT_EXPIRY_TOLERANCE_MS = 1000;
 
 /** Compares with a temporary server, whose time series stand still and can be read sample by sample. */
-export async function createSourceComparer(
+export async function createBackupKeyComparer(
   source: ConnectedServer,
   copy: ConnectedServer,
   signal: AbortSignal,
@@ -41,14 +45,14 @@ export async function createSourceComparer(
     expiryToleranceMs: INEXACT_EXPIRY_TOLERANCE_MS,
   });
   return async (db, keys) => {
-    const verdicts: KeyVerdict[] = await compare(db, keys);
+    const verdicts: KeyComparisonVerdict[] = await compare(db, keys);
     for (const [i, key] of keys.entries()) {
       if (
         verdicts[i] !== 'unchecked' ||
-        String(await runInDatabase(source, db, [['TYPE', key]])) !== SERIES_TYPE
+        String(await runInDatabase(source, db, [['TYPE', key]])) !== TIME_SERIES_TYPE
       )
         continue;
-      verdicts[i] = (await isSameSeries([source, copy], db, key)) ? 'same' : 'different';
+      verdicts[i] = (await isSameTimeSeries([source, copy], db, key)) ? 'same' : 'different';
     }
     return verdicts;
   };
@@ -59,21 +63,21 @@ export async function createSourceComparer(
  * @param onCompared called with the number of keys in each batch
  * @throws Failure, Cancelled
  */
-export async function compareKeys(
-  sources: readonly LoadedServer[],
+export async function compareRestoredKeys(
+  sources: readonly LoadedBackupServer[],
   target: RestoreTarget,
   onCompared: (keys: number) => void,
   signal: AbortSignal,
-): Promise<DifferenceCounts> {
-  const counts: DifferenceCounts = { missing: 0, different: 0, extra: 0, unchecked: 0 };
+): Promise<KeyDifferenceCounts> {
+  const counts: KeyDifferenceCounts = { missing: 0, different: 0, extra: 0, unchecked: 0 };
   const compareAll = (source: ConnectedServer): Promise<void> => {
     const comparers = new Map<ConnectedServer, Promise<KeyComparer>>();
     return forEachWithReadAhead(scanKeys(source, signal), ({ db, keys: page }) =>
       settleAll(
-        groupBy(page, target.ownerOf).map(async (keys) => {
-          const master = target.ownerOf(keys[0]);
+        groupBy(page, target.masterOfKey).map(async (keys) => {
+          const master = target.masterOfKey(keys[0]);
           const compare = await getOrCreate(comparers, master, () =>
-            createSourceComparer(source, master, signal),
+            createBackupKeyComparer(source, master, signal),
           );
           for (const [i, verdict] of (await compare(db, keys)).entries()) {
             // On a temporary server, a key changes only by expiring.
@@ -96,7 +100,7 @@ export async function compareKeys(
 
 export async function countKeysByDatabase({ masters }: RestoreTarget): Promise<Map<number, number>> {
   const countsByMaster = await Promise.all(
-    masters.map(async (master) => keyCounts(await queryInfo(master, 'keyspace'))),
+    masters.map(async (master) => keyCountsByDatabase(await queryInfo(master, 'keyspace'))),
   );
   const databases = new Set(countsByMaster.flatMap((counts) => [...counts.keys()]));
   return new Map([...databases].map((db) => [db, sum(countsByMaster.map((counts) => counts.get(db) ?? 0))]));

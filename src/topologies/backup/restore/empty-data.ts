@@ -11,16 +11,20 @@ const MAX_SCANNED_BYTES = 16 * 1024 * 1024;
  * Whether a server that loads these parts is certain to end up without keys.
  * @throws the errors of the file system, and of a damaged compression
  */
-export async function hasNoKeys(parts: readonly LocalDataFile[]): Promise<boolean> {
-  const keys = new PossibleKeys();
+export async function areDataFilesEmpty(parts: readonly LocalDataFile[]): Promise<boolean> {
+  const keys = new PossibleKeyTracker();
   for (const part of parts) {
     const content = await readFileStart(part, MAX_SCANNED_BYTES);
-    if (part.hasEnvelope) {
+    if (part.hasValkeyCompression) {
       if (!(await isEmptyWhenDecoded(part, content))) keys.addUnknown();
       continue;
     }
     const start = part.content === 'snapshot' ? endOfEmptySnapshot(content) : 0;
-    if (start === undefined || content.length >= MAX_SCANNED_BYTES || !replay(content, start, keys))
+    if (
+      start === undefined ||
+      content.length >= MAX_SCANNED_BYTES ||
+      !replayAppendOnlyCommands(content, start, keys)
+    )
       keys.addUnknown();
   }
   return keys.isEmpty;
@@ -38,7 +42,7 @@ const SINGLE_KEY_WRITES =
   /^(p?setex|set|setnx|append|(incr|decr)(by)?|p?expireat|persist|h(m?set|incrby)|[lr]push|[szx]add)$/;
 
 /** The keys that may exist after some commands. */
-class PossibleKeys {
+class PossibleKeyTracker {
   readonly #byDatabase = new Map<string, Set<string>>();
   #database = '0';
   #hasUnknown = false;
@@ -67,7 +71,7 @@ class PossibleKeys {
 }
 
 /** Applies the commands of an append-only file. @returns whether all of it could be read */
-function replay(content: string, start: number, keys: PossibleKeys): boolean {
+function replayAppendOnlyCommands(content: string, start: number, keys: PossibleKeyTracker): boolean {
   let offset = start;
   const read = (pattern: RegExp): string | undefined => {
     pattern.lastIndex = offset;

@@ -19,7 +19,7 @@ const NO_EVICT_FLAG = 'NO-EVICT';
 const KEY_GONE_PATTERN = /no such key|^ASK /;
 
 /** False for servers that lack the feature, so that they are sent none of its commands. */
-export async function hasProtectedKeys(connection: NodeConnection): Promise<boolean> {
+export async function hasEvictionProtectedKeys(connection: NodeConnection): Promise<boolean> {
   return Number(parseInfo(String(await connection.run(['INFO'], BULK_TIMEOUT_MS))).get('blessed_keys')) > 0;
 }
 
@@ -28,20 +28,20 @@ export async function hasProtectedKeys(connection: NodeConnection): Promise<bool
  * better copied than not.
  * @param onUnprotected called with the error if protection may be lost
  */
-export async function copyWithProtection<T>(
+export async function copyKeepingEvictionProtection<T>(
   keys: readonly Buffer[],
   { source, target }: { readonly source: SendBatch; readonly target: SendBatch },
   copy: () => Promise<T>,
   onUnprotected: (why: string) => void,
 ): Promise<T> {
-  const report = (replies: readonly (BytesReply | ServerError)[]): void => {
+  const reportFirstError = (replies: readonly (BytesReply | ServerError)[]): void => {
     const error = replies.find(
       (reply) => reply instanceof ServerError && !KEY_GONE_PATTERN.test(reply.message),
     );
     if (error instanceof ServerError) onUnprotected(error.message);
   };
   const flags = await source(keys.map((key) => ['BLESS', 'GET', key]));
-  report(flags);
+  reportFirstError(flags);
   const blessed = keys.filter((_, i) => replyItems(flags[i]).map(String).includes(NO_EVICT_FLAG));
   try {
     return await copy();
@@ -49,15 +49,15 @@ export async function copyWithProtection<T>(
     // Also after a failure, because some of the keys may have arrived.
     if (blessed.length > 0)
       await target(blessed.map((key) => ['BLESS', 'SET', key, NO_EVICT_FLAG])).then(
-        report,
+        reportFirstError,
         (error: unknown) => onUnprotected(errorMessage(error)),
       );
   }
 }
 
-export const lostProtectionRemark = (server: string, why: string): Text =>
+export const lostEvictionProtectionRemark = (serverName: string, why: string): Text =>
   text(
     'Keys that were copied to {0} may no longer be protected from eviction by “BLESS SET key NO-EVICT”: {1}',
-    server,
+    serverName,
     why,
   );

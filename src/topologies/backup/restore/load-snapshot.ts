@@ -5,59 +5,59 @@ import { errorMessage, Failure, throwIfCancelled, warnOnError } from '../../../c
 import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
-import type { ServerAccess, TopologyReader } from '../../../core/monitor/roles';
+import type { RedisServerAccess, TopologyReader } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { cancelableDelay } from '../../../core/wait';
 import {
-  type DumpFile,
-  isSaving,
-  removeUnwantedSnapshot,
+  type DumpFileLocation,
+  isSavingOrRewriting,
+  removeDumpUnlessSavePoints,
   waitUntilNotSaving,
 } from '../../data-files/consistent-save';
 import {
   type ConnectedServer,
+  queryConfigValue,
   queryInfo,
-  querySetting,
   runInDatabase,
   tryInDatabase,
 } from '../../nodes/keyspace';
-import { openDedicatedConnection, targetOf } from '../../nodes/node-handle';
+import { openDedicatedConnection, serverTargetOf } from '../../nodes/node-handle';
 import type { Work } from '../../nodes/task';
-import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
+import { ConditionNotMet, settleAll, waitUntil } from '../../nodes/wait';
 import { DATA_LOAD_TIMEOUT_MS } from '../../servers/temporary-server';
 import { changeSettingsTemporarily } from '../../temporary-changes/note-changes';
-import type { TargetMaster } from './restore-target';
+import type { RestoreTargetMaster } from './restore-target';
 
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */
 export const REPLICA_SYNC_TIMEOUT_MS = 30_000;
 
 /** A snapshot that waits in its master's folder. */
 export interface StagedSnapshot {
-  readonly master: TargetMaster;
+  readonly master: RestoreTargetMaster;
   readonly file: StagedFile;
-  readonly dumpFile: DumpFile;
+  readonly dumpFile: DumpFileLocation;
   /** Whether the shard's nodes go on compressing snapshots during the restore. */
-  readonly compresses: boolean;
+  readonly keepsRdbCompression: boolean;
 }
 
 export interface LoadedShard extends Pick<ReloadResult, 'counts'> {
-  readonly master: TargetMaster;
+  readonly master: RestoreTargetMaster;
   /** The number of its replicas, and of those that have loaded and stored the data. */
   readonly replicas: number;
-  readonly synchronizedCount: number;
+  readonly syncedReplicaCount: number;
 }
 
 /**
  * Has an empty master load its snapshot, and its replicas synchronize. A cancellation waits for the
  * servers, which cannot be interrupted, so that the previous data can be put back on all of them.
- * @param isExpendable whether the topology counts as incomplete should this process die
+ * @param mayRecreateTopology whether the topology counts as incomplete should this process die
  * @throws Failure, Cancelled
  */
-export async function loadSnapshot(
+export async function loadStagedSnapshot(
   work: Work,
   shard: StagedSnapshot,
-  isExpendable = false,
+  mayRecreateTopology = false,
 ): Promise<LoadedShard> {
   const { monitor, operation } = work;
   const { master, file, dumpFile } = shard;
@@ -68,14 +68,14 @@ export async function loadSnapshot(
   // Only speed and the size of files depend on this, so the errors of a node are just logged.
   await using _ = await changeSettingsTemporarily(
     monitor,
-    shard.compresses ? [] : [master.node, ...master.replicas],
+    shard.keepsRdbCompression ? [] : [master.node, ...master.replicas],
     { rdbcompression: 'no' },
     ({ name }, error) => warnOnError(monitor.log, `${name}: rdbcompression was not set`)(error),
   );
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
-    const reloadResult = await reloadSnapshot(work, master, file.install, isExpendable);
-    if (isExpendable) await rewriteAfterSync(master, replicas.length, operation.signal);
+    const reloadResult = await reloadSnapshot(work, master, file.install, mayRecreateTopology);
+    if (mayRecreateTopology) await rewriteAofAfterSync(master, replicas.length, operation.signal);
     const { replicationId } = reloadResult;
     const replicaSyncs = settleAll(
       replicas.map((replica) => waitForReplicaSync(monitor, replica, master, replicationId)),
@@ -83,8 +83,8 @@ export async function loadSnapshot(
     operation.step(text('Waiting for the nodes to store the data'));
     await Promise.allSettled([replicaSyncs]);
     // Also after a failure or cancellation: the synchronization has left a snapshot of the new data.
-    await operation.proveLock?.();
-    await removeUnwantedSnapshot(
+    await operation.assertLockHeld?.();
+    await removeDumpUnlessSavePoints(
       await monitor.connect(),
       requireContainer(master.node).id,
       master,
@@ -100,7 +100,7 @@ export async function loadSnapshot(
       master,
       counts: reloadResult.counts,
       replicas: replicas.length,
-      synchronizedCount: (await replicaSyncs).filter(Boolean).length,
+      syncedReplicaCount: (await replicaSyncs).filter(Boolean).length,
     };
   } finally {
     for (const { connection } of replicas) connection.close();
@@ -131,17 +131,22 @@ async function waitForReplicaSync(
   replicationId: string,
 ): Promise<boolean> {
   const deadline = performance.now() + DATA_LOAD_TIMEOUT_MS;
-  let activeAt = performance.now();
+  let lastProgressAt = performance.now();
   let why = 'it did not finish in time';
-  while (performance.now() < Math.min(deadline, activeAt + REPLICA_SYNC_TIMEOUT_MS)) {
+  while (performance.now() < Math.min(deadline, lastProgressAt + REPLICA_SYNC_TIMEOUT_MS)) {
     const masterInfo = await queryInfo(master);
     requireMasterReplicationId(master, masterInfo, replicationId);
     try {
       const info = parseInfo(String(await replica.connection.run(['INFO'], REPLICA_SYNC_TIMEOUT_MS)));
       const hasData = info.get('master_replid') === replicationId && info.get('master_link_status') === 'up';
-      if (hasData && (hasFailedRewrite(info) || !isSaving(info))) return !hasFailedRewrite(info);
-      if (info.get('master_sync_in_progress') === '1' || isSaving(info) || isSaving(masterInfo))
-        activeAt = performance.now();
+      if (hasData && (hasFailedAofRewrite(info) || !isSavingOrRewriting(info)))
+        return !hasFailedAofRewrite(info);
+      if (
+        info.get('master_sync_in_progress') === '1' ||
+        isSavingOrRewriting(info) ||
+        isSavingOrRewriting(masterInfo)
+      )
+        lastProgressAt = performance.now();
     } catch (error) {
       why = errorMessage(error);
     }
@@ -156,16 +161,19 @@ async function waitForReplicaSync(
  * that user would drop the commands that wait behind a reload.
  */
 async function withLocalConnection<T>(
-  monitor: ServerAccess,
-  { name, node }: TargetMaster,
+  monitor: RedisServerAccess,
+  { name, node }: RestoreTargetMaster,
   action: (server: ConnectedServer) => Promise<T>,
 ): Promise<T> {
-  const target = targetOf(monitor, node);
+  const target = serverTargetOf(monitor, node);
   using connection = new NodeConnection({ ...target, address: undefined, published: undefined });
   return await action({ name, connection });
 }
 
-export async function allowsDebug(monitor: ServerAccess, master: TargetMaster): Promise<boolean> {
+export async function allowsDebugCommand(
+  monitor: RedisServerAccess,
+  master: RestoreTargetMaster,
+): Promise<boolean> {
   try {
     const [help] = await withLocalConnection(monitor, master, (server) =>
       tryInDatabase(server, 0, [['DEBUG', 'HELP']]),
@@ -195,23 +203,23 @@ interface ReloadResult {
  * Makes a master load a snapshot. The loaded data reaches neither replicas nor the append-only file, so both have to
  * start over. All commands are sent at once: the master then finishes them even if this process dies.
  * @param putFile puts the snapshot in place
- * @param isExpendable lets replicas synchronize first, and leaves the rewrite to {@link rewriteAfterSync}
+ * @param mayRecreateTopology lets replicas synchronize first, and leaves the rewrite to {@link rewriteAofAfterSync}
  * @throws Failure, Cancelled
  */
 export function reloadSnapshot(
-  { monitor, operation: { signal, proveLock } }: Work<ServerAccess>,
-  master: TargetMaster,
+  { monitor, operation: { signal, assertLockHeld } }: Work<RedisServerAccess>,
+  master: RestoreTargetMaster,
   putFile: () => Promise<void>,
-  isExpendable = false,
+  mayRecreateTopology = false,
 ): Promise<ReloadResult> {
   return withLocalConnection(monitor, master, async (server) => {
-    const verifiesChecksum = (await querySetting(server, 'rdbchecksum')) === 'yes';
+    const verifiesChecksum = (await queryConfigValue(server, 'rdbchecksum')) === 'yes';
     await waitUntilNotSaving(master, signal);
     const before = await queryInfo(server, 'persistence');
     const hasAof = before.get('aof_enabled') === '1';
-    await proveLock?.();
+    await assertLockHeld?.();
     await putFile();
-    await proveLock?.();
+    await assertLockHeld?.();
     // This check runs as the loader, so it fails if clients have been let in again.
     requireMasterReplicationId(master, await queryInfo(master, 'replication'));
     const commands = [
@@ -219,16 +227,16 @@ export function reloadSnapshot(
       ['DEBUG', 'CHANGE-REPL-ID'],
       ['DEBUG', 'RELOAD', 'NOSAVE'],
       ['CLIENT', 'KILL', 'TYPE', 'replica'],
-      ...(hasAof && !isExpendable ? [['BGREWRITEAOF']] : []),
+      ...(hasAof && !mayRecreateTopology ? [['BGREWRITEAOF']] : []),
       ['INFO'],
     ];
     const after = parseInfo(String((await runInDatabase(server, 0, commands, DATA_LOAD_TIMEOUT_MS)).at(-1)));
-    const isUntouched =
-      !isSaving(before) && SAVE_FIELDS.every((field) => before.get(field) === after.get(field));
+    const hasNotSavedMeanwhile =
+      !isSavingOrRewriting(before) && SAVE_FIELDS.every((field) => before.get(field) === after.get(field));
     const counts = { keys: keyCountIn(after), expired: Number(after.get('rdb_last_load_keys_expired')) };
     return {
       replicationId: requireMasterReplicationId(master, after),
-      counts: verifiesChecksum && isUntouched ? counts : undefined,
+      counts: verifiesChecksum && hasNotSavedMeanwhile ? counts : undefined,
     };
   });
 }
@@ -255,7 +263,7 @@ export const noLongerMasterFailure = (name: string): Failure =>
  * A server saves one file at a time. If the replicas' snapshot comes first, they load it during the rewrite.
  * @throws Failure, Cancelled
  */
-async function rewriteAfterSync(
+async function rewriteAofAfterSync(
   master: ConnectedServer,
   replicaCount: number,
   signal: AbortSignal,
@@ -266,7 +274,7 @@ async function rewriteAfterSync(
       const currentInfo = await queryInfo(master);
       return Number(currentInfo.get('connected_slaves')) >= replicaCount
         ? currentInfo
-        : new NotYet('a replica has not reconnected');
+        : new ConditionNotMet('a replica has not reconnected');
     },
     { signal, timeoutMs: REPLICA_SYNC_TIMEOUT_MS, everyMs: 10 },
   );
@@ -276,12 +284,12 @@ async function rewriteAfterSync(
 /** Waits until what was reloaded is in the append-only file, if there is one. @throws Failure, Cancelled */
 export async function waitForAofRewrite(master: ConnectedServer, signal: AbortSignal): Promise<void> {
   await waitUntilNotSaving(master, signal);
-  if (!hasFailedRewrite(await queryInfo(master, 'persistence'))) return;
+  if (!hasFailedAofRewrite(await queryInfo(master, 'persistence'))) return;
   throw new Failure(text('{0} could not write its snapshot', master.name), {
     why: 'aof_last_bgrewrite_status:err',
     next: text('A full disk is the usual cause. The node’s log has the exact error.'),
   });
 }
 
-const hasFailedRewrite = (info: ReadonlyMap<string, string>): boolean =>
+const hasFailedAofRewrite = (info: ReadonlyMap<string, string>): boolean =>
   info.get('aof_enabled') === '1' && info.get('aof_last_bgrewrite_status') !== 'ok';

@@ -1,16 +1,16 @@
 import type { Engine } from '../../../core/docker/engine';
-import { putFiles, readContainerFile } from '../../../core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../core/docker/files/files';
 import type { BackupShard } from '../../../core/model/backup';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { parseInfo } from '../../../core/model/parse/info';
 import { quoteConfigArg, quoteShellArg } from '../../../core/model/quoting';
 import { type Text, text } from '../../../core/model/text';
 import { generatePassword } from '../../create/new-secrets';
-import { AOF_REPLAY_CONFIG, replayFailure, replayLosses } from '../../data-files/replay';
-import { deleteKeys, keyCounts, runInDatabase } from '../../nodes/keyspace';
+import { AOF_REPLAY_CONFIG, aofReplayFailure, aofReplayLosses } from '../../data-files/replay';
+import { deleteAllKeys, keyCountsByDatabase, runInDatabase } from '../../nodes/keyspace';
 import { snapshotLoadFailure } from '../../nodes/load-failure';
 import { parseServerMemory } from '../../nodes/memory-limits';
-import { NotYet, waitUntil } from '../../nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../nodes/wait';
 import { readServerVersion } from '../../servers/inspect-image';
 import {
   DATA_LOAD_TIMEOUT_MS,
@@ -20,14 +20,14 @@ import {
 import {
   APPEND_ONLY_FILE,
   BACKUP_MOUNT_DIR,
+  backupShardPath,
   backupVolumeName,
   DUMP_FILE,
   type SnapshotFiles,
-  shardPath,
 } from '../backup-layout';
 import { assertBackupVolumeExists } from '../backup-volume';
 import type { LoadedModule } from './modules';
-import { argumentsForDump } from './time-series';
+import { moduleArgsForDumpingRules } from './time-series';
 
 const CONFIG_FILE = 'saved-data.conf';
 
@@ -37,7 +37,7 @@ const WORK_DIR = '/loaded';
 export const LOADED_SNAPSHOT_PATH = `${WORK_DIR}/${DUMP_FILE}`;
 
 /** More than servers in use have; databases without keys cost next to nothing. */
-export const DATABASE_COUNT = 1024;
+export const BACKUP_SERVER_DATABASE_COUNT = 1024;
 
 /** The image and modules that a temporary server runs. Without a module, its data types cannot be read. */
 export interface ServerSoftware {
@@ -46,7 +46,7 @@ export interface ServerSoftware {
 }
 
 /** A temporary server that has loaded a snapshot, for reading from. */
-export interface LoadedServer extends TemporaryServer {
+export interface LoadedBackupServer extends TemporaryServer {
   /** Number of keys by database, without those that had expired when it loaded them. */
   readonly keys: ReadonlyMap<number, number>;
   /** The number of keys that had expired. Servers before 7.0 do not report it. */
@@ -73,13 +73,14 @@ async function loadShard(
   shard: BackupShard,
   index: number,
   signal: AbortSignal,
-): Promise<LoadedServer> {
+): Promise<LoadedBackupServer> {
   const { image, modules } = software;
-  const loadAgain = (): Promise<LoadedServer> => loadShard(engine, software, volume, shard, index, signal);
+  const loadAgain = (): Promise<LoadedBackupServer> =>
+    loadShard(engine, software, volume, shard, index, signal);
   const { product } = await readServerVersion(engine, image, signal);
   const password = generatePassword();
   const isAof = shard.file === APPEND_ONLY_FILE;
-  const file = quoteShellArg(shardPath(shard, index));
+  const file = quoteShellArg(backupShardPath(shard, index));
   // A server writes to its append-only file.
   const provideFileCommand = isAof ? `cp ${file} ${WORK_DIR}` : `ln -s ${file} ${WORK_DIR}/${DUMP_FILE}`;
   const conf = { path: CONFIG_FILE, mode: 0o600, uid: 0, gid: 0 };
@@ -90,14 +91,20 @@ async function loadShard(
     // Without its file, a server would start empty.
     setup: `ls ${file} && mkdir ${WORK_DIR} && ${provideFileCommand}`,
     command: `${product}-server /${CONFIG_FILE}`,
-    waitingFor: text('Loading the backup of {0}', shard.node),
+    waitMessage: text('Loading the backup of {0}', shard.node),
     fill: (id: string, port: number) =>
-      putFiles(engine, id, '/', [{ ...conf, content: loadedServerConfig(port, password, modules, isAof) }], {
-        signal,
-      }),
+      writeContainerFiles(
+        engine,
+        id,
+        '/',
+        [{ ...conf, content: loadedServerConfig(port, password, modules, isAof) }],
+        {
+          signal,
+        },
+      ),
     login: async () => ({ password }),
     failure: (output: string) =>
-      replayFailure(shard.node, image, output) ?? snapshotLoadFailure(shard.node, image, output),
+      aofReplayFailure(shard.node, image, output) ?? snapshotLoadFailure(shard.node, image, output),
   };
   const server = await startTemporaryServer(engine, options, signal);
   try {
@@ -105,16 +112,16 @@ async function loadShard(
     const pollInfo = () =>
       server.connection.run(['INFO']).then(String, (error: unknown) => {
         if (server.hasEnded()) throw options.failure(server.output());
-        return new NotYet(errorMessage(error));
+        return new ConditionNotMet(errorMessage(error));
       });
     const info = parseInfo(
-      await waitUntil(options.waitingFor, pollInfo, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS }),
+      await waitUntil(options.waitMessage, pollInfo, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS }),
     );
     return {
       ...server,
-      keys: keyCounts(info),
+      keys: keyCountsByDatabase(info),
       expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
-      losses: isAof ? replayLosses(shard.node, image, server.output()) : [],
+      losses: isAof ? aofReplayLosses(shard.node, image, server.output()) : [],
       bytes: parseServerMemory(info).data,
       fileBytes: shard.bytes,
       snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
@@ -135,22 +142,28 @@ function loadedServerConfig(
     `port ${port}`,
     `requirepass ${password}`,
     `dir ${WORK_DIR}`,
-    `databases ${DATABASE_COUNT}`,
+    `databases ${BACKUP_SERVER_DATABASE_COUNT}`,
     ...(isAof ? AOF_REPLAY_CONFIG : ['appendonly no']),
     'save ""',
     ...modules
       .filter(({ loadArgs }) => loadArgs.length > 0)
       .map((module) =>
-        ['loadmodule', ...module.loadArgs, ...argumentsForDump(module)].map(quoteConfigArg).join(' '),
+        ['loadmodule', ...module.loadArgs, ...moduleArgsForDumpingRules(module)]
+          .map(quoteConfigArg)
+          .join(' '),
       ),
     '',
   ].join('\n');
 }
 
 /** Ends the server afterwards. */
-async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: AbortSignal): Promise<Buffer> {
+async function saveWithoutKeys(
+  engine: Engine,
+  server: LoadedBackupServer,
+  signal: AbortSignal,
+): Promise<Buffer> {
   try {
-    await deleteKeys(server, signal);
+    await deleteAllKeys(server, signal);
     await runInDatabase(server, 0, [['SAVE']]);
     const snapshot = await readContainerFile(engine, server.containerId, LOADED_SNAPSHOT_PATH, signal);
     if (!snapshot) throw new Failure(text('The backup could not be read'));
@@ -164,12 +177,12 @@ async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: Abo
  * Loads each snapshot into a temporary server while `action` runs.
  * @throws Failure, Cancelled; no server is left behind
  */
-export async function withLoadedServers<T>(
+export async function withLoadedBackupServers<T>(
   engine: Engine,
   software: ServerSoftware,
   backup: SnapshotFiles,
   signal: AbortSignal,
-  action: (servers: LoadedServer[]) => Promise<T>,
+  action: (servers: LoadedBackupServer[]) => Promise<T>,
 ): Promise<T> {
   await assertBackupVolumeExists(engine, backup);
   const results = await Promise.allSettled(

@@ -1,25 +1,25 @@
 /** Keeps clients from reading and writing while a topology's data is replaced (topologies/lockout/lockout.ts). */
 
 import type { RestoreRecord } from '../../../core/docker/records/restore-records';
-import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
+import { RESTORE_LOCKOUT_USER_PREFIX } from '../../../core/model/config/acl-rules';
 import { aclRolesIn, parseAclList } from '../../../core/model/config/server-settings';
 import { errorMessage, warnOnError } from '../../../core/model/failure';
 import { type LockoutChange, toChangedNode } from '../../../core/model/observed/change-note';
 import { clientAddressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
-import { readAclUsers, runBatches } from '../../lockout/admit-clients';
+import { readAclUsers, runCommandBatches } from '../../lockout/admit-clients';
 import {
-  admissionCommands,
-  createLoaderUser,
+  beginLockoutCommands,
+  createRestoreLoaderUser,
   denyDataRules,
   denySaveRules,
-  type KnownCommand,
-  type LoaderUser,
-  lockoutCommands,
+  endLockoutCommands,
+  type RestoreLoaderUser,
+  type ServerCommandInfo,
 } from '../../lockout/lockout';
 import {
   type ConnectedServer,
@@ -30,18 +30,21 @@ import {
 } from '../../nodes/keyspace';
 import { openDedicatedConnection } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
-import { noteChanges } from '../../temporary-changes/note-changes';
+import { recordTemporaryChanges } from '../../temporary-changes/note-changes';
 import { describeUndoProblems } from '../../temporary-changes/undo-changes';
 import type { RestoreWork } from './restore-target';
 
 /** The nodes that clients must be locked out of, or why that is impossible. */
-export interface LockoutPlan {
+export interface ClientLockoutPlan {
   readonly nodes: readonly NodeSnapshot[];
   readonly losses: readonly Text[];
 }
 
 /** Changes nothing. @throws NoRoute, NoReply */
-export async function planLockout(monitor: ServerAccess, topology: TopologySnapshot): Promise<LockoutPlan> {
+export async function planClientLockout(
+  monitor: RedisServerAccess,
+  topology: TopologySnapshot,
+): Promise<ClientLockoutPlan> {
   // Its nodes have started with a lockout (create/seed-lockout.ts).
   if (topology.state === 'creating') return { nodes: [], losses: [] };
   const nodes = topology.nodes.filter(
@@ -51,14 +54,14 @@ export async function planLockout(monitor: ServerAccess, topology: TopologySnaps
   return loss ? { nodes: [], losses: [loss] } : { nodes, losses: [] };
 }
 
-async function findLockoutObstacle(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
+async function findLockoutObstacle(monitor: RedisServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
   const replies = await (await monitor.connectionTo(id)).batch(
     [
       ['ACL', 'LIST'],
       ['ACL', 'WHOAMI'],
-      ['ACL', 'DELUSER', LOCKOUT_PREFIX],
+      ['ACL', 'DELUSER', RESTORE_LOCKOUT_USER_PREFIX],
       // An invalid rule shows whether the command is permitted, and creates no user.
-      ['ACL', 'SETUSER', LOCKOUT_PREFIX, '?'],
+      ['ACL', 'SETUSER', RESTORE_LOCKOUT_USER_PREFIX, '?'],
     ],
     timeLimits.stalledReply,
   );
@@ -75,7 +78,7 @@ async function findLockoutObstacle(monitor: ServerAccess, { id, name }: NodeSnap
   ];
 }
 
-type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'>;
+type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<ClientLockoutPlan, 'nodes'>;
 
 /**
  * Runs `action` while only the connections of the restore's target can read or write. If this process dies, a note lets
@@ -83,66 +86,69 @@ type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPl
  * @returns its result, and a sentence for each node that may still refuse clients
  * @throws what `action` throws; Failure, NoRoute, NoReply
  */
-export async function withLockout<T>(
+export async function withClientsLockedOut<T>(
   { monitor, to: target, operation }: RestoreWork,
   { nodes, source, creator }: LockoutOptions,
   action: () => Promise<T>,
 ): Promise<{ result: T; problems: readonly Text[] }> {
   if (nodes.length === 0) return { result: await action(), problems: [] };
   const { topology } = target;
-  const loader = createLoaderUser();
+  const loaderUser = createRestoreLoaderUser();
   const servers = nodes.map((node) => ({ ...node, connection: openDedicatedConnection(monitor, node) }));
   try {
     const lockouts = nodes.map(
-      (node): LockoutChange => ({ kind: 'lockout', ...toChangedNode(node), loader: loader.user, source }),
+      (node): LockoutChange => ({ kind: 'lockout', ...toChangedNode(node), loader: loaderUser.user, source }),
     );
-    await operation.proveLock?.();
-    const changeNote = await noteChanges(monitor, lockouts, { creator });
-    const admit = async (): Promise<Text[]> => describeUndoProblems(await changeNote.undo());
+    await operation.assertLockHeld?.();
+    const changeNote = await recordTemporaryChanges(monitor, lockouts, { creator });
+    const endLockout = async (): Promise<Text[]> => describeUndoProblems(await changeNote.undo());
     const run = async (): Promise<T> => {
-      await settleAll(servers.map((server) => lockOut(server, topology, loader)));
-      await target.logIn(loader);
+      await settleAll(servers.map((server) => lockOutClients(server, topology, loaderUser)));
+      await target.logIn(loaderUser);
       return action();
     };
     const result = await run().catch(async (error: unknown) => {
-      const problems = await admit().catch(
+      const problems = await endLockout().catch(
         warnOnError(monitor.log, `the lockout of ${topology.name} is still recorded`),
       );
       for (const problem of problems ?? []) (operation.onRemark ?? operation.step)(problem);
       throw error;
     });
-    return { result, problems: await admit() };
+    return { result, problems: await endLockout() };
   } finally {
     for (const { connection } of servers) connection.close();
   }
 }
 
-async function lockOut(
+async function lockOutClients(
   server: ConnectedServer,
   { shape }: TopologySnapshot,
-  { user, passwordHash }: LoaderUser,
+  { user, passwordHash }: RestoreLoaderUser,
 ): Promise<void> {
   // The restricted rules of an earlier lockout, whose note was deleted, must not be saved as the users' own.
-  await runBatches(server, admissionCommands(await readAclUsers(server), LOCKOUT_PREFIX));
+  await runCommandBatches(
+    server,
+    endLockoutCommands(await readAclUsers(server), RESTORE_LOCKOUT_USER_PREFIX),
+  );
   const [[currentUser], users, commands, hasSentinels] = await Promise.all([
     runInDatabase(server, 0, [['ACL', 'WHOAMI']]),
     readAclUsers(server),
     readKnownCommands(server),
-    shape === 'sentinel' || mayBeMonitored(server),
+    shape === 'sentinel' || mayBeMonitoredBySentinels(server),
   ]);
-  const loader = { name: user, passwordHash, like: String(currentUser) };
-  const denied = [...denyDataRules(commands), ...denySaveRules(commands ?? [], hasSentinels)];
-  await runBatches(server, lockoutCommands(users, loader, denied));
-  await disconnectBlocked(server);
+  const loader = { name: user, passwordHash, permissionsFrom: String(currentUser) };
+  const denyRules = [...denyDataRules(commands), ...denySaveRules(commands ?? [], hasSentinels)];
+  await runCommandBatches(server, beginLockoutCommands(users, loader, denyRules));
+  await disconnectBlockedClients(server);
 }
 
 /** Sentinels that we do not know of subscribe to this channel too. */
-async function mayBeMonitored(server: ConnectedServer): Promise<boolean> {
+async function mayBeMonitoredBySentinels(server: ConnectedServer): Promise<boolean> {
   const [reply] = await tryInDatabase(server, 0, [['PUBSUB', 'NUMSUB', '__sentinel__:hello']]);
   return reply instanceof ServerError || Number(replyItems(reply)[1]) > 0;
 }
 
-async function readKnownCommands(server: ConnectedServer): Promise<KnownCommand[] | undefined> {
+async function readKnownCommands(server: ConnectedServer): Promise<ServerCommandInfo[] | undefined> {
   const [reply] = await tryInDatabase(server, 0, [['COMMAND']]);
   if (reply instanceof ServerError) return undefined;
   return replyItems(reply)
@@ -156,11 +162,13 @@ async function readKnownCommands(server: ConnectedServer): Promise<KnownCommand[
 }
 
 /** Before Redis 7.2, a waiting BLPOP is served without another look at the ACL, and would take what is being loaded. */
-async function disconnectBlocked(server: ConnectedServer): Promise<void> {
+async function disconnectBlockedClients(server: ConnectedServer): Promise<void> {
   if ((await queryInfo(server, 'clients')).get('blocked_clients') === '0') return;
   const [list] = await runInDatabase(server, 0, [['CLIENT', 'LIST', 'TYPE', 'normal']]);
   const blocked = parseClientList(String(list)).filter(
     ({ blocked, command }) => blocked && !command.startsWith('wait'),
   );
-  await runBatches(server, [blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)])]);
+  await runCommandBatches(server, [
+    blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)]),
+  ]);
 }

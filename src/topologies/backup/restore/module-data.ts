@@ -6,19 +6,25 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { readFolderOwner } from '../../../core/docker/files/file-owners';
-import { putFiles } from '../../../core/docker/files/files';
+import { writeContainerFiles } from '../../../core/docker/files/files';
 import { Failure } from '../../../core/model/failure';
-import { isKnownModule } from '../../../core/model/parse/beside-keys';
+import { isModuleWithOnlyKeyData } from '../../../core/model/parse/beside-keys';
 import { type Text, text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import { listSearchIndexes } from '../../compare-data/non-key-data';
 import { readDumpFileLocation } from '../../data-files/consistent-save';
-import { type ConnectedServer, deleteKeys, replyField, runIfKnown, runOnEachKey } from '../../nodes/keyspace';
+import {
+  type ConnectedServer,
+  deleteAllKeys,
+  replyField,
+  runIfSupported,
+  runOnEachKey,
+} from '../../nodes/keyspace';
 import type { Work } from '../../nodes/task';
-import { allowsDebug, reloadSnapshot, waitForAofRewrite } from './load-snapshot';
-import type { LoadedServer } from './loaded-server';
+import { allowsDebugCommand, reloadSnapshot, waitForAofRewrite } from './load-snapshot';
+import type { LoadedBackupServer } from './loaded-server';
 import type { LoadedModule } from './modules';
-import type { RestoreWork, TargetMaster } from './restore-target';
+import type { RestoreTargetMaster, RestoreWork } from './restore-target';
 
 export type ModuleDataPlan =
   | { readonly kind: 'flush' }
@@ -29,18 +35,19 @@ export type ModuleDataPlan =
 /** Decides how the masters get the backup's module data, and names what they cannot get. Changes nothing. */
 export async function planModuleData(
   { monitor, to: target }: RestoreWork,
-  sources: readonly LoadedServer[],
+  sources: readonly LoadedBackupServer[],
   modules: readonly LoadedModule[],
 ): Promise<{ plan: ModuleDataPlan; losses: Text[] }> {
-  const hasUnknownModule = modules.some(({ name }) => !isKnownModule(name));
+  const hasUnknownModule = modules.some(({ name }) => !isModuleWithOnlyKeyData(name));
   const sourceIndexes = await Promise.all(
     sources.map(async (server) => ({ server, indexes: await listSearchIndexes(server) })),
   );
-  const [fullest] = [...sourceIndexes].sort((a, b) => b.indexes.length - a.indexes.length);
-  const isNeeded = fullest !== undefined && (hasUnknownModule || fullest.indexes.length > 0);
+  const [sourceWithMostIndexes] = [...sourceIndexes].sort((a, b) => b.indexes.length - a.indexes.length);
+  const hasModuleDataToRestore =
+    sourceWithMostIndexes !== undefined && (hasUnknownModule || sourceWithMostIndexes.indexes.length > 0);
   const currentIndexes = (await Promise.all(target.masters.map(listSearchIndexes))).flat();
-  if (!isNeeded && currentIndexes.length === 0) return { plan: { kind: 'flush' }, losses: [] };
-  const debugAllowed = await Promise.all(target.masters.map((master) => allowsDebug(monitor, master)));
+  if (!hasModuleDataToRestore && currentIndexes.length === 0) return { plan: { kind: 'flush' }, losses: [] };
+  const debugAllowed = await Promise.all(target.masters.map((master) => allowsDebugCommand(monitor, master)));
   if (debugAllowed.includes(false)) {
     const lostIndexes = await indexesLackingIn(target.masters, sources);
     const loss = text(
@@ -50,16 +57,16 @@ export async function planModuleData(
     );
     return { plan: { kind: 'keep' }, losses: lostIndexes ? [loss] : [] };
   }
-  if (!isNeeded) return { plan: { kind: 'flush' }, losses: [] };
-  const { server, indexes } = fullest;
-  const lost = await indexesLackingIn([server], sources);
+  if (!hasModuleDataToRestore) return { plan: { kind: 'flush' }, losses: [] };
+  const { server, indexes } = sourceWithMostIndexes;
+  const differingIndexNames = await indexesLackingIn([server], sources);
   const loss = text(
     'The search indexes {0} differ between the shards; only those of {1} are restored.',
-    lost,
+    differingIndexNames,
     server.name,
   );
   const snapshot = await server.snapshotWithoutKeys();
-  return { plan: { kind: 'load', snapshot, indexes }, losses: lost ? [loss] : [] };
+  return { plan: { kind: 'load', snapshot, indexes }, losses: differingIndexNames ? [loss] : [] };
 }
 
 /** The names of saved indexes that one of the servers lacks or defines differently, separated by commas. */
@@ -87,12 +94,16 @@ async function readIndexDefinitions(server: ConnectedServer): Promise<Map<string
 }
 
 /** Deletes all keys of a master, and leaves it with the planned module data. @throws Failure, Cancelled */
-export async function resetMaster(work: Work, master: TargetMaster, plan: ModuleDataPlan): Promise<void> {
+export async function emptyMasterForRestore(
+  work: Work,
+  master: RestoreTargetMaster,
+  plan: ModuleDataPlan,
+): Promise<void> {
   const { monitor, operation } = work;
-  const { signal, proveLock } = operation;
+  const { signal, assertLockHeld } = operation;
   // Some setups disable FLUSHALL by renaming it.
-  if (plan.kind === 'keep' || (await runIfKnown(master, ['FLUSHALL', 'SYNC'])) === null)
-    await deleteKeys(master, signal, proveLock);
+  if (plan.kind === 'keep' || (await runIfSupported(master, ['FLUSHALL', 'SYNC'])) === null)
+    await deleteAllKeys(master, signal, assertLockHeld);
   if (plan.kind !== 'load') return;
 
   const engine = await monitor.connect();
@@ -100,7 +111,7 @@ export async function resetMaster(work: Work, master: TargetMaster, plan: Module
   const { folder, file } = await readDumpFileLocation(master);
   const owner = await readFolderOwner(engine, id, folder, signal);
   const files = [{ path: file, content: plan.snapshot, mode: 0o644, uid: 0, gid: 0, ...owner }];
-  await reloadSnapshot(work, master, () => putFiles(engine, id, folder, files, { signal }));
+  await reloadSnapshot(work, master, () => writeContainerFiles(engine, id, folder, files, { signal }));
   await waitForAofRewrite(master, signal);
   if (!isDeepStrictEqual(await listSearchIndexes(master), plan.indexes))
     throw new Failure(text('The search indexes of {0} differ from those in the backup', master.name));

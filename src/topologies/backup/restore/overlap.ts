@@ -1,5 +1,5 @@
 import type { BackupShard } from '../../../core/model/backup';
-import { clusterViewOf, ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf, clusterViewOf } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import {
   eachSlot,
@@ -11,20 +11,20 @@ import {
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
 import { queryStrandedKeys } from '../../../core/redis/queries/query-stranded-keys';
-import { keyCounts, queryInfo, runOnEachKey, scanKeys, sum } from '../../nodes/keyspace';
+import { keyCountsByDatabase, queryInfo, runOnEachKey, scanKeys, sum } from '../../nodes/keyspace';
 import { parseServerMemory } from '../../nodes/memory-limits';
-import { createSourceComparer } from './compare-keys';
-import type { LoadedServer } from './loaded-server';
+import { createBackupKeyComparer } from './compare-keys';
+import type { LoadedBackupServer } from './loaded-server';
 
 /** Two files that have the same keys, and so are not shards of one cluster. */
-export interface Overlap {
+export interface KeyOverlap {
   readonly what: Text;
   /** Whether keys have different values in them. */
-  readonly differs: boolean;
+  readonly hasDifferentValues: boolean;
   /** Whether they have no other keys, like the files of a master and its replica. */
-  readonly isComplete: boolean;
+  readonly hasIdenticalKeySets: boolean;
 }
 
 /**
@@ -32,28 +32,28 @@ export interface Overlap {
  * @returns the servers with their remaining numbers of keys
  * @throws Failure, Cancelled
  */
-export async function removeOverlap(
-  sources: readonly LoadedServer[],
+export async function removeDuplicateKeys(
+  sources: readonly LoadedBackupServer[],
   signal: AbortSignal,
-): Promise<{ from: readonly LoadedServer[]; overlaps: Overlap[] }> {
+): Promise<{ from: readonly LoadedBackupServer[]; overlaps: KeyOverlap[] }> {
   if (sources.length < 2) return { from: sources, overlaps: [] };
-  const processed: { server: LoadedServer; slots: ReadonlySet<number> }[] = [];
-  const overlaps: Overlap[] = [];
-  const remaining: LoadedServer[] = [];
+  const processed: { server: LoadedBackupServer; slots: ReadonlySet<number> }[] = [];
+  const overlaps: KeyOverlap[] = [];
+  const remaining: LoadedBackupServer[] = [];
   for (const server of sources) {
     const slots = new Set<number>();
-    const pairs = processed.map((earlier) => ({ ...earlier, shared: { keys: 0, different: 0 } }));
+    const earlierServers = processed.map((earlier) => ({ ...earlier, shared: { keys: 0, different: 0 } }));
     for await (const { db, keys } of scanKeys(server, signal)) {
       const keySlots = keys.map(keySlotOfBytes);
       for (const slot of keySlots) slots.add(slot);
       // Real shards have no slot in common, so they are asked nothing.
-      for (const earlier of pairs) {
+      for (const earlier of earlierServers) {
         const candidates = keys.filter((_, i) => earlier.slots.has(keySlots[i] ?? 0));
         if (candidates.length > 0)
           await removeSharedKeys(earlier.server, server, db, candidates, earlier.shared, signal);
       }
     }
-    const overlapping = pairs.filter(({ shared }) => shared.keys > 0);
+    const overlapping = earlierServers.filter(({ shared }) => shared.keys > 0);
     overlaps.push(...overlapping.map((earlier) => describeOverlap(earlier.server, server, earlier.shared)));
     processed.push({ server, slots });
     remaining.push(overlapping.length > 0 ? await withFreshCounts(server) : server);
@@ -61,9 +61,9 @@ export async function removeOverlap(
   return { from: remaining, overlaps };
 }
 
-async function withFreshCounts(server: LoadedServer): Promise<LoadedServer> {
+async function withFreshCounts(server: LoadedBackupServer): Promise<LoadedBackupServer> {
   const info = await queryInfo(server);
-  return { ...server, keys: keyCounts(info), bytes: parseServerMemory(info).data };
+  return { ...server, keys: keyCountsByDatabase(info), bytes: parseServerMemory(info).data };
 }
 
 interface SharedKeyCounts {
@@ -73,8 +73,8 @@ interface SharedKeyCounts {
 
 /** Deletes those of the keys from the second server that the first one has too, and counts them. */
 async function removeSharedKeys(
-  first: LoadedServer,
-  second: LoadedServer,
+  first: LoadedBackupServer,
+  second: LoadedBackupServer,
   db: number,
   keys: readonly Buffer[],
   shared: SharedKeyCounts,
@@ -83,16 +83,16 @@ async function removeSharedKeys(
   const exists = await runOnEachKey(first, db, 'EXISTS', keys);
   const sharedKeys = keys.filter((_, i) => Number(exists[i]) > 0);
   const verdicts =
-    sharedKeys.length > 0 ? await (await createSourceComparer(first, second, signal))(db, sharedKeys) : [];
+    sharedKeys.length > 0 ? await (await createBackupKeyComparer(first, second, signal))(db, sharedKeys) : [];
   shared.different += verdicts.filter((verdict) => verdict === 'different').length;
   shared.keys += sum((await runOnEachKey(second, db, 'DEL', sharedKeys)).map(Number));
 }
 
 function describeOverlap(
-  first: LoadedServer,
-  second: LoadedServer,
+  first: LoadedBackupServer,
+  second: LoadedBackupServer,
   { keys, different }: SharedKeyCounts,
-): Overlap {
+): KeyOverlap {
   return {
     what: text(
       '{0} and {1} are not shards of one cluster, because they overlap (keys in both: {2}; with different values: {3}). For keys in both, the value from {0} is used.',
@@ -101,20 +101,23 @@ function describeOverlap(
       formatCount(keys),
       formatCount(different),
     ),
-    differs: different > 0,
-    isComplete: [first, second].every((server) => sum(server.keys.values()) === keys),
+    hasDifferentValues: different > 0,
+    hasIdenticalKeySets: [first, second].every((server) => sum(server.keys.values()) === keys),
   };
 }
 
 /** The slots of other masters in which a cluster master may have keys. @throws NoRoute, NoReply */
-export async function findForeignSlots(monitor: ServerAccess, master: NodeSnapshot): Promise<SlotRange[]> {
+export async function findUnownedSlotsWithKeys(
+  monitor: RedisServerAccess,
+  master: NodeSnapshot,
+): Promise<SlotRange[]> {
   const open = clusterViewOf(master)?.open ?? [];
   const stranded = await queryStrandedKeys(await monitor.connectionTo(master.id));
   const strandedSlots = stranded.kind === 'none' ? [] : stranded.kind === 'found' && stranded.slots;
   const slots: SlotRange[] = strandedSlots
     ? toSlotRanges([...open, ...strandedSlots].map(({ slot }) => slot))
     : [[0, SLOT_COUNT - 1]];
-  return subtractSlots(slots, ownSlots(master));
+  return subtractSlots(slots, claimedSlotsOf(master));
 }
 
 /**
@@ -124,13 +127,13 @@ export async function findForeignSlots(monitor: ServerAccess, master: NodeSnapsh
  * @returns the servers with their remaining numbers of keys, and a remark on each pair whose values differ
  * @throws Failure, Cancelled
  */
-export async function removeHiddenDuplicates(
-  sources: readonly LoadedServer[],
+export async function removeDuplicatesInUnownedSlots(
+  sources: readonly LoadedBackupServer[],
   shards: readonly BackupShard[],
   signal: AbortSignal,
-): Promise<{ from: readonly LoadedServer[]; overlaps: Overlap[] }> {
-  const remaining: LoadedServer[] = [];
-  const overlaps: Overlap[] = [];
+): Promise<{ from: readonly LoadedBackupServer[]; overlaps: KeyOverlap[] }> {
+  const remaining: LoadedBackupServer[] = [];
+  const overlaps: KeyOverlap[] = [];
   for (const [i, server] of sources.entries()) {
     const slots = new Set(eachSlot(shards[i]?.foreignSlots ?? []));
     if (slots.size === 0) {
@@ -152,7 +155,7 @@ export async function removeHiddenDuplicates(
       formatCount(shared.different),
     );
     // `differs` would make the user choose. No need here: the right value is that of the slot's owner, which clients saw.
-    overlaps.push({ what, differs: false, isComplete: false });
+    overlaps.push({ what, hasDifferentValues: false, hasIdenticalKeySets: false });
   }
   return { from: remaining, overlaps };
 }

@@ -5,11 +5,11 @@ import { execInContainer } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { requireContainer } from '../../../core/model/topology';
-import type { EngineAccess, ServerAccess } from '../../../core/monitor/roles';
+import type { EngineAccess, RedisServerAccess } from '../../../core/monitor/roles';
 import {
   type ConnectedServer,
+  queryConfigValue,
   queryInfo,
-  querySetting,
   replyField,
   replyItems,
   scanKeys,
@@ -17,15 +17,15 @@ import {
   tryInDatabase,
 } from '../../nodes/keyspace';
 import { settleAll } from '../../nodes/wait';
-import { allowsDebug } from './load-snapshot';
-import type { LoadedServer } from './loaded-server';
-import { createMemoryCheck, type RestorePlan } from './prepare-restore';
-import type { RestoreTarget, RestoreWork, TargetMaster } from './restore-target';
+import { allowsDebugCommand } from './load-snapshot';
+import type { LoadedBackupServer } from './loaded-server';
+import { createShardMemoryCheck, type RestorePlan } from './prepare-restore';
+import type { RestoreTarget, RestoreTargetMaster, RestoreWork } from './restore-target';
 
 /** A master that gets all keys of one temporary server, and no others. */
-export interface ShardLoad {
-  readonly source: LoadedServer;
-  readonly master: TargetMaster;
+export interface ShardSnapshotLoad {
+  readonly source: LoadedBackupServer;
+  readonly master: RestoreTargetMaster;
 }
 
 /** Less data is copied about as fast, and without a full synchronization. In bytes of memory. */
@@ -57,21 +57,21 @@ const REQUIRED_COMMANDS = [
  * @returns what each master loads, or for the log, why keys have to be copied
  * @throws Failure, Cancelled, NoRoute, NoReply
  */
-export async function planLoading(
+export async function planSnapshotLoading(
   { monitor, to: target }: RestoreWork,
   plan: RestorePlan,
   minBytes: number,
   signal: AbortSignal,
-): Promise<ShardLoad[] | string> {
+): Promise<ShardSnapshotLoad[] | string> {
   const sources = plan.from;
   const { topology } = target;
   if (plan.keys === 0 || sum(sources.map(({ bytes }) => bytes)) < minBytes) return 'there is little data';
   if (topology.origin !== 'created') return 'its files belong to somebody else';
   if (plan.moduleData.kind !== 'flush') return 'modules keep data outside of keys';
-  const nodeObstacle = whyNodesPreventLoading(topology.nodes);
+  const nodeObstacle = whyNodesPreventSnapshotLoading(topology.nodes);
   if (nodeObstacle) return nodeObstacle;
 
-  const loads: ShardLoad[] = [];
+  const loads: ShardSnapshotLoad[] = [];
   for (const source of sources.filter(({ keys }) => keys.size > 0)) {
     const master = await findSoleOwner(source, target, signal);
     if (!master || loads.some((load) => load.master === master)) return 'keys have to be redistributed';
@@ -80,8 +80,8 @@ export async function planLoading(
   const obstacles = await settleAll(
     loads.map(async (load) => {
       const reasons = await settleAll([
-        whyServersPreventLoading(monitor, load.master),
-        whyRoomIsShort(monitor, plan, load, loads, signal),
+        whyMasterCannotLoadSnapshot(monitor, load.master),
+        whyMemoryOrDiskIsShort(monitor, plan, load, loads, signal),
       ]);
       return reasons.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
     }),
@@ -89,7 +89,7 @@ export async function planLoading(
   return obstacles.flat()[0] ?? loads;
 }
 
-export function whyNodesPreventLoading(nodes: readonly NodeSnapshot[]): string | undefined {
+export function whyNodesPreventSnapshotLoading(nodes: readonly NodeSnapshot[]): string | undefined {
   const versions = new Set<string>();
   for (const { name, answer } of nodes) {
     if (answer.kind === 'sentinel') {
@@ -111,28 +111,31 @@ async function findSoleOwner(
   source: ConnectedServer,
   target: RestoreTarget,
   signal: AbortSignal,
-): Promise<TargetMaster | undefined> {
+): Promise<RestoreTargetMaster | undefined> {
   if (target.masters.length === 1) return target.masters[0];
-  const owners = new Set<TargetMaster>();
+  const owners = new Set<RestoreTargetMaster>();
   for await (const { keys } of scanKeys(source, signal)) {
-    for (const key of keys) owners.add(target.ownerOf(key));
+    for (const key of keys) owners.add(target.masterOfKey(key));
     if (owners.size > 1) return undefined;
   }
   return [...owners][0];
 }
 
-export async function whyServersPreventLoading(
-  monitor: ServerAccess,
-  master: TargetMaster,
+export async function whyMasterCannotLoadSnapshot(
+  monitor: RedisServerAccess,
+  master: RestoreTargetMaster,
 ): Promise<string | undefined> {
   const { replicas } = master;
   const [user] = await tryInDatabase(master, 0, [['ACL', 'WHOAMI']]);
-  if (!(await mayRun(master, String(user), REQUIRED_COMMANDS)) || !(await allowsDebug(monitor, master)))
+  if (
+    !(await mayUserRunCommands(master, String(user), REQUIRED_COMMANDS)) ||
+    !(await allowsDebugCommand(monitor, master))
+  )
     return 'a command is not allowed';
   const info = await queryInfo(master);
   if (Number(info.get('connected_slaves')) !== replicas.length) return 'it has other replicas than expected';
   if (Number(info.get('blocked_clients')) > 0) return 'loaded keys would not wake its blocked clients';
-  const timeout = Number(await querySetting(master, 'cluster-node-timeout'));
+  const timeout = Number(await queryConfigValue(master, 'cluster-node-timeout'));
   if (info.get('cluster_enabled') === '1' && timeout < MIN_FAILURE_DETECTION_TIMEOUT_MS)
     return 'the cluster could take it for dead while it loads';
   for (const { id, name } of replicas)
@@ -141,15 +144,19 @@ export async function whyServersPreventLoading(
   return undefined;
 }
 
-async function mayRun(server: ConnectedServer, user: string, commands: readonly string[]): Promise<boolean> {
+async function mayUserRunCommands(
+  server: ConnectedServer,
+  user: string,
+  commands: readonly string[],
+): Promise<boolean> {
   const dryRuns = commands.map((command) => ['ACL', 'DRYRUN', user, ...command.split(' ')]);
   return (await tryInDatabase(server, 0, dryRuns)).every((reply) => String(reply) === 'OK');
 }
 
 /** A link outlives a change of the password, but only until it is cut. */
 async function canReconnect(replica: ConnectedServer, master: ConnectedServer): Promise<boolean> {
-  const user = (await querySetting(replica, 'masteruser')) || 'default';
-  const password = await querySetting(replica, 'masterauth');
+  const user = (await queryConfigValue(replica, 'masteruser')) || 'default';
+  const password = await queryConfigValue(replica, 'masterauth');
   const [reply] = await tryInDatabase(master, 0, [['ACL', 'GETUSER', user]]);
   const userHas = (field: string, value: string): boolean =>
     replyItems(replyField(replyItems(reply), field))
@@ -158,7 +165,7 @@ async function canReconnect(replica: ConnectedServer, master: ConnectedServer): 
   const isAccepted = password
     ? userHas('passwords', createHash('sha256').update(password).digest('hex'))
     : password === '' && userHas('flags', 'nopass');
-  return isAccepted && userHas('flags', 'on') && mayRun(master, user, ['PSYNC ? -1', 'REPLCONF']);
+  return isAccepted && userHas('flags', 'on') && mayUserRunCommands(master, user, ['PSYNC ? -1', 'REPLCONF']);
 }
 
 /** On each node, a snapshot, its successor and an append-only file can exist at once. */
@@ -167,16 +174,16 @@ const FILES_PER_NODE = 3;
 /** A server that loads a snapshot ignores its maxmemory, and forks afterwards. */
 const SPARE_FACTOR = 1.5;
 
-async function whyRoomIsShort(
+async function whyMemoryOrDiskIsShort(
   monitor: EngineAccess,
   plan: RestorePlan,
-  { source, master }: ShardLoad,
-  allLoads: readonly ShardLoad[],
+  { source, master }: ShardSnapshotLoad,
+  allLoads: readonly ShardSnapshotLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
-  const problemWith = await createMemoryCheck(engine, plan, master);
-  if (problemWith(source.bytes * SPARE_FACTOR)) return 'memory is short';
+  const findMemoryProblem = await createShardMemoryCheck(engine, plan, master);
+  if (findMemoryProblem(source.bytes * SPARE_FACTOR)) return 'memory is short';
   // All nodes and temporary servers may share one disk.
   const neededBytes = sum(
     allLoads.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),

@@ -5,24 +5,24 @@ import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
-import { type FunctionLibraries, readLibraries } from '../../compare-data/non-key-data';
+import { type FunctionLibraries, readFunctionLibraryCode } from '../../compare-data/non-key-data';
 import { type ConnectedServer, runInDatabase, scanKeys, sum, tryInDatabase } from '../../nodes/keyspace';
 import {
   describeContainerMemoryShortage,
   describeMemoryShortage,
   type ServerMemory,
 } from '../../nodes/memory-limits';
-import { readMemory } from '../../nodes/read-memory';
-import type { LoadedServer } from './loaded-server';
+import { readServerMemory } from '../../nodes/read-memory';
+import type { LoadedBackupServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
 import type { LoadedModule } from './modules';
-import { assertReadable } from './restore-keys';
-import type { RestoreTarget, RestoreWork, TargetMaster } from './restore-target';
-import { dropUnrestorableRules } from './time-series';
+import { assertKeysReadable } from './restore-keys';
+import type { RestoreTarget, RestoreTargetMaster, RestoreWork } from './restore-target';
+import { dropUnrestorableCompactionRules } from './time-series';
 
 /** What a restore puts into its target, and what it cannot carry over. */
 export interface RestorePlan {
-  readonly from: readonly LoadedServer[];
+  readonly from: readonly LoadedBackupServer[];
   readonly keys: number;
   readonly libraries: FunctionLibraries;
   readonly moduleData: ModuleDataPlan;
@@ -35,15 +35,15 @@ export interface RestorePlan {
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
 export async function prepareRestore(
   restore: RestoreWork,
-  sources: readonly LoadedServer[],
+  sources: readonly LoadedBackupServer[],
   modules: readonly LoadedModule[],
   shards: readonly BackupShard[],
 ): Promise<RestorePlan> {
   await assertDatabasesExist(sources, restore.to);
-  for (const server of sources) await assertReadable(server, restore.operation.signal);
+  for (const server of sources) await assertKeysReadable(server, restore.operation.signal);
   const functions = await planFunctions(sources);
   const moduleData = await planModuleData(restore, sources, modules);
-  const ruleLosses = await dropUnrestorableRules(restore, sources, modules);
+  const ruleLosses = await dropUnrestorableCompactionRules(restore, sources, modules);
   return {
     from: sources,
     keys: sum(sources.map(({ keys }) => sum(keys.values()))),
@@ -63,7 +63,7 @@ export async function prepareRestore(
 
 /** Rejects data in databases that the target lacks: clusters usually have only database 0. */
 async function assertDatabasesExist(
-  sources: readonly LoadedServer[],
+  sources: readonly LoadedBackupServer[],
   { masters }: RestoreTarget,
 ): Promise<void> {
   const highestDb = Math.max(0, ...sources.flatMap(({ keys }) => [...keys.keys()]));
@@ -84,7 +84,9 @@ async function assertDatabasesExist(
 async function planFunctions(
   sources: readonly ConnectedServer[],
 ): Promise<{ libraries: FunctionLibraries; losses: Text[] }> {
-  const allLibraries = (await Promise.all(sources.map(readLibraries))).flatMap((libraries) => [...libraries]);
+  const allLibraries = (await Promise.all(sources.map(readFunctionLibraryCode))).flatMap((libraries) => [
+    ...libraries,
+  ]);
   const libraries = new Map(allLibraries);
   const conflicts = new Set(
     allLibraries.filter(([name, code]) => libraries.get(name) !== code).map(([name]) => name),
@@ -105,11 +107,14 @@ export async function findRestoreMemoryProblems(restore: RestoreWork, plan: Rest
   const engine = await monitor.connect();
   const dataBytes = sum(sources.map(({ bytes }) => bytes));
   const shards = await Promise.all(
-    target.masters.map(async (master) => ({ master, check: await createMemoryCheck(engine, plan, master) })),
+    target.masters.map(async (master) => ({
+      master,
+      check: await createShardMemoryCheck(engine, plan, master),
+    })),
   );
   const problemsWithAllData = shards.flatMap(({ check }) => check(dataBytes) ?? []);
   if (problemsWithAllData.length === 0 || shards.length === 1) return problemsWithAllData;
-  const usage = await usageByOwner(restore, sources);
+  const usage = await measureMemoryByMaster(restore, sources);
   const scale = dataBytes / Math.max(1, sum(usage.values()));
   return shards.flatMap(({ master, check }) => check(scale * (usage.get(master) ?? 0)) ?? []);
 }
@@ -119,23 +124,23 @@ export async function findRestoreMemoryProblems(restore: RestoreWork, plan: Rest
  * spare, and drops a few keys for any client's buffers: that is its normal state, not a loss. Where the limit was not
  * recorded, a master counts that is evicting already.
  */
-export const isSameCache = (
+export const isCacheWithSufficientLimit = (
   { savedMaxMemory }: RestorePlan,
-  { policy, limit, evictedKeys }: ServerMemory,
+  { evictionPolicy, limit, evictedKeys }: ServerMemory,
 ): boolean =>
-  policy !== 'noeviction' &&
+  evictionPolicy !== 'noeviction' &&
   (savedMaxMemory === undefined ? evictedKeys > 0 : savedMaxMemory > 0 && limit >= savedMaxMemory);
 
 /**
  * Returns a function that says why a shard cannot take some bytes. Replicas ignore maxmemory, but not the limits of
  * their containers.
  */
-export async function createMemoryCheck(
+export async function createShardMemoryCheck(
   engine: Engine,
   plan: RestorePlan,
-  master: TargetMaster,
+  master: RestoreTargetMaster,
 ): Promise<(bytes: number) => Text | undefined> {
-  const memory = await readMemory(master.connection);
+  const memory = await readServerMemory(master.connection);
   const memoryAfterFlush = { ...memory, used: Math.max(0, memory.used - memory.data) };
   const containers = await Promise.all(
     [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
@@ -144,7 +149,7 @@ export async function createMemoryCheck(
     })),
   );
   return (bytes) =>
-    (bytes <= memory.limit && isSameCache(plan, memory)
+    (bytes <= memory.limit && isCacheWithSufficientLimit(plan, memory)
       ? undefined
       : describeMemoryShortage(master.name, memoryAfterFlush, bytes)) ??
     containers.flatMap(
@@ -153,11 +158,11 @@ export async function createMemoryCheck(
 }
 
 /** Measures every key: with hash tags or a few large values, a master's number of slots says little. */
-async function usageByOwner(
+async function measureMemoryByMaster(
   { to: target, operation }: RestoreWork,
-  sources: readonly LoadedServer[],
-): Promise<Map<TargetMaster, number>> {
-  const usage = new Map<TargetMaster, number>();
+  sources: readonly LoadedBackupServer[],
+): Promise<Map<RestoreTargetMaster, number>> {
+  const usage = new Map<RestoreTargetMaster, number>();
   for (const server of sources) {
     for await (const { db, keys } of scanKeys(server, operation.signal)) {
       const sizes = await runInDatabase(
@@ -165,7 +170,7 @@ async function usageByOwner(
         db,
         keys.map((key) => ['MEMORY', 'USAGE', key, 'SAMPLES', '0']),
       );
-      for (const [i, master] of keys.map(target.ownerOf).entries())
+      for (const [i, master] of keys.map(target.masterOfKey).entries())
         usage.set(master, (usage.get(master) ?? 0) + Number(sizes[i]));
     }
   }

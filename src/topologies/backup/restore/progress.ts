@@ -6,7 +6,7 @@ import { type Text, text } from '../../../core/model/text';
 const PROGRESS_INTERVAL_MS = 1000;
 
 /** Returns a function that adds to a count, and reports the count now and then, starting with the first call. */
-export function progressCounter(
+export function createProgressCounter(
   operation: OperationContext,
   describe: (count: number) => Text,
 ): (amount: number) => void {
@@ -21,12 +21,12 @@ export function progressCounter(
 }
 
 /** @returns a function that passes on the content of a file, and reports how much of all `bytes` has been copied */
-export function copyProgress(
+export function createCopyProgressReporter(
   operation: OperationContext,
   name: string,
   bytes: number,
 ): (content: AsyncIterable<Buffer>) => AsyncGenerator<Buffer> {
-  const onCopied = progressCounter(operation, (count) =>
+  const onCopied = createProgressCounter(operation, (count) =>
     text('Copying {0}: {1} of {2}', name, formatBytes(count), formatBytes(bytes)),
   );
   return async function* (content) {

@@ -1,41 +1,41 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import { commandCounts } from '../../../core/model/parse/client-list';
+import { parseCommandCounts } from '../../../core/model/parse/client-list';
 import { keyCountIn } from '../../../core/model/parse/info';
-import { refuseLoss } from '../../../core/model/refuse-loss';
+import { assertLossAccepted } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
-import { type FunctionLibraries, readLibraries } from '../../compare-data/non-key-data';
+import { type FunctionLibraries, readFunctionLibraryCode } from '../../compare-data/non-key-data';
 import {
   type ConnectedServer,
   queryInfo,
   replyItems,
-  runIfKnown,
+  runIfSupported,
   runInDatabase,
   sum,
 } from '../../nodes/keyspace';
 import {
+  countEvictionsBetween,
   describeEvictions,
   describeOutOfMemory,
-  evictedBetween,
   type ServerMemory,
 } from '../../nodes/memory-limits';
-import { readMemory, readMemoryAfterEviction } from '../../nodes/read-memory';
+import { readMemoryAfterEviction, readServerMemory } from '../../nodes/read-memory';
 import { settleAll } from '../../nodes/wait';
 import { findDataMasters } from '../data-masters';
-import { compareKeys, countKeysByDatabase, type DifferenceCounts } from './compare-keys';
+import { compareRestoredKeys, countKeysByDatabase, type KeyDifferenceCounts } from './compare-keys';
 import {
   type LoadedShard,
-  loadSnapshot,
+  loadStagedSnapshot,
   noLongerMasterFailure,
   REPLICA_SYNC_TIMEOUT_MS,
   unconfirmedReplicasRemark,
 } from './load-snapshot';
-import { resetMaster } from './module-data';
-import { isSameCache, type RestorePlan } from './prepare-restore';
-import { progressCounter } from './progress';
-import { restoreKeys } from './restore-keys';
-import type { RestoreWork, TargetMaster } from './restore-target';
+import { emptyMasterForRestore } from './module-data';
+import { isCacheWithSufficientLimit, type RestorePlan } from './prepare-restore';
+import { createProgressCounter } from './progress';
+import { copyKeysToMasters } from './restore-keys';
+import type { RestoreTargetMaster, RestoreWork } from './restore-target';
 import type { StagedShard } from './stage-snapshots';
 
 export interface ReplaceDataResult {
@@ -50,27 +50,27 @@ export interface ReplaceDataResult {
 }
 
 /** A master, and its INFO from before its data was replaced. */
-interface Baseline {
-  readonly master: TargetMaster;
+interface MasterBaseline {
+  readonly master: RestoreTargetMaster;
   readonly infoBefore: ReadonlyMap<string, string>;
 }
 
 /** The context of the steps that fill the target. */
 interface ReplacementWork extends RestoreWork {
   readonly plan: RestorePlan;
-  readonly baselines: readonly Baseline[];
+  readonly baselines: readonly MasterBaseline[];
 }
 
 /**
  * Replaces all data of the target, and compares the result with the source. If it fails halfway, the target has only
  * part of the data: the caller restores the previous data.
- * @param staged the snapshots that the masters load; without any, keys are copied
+ * @param stagedShards the snapshots that the masters load; without any, keys are copied
  * @throws Failure, Cancelled; LossRefused if memory ran out after all
  */
-export async function replaceData(
+export async function replaceTopologyData(
   restore: RestoreWork,
   plan: RestorePlan,
-  staged: readonly StagedShard[] = [],
+  stagedShards: readonly StagedShard[] = [],
 ): Promise<ReplaceDataResult> {
   const { to: target, operation } = restore;
   const { moduleData } = plan;
@@ -79,22 +79,28 @@ export async function replaceData(
   );
   const replacement = { ...restore, plan, baselines };
   operation.step(text('Deleting the current data'));
-  await operation.proveLock?.();
-  await settleAll(target.masters.map((master) => resetMaster(restore, master, moduleData)));
+  await operation.assertLockHeld?.();
+  await settleAll(target.masters.map((master) => emptyMasterForRestore(restore, master, moduleData)));
   // Only now: until its flush, a full cache evicts keys of the previous data.
   const memoryAfterFlush = await Promise.all(
-    target.masters.map(async (master) => ({ master, before: await readMemory(master.connection) })),
+    target.masters.map(async (master) => ({ master, before: await readServerMemory(master.connection) })),
   );
-  const fillResult = await (staged.length > 0 ? loadSnapshots(replacement, staged) : copyKeys(replacement));
-  const { rejected, differences } = fillResult;
+  const transferResult = await (stagedShards.length > 0
+    ? loadSnapshots(replacement, stagedShards)
+    : copyKeys(replacement));
+  const { rejectedKeyCount, differences } = transferResult;
   const { missing, different, extra, unchecked } = differences;
   await assertSameMasters(restore);
-  const { shortage, evictions, evicted, areMany } = await findMemoryLosses(plan, memoryAfterFlush, rejected);
-  refuseLoss(operation, shortage, text('Raise the memory limit.'));
-  const unexplainedMissing = shortage.length > 0 ? 0 : Math.max(0, missing - evicted);
+  const { shortageLosses, evictionRemarks, evictedKeyCount, hasExcessiveEvictions } = await findMemoryLosses(
+    plan,
+    memoryAfterFlush,
+    rejectedKeyCount,
+  );
+  assertLossAccepted(operation, shortageLosses, text('Raise the memory limit.'));
+  const unexplainedMissing = shortageLosses.length > 0 ? 0 : Math.max(0, missing - evictedKeyCount);
   await assertNoDifferences(replacement, { ...differences, missing: unexplainedMissing });
 
-  const remarks = [...plan.losses, ...shortage, ...evictions, ...fillResult.remarks];
+  const remarks = [...plan.losses, ...shortageLosses, ...evictionRemarks, ...transferResult.remarks];
   if (different + extra > 0)
     remarks.push(
       text(
@@ -116,48 +122,57 @@ export async function replaceData(
   // Restoring an empty backup is a way to reset a topology, but importing an empty dump.rdb is probably a mistake.
   // `savedMaxMemory` tells them apart, since only our backups record maxmemory.
   const isEmptyImport = keys <= 0 && plan.savedMaxMemory === undefined;
-  const isComplete = plan.losses.length + shortage.length + different === 0 && !areMany && !isEmptyImport;
-  return { keys, expired: Math.max(0, plan.keys - Math.max(missing, evicted) - keys), isComplete, remarks };
+  const isComplete =
+    plan.losses.length + shortageLosses.length + different === 0 && !hasExcessiveEvictions && !isEmptyImport;
+  return {
+    keys,
+    expired: Math.max(0, plan.keys - Math.max(missing, evictedKeyCount) - keys),
+    isComplete,
+    remarks,
+  };
 }
 
 /** The result of filling the emptied masters. */
-interface FillResult {
+interface DataTransferResult {
   /** The number of keys that were rejected for lack of memory. */
-  readonly rejected: number;
+  readonly rejectedKeyCount: number;
   /** Remarks on replicas that lag behind, and on keys that have lost their protection from eviction. */
   readonly remarks: readonly Text[];
-  readonly differences: DifferenceCounts;
+  readonly differences: KeyDifferenceCounts;
 }
 
-async function copyKeys(work: ReplacementWork): Promise<FillResult> {
+async function copyKeys(work: ReplacementWork): Promise<DataTransferResult> {
   const { plan, to: target, operation, baselines } = work;
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   await settleAll(target.masters.map((master) => restoreFunctions(master, plan.libraries)));
-  const onCopied = progressCounter(operation, (count) =>
+  const onCopied = createProgressCounter(operation, (count) =>
     text('Restoring keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
-  const copyResults = await settleAll(plan.from.map((server) => restoreKeys(work, server, onCopied)));
-  const rejected = sum(copyResults.map((one) => one.rejected));
+  const copyResults = await settleAll(plan.from.map((server) => copyKeysToMasters(work, server, onCopied)));
+  const rejected = sum(copyResults.map((one) => one.rejectedKeyCount));
   const protectionRemarks = copyResults.flatMap((one) => one.protectionRemark ?? []).slice(0, 1);
   const lagRemarks = (await settleAll(baselines.map((baseline) => waitForReplicas(baseline)))).flat();
   const differences = await verifyData(work, async () => {
     // RESTORE verifies the checksum of each value. Only a comparison shows what a module makes of its value.
     const targetCounts = await countKeysByDatabase(target);
     return (
-      copyResults.every((one) => one.rejected === 0 && !one.hasModuleValues) &&
+      copyResults.every((one) => one.rejectedKeyCount === 0 && !one.hasModuleValues) &&
       sum(targetCounts.values()) === sum(copyResults.map((one) => one.keys)) &&
       sum(targetCounts.values()) === plan.keys
     );
   });
-  return { rejected, remarks: [...lagRemarks, ...protectionRemarks], differences };
+  return { rejectedKeyCount: rejected, remarks: [...lagRemarks, ...protectionRemarks], differences };
 }
 
-async function loadSnapshots(work: ReplacementWork, staged: readonly StagedShard[]): Promise<FillResult> {
+async function loadSnapshots(
+  work: ReplacementWork,
+  staged: readonly StagedShard[],
+): Promise<DataTransferResult> {
   const { plan, operation, baselines } = work;
-  const loadedShards = await settleAll(staged.map((shard) => loadSnapshot(work, shard)));
-  const loadedOn = (master: TargetMaster): LoadedShard | undefined =>
+  const loadedShards = await settleAll(staged.map((shard) => loadStagedSnapshot(work, shard)));
+  const loadedOn = (master: RestoreTargetMaster): LoadedShard | undefined =>
     loadedShards.find((one) => one.master === master);
-  await operation.proveLock?.();
+  await operation.assertLockHeld?.();
   const lagRemarks = await settleAll(
     baselines.map(async (baseline) => {
       // A snapshot has only the functions of its own shard.
@@ -166,16 +181,16 @@ async function loadSnapshots(work: ReplacementWork, staged: readonly StagedShard
     }),
   );
   // A master has verified the checksum of its snapshot if it has counts.
-  const hasAllData = async ({ master, infoBefore }: Baseline): Promise<boolean> => {
+  const hasAllData = async ({ master, infoBefore }: MasterBaseline): Promise<boolean> => {
     const { counts } = loadedOn(master) ?? {};
-    const { savedKeys } = staged.find((one) => one.master === master) ?? {};
+    const { savedKeyCount } = staged.find((one) => one.master === master) ?? {};
     const info = await queryInfo(master);
     const keys = keyCountIn(info);
-    if (savedKeys === undefined) return keys === 0;
+    if (savedKeyCount === undefined) return keys === 0;
     const expiredSince = Number(info.get('expired_keys')) - Number(infoBefore.get('expired_keys'));
     return (
       counts !== undefined &&
-      counts.keys + counts.expired === savedKeys &&
+      counts.keys + counts.expired === savedKeyCount &&
       keys <= counts.keys &&
       keys + expiredSince >= counts.keys
     );
@@ -183,7 +198,7 @@ async function loadSnapshots(work: ReplacementWork, staged: readonly StagedShard
   const differences = await verifyData(work, async () =>
     (await Promise.all(baselines.map(hasAllData))).every(Boolean),
   );
-  return { rejected: 0, remarks: lagRemarks.flat(), differences };
+  return { rejectedKeyCount: 0, remarks: lagRemarks.flat(), differences };
 }
 
 /**
@@ -193,23 +208,26 @@ async function loadSnapshots(work: ReplacementWork, staged: readonly StagedShard
 async function verifyData(
   work: ReplacementWork,
   hasAllData: () => Promise<boolean>,
-): Promise<DifferenceCounts> {
+): Promise<KeyDifferenceCounts> {
   const { plan, to: target, operation } = work;
-  const onCompared = progressCounter(operation, (count) =>
+  const onCompared = createProgressCounter(operation, (count) =>
     text('Checking keys: {0} of {1}', formatCount(count), formatCount(plan.keys)),
   );
   onCompared(0);
   throwIfCancelled(operation.signal);
-  if ((await hasAllData()) && !(await haveOtherWrites(work)))
+  if ((await hasAllData()) && !(await haveOtherClientsWritten(work)))
     return { missing: 0, different: 0, extra: 0, unchecked: 0 };
   operation.step(text('The checksums do not prove that the data is complete, so each key is compared'));
-  return compareKeys(plan.from, target, onCompared, operation.signal);
+  return compareRestoredKeys(plan.from, target, onCompared, operation.signal);
 }
 
 /** Waits until a master's replicas have received what was written. @returns a remark if some have not */
-async function waitForReplicas({ master, infoBefore }: Baseline, loadedShard?: LoadedShard): Promise<Text[]> {
+async function waitForReplicas(
+  { master, infoBefore }: MasterBaseline,
+  loadedShard?: LoadedShard,
+): Promise<Text[]> {
   const replicaCount = loadedShard?.replicas ?? Number(infoBefore.get('connected_slaves') ?? 0);
-  const awaitedCount = loadedShard?.synchronizedCount ?? replicaCount;
+  const awaitedCount = loadedShard?.syncedReplicaCount ?? replicaCount;
   const [reply] = await runInDatabase(master, 0, [
     ['WAIT', String(awaitedCount), String(REPLICA_SYNC_TIMEOUT_MS)],
   ]);
@@ -239,35 +257,41 @@ const LAYOUT_TOLERANCE_RATIO = 0.05;
  */
 async function findMemoryLosses(
   plan: RestorePlan,
-  memoryAfterFlush: readonly { master: TargetMaster; before: ServerMemory }[],
+  memoryAfterFlush: readonly { master: RestoreTargetMaster; before: ServerMemory }[],
   rejected: number,
-): Promise<{ shortage: Text[]; evictions: Text[]; evicted: number; areMany: boolean }> {
-  const shortage =
+): Promise<{
+  shortageLosses: Text[];
+  evictionRemarks: Text[];
+  evictedKeyCount: number;
+  hasExcessiveEvictions: boolean;
+}> {
+  const shortageLosses =
     rejected > 0 ? [text('{0} keys were rejected for lack of memory.', formatCount(rejected))] : [];
-  const evictions: Text[] = [];
+  const evictionRemarks: Text[] = [];
   const bytesPerKey = sum(plan.from.map(({ bytes }) => bytes)) / Math.max(1, plan.keys);
-  let evicted = 0;
-  let areMany = false;
+  let evictedKeyCount = 0;
+  let hasExcessiveEvictions = false;
   for (const { master, before } of memoryAfterFlush) {
     const after = await readMemoryAfterEviction(master.connection);
-    const count = evictedBetween(before, after);
+    const count = countEvictionsBetween(before, after);
     const report = describeEvictions(master.name, before, after);
-    evicted += count;
-    areMany ||= (count - 1) * bytesPerKey > OVERHEAD_BYTES + LAYOUT_TOLERANCE_RATIO * after.limit;
-    if (isSameCache(plan, before) && !describeOutOfMemory(master.name, after))
-      evictions.push(...(report ? [report] : []));
-    else if (report) shortage.push(report);
+    evictedKeyCount += count;
+    hasExcessiveEvictions ||=
+      (count - 1) * bytesPerKey > OVERHEAD_BYTES + LAYOUT_TOLERANCE_RATIO * after.limit;
+    if (isCacheWithSufficientLimit(plan, before) && !describeOutOfMemory(master.name, after))
+      evictionRemarks.push(...(report ? [report] : []));
+    else if (report) shortageLosses.push(report);
     else if (after.limit > 0 && after.used > after.limit)
-      shortage.push(text('With this data, {0} exceeds its maxmemory.', master.name));
+      shortageLosses.push(text('With this data, {0} exceeds its maxmemory.', master.name));
   }
-  return { shortage, evictions, evicted, areMany };
+  return { shortageLosses, evictionRemarks, evictedKeyCount, hasExcessiveEvictions };
 }
 
 /** Keys that other clients have written are no reason to undo a restore: the same would happen to the previous data. */
-async function assertNoDifferences(work: ReplacementWork, differences: DifferenceCounts): Promise<void> {
+async function assertNoDifferences(work: ReplacementWork, differences: KeyDifferenceCounts): Promise<void> {
   const { missing, different, extra, example } = differences;
   if (missing + different + extra === 0) return;
-  const othersWrote = await haveOtherWrites(work);
+  const othersWrote = await haveOtherClientsWritten(work);
   if (othersWrote && missing === 0) return;
   const what =
     missing > 0
@@ -282,14 +306,14 @@ async function assertNoDifferences(work: ReplacementWork, differences: Differenc
   });
 }
 
-const haveOtherWrites = async ({ baselines }: ReplacementWork): Promise<boolean> =>
-  (await Promise.all(baselines.map(hasOtherWrites))).includes(true);
+const haveOtherClientsWritten = async ({ baselines }: ReplacementWork): Promise<boolean> =>
+  (await Promise.all(baselines.map(hasWritesFromOtherClients))).includes(true);
 
 const RESTORE_COMMAND_PATTERN = /^(restore|flushall|unlink|bless(\|set)?|function\|.*)$/;
 
-async function hasOtherWrites({ master, infoBefore }: Baseline): Promise<boolean> {
-  const earlierCounts = commandCounts(infoBefore);
-  const usedCommands = [...commandCounts(await queryInfo(master, 'commandstats'))]
+async function hasWritesFromOtherClients({ master, infoBefore }: MasterBaseline): Promise<boolean> {
+  const earlierCounts = parseCommandCounts(infoBefore);
+  const usedCommands = [...parseCommandCounts(await queryInfo(master, 'commandstats'))]
     .filter(([name, { done }]) => done !== (earlierCounts.get(name)?.done ?? 0))
     .map(([name]) => name)
     .filter((name) => !RESTORE_COMMAND_PATTERN.test(name));
@@ -301,12 +325,12 @@ async function hasOtherWrites({ master, infoBefore }: Baseline): Promise<boolean
 
 /** Replaces a master's functions, and reads them back. @throws Failure naming the master */
 async function restoreFunctions(master: ConnectedServer, libraries: FunctionLibraries): Promise<void> {
-  await runIfKnown(master, ['FUNCTION', 'FLUSH', 'SYNC']);
+  await runIfSupported(master, ['FUNCTION', 'FLUSH', 'SYNC']);
   await runInDatabase(
     master,
     0,
     [...libraries.values()].map((code) => ['FUNCTION', 'LOAD', 'REPLACE', Buffer.from(code, 'latin1')]),
   );
-  if (!isDeepStrictEqual(await readLibraries(master), libraries))
+  if (!isDeepStrictEqual(await readFunctionLibraryCode(master), libraries))
     throw new Failure(text('The functions of {0} differ from those in the backup', master.name));
 }

@@ -1,13 +1,13 @@
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import type { RedisCommand } from '../../../core/redis/reply';
-import { KEY_RECORD_FORMAT, KeyBatch } from '../../compare-data/key-batch';
+import { DumpedKeyBatch, KEY_RECORD_FORMAT } from '../../compare-data/key-batch';
 import {
   BULK_TIMEOUT_MS,
   type ConnectedServer,
   forEachWithReadAhead,
-  keyCounts,
-  LATEST_EXPIRY,
+  keyCountsByDatabase,
+  MAX_EXPIRY_TIMESTAMP,
   queryInfo,
   replyItems,
   runInDatabase,
@@ -17,23 +17,23 @@ import {
 } from '../../nodes/keyspace';
 import { settleAll } from '../../nodes/wait';
 import {
-  copyWithProtection,
-  hasProtectedKeys,
-  lostProtectionRemark,
+  copyKeepingEvictionProtection,
+  hasEvictionProtectedKeys,
+  lostEvictionProtectionRemark,
   type SendBatch,
 } from './eviction-protection';
-import { DATABASE_COUNT, type LoadedServer } from './loaded-server';
+import { BACKUP_SERVER_DATABASE_COUNT, type LoadedBackupServer } from './loaded-server';
 import type { RestoreWork } from './restore-target';
 
 /** A batch ends with the value that reaches this size, and a larger value is read in pieces. That bounds our memory. */
 const BATCH_BYTES = 1024 * 1024;
 
-interface CopiedKeys {
+interface KeyCopyResult {
   /** How many were sent. */
   readonly keys: number;
   readonly hasModuleValues: boolean;
   /** How many were rejected for lack of memory. */
-  readonly rejected: number;
+  readonly rejectedKeyCount: number;
   /** A remark if keys have lost their protection from eviction. */
   readonly protectionRemark: Text | undefined;
 }
@@ -44,18 +44,18 @@ interface CopiedKeys {
  * @param onCopied called with the number of keys in each batch
  * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
  */
-export async function restoreKeys(
-  { to: target, operation: { signal, proveLock } }: RestoreWork,
-  source: LoadedServer,
+export async function copyKeysToMasters(
+  { to: target, operation: { signal, assertLockHeld } }: RestoreWork,
+  source: LoadedBackupServer,
   onCopied: (keys: number) => void,
-): Promise<CopiedKeys> {
+): Promise<KeyCopyResult> {
   let keys = 0;
   let hasModuleValues = false;
   let rejected = 0;
   let protectionRemark: Text | undefined;
-  const needsProtection = await hasProtectedKeys(source.connection);
+  const needsProtection = await hasEvictionProtectedKeys(source.connection);
   /** @returns the number of commands that were rejected for lack of memory */
-  const write = async ({ name, connection }: ConnectedServer, batch: KeyBatch): Promise<number> => {
+  const write = async ({ name, connection }: ConnectedServer, batch: DumpedKeyBatch): Promise<number> => {
     const errors = await connection.pipe(
       encodeRestoreCommands(source, batch),
       batch.count + 1,
@@ -68,7 +68,7 @@ export async function restoreKeys(
       remedies: ['showLog'],
     });
   };
-  const copy = (master: ConnectedServer, batch: KeyBatch): Promise<number> => {
+  const copy = (master: ConnectedServer, batch: DumpedKeyBatch): Promise<number> => {
     if (!needsProtection) return write(master, batch);
     const sendToSource: SendBatch = (commands) => tryInDatabase(source, batch.db, commands);
     // Other sources may be piping keys through the same connection.
@@ -78,40 +78,45 @@ export async function restoreKeys(
         commands.length + 1,
         BULK_TIMEOUT_MS,
       );
-    return copyWithProtection(
+    return copyKeepingEvictionProtection(
       batch.keys(),
       { source: sendToSource, target: sendToTarget },
       () => write(master, batch),
       (why) => {
-        protectionRemark ??= lostProtectionRemark(master.name, why);
+        protectionRemark ??= lostEvictionProtectionRemark(master.name, why);
       },
     );
   };
   await forEachWithReadAhead(readAllBatches(source, signal), async (batch) => {
-    await proveLock?.();
+    await assertLockHeld?.();
     rejected += sum(
-      await settleAll(batch.groupBy(target.ownerOf).map(([master, ownedKeys]) => copy(master, ownedKeys))),
+      await settleAll(
+        batch.groupBy(target.masterOfKey).map(([master, ownedKeys]) => copy(master, ownedKeys)),
+      ),
     );
     keys += batch.count;
     hasModuleValues ||= batch.hasModuleValues();
     onCopied(batch.count);
   });
-  return { keys, hasModuleValues, rejected, protectionRemark };
+  return { keys, hasModuleValues, rejectedKeyCount: rejected, protectionRemark };
 }
 
 /** Reads the first batch, to know that reading works before anything is deleted. @throws Failure, Cancelled */
-export async function assertReadable(source: LoadedServer, signal: AbortSignal): Promise<void> {
+export async function assertKeysReadable(source: LoadedBackupServer, signal: AbortSignal): Promise<void> {
   await readAllBatches(source, signal).next();
   const scratchDb = scratchDatabaseOf(source);
   if (scratchDb === undefined) return;
   // FLUSHDB would also drop the search indexes.
-  const [parkedKey] = await runInDatabase(source, scratchDb, [['RANDOMKEY']]);
-  if (Buffer.isBuffer(parkedKey)) await runInDatabase(source, scratchDb, [['UNLINK', parkedKey]]);
+  const [scratchKey] = await runInDatabase(source, scratchDb, [['RANDOMKEY']]);
+  if (Buffer.isBuffer(scratchKey)) await runInDatabase(source, scratchDb, [['UNLINK', scratchKey]]);
 }
 
 /** All keys of a server, except those that have expired in the meantime. */
-async function* readAllBatches(source: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> {
-  for (const db of keyCounts(await queryInfo(source, 'keyspace')).keys())
+async function* readAllBatches(
+  source: LoadedBackupServer,
+  signal: AbortSignal,
+): AsyncGenerator<DumpedKeyBatch> {
+  for (const db of keyCountsByDatabase(await queryInfo(source, 'keyspace')).keys())
     yield* readKeyBatches(source, db, Buffer.alloc(0), signal);
 }
 
@@ -120,11 +125,11 @@ async function* readAllBatches(source: LoadedServer, signal: AbortSignal): Async
  * @throws Failure, Cancelled
  */
 export async function* readKeyBatches(
-  source: LoadedServer,
+  source: LoadedBackupServer,
   db: number,
   packedKeys: Buffer,
   signal: AbortSignal,
-): AsyncGenerator<KeyBatch> {
+): AsyncGenerator<DumpedKeyBatch> {
   const script = readKeysScript(scratchDatabaseOf(source));
   let cursor = '0';
   let unreadKeys = packedKeys;
@@ -136,22 +141,25 @@ export async function* readKeyBatches(
     if (!records || !remainingKeys) throw new Error('the script returned no keys');
     cursor = String(nextCursor);
     unreadKeys = remainingKeys;
-    yield KeyBatch.of(db, records);
+    yield DumpedKeyBatch.of(db, records);
   } while (cursor !== '0' || unreadKeys.length > 0);
 }
 
 /** Encodes the commands that restore a batch. Reading them deletes its parked DUMPs. */
-export const encodeRestoreCommands = (source: LoadedServer, batch: KeyBatch): AsyncGenerator<Buffer> =>
-  batch.restoreCommands((parkedKey, bytes) =>
-    readParkedDump(source, scratchDatabaseOf(source) ?? 0, parkedKey, bytes),
+export const encodeRestoreCommands = (
+  source: LoadedBackupServer,
+  batch: DumpedKeyBatch,
+): AsyncGenerator<Buffer> =>
+  batch.restoreCommands((scratchKey, bytes) =>
+    readDumpFromScratchKey(source, scratchDatabaseOf(source) ?? 0, scratchKey, bytes),
   );
 
 /** A database without keys, in which large DUMPs are parked to be read in pieces. */
-const scratchDatabaseOf = ({ keys }: LoadedServer): number | undefined =>
-  Array.from({ length: DATABASE_COUNT }, (_, db) => db).find((db) => !keys.has(db));
+const scratchDatabaseOf = ({ keys }: LoadedBackupServer): number | undefined =>
+  Array.from({ length: BACKUP_SERVER_DATABASE_COUNT }, (_, db) => db).find((db) => !keys.has(db));
 
 /** Reads a parked DUMP, and deletes it. */
-async function* readParkedDump(
+async function* readDumpFromScratchKey(
   source: ConnectedServer,
   db: number,
   name: Buffer,
@@ -184,7 +192,7 @@ local call, exact = redis.call, redis.REDIS_VERSION_NUM ~= nil
 local function expiry(key)
   local value = call(exact and 'PEXPIRETIME' or 'PTTL', key)
   if value < 0 then return 0 end
-  if exact then return math.min(value, ${LATEST_EXPIRY}) end
+  if exact then return math.min(value, ${MAX_EXPIRY_TIMESTAMP}) end
   local now = call('TIME')
   return now[1] * 1000 + math.floor(now[2] / 1000) + value
 end`;

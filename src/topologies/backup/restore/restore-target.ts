@@ -7,15 +7,15 @@ import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import type { ServerAccess } from '../../../core/monitor/roles';
+import type { RedisServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { type ConnectedServer, runInDatabase } from '../../nodes/keyspace';
-import { targetOf } from '../../nodes/node-handle';
+import { serverTargetOf } from '../../nodes/node-handle';
 import type { Work } from '../../nodes/task';
 import { settleAll } from '../../nodes/wait';
-import type { DataMasters } from '../data-masters';
+import type { TopologyWithMasters } from '../data-masters';
 
-export interface TargetMaster extends ConnectedServer {
+export interface RestoreTargetMaster extends ConnectedServer {
   readonly node: NodeSnapshot;
   readonly replicas: readonly NodeSnapshot[];
 }
@@ -23,8 +23,8 @@ export interface TargetMaster extends ConnectedServer {
 /** The masters that a backup is restored to. */
 export interface RestoreTarget {
   readonly topology: TopologySnapshot;
-  readonly masters: readonly [TargetMaster, ...TargetMaster[]];
-  ownerOf(key: Buffer | ByteString): TargetMaster;
+  readonly masters: readonly [RestoreTargetMaster, ...RestoreTargetMaster[]];
+  masterOfKey(key: Buffer | ByteString): RestoreTargetMaster;
   /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
   logIn(login: Login & { readonly user: string }): Promise<void>;
   /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
@@ -43,17 +43,17 @@ export interface RestoreWork extends Work {
  * @throws Failure when a cluster slot has no owner, because its keys could not be restored
  */
 export function openRestoreTarget(
-  monitor: ServerAccess,
-  { topology, masters: nodes }: DataMasters,
+  monitor: RedisServerAccess,
+  { topology, masters: nodes }: TopologyWithMasters,
   clientName = RESTORE_CLIENT_PREFIX,
 ): RestoreTarget {
   let loginOverride: Login | undefined;
   const connect = (node: NodeSnapshot): NodeConnection => {
-    const target = targetOf(monitor, node);
+    const target = serverTargetOf(monitor, node);
     const login = async (): Promise<Login | undefined> => loginOverride ?? target.login?.();
     return new NodeConnection({ ...target, clientName, login });
   };
-  const [first, ...others] = nodes.map((node): TargetMaster => {
+  const [first, ...others] = nodes.map((node): RestoreTargetMaster => {
     const replicas = topology.nodes.filter((one) => masterOf(one, topology)?.id === node.id);
     return { node, replicas, name: node.name, connection: connect(node) };
   });
@@ -69,7 +69,7 @@ export function openRestoreTarget(
     );
   };
   const target = { topology, masters, logIn, connect, close };
-  if (topology.shape !== 'cluster') return { ...target, ownerOf: () => first };
+  if (topology.shape !== 'cluster') return { ...target, masterOfKey: () => first };
   const { owner, unservedCount } = slotOwners(topology);
   if (unservedCount > 0)
     throw new Failure(
@@ -81,5 +81,5 @@ export function openRestoreTarget(
     );
   const byId = new Map(masters.map((master) => [master.node.id, master]));
   const bySlot = owner.map((id) => byId.get(id ?? ''));
-  return { ...target, ownerOf: (key) => bySlot[keySlotOfBytes(key)] ?? first };
+  return { ...target, masterOfKey: (key) => bySlot[keySlotOfBytes(key)] ?? first };
 }

@@ -1,25 +1,29 @@
 import { copyBetweenContainers } from '../../../core/docker/files/files';
-import { stageFile } from '../../../core/docker/files/staged-file';
+import { stageFileInContainer } from '../../../core/docker/files/staged-file';
 import { errorMessage, throwIfCancelled } from '../../../core/model/failure';
-import { LockLost } from '../../../core/model/operation-context';
+import { LockLostFailure } from '../../../core/model/operation-context';
 import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { requireContainer } from '../../../core/model/topology';
 import type { EngineAccess } from '../../../core/monitor/roles';
-import { type DumpFile, readDumpFileLocation, waitForSnapshot } from '../../data-files/consistent-save';
-import { querySetting, runInDatabase } from '../../nodes/keyspace';
-import { readMemory } from '../../nodes/read-memory';
+import {
+  type DumpFileLocation,
+  readDumpFileLocation,
+  waitForSnapshot,
+} from '../../data-files/consistent-save';
+import { queryConfigValue, runInDatabase } from '../../nodes/keyspace';
+import { readServerMemory } from '../../nodes/read-memory';
 import { isExpectedError } from '../../nodes/server-errors';
 import { settleAll } from '../../nodes/wait';
 import { DUMP_FILE } from '../backup-layout';
 import type { StagedSnapshot } from './load-snapshot';
 import { LOADED_SNAPSHOT_PATH } from './loaded-server';
-import { planLoading, type ShardLoad } from './prepare-loading';
+import { planSnapshotLoading, type ShardSnapshotLoad } from './prepare-loading';
 import type { RestorePlan } from './prepare-restore';
 import type { RestoreWork } from './restore-target';
 
 export interface StagedShard extends StagedSnapshot {
-  readonly savedKeys: number;
+  readonly savedKeyCount: number;
 }
 
 /** Compression takes most of the time of a snapshot. It pays if the file is this many times smaller than the data. */
@@ -29,7 +33,7 @@ const MIN_COMPRESSION_RATIO = 5;
 const BACKUP_TIME_FACTOR = 2;
 
 /** Empty if keys have to be copied. Rejects with Failure or Cancelled. */
-export type Staging = Promise<readonly StagedShard[]>;
+export type PendingStagedShards = Promise<readonly StagedShard[]>;
 
 /**
  * Keeps snapshots ready on the masters while `action` runs. They may still be on their way if `action` will need longer
@@ -40,7 +44,7 @@ export async function withStagedSnapshots<T>(
   restore: RestoreWork,
   plan: RestorePlan,
   minBytes: number,
-  action: (staging: Staging) => Promise<T>,
+  action: (stagedShards: PendingStagedShards) => Promise<T>,
 ): Promise<T> {
   const { monitor, operation } = restore;
   const abortController = new AbortController();
@@ -54,7 +58,7 @@ export async function withStagedSnapshots<T>(
   const fallBackToCopying = async (error: unknown): Promise<[]> => {
     throwIfCancelled(signal);
     release();
-    if (!isExpectedError(error) || error instanceof LockLost) throw error;
+    if (!isExpectedError(error) || error instanceof LockLostFailure) throw error;
     monitor.log.warn(`${fallbackMessage}: ${errorMessage(error)}`);
     // This also fails the restore, before anything is deleted, if a temporary server was the cause.
     await settleAll(
@@ -63,36 +67,36 @@ export async function withStagedSnapshots<T>(
     return [];
   };
   const prepare = async (): Promise<PreparedLoad[]> => {
-    const loads = await planLoading(restore, plan, minBytes, signal);
+    const loads = await planSnapshotLoading(restore, plan, minBytes, signal);
     if (typeof loads === 'string') {
       monitor.log.info(`${fallbackMessage}: ${loads}`);
       return [];
     }
     operation.step(text('Sending snapshots to the masters'));
-    await operation.proveLock?.();
+    await operation.assertLockHeld?.();
     return settleAll(loads.map(prepareLoad));
   };
   const loads = await prepare().catch(fallBackToCopying);
   const sending = settleAll(
     loads.map(async (load) => shards.push(await stageSnapshot(monitor, load, signal))),
   );
-  const staging = sending.then(() => shards, fallBackToCopying);
-  const settled = Promise.allSettled([staging]);
+  const stagedShards = sending.then(() => shards, fallBackToCopying);
+  const stagingFinished = Promise.allSettled([stagedShards]);
   try {
-    const mayOverlap = loads.every(
+    const maySendDuringBackup = loads.every(
       ({ currentDataBytes, source }) => currentDataBytes * BACKUP_TIME_FACTOR >= source.bytes,
     );
-    if (!mayOverlap) await staging;
-    return await action(staging);
+    if (!maySendDuringBackup) await stagedShards;
+    return await action(stagedShards);
   } finally {
     abortController.abort();
-    await settled;
+    await stagingFinished;
     release();
   }
 }
 
-interface PreparedLoad extends ShardLoad {
-  readonly dumpFile: DumpFile;
+interface PreparedLoad extends ShardSnapshotLoad {
+  readonly dumpFile: DumpFileLocation;
   /** The value of rdbcompression for the snapshot. */
   readonly compression: string;
   /** The memory that the master's current data takes. */
@@ -100,15 +104,15 @@ interface PreparedLoad extends ShardLoad {
 }
 
 /** Reads all that sending needs to know, because the master refuses commands for a moment when a lockout begins. */
-async function prepareLoad(load: ShardLoad): Promise<PreparedLoad> {
+async function prepareLoad(load: ShardSnapshotLoad): Promise<PreparedLoad> {
   const { source, master } = load;
   const isCompressionWorthwhile = source.fileBytes * MIN_COMPRESSION_RATIO < source.bytes;
   return {
     ...load,
     dumpFile: await readDumpFileLocation(master),
     // Since Valkey 9.2, it may also be the name of a codec.
-    compression: (isCompressionWorthwhile && (await querySetting(master, 'rdbcompression'))) || 'no',
-    currentDataBytes: (await readMemory(master.connection)).data,
+    compression: (isCompressionWorthwhile && (await queryConfigValue(master, 'rdbcompression'))) || 'no',
+    currentDataBytes: (await readServerMemory(master.connection)).data,
   };
 }
 
@@ -133,14 +137,14 @@ async function stageSnapshot(
   const engine = await monitor.connect();
   const container = requireContainer(master.node).id;
   const savedFile = { container: source.containerId, path: LOADED_SNAPSHOT_PATH };
-  const file = await stageFile(
+  const file = await stageFileInContainer(
     engine,
     {
       name: DUMP_FILE,
       copyTo: (folder) => copyBetweenContainers(engine, savedFile, { container, folder }, signal),
     },
-    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.hasSavePoints },
+    { container, path: `${dumpFile.folder}/${dumpFile.file}`, keepAfterRelease: dumpFile.hasSavePoints },
     signal,
   );
-  return { ...load, file, compresses, savedKeys };
+  return { ...load, file, keepsRdbCompression: compresses, savedKeyCount: savedKeys };
 }

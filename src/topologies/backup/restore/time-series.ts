@@ -15,20 +15,20 @@ import type { LoadedModule } from './modules';
 import type { RestoreWork } from './restore-target';
 
 const TIME_SERIES_MODULE = 'timeseries';
-export const SERIES_TYPE = 'TSDB-TYPE';
+export const TIME_SERIES_TYPE = 'TSDB-TYPE';
 
 /**
  * DUMP leaves out compaction rules unless the module is loaded with this option, misspelled as in its config.c. Unlike
  * TS.CREATERULE, it also carries over what a rule has aggregated for its current bucket.
  */
-export const argumentsForDump = ({ name }: LoadedModule): string[] =>
+export const moduleArgsForDumpingRules = ({ name }: LoadedModule): string[] =>
   name === TIME_SERIES_MODULE ? ['DEUBG_FORCE_RULE_DUMP', 'enable'] : [];
 
 /**
  * Whether a temporary server's DUMP includes rules. Old versions of the module lack that option, later ones may drop it,
  * and all ignore arguments that they do not know.
  */
-async function dumpsRules(server: ConnectedServer): Promise<boolean> {
+async function dumpIncludesCompactionRules(server: ConnectedServer): Promise<boolean> {
   const source = randomUUID();
   const destination = randomUUID();
   const [, , withoutRule, , withRule] = await runInDatabase(server, 0, [
@@ -46,27 +46,27 @@ async function dumpsRules(server: ConnectedServer): Promise<boolean> {
  * Deletes those compaction rules from the temporary servers that cannot be restored.
  * @returns that loss, if there is one
  */
-export async function dropUnrestorableRules(
+export async function dropUnrestorableCompactionRules(
   { to: target, operation }: RestoreWork,
   sources: readonly ConnectedServer[],
   modules: readonly LoadedModule[],
 ): Promise<Text[]> {
   const [first] = sources;
   if (!first || !modules.some(({ name }) => name === TIME_SERIES_MODULE)) return [];
-  const canCopy = await dumpsRules(first);
-  if (canCopy && target.topology.shape !== 'cluster') return [];
+  const canCopyRules = await dumpIncludesCompactionRules(first);
+  if (canCopyRules && target.topology.shape !== 'cluster') return [];
   let count = 0;
   let example = '';
   for (const server of sources) {
     for await (const { db, source, destination } of scanCompactionRules(server, operation.signal)) {
-      if (canCopy && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
+      if (canCopyRules && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
       await runInDatabase(server, db, [['TS.DELETERULE', source, destination]]);
       count++;
       example = `${source} → ${destination}`;
     }
   }
   if (count === 0) return [];
-  const why = canCopy
+  const why = canCopyRules
     ? text('a cluster needs a rule’s source and destination keys in the same slot')
     : text('this version of the module cannot copy them');
   return [
@@ -84,7 +84,7 @@ async function* scanCompactionRules(
   server: ConnectedServer,
   signal: AbortSignal,
 ): AsyncGenerator<{ db: number; source: Buffer; destination: Buffer }> {
-  for await (const { db, keys } of scanKeys(server, signal, ['TYPE', SERIES_TYPE])) {
+  for await (const { db, keys } of scanKeys(server, signal, ['TYPE', TIME_SERIES_TYPE])) {
     const infos = await runOnEachKey(server, db, 'TS.INFO', keys);
     for (const [i, source] of keys.entries())
       for (const [destination] of replyItems(replyField(infos[i], 'rules')).map(replyItems))
@@ -96,7 +96,7 @@ const COMPARED_INFO_FIELDS = ['totalSamples', 'retentionTime', 'labels', 'source
 const SAMPLES_PER_PAGE = 5000;
 
 /** Compares a series on two servers, with its rules and samples. */
-export async function isSameSeries(
+export async function isSameTimeSeries(
   servers: readonly [ConnectedServer, ConnectedServer],
   db: number,
   key: Buffer,

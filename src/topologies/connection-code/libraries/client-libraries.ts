@@ -1,12 +1,16 @@
 import { text } from '../../../core/model/text';
 import type { ClientLibrary } from './client-library';
-import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './node-redis-watchdogs';
+import {
+  NODE_REDIS_CLUSTER_WATCHDOG_CODE,
+  nodeRedisPingOptions,
+  nodeRedisPingWatchdogCode,
+} from './node-redis-watchdogs';
 
 /**
  * With failoverDetector, ioredis ends for good if a failover is announced while it is asking a sentinel for the master,
  * as it does again and again after a crash. It reports no such error if the program itself has closed the client.
  */
-export const IOREDIS_REOPEN = `if (error.message === 'Connection is closed.') {
+export const IOREDIS_RECONNECT_CODE = `if (error.message === 'Connection is closed.') {
   setImmediate(() => redis.connect().catch(() => {}));
 }`;
 
@@ -23,7 +27,7 @@ export const IOREDIS = {
   libNamePattern: /^ioredis/i,
   tested: {
     version: '6.2',
-    cures: [
+    fixedFailures: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -46,8 +50,8 @@ export const IOREDIS = {
     how: text('Add this after creating the client that subscribes.'),
     line: 'setInterval(() => subscriber.ping().catch(console.error), 1000).unref();',
   },
-  leaveOldMaster: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
-  leaveCoversAllCommands: true,
+  leaveOldMasterCode: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
+  leaveCodeCoversAllCommands: true,
   lacksTcpTimeout: true,
   caveats: [
     {
@@ -55,11 +59,11 @@ export const IOREDIS = {
       text: text('Close the client with disconnect(): quit() leaves its connections to the sentinels open.'),
     },
   ],
-  supplements: [
+  additionalCode: [
     {
       keyword: 'failoverDetector',
       how: text('A failover can then close the client, so add this to its error listener.'),
-      line: () => IOREDIS_REOPEN,
+      line: () => IOREDIS_RECONNECT_CODE,
     },
   ],
   indirectOptions: [
@@ -75,11 +79,11 @@ export const IOREDIS = {
       line: (option) => `new Redis(url, { ${option} })`,
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'new Redis({ sentinels, name: masterName, failoverDetector: true })',
     cluster: 'new Cluster(nodes, { slotsRefreshInterval: 2000 })',
   },
-  placements: [
+  placementRemarks: [
     {
       keyword: 'defineCommand',
       text: text('Define the script like this, and call client.myScript(key, …).'),
@@ -89,7 +93,7 @@ export const IOREDIS = {
 } satisfies ClientLibrary;
 
 const pingSettings = (waitSeconds: number): string => {
-  const { client, socket } = pingOptions(waitSeconds);
+  const { client, socket } = nodeRedisPingOptions(waitSeconds);
   return `${client}, socket: { ${socket} }`;
 };
 
@@ -98,7 +102,7 @@ export const NODE_REDIS: ClientLibrary = {
   libNamePattern: /^node-redis/i,
   tested: {
     version: '6.4',
-    cures: [
+    fixedFailures: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -109,7 +113,7 @@ export const NODE_REDIS: ClientLibrary = {
       'script',
       'exit',
     ],
-    survives: ['silentSentinel'],
+    survivedFailures: ['silentSentinel'],
   },
   blocking: { timeout: pingSettings },
   subscription: { needsTimeout: true, how: text('The client that subscribes needs only these options.') },
@@ -119,29 +123,29 @@ export const NODE_REDIS: ClientLibrary = {
     onReadOnly:
       "if (error.message.startsWith('READONLY') && client.isReady) { client.destroy(); await client.connect(); }",
   },
-  leaveOldMaster: { cluster: CLUSTER_WATCHDOG },
-  placements: [
+  leaveOldMasterCode: { cluster: NODE_REDIS_CLUSTER_WATCHDOG_CODE },
+  placementRemarks: [
     {
       keyword: '_slots',
       text: text('No option prevents that. Add this between creating and connecting its client.'),
     },
   ],
-  leaveCoversAllCommands: true,
+  leaveCodeCoversAllCommands: true,
   lacksTcpTimeout: true,
   caveats: [{ keyword: '_slots', text: text('It uses _slots, which node-redis does not document.') }],
-  supplements: [
+  additionalCode: [
     {
       keyword: 'createCluster',
       how: text('No option makes it leave a frozen master. Add this between creating and connecting it.'),
-      line: () => CLUSTER_WATCHDOG,
+      line: () => NODE_REDIS_CLUSTER_WATCHDOG_CODE,
     },
     {
       keyword: 'pingInterval',
       how: text('Unless it subscribes, also add this between creating and connecting the client.'),
-      line: pingWatchdog,
+      line: nodeRedisPingWatchdogCode,
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'createSentinel({ name: masterName, sentinelRootNodes: sentinels })',
     cluster: 'createCluster({ rootNodes: nodes.map((socket) => ({ socket })) })',
   },
@@ -150,7 +154,7 @@ export const NODE_REDIS: ClientLibrary = {
 };
 
 /** health_check_interval sends pings too, but does not wait for their replies. */
-const PYTHON_SUBSCRIPTION = `while True:
+const PYTHON_SUBSCRIPTION_CODE = `while True:
     try:
         with client.pubsub() as pubsub:
             pubsub.subscribe(*channels)
@@ -165,14 +169,14 @@ const PYTHON_SUBSCRIPTION = `while True:
         print(error)
         time.sleep(0.2)`;
 
-const PYTHON_OPTION = /^(?:socket_timeout|retry_on_error)=/;
+const PYTHON_OPTION_PATTERN = /^(?:socket_timeout|retry_on_error)=/;
 
 export const REDIS_PY: ClientLibrary = {
   title: 'redis-py',
   libNamePattern: /^redis-py/i,
   tested: {
     version: '7.4',
-    cures: [
+    fixedFailures: [
       'silentEndpoint',
       'blocking',
       'subscription',
@@ -191,9 +195,9 @@ export const REDIS_PY: ClientLibrary = {
     ),
     needsTimeout: true,
     sharesClient: true,
-    line: PYTHON_SUBSCRIPTION,
+    line: PYTHON_SUBSCRIPTION_CODE,
   },
-  placements: [
+  placementRemarks: [
     {
       keyword: 'register_script',
       text: text('Define the script like this, and call my_script(keys, args).'),
@@ -203,22 +207,22 @@ export const REDIS_PY: ClientLibrary = {
   endpoint: { timeout: 'socket_timeout=2', readOnly: 'retry_on_error=[redis.ReadOnlyError]' },
   timeout: 'socket_timeout=2',
   blocking: { timeout: (waitSeconds) => `socket_timeout=${waitSeconds + 1}` },
-  leaveOldMaster: {},
+  leaveOldMasterCode: {},
   indirectOptions: [
     // Version 7 accepts retry_on_error in a URL too, but splits its value into letters.
     { optionPattern: /^socket_timeout=/, how: APPEND_TO_URL_ADVICE, line: (option) => `?${option}` },
     {
-      optionPattern: PYTHON_OPTION,
+      optionPattern: PYTHON_OPTION_PATTERN,
       how: PASS_CLIENT_ADVICE,
       line: (option) => `client=redis.Redis.from_url(url, ${option})`,
     },
     {
-      optionPattern: PYTHON_OPTION,
+      optionPattern: PYTHON_OPTION_PATTERN,
       how: text('If it takes a pool, pass this and no URL. Its parameters may have other names.'),
       line: (option) => `connection_pool=redis.ConnectionPool.from_url(url, ${option})`,
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'Sentinel(sentinels, socket_timeout=2).master_for(master_name)',
     cluster: 'RedisCluster(startup_nodes=nodes, socket_timeout=2)',
   },
@@ -234,11 +238,11 @@ export const STACK_EXCHANGE: ClientLibrary = {
   name: 'ClientName',
   timeout: STACK_EXCHANGE_TIMEOUTS,
   endpoint: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnly: 'ConfigCheckSeconds = 5' },
-  leaveOldMaster: {
+  leaveOldMasterCode: {
     sentinel: 'KeepAlive = 5, ConfigCheckSeconds = 5',
     cluster: 'KeepAlive = 5, ConfigCheckSeconds = 5',
   },
-  followMaster: {
+  followMasterCode: {
     sentinel: 'ConnectionMultiplexer.Connect($"{sentinels},serviceName={masterName}")',
     cluster: 'ConnectionMultiplexer.Connect(string.Join(",", nodes))',
   },
@@ -269,14 +273,14 @@ export const PHPREDIS: ClientLibrary = {
   // Predis introduces itself.
   libNamePattern: /^$/,
   extraPatterns: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
-  tested: { version: '5.3', cures: ['silentEndpoint', 'blocking', 'readOnly'] },
+  tested: { version: '5.3', fixedFailures: ['silentEndpoint', 'blocking', 'readOnly'] },
   endpoint: {
     timeout: phpredisRecreateCode(0),
     readOnly: phpredisRecreateCode(0),
     reconnect: phpredisRecreateCode(0),
   },
   blocking: { timeout: phpredisRecreateCode },
-  placements: [
+  placementRemarks: [
     {
       keyword: 'unset',
       text: text(
@@ -284,24 +288,24 @@ export const PHPREDIS: ClientLibrary = {
       ),
     },
   ],
-  leaveOldMaster: {},
-  followMaster: {},
+  leaveOldMasterCode: {},
+  followMasterCode: {},
 };
 
 /** Creating a client fails until the endpoint leads to a master. The old one stays, so that its next error tries again. */
-const GLIDE_RECREATE =
+const GLIDE_RECREATE_CODE =
   '{ const fresh = await GlideClient.createClient(config); client.close(); client = fresh; }';
 
 export const GLIDE: ClientLibrary = {
   title: 'GLIDE',
   libNamePattern: /^GlideJS/i,
-  tested: { version: '2.5 for Node.js', cures: ['silentEndpoint', 'readOnly'] },
+  tested: { version: '2.5 for Node.js', fixedFailures: ['silentEndpoint', 'readOnly'] },
   name: 'clientName',
   keepsConnectionOnTimeout: true,
   endpoint: {
-    onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE}`,
-    onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE}`,
+    onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE_CODE}`,
+    onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE_CODE}`,
   },
-  leaveOldMaster: {},
-  followMaster: {},
+  leaveOldMasterCode: {},
+  followMasterCode: {},
 };

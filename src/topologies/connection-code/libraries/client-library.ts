@@ -1,5 +1,5 @@
 import type { Text } from '../../../core/model/text';
-import type { FailureKind } from './failure-kinds';
+import type { ClientFailureKind } from './failure-kinds';
 
 /** Code for each shape in which a replica takes over. */
 type CodeByShape = Readonly<Partial<Record<'sentinel' | 'cluster', string>>>;
@@ -11,20 +11,20 @@ interface CodeRemark {
 }
 
 /** One step of the advice for a program. */
-export interface AdviceStep {
+export interface ClientAdviceStep {
   /** The cause. If there is no `instruction`, this also says what to do. */
   readonly why?: Text | undefined;
   /** What to do, and where the code goes. */
   readonly how?: Text | undefined;
   readonly line?: string | undefined;
   /** The kind of failure, if the catalog may have code for it. */
-  readonly failure?: FailureKind | undefined;
+  readonly failure?: ClientFailureKind | undefined;
   /** Whether a short report can leave this step out. */
   readonly isDetail?: boolean;
 }
 
 /** The fields that client libraries and frameworks have in common. */
-export interface CatalogEntry {
+export interface ClientCatalogEntry {
   readonly title: string;
   /**
    * Matches the name that the library sets with `CLIENT SETINFO lib-name`. For a framework, it matches the name of its
@@ -39,22 +39,22 @@ export interface CatalogEntry {
   /** The tests in test/engine/drills/programs/catalog run each of these cures. Reports mark all other code as untested. */
   readonly tested?: {
     readonly version: string;
-    readonly cures: readonly FailureKind[];
+    readonly fixedFailures: readonly ClientFailureKind[];
     /** Failures that it gets through with its default settings. */
-    readonly survives?: readonly FailureKind[];
+    readonly survivedFailures?: readonly ClientFailureKind[];
   };
 }
 
 /** The code with which programs that use a client library survive a failover. Advice and connection code both use it. */
-export interface ClientLibrary extends CatalogEntry {
+export interface ClientLibrary extends ClientCatalogEntry {
   readonly name?: string;
   /**
    * Code that makes the client listen to the sentinels, or reload a cluster's slots regularly. It is absent if the
    * client needs neither.
    */
-  readonly leaveOldMaster: CodeByShape;
+  readonly leaveOldMasterCode: CodeByShape;
   /** Whether `leaveOldMaster` is enough even for subscriptions and blocking commands. */
-  readonly leaveCoversAllCommands?: boolean;
+  readonly leaveCodeCoversAllCommands?: boolean;
   /** The option for the reply timeout that the client needs under Sentinel and in a cluster. */
   readonly timeout?: string;
   /** The name of the timeout option, if its default is short enough. Blocking commands are exempt from it. */
@@ -97,10 +97,10 @@ export interface ClientLibrary extends CatalogEntry {
     readonly reconnect?: string;
   };
   /** Where a line belongs, if not in the usual place for its failure. */
-  readonly placements?: readonly CodeRemark[];
+  readonly placementRemarks?: readonly CodeRemark[];
   readonly caveats?: readonly CodeRemark[];
   /** Further code that is needed by each line of advice that contains a given word. */
-  readonly supplements?: readonly {
+  readonly additionalCode?: readonly {
     readonly keyword: string;
     readonly how: Text;
     readonly line: (waitSeconds: number) => string;
@@ -113,12 +113,12 @@ export interface ClientLibrary extends CatalogEntry {
     readonly line: (option: string) => string;
   }[];
   /** Creates a client that finds the current master. */
-  readonly followMaster: CodeByShape;
+  readonly followMasterCode: CodeByShape;
   /** Calls a script on a server that may not have it. */
   readonly script?: string;
   /** Code that keeps the client running when a connection breaks. It is absent if the client does so by default. */
   readonly reconnect?: string;
 }
 
-export const remarksForCode = (line: string, remarks: readonly CodeRemark[] = []): Text[] =>
+export const remarksForCodeLine = (line: string, remarks: readonly CodeRemark[] = []): Text[] =>
   remarks.filter(({ keyword }) => line.includes(keyword)).map((remark) => remark.text);

@@ -1,5 +1,5 @@
 /** The failures for which the catalog has code, as the manual names them. */
-export const FAILURE_KINDS = {
+export const CLIENT_FAILURE_TITLES = {
   silentEndpoint: 'Hangs behind one address',
   blocking: 'A blocking command hangs',
   subscription: 'A subscription hangs',
@@ -13,11 +13,11 @@ export const FAILURE_KINDS = {
   stopped: 'A worker stops after `UNBLOCKED` or `READONLY`',
 } as const;
 
-export type FailureKind = keyof typeof FAILURE_KINDS;
+export type ClientFailureKind = keyof typeof CLIENT_FAILURE_TITLES;
 
 /**
  * Whether the failure is that a program's commands, rather than a subscription, hang on a master that no longer
  * answers.
  */
-export const isSilentMasterFailure = (failure: FailureKind | undefined): boolean =>
+export const isSilentMasterFailure = (failure: ClientFailureKind | undefined): boolean =>
   failure === 'blocking' || failure?.startsWith('silent') === true;

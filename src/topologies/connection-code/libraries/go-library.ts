@@ -5,14 +5,14 @@ import type { ClientLibrary } from './client-library';
  * A network error does not make a cluster client reload its slots; it does so every 10 s, and from 9.22 every 60 s.
  * The option ClusterStateReloadInterval would not compile before 9.18.
  */
-const RELOAD_SLOTS = `go func() {
+const RELOAD_SLOTS_CODE = `go func() {
     for range time.Tick(2 * time.Second) {
         client.ReloadState(context.Background())
     }
 }()`;
 
 /** Channel() sends pings too, but only reconnects if it cannot write them. */
-const SUBSCRIPTION = `for ctx.Err() == nil {
+const SUBSCRIPTION_CODE = `for ctx.Err() == nil {
     pubsub := client.Subscribe(ctx, channels...)
     for pinged := false; ctx.Err() == nil; {
         reply, err := pubsub.ReceiveTimeout(ctx, 2*time.Second)
@@ -35,8 +35,8 @@ export const GO_REDIS = {
   libNamePattern: /^go-redis/i,
   tested: {
     version: '9.24',
-    cures: ['blocking', 'subscription', 'silentCluster', 'fixedSentinel', 'fixedCluster', 'script'],
-    survives: ['silentEndpoint', 'readOnly', 'silentSentinel'],
+    fixedFailures: ['blocking', 'subscription', 'silentCluster', 'fixedSentinel', 'fixedCluster', 'script'],
+    survivedFailures: ['silentEndpoint', 'readOnly', 'silentSentinel'],
   },
   name: 'ClientName',
   timeout: READ_TIMEOUT,
@@ -53,20 +53,20 @@ export const GO_REDIS = {
   subscription: {
     isForChannels: true,
     how: text('Receive messages like this, instead of with Channel().'),
-    line: SUBSCRIPTION,
+    line: SUBSCRIPTION_CODE,
   },
   // The client reconnects after READONLY by itself.
   endpoint: { timeout: READ_TIMEOUT },
-  leaveOldMaster: { cluster: RELOAD_SLOTS },
-  placements: [{ keyword: 'ReloadState', text: text('Add this after creating its client.') }],
-  supplements: [
+  leaveOldMasterCode: { cluster: RELOAD_SLOTS_CODE },
+  placementRemarks: [{ keyword: 'ReloadState', text: text('Add this after creating its client.') }],
+  additionalCode: [
     {
       keyword: 'NewClusterClient',
       how: text('It can take a minute to find a new master, so add this after creating it.'),
-      line: () => RELOAD_SLOTS,
+      line: () => RELOAD_SLOTS_CODE,
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel:
       'redis.NewFailoverClient(&redis.FailoverOptions{MasterName: masterName, SentinelAddrs: sentinels})',
     cluster: 'redis.NewClusterClient(&redis.ClusterOptions{Addrs: nodes})',

@@ -8,8 +8,8 @@ export const JEDIS = {
   libNamePattern: /^jedis/i,
   tested: {
     version: '8.0',
-    cures: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
-    survives: ['silentEndpoint', 'silentSentinel', 'silentCluster'],
+    fixedFailures: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
+    survivedFailures: ['silentEndpoint', 'silentSentinel', 'silentCluster'],
   },
   name: 'clientName',
   timeout: SOCKET_TIMEOUT,
@@ -21,8 +21,8 @@ export const JEDIS = {
     onReadOnly: `if (error instanceof JedisDataException && error.getMessage().matches("(READONLY|EXECABORT) .*"))
     redis.getPool().clear();`,
   },
-  leaveOldMaster: {},
-  placements: [{ keyword: 'TimeoutMillis', text: text('Add this to its DefaultJedisClientConfig.') }],
+  leaveOldMasterCode: {},
+  placementRemarks: [{ keyword: 'TimeoutMillis', text: text('Add this to its DefaultJedisClientConfig.') }],
   caveats: [
     {
       keyword: 'blockingSocketTimeoutMillis',
@@ -33,7 +33,7 @@ export const JEDIS = {
       text: text('With a JedisPool, call its clear() after the connection has been returned.'),
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'RedisSentinelClient.builder().masterName(masterName).sentinels(sentinels).build()',
     cluster: 'RedisClusterClient.builder().nodes(nodes).build()',
   },
@@ -55,7 +55,7 @@ export const lettuceReconnectCode = (...conditions: string[]): string =>
     }
 }`;
 
-export const LETTUCE_ERRORS = {
+export const LETTUCE_ERROR_CONDITIONS = {
   timeout: 'error instanceof RedisCommandTimeoutException',
   readOnly: 'error instanceof RedisReadOnlyException || error.toString().contains("EXECABORT")',
 } as const;
@@ -65,7 +65,7 @@ export const LETTUCE = {
   libNamePattern: /^lettuce/i,
   tested: {
     version: '7.9',
-    cures: [
+    fixedFailures: [
       'silentEndpoint',
       'blocking',
       'readOnly',
@@ -82,15 +82,15 @@ export const LETTUCE = {
   blocking: { timeout: (waitSeconds) => uriTimeout(waitSeconds + 1) },
   endpoint: {
     timeout: uriTimeout(2),
-    onTimeout: lettuceReconnectCode(LETTUCE_ERRORS.timeout),
-    onReadOnly: lettuceReconnectCode(LETTUCE_ERRORS.readOnly),
+    onTimeout: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.timeout),
+    onReadOnly: lettuceReconnectCode(LETTUCE_ERROR_CONDITIONS.readOnly),
   },
-  leaveOldMaster: {
+  leaveOldMasterCode: {
     sentinel: 'MasterReplica.connect(client, StringCodec.UTF8, uri)',
     cluster:
       'ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(5)).enableAllAdaptiveRefreshTriggers().build()',
   },
-  placements: [
+  placementRemarks: [
     { keyword: 'MasterReplica', text: text('Use this instead of client.connect().') },
     {
       keyword: 'enablePeriodicRefresh',
@@ -105,17 +105,17 @@ export const LETTUCE = {
       text: text('It also limits the first connect(), so retry that: a busy JVM may need longer.'),
     },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'RedisURI.Builder.sentinel(host, port, masterName)',
     cluster: 'RedisClusterClient.create(uris)',
   },
   script: 'commands.eval(lua, outputType, keys, args)',
 } satisfies ClientLibrary;
 
-const PING_CONNECTIONS = '.setPingConnectionInterval(1000)';
+const PING_CONNECTIONS_CODE = '.setPingConnectionInterval(1000)';
 
 /** Redisson keeps a connection whatever errors it gets, and opens a new one for each that is closed. */
-const CLOSE_ON_READONLY = `config.setNettyHook(new DefaultNettyHook() {
+const CLOSE_ON_READONLY_CODE = `config.setNettyHook(new DefaultNettyHook() {
     public void afterChannelInitialization(Channel channel) {
         var decoder = channel.pipeline().context(CommandDecoder.class).name();
         channel.pipeline().addBefore(decoder, null, new ChannelInboundHandlerAdapter() {
@@ -137,17 +137,17 @@ export const REDISSON = {
   extraPatterns: { name: /^(?:java|mvnw?|gradlew?)(?: |$)/, command: /redisson_/ },
   tested: {
     version: '4.8',
-    cures: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
-    survives: ['silentSentinel', 'silentCluster'],
+    fixedFailures: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
+    survivedFailures: ['silentSentinel', 'silentCluster'],
   },
   name: 'setClientName',
-  endpoint: { timeout: PING_CONNECTIONS, readOnly: CLOSE_ON_READONLY },
-  leaveOldMaster: {},
-  placements: [
+  endpoint: { timeout: PING_CONNECTIONS_CODE, readOnly: CLOSE_ON_READONLY_CODE },
+  leaveOldMasterCode: {},
+  placementRemarks: [
     { keyword: 'setPing', text: text('Add this to useSingleServer().') },
     { keyword: 'NettyHook', text: text('Add this before Redisson.create(config).') },
   ],
-  followMaster: {
+  followMasterCode: {
     sentinel: 'config.useSentinelServers().setMasterName(masterName).addSentinelAddress(sentinelUrls)',
     cluster: 'config.useClusterServers().addNodeAddress(nodeUrls)',
   },

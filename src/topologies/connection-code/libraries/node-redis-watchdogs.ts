@@ -7,7 +7,7 @@
  * only a connection's last command, so constant questions could hide a slow program's work from a drill. Reloading the
  * slots closes the connections to the old master and moves its subscriptions, which destroy() and connect() would drop.
  */
-export const CLUSTER_WATCHDOG = `const asked = new Set();
+export const NODE_REDIS_CLUSTER_WATCHDOG_CODE = `const asked = new Set();
 let turn = 0;
 setInterval(async () => {
   const free = client.masters.filter((master) => !asked.has(master));
@@ -29,13 +29,15 @@ setInterval(async () => {
  * The socket timeout ends a silent handshake, during which no commands are sent. The pings keep an idle connection open.
  * @param waitSeconds of the client's longest blocking command, behind which a ping waits
  */
-export const pingOptions = (waitSeconds: number): { readonly client: string; readonly socket: string } => ({
+export const nodeRedisPingOptions = (
+  waitSeconds: number,
+): { readonly client: string; readonly socket: string } => ({
   client: 'pingInterval: 1000',
   socket: `socketTimeout: ${(waitSeconds + 2) * 1000}, reconnectStrategy: 200`,
 });
 
-/** Behind an endpoint, there is no other node to ask. This reconnects when a ping of {@link pingOptions} is overdue. */
-export const pingWatchdog = (waitSeconds: number): string => `const watchdog = setTimeout(() => {
+/** Behind an endpoint, there is no other node to ask. This reconnects when a ping of {@link nodeRedisPingOptions} is overdue. */
+export const nodeRedisPingWatchdogCode = (waitSeconds: number): string => `const watchdog = setTimeout(() => {
   if (!client.isReady) return;
   client.destroy();
   client.connect().catch(console.error);

@@ -2,17 +2,17 @@ import { LETTUCE } from './java-libraries';
 
 const SPRING_PROPERTIES_BY_CODE: Readonly<Record<string, readonly string[]>> = {
   // With any ReadFrom, Spring Data's StandaloneConnectionProvider calls MasterReplica.connect.
-  [LETTUCE.leaveOldMaster.sentinel]: ['lettuce.read-from=upstream'],
-  [LETTUCE.leaveOldMaster.cluster]: ['lettuce.cluster.refresh.period=5s'],
-  [LETTUCE.followMaster.sentinel]: [
+  [LETTUCE.leaveOldMasterCode.sentinel]: ['lettuce.read-from=upstream'],
+  [LETTUCE.leaveOldMasterCode.cluster]: ['lettuce.cluster.refresh.period=5s'],
+  [LETTUCE.followMasterCode.sentinel]: [
     `sentinel.master=\${REDIS_SENTINEL_MASTER}`,
     `sentinel.nodes=\${REDIS_SENTINELS}`,
   ],
-  [LETTUCE.followMaster.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
+  [LETTUCE.followMasterCode.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
 };
 
 /** The properties that have the effect of a line for Lettuce. */
-export function springProperties(line: string): string[] {
+export function springPropertiesForLettuceCode(line: string): string[] {
   const seconds = /^\.withTimeout\D+(\d+)/.exec(line)?.[1];
   const properties = seconds ? [`timeout=${seconds}s`] : (SPRING_PROPERTIES_BY_CODE[line] ?? []);
   return properties.map((property) => `spring.data.redis.${property}`);
@@ -55,7 +55,7 @@ export const springMasterWatchdogBean = (checkCode: string): string =>
   );
 
 /** Leaves a master that is silent, and one that has become a replica. */
-export const SPRING_WATCHDOG = springMasterWatchdogBean(
+export const SPRING_WATCHDOG_BEAN_CODE = springMasterWatchdogBean(
   `var role = redis.serverCommands().info("replication").getProperty("role");
                 if ("slave".equals(role)) sockets.close();`,
 );

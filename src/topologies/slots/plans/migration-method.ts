@@ -1,15 +1,15 @@
-import { lacks, supports } from '../../../core/model/images/server-capabilities';
+import { serverLacks, serverSupports } from '../../../core/model/images/server-capabilities';
 import { flatRepliesToMaps } from '../../../core/model/parse/sentinel';
-import { parseSlotJobState, type SlotJob } from '../../../core/model/parse/slot-jobs';
+import { type AtomicMigrationJob, parseAtomicMigrationState } from '../../../core/model/parse/slot-jobs';
 import type { MigrationMethod, SlotMove } from '../../../core/model/slots/migration-progress';
 import type { NodeSnapshot, ServerFacts, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 
 /** The masters between which slots move. */
-export type MoveEnds = Pick<SlotMove, 'from' | 'to'>;
+export type SourceAndTarget = Pick<SlotMove, 'from' | 'to'>;
 
-export interface ChosenMethod {
+export interface MigrationMethodChoice {
   readonly method: MigrationMethod;
   readonly why: Text;
 }
@@ -18,11 +18,11 @@ export interface ChosenMethod {
  * Whether a server that rejects the keys of an atomic migration takes their slots all the same, whereupon the source
  * deletes them (redis/redis#16176, fixed in 8.12). Only min-replicas-to-write makes it reject them.
  */
-export function dropsRejectedKeys(server: ServerFacts): boolean {
+export function losesRejectedMigrationKeys(server: ServerFacts): boolean {
   return (
     server.product === 'redis' &&
-    supports(server, 'atomicSlotMigration') &&
-    lacks(server, 'failsMigrationOnRejectedKeys')
+    serverSupports(server, 'atomicSlotMigration') &&
+    serverLacks(server, 'failsMigrationOnRejectedKeys')
   );
 }
 
@@ -30,25 +30,28 @@ export function dropsRejectedKeys(server: ServerFacts): boolean {
  * Chooses atomic migration if all nodes involved support it. That includes the masters' replicas, which receive the
  * keys in the same form. Redis and Valkey use incompatible protocols.
  */
-export function chooseMoveMethod(snapshot: TopologySnapshot, moves: readonly MoveEnds[]): ChosenMethod {
+export function chooseSupportedMigrationMethod(
+  snapshot: TopologySnapshot,
+  moves: readonly SourceAndTarget[],
+): MigrationMethodChoice {
   const masters = new Set(moves.flatMap((m) => [m.from, m.to]));
-  const involved = snapshot.nodes.filter(
+  const involvedNodes = snapshot.nodes.filter(
     (n) => masters.has(n.id) || masters.has(masterOf(n, snapshot)?.id ?? ''),
   );
-  for (const node of involved) {
+  for (const node of involvedNodes) {
     const server = serverFactsOf(node);
     if (!server) return keyByKeyBecause(text('{0} does not report its version', node.name));
-    if (!supports(server, 'atomicSlotMigration'))
+    if (!serverSupports(server, 'atomicSlotMigration'))
       return keyByKeyBecause(
         text('{0} ({1} {2}) does not support atomic migration', node.name, server.product, server.version),
       );
   }
-  if (new Set(involved.map((n) => serverFactsOf(n)?.product)).size > 1)
+  if (new Set(involvedNodes.map((n) => serverFactsOf(n)?.product)).size > 1)
     return keyByKeyBecause(text('The nodes run different products'));
   return { method: 'atomic', why: text('All nodes involved support atomic migration') };
 }
 
-const keyByKeyBecause = (why: Text): ChosenMethod => ({ method: 'keyByKey', why });
+const keyByKeyBecause = (why: Text): MigrationMethodChoice => ({ method: 'keyByKey', why });
 
 const serverFactsOf = ({ answer }: NodeSnapshot): ServerFacts | undefined =>
   answer.kind === 'data' ? answer.server : undefined;
@@ -63,18 +66,18 @@ export const MAX_SLOTS_PER_BATCH = 16;
 const MAX_KEYS_PER_BATCH = 2000;
 
 /** A slot with the number of keys its owner counted. */
-export interface CountedSlot {
+export interface SlotWithKeyCount {
   readonly slot: number;
   readonly keys: number;
 }
 
 /** Groups slots into batches that are opened, emptied and closed together, with at least one slot each. */
 export function slotBatchesOf(
-  slots: readonly CountedSlot[],
+  slots: readonly SlotWithKeyCount[],
   maxSlots = MAX_SLOTS_PER_BATCH,
   maxKeys = MAX_KEYS_PER_BATCH,
-): CountedSlot[][] {
-  const batches: CountedSlot[][] = [];
+): SlotWithKeyCount[][] {
+  const batches: SlotWithKeyCount[][] = [];
   let keyCount = 0;
   for (const countedSlot of slots) {
     const lastBatch = batches.at(-1);
@@ -93,9 +96,9 @@ export function slotBatchesOf(
  * Picks the slot that moves first and alone, so that little is lost if its keys do not arrive. It has few keys, if any
  * slot has; `trial` is empty if no slot has keys.
  */
-export function splitOffTrialSlot(slots: readonly CountedSlot[]): {
-  trial: CountedSlot[];
-  rest: CountedSlot[];
+export function splitOffTrialSlot(slots: readonly SlotWithKeyCount[]): {
+  trial: SlotWithKeyCount[];
+  rest: SlotWithKeyCount[];
 } {
   const slotsWithKeys = slots.filter(({ keys }) => keys > 0);
   const trialSlot =
@@ -108,7 +111,7 @@ export function splitOffTrialSlot(slots: readonly CountedSlot[]): {
 const MAX_KEYS_PER_ATOMIC_BATCH = 250_000;
 
 /** Groups slots into atomic migrations, beginning with a trial. */
-export function atomicBatchesOf(slots: readonly CountedSlot[]): CountedSlot[][] {
+export function atomicBatchesOf(slots: readonly SlotWithKeyCount[]): SlotWithKeyCount[][] {
   const { trial, rest } = splitOffTrialSlot(slots);
   return [trial, ...slotBatchesOf(rest, rest.length, MAX_KEYS_PER_ATOMIC_BATCH)].filter(
     (batch) => batch.length > 0,
@@ -138,10 +141,10 @@ const MAX_GROWTH_FACTOR = 1.25;
  */
 export class MigrateCallSizer {
   /** How long one call should keep the source busy, ms. */
-  readonly goalMs: number;
+  readonly targetCallDurationMs: number;
   /** Keys larger than this are moved alone, bytes. */
-  readonly bigBytes: number;
-  readonly #share: number;
+  readonly bigKeyBytes: number;
+  readonly #budgetShare: number;
   #keysPerCall = INITIAL_KEYS_PER_CALL;
   #durationsMs: number[] = [];
 
@@ -150,14 +153,14 @@ export class MigrateCallSizer {
    * @param share the fraction of the budget to aim for
    */
   constructor(budgetMs: number, share: number) {
-    this.#share = share;
-    this.goalMs = budgetMs * share;
-    this.bigBytes = budgetMs * BIG_BYTES_PER_MS;
+    this.#budgetShare = share;
+    this.targetCallDurationMs = budgetMs * share;
+    this.bigKeyBytes = budgetMs * BIG_BYTES_PER_MS;
   }
 
   /** The number of keys for the next call. @param averageBytes memory per key in this slot, bytes; 0: unknown */
   nextKeyCount(averageBytes: number): number {
-    const keysWithinBudget = (this.bigBytes * this.#share) / Math.max(1, averageBytes);
+    const keysWithinBudget = (this.bigKeyBytes * this.#budgetShare) / Math.max(1, averageBytes);
     return Math.max(1, Math.min(this.#keysPerCall, Math.floor(keysWithinBudget)));
   }
 
@@ -169,9 +172,13 @@ export class MigrateCallSizer {
     this.#durationsMs.push(busyMs);
     if (this.#durationsMs.length < CALLS_PER_ADJUSTMENT) return;
     const medianMs =
-      this.#durationsMs.sort((a, b) => a - b)[Math.floor(CALLS_PER_ADJUSTMENT / 2)] ?? this.goalMs;
+      this.#durationsMs.sort((a, b) => a - b)[Math.floor(CALLS_PER_ADJUSTMENT / 2)] ??
+      this.targetCallDurationMs;
     this.#durationsMs = [];
-    const factor = Math.min(MAX_GROWTH_FACTOR, Math.max(0.5, this.goalMs / Math.max(medianMs, 0.01)));
+    const factor = Math.min(
+      MAX_GROWTH_FACTOR,
+      Math.max(0.5, this.targetCallDurationMs / Math.max(medianMs, 0.01)),
+    );
     this.#keysPerCall = Math.min(
       MAX_KEYS_PER_CALL,
       Math.max(MIN_KEYS_PER_CALL, Math.round(this.#keysPerCall * factor)),
@@ -188,33 +195,33 @@ export interface MigrationPace {
   /** Share of the budget that a call should take. Client commands that arrive meanwhile have to wait for it. */
   readonly budgetShare: number;
   /** How long a connection pauses after a call, as a multiple of the call's duration. */
-  readonly restFactor: number;
+  readonly pauseFactor: number;
 }
 
 /** For servers without other clients: as fast as possible. */
-export const FAST_PACE: MigrationPace = {
+export const FAST_MIGRATION_PACE: MigrationPace = {
   concurrentBatches: 8,
   connectionCount: 3,
   budgetShare: 1 / 4,
-  restFactor: 0,
+  pauseFactor: 0,
 };
 
 /** For servers with clients, which get a turn between any two calls. */
-export const GENTLE_PACE: MigrationPace = {
+export const GENTLE_MIGRATION_PACE: MigrationPace = {
   concurrentBatches: 2,
   connectionCount: 2,
   budgetShare: 1 / 10,
-  restFactor: 0.5,
+  pauseFactor: 0.5,
 };
 
 /** Commands per second from which a server's clients are worth slowing down for. */
 const BUSY_OPS_PER_SECOND = 20;
 
 /** Chooses the pace for moving keys between some nodes by their load at the last answer. */
-export const paceFor = (nodes: readonly NodeSnapshot[]): MigrationPace =>
+export const chooseMigrationPace = (nodes: readonly NodeSnapshot[]): MigrationPace =>
   nodes.some(({ answer }) => answer.kind === 'data' && answer.server.opsPerSecond >= BUSY_OPS_PER_SECOND)
-    ? GENTLE_PACE
-    : FAST_PACE;
+    ? GENTLE_MIGRATION_PACE
+    : FAST_MIGRATION_PACE;
 
 /**
  * The result of a MIGRATE call. `busy`: the target already has a key of that name. `passing`: a temporary problem with
@@ -236,12 +243,12 @@ export function classifyMigrateError(error: string | undefined): MigrateOutcome 
 }
 
 /** Parses Redis' CLUSTER MIGRATION STATUS (redis.io/commands/cluster-migration). */
-export function parseMigrationTasks(reply: unknown): SlotJob[] {
+export function parseMigrationTasks(reply: unknown): AtomicMigrationJob[] {
   return flatRepliesToMaps(reply).map((task) => ({
     name: task.get('id') ?? '',
     source: task.get('source') ?? '',
     target: task.get('dest') ?? '',
-    how: parseSlotJobState(task.get('state'), task.get('last_error')),
+    how: parseAtomicMigrationState(task.get('state'), task.get('last_error')),
     isHandingOver: ['handoff', 'stream-eof'].includes(task.get('state') ?? ''),
   }));
 }

@@ -1,4 +1,4 @@
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { Failure } from '../../../core/model/failure';
 import { countSlots, intersectSlots } from '../../../core/model/slot-ranges';
 import type { SlotMove } from '../../../core/model/slots/migration-progress';
@@ -11,7 +11,7 @@ import { slotMoveObstacle } from './moves';
 const MAX_RANGES = 1000;
 
 /** Whether the activity keeps these moves, so that they can be reversed. */
-export const areWorthKeeping = (moves: readonly SlotMove[]): boolean =>
+export const fitInActivityEntry = (moves: readonly SlotMove[]): boolean =>
   moves.length > 0 && moves.flatMap(({ slots }) => slots).length <= MAX_RANGES;
 
 /**
@@ -29,12 +29,13 @@ export function planMoveBack(snapshot: TopologySnapshot, completedMoves: readonl
 export function planRemainingMoves(snapshot: TopologySnapshot, moves: readonly SlotMove[]): SlotMove[] {
   const { shards } = topologyStructure(snapshot);
   const obstacle = slotMoveObstacle(snapshot);
-  const refusal = (why: Text) => new Failure(text('Slots of {0} cannot be moved: {1}', snapshot.name, why));
-  if (obstacle) throw refusal(obstacle);
+  const cannotMoveFailure = (why: Text) =>
+    new Failure(text('Slots of {0} cannot be moved: {1}', snapshot.name, why));
+  if (obstacle) throw cannotMoveFailure(obstacle);
   return moves.flatMap(({ from, to, slots }) => {
     const [source, target] = [from, to].map((id) => shardWith(shards, id)?.master);
-    if (!source || !target) throw refusal(text('No master is responding'));
-    const remainingSlots = intersectSlots(ownSlots(source), slots);
+    if (!source || !target) throw cannotMoveFailure(text('No master is responding'));
+    const remainingSlots = intersectSlots(claimedSlotsOf(source), slots);
     // A master that gave away its last slot has become a replica in the shard that took it.
     return remainingSlots.length > 0 && source !== target
       ? [{ from: source.id, to: target.id, slots: remainingSlots }]
@@ -61,10 +62,10 @@ export function reverseMoves(
     const owner = target.master;
     if (!formerOwner || !owner) return text('No master is responding');
     // A master that gave away its last slot has become a replica of one that took them: its shard is gone.
-    const demoted =
+    const demotedNode =
       targetShards.includes(source) && source.replicas.find(({ id }) => id === from || id === to);
-    if (demoted) return text('{0} is no longer the master', demoted.name);
-    if (countSlots(intersectSlots(ownSlots(owner), slots)) < countSlots(slots))
+    if (demotedNode) return text('{0} is no longer the master', demotedNode.name);
+    if (countSlots(intersectSlots(claimedSlotsOf(owner), slots)) < countSlots(slots))
       return text('Some of these slots have been moved away from {0} in the meantime.', owner.name);
     moves.push({ from: owner.id, to: formerOwner.id, slots });
   }

@@ -1,4 +1,4 @@
-import { ownSlots, peersOf } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf, clusterPeersOf } from '../../../core/model/cluster-facts';
 import {
   countSlots,
   eachSlot,
@@ -21,7 +21,7 @@ interface PlannedTransfer {
 }
 
 /** Chooses the slots for each transfer. No slot is moved twice. */
-export function assignSlots(
+export function chooseSlotsForTransfers(
   masters: readonly MasterSlots[],
   transfers: readonly PlannedTransfer[],
 ): SlotMove[] {
@@ -39,10 +39,10 @@ export function assignSlots(
 /**
  * Pairs masters that have too many slots with masters that have too few, largest first. Gives fewer transfers than
  * there are masters.
- * @param change by id, how many slots each master gains (negative: loses); adds up to 0
+ * @param slotDeltaById by id, how many slots each master gains (negative: loses); adds up to 0
  */
-export function planTransfers(change: ReadonlyMap<string, number>): PlannedTransfer[] {
-  const changes = [...change].map(([id, by]) => ({ id, by })).filter(({ by }) => by !== 0);
+export function planSlotCountTransfers(slotDeltaById: ReadonlyMap<string, number>): PlannedTransfer[] {
+  const changes = [...slotDeltaById].map(([id, by]) => ({ id, by })).filter(({ by }) => by !== 0);
   const sources = changes.filter(({ by }) => by < 0).sort((a, b) => a.by - b.by);
   const targets = changes.filter(({ by }) => by > 0).sort((a, b) => b.by - a.by);
   const transfers: PlannedTransfer[] = [];
@@ -70,7 +70,7 @@ export interface MasterSlots {
 /** The responding masters, in display order. */
 export function slotsByMaster(snapshot: TopologySnapshot): MasterSlots[] {
   return topologyStructure(snapshot).shards.flatMap(({ master }) =>
-    master ? [{ id: master.id, name: master.name, slots: ownSlots(master) }] : [],
+    master ? [{ id: master.id, name: master.name, slots: claimedSlotsOf(master) }] : [],
   );
 }
 
@@ -83,7 +83,7 @@ export interface SlotCountChange {
   readonly after: number;
 }
 
-export type MovePlan =
+export type SlotMovePlan =
   | {
       readonly kind: 'move';
       readonly moves: readonly SlotMove[];
@@ -93,17 +93,17 @@ export type MovePlan =
   | { readonly kind: 'nothing'; readonly why: Text; readonly shares: readonly SlotCountChange[] }
   | { readonly kind: 'cannot'; readonly why: Text };
 
-export const noMovePlan = (why: Text): MovePlan => ({ kind: 'cannot', why });
+export const impossibleMovePlan = (why: Text): SlotMovePlan => ({ kind: 'cannot', why });
 
-export const noSuchMasterPlan = (): MovePlan =>
-  noMovePlan(text('The selected node is not a responding master.'));
+export const noSuchMasterPlan = (): SlotMovePlan =>
+  impossibleMovePlan(text('The selected node is not a responding master.'));
 
 /** @param nothingReason the reason to give if there is nothing to move */
 export function toMovePlan(
   masters: readonly MasterSlots[],
   moves: readonly SlotMove[],
   nothingReason: Text,
-): MovePlan {
+): SlotMovePlan {
   const shares = masters.map(({ id, name, slots }): SlotCountChange => {
     const before = countSlots(slots);
     const slotCountOf = (subset: readonly SlotMove[]) =>
@@ -123,7 +123,10 @@ export function toMovePlan(
  * Why moves are not possible in the current cluster; undefined if they are. Plans can be outdated, and those from the
  * dashboard must be checked.
  */
-export function movesProblem(snapshot: TopologySnapshot, moves: readonly SlotMove[]): Text | undefined {
+export function describeSlotMovesProblem(
+  snapshot: TopologySnapshot,
+  moves: readonly SlotMove[],
+): Text | undefined {
   const obstacle = slotMoveObstacle(snapshot);
   if (obstacle) return obstacle;
   if (moves.length === 0) return text('There are no slots to move.');
@@ -133,9 +136,9 @@ export function movesProblem(snapshot: TopologySnapshot, moves: readonly SlotMov
     const source = masters.get(from);
     const target = masters.get(to);
     if (!source || !target || source === target) return text('The selected node is not a responding master.');
-    const owned = new Set(eachSlot(source.slots));
+    const ownedSlots = new Set(eachSlot(source.slots));
     for (const slot of eachSlot(slots)) {
-      if (!owned.has(slot) || movedSlots.has(slot))
+      if (!ownedSlots.has(slot) || movedSlots.has(slot))
         return text('The slots of {0} have changed. Review the plan again.', source.name);
       movedSlots.add(slot);
     }
@@ -152,11 +155,13 @@ export function describeUnconfirmedMove(
     const [source, target] = [from, to].map((id) => nodes.find((node) => node.id === id));
     if (!target || observedRole(target) === undefined)
       return text('{0} is not responding', target?.name ?? to);
-    const owned = new Set(eachSlot(ownSlots(target)));
-    const missing = [...eachSlot(slots)].filter((slot) => !owned.has(slot));
-    if (missing.length > 0)
-      return text('{0} does not own slots {1}', target.name, formatSlots(toSlotRanges(missing)));
-    const disputedSlots = source ? [...eachSlot(ownSlots(source))].filter((slot) => owned.has(slot)) : [];
+    const ownedSlots = new Set(eachSlot(claimedSlotsOf(target)));
+    const missingSlots = [...eachSlot(slots)].filter((slot) => !ownedSlots.has(slot));
+    if (missingSlots.length > 0)
+      return text('{0} does not own slots {1}', target.name, formatSlots(toSlotRanges(missingSlots)));
+    const disputedSlots = source
+      ? [...eachSlot(claimedSlotsOf(source))].filter((slot) => ownedSlots.has(slot))
+      : [];
     if (disputedSlots.length > 0)
       return text('Nodes disagree about the owner of slots {0}', formatSlots(toSlotRanges(disputedSlots)));
   }
@@ -189,7 +194,7 @@ export function slotMoveObstacle(snapshot: TopologySnapshot): Text | undefined {
 /** Whether responding nodes list slots at the address of a silent one. */
 function isReportedOwner(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
   return nodes
-    .flatMap(peersOf)
+    .flatMap(clusterPeersOf)
     .some((p) => p.slots.length > 0 && p.port === node.port && p.ip === hostOf(node));
 }
 
@@ -198,7 +203,7 @@ const rangeSize = ([first, last]: SlotRange) => last - first + 1;
 interface RangeChoice {
   readonly range: SlotRange;
   /** Whether its first or last slot is adjacent to one of the target's. */
-  readonly touches: 'first' | 'last' | undefined;
+  readonly adjacentEnd: 'first' | 'last' | undefined;
 }
 
 /**
@@ -210,38 +215,38 @@ interface RangeChoice {
 function takeSlots(sourceRanges: readonly SlotRange[], slotCount: number, target: readonly SlotRange[]) {
   let left = [...sourceRanges];
   const taken: SlotRange[] = [];
-  for (let missing = slotCount; missing > 0 && left.length > 0;) {
-    const { range, touches } = chooseRange(left, missing, target);
-    const count = Math.min(rangeSize(range), missing);
+  for (let neededCount = slotCount; neededCount > 0 && left.length > 0;) {
+    const { range, adjacentEnd } = chooseRange(left, neededCount, target);
+    const count = Math.min(rangeSize(range), neededCount);
     const [first, last] = range;
-    const part: SlotRange = touches === 'last' ? [last - count + 1, last] : [first, first + count - 1];
-    const rest: SlotRange = touches === 'last' ? [first, last - count] : [first + count, last];
+    const part: SlotRange = adjacentEnd === 'last' ? [last - count + 1, last] : [first, first + count - 1];
+    const rest: SlotRange = adjacentEnd === 'last' ? [first, last - count] : [first + count, last];
     taken.push(part);
     left = left.flatMap((r) => (r !== range ? [r] : rangeSize(rest) > 0 ? [rest] : []));
-    missing -= count;
+    neededCount -= count;
   }
   return { taken: taken.sort((a, b) => a[0] - b[0]), left };
 }
 
 function chooseRange(
   ranges: readonly SlotRange[],
-  missing: number,
+  neededCount: number,
   target: readonly SlotRange[],
 ): RangeChoice {
   const adjacent = ranges
-    .map((range) => ({ range, touches: adjacentEndOf(range, target) }))
-    .filter((piece) => piece.touches !== undefined)
+    .map((range) => ({ range, adjacentEnd: adjacentEndOf(range, target) }))
+    .filter((piece) => piece.adjacentEnd !== undefined)
     .sort((a, b) => rangeSize(b.range) - rangeSize(a.range));
   const [first] = adjacent;
   if (first) return first;
   const bySize = [...ranges].sort((a, b) => rangeSize(a) - rangeSize(b));
-  const range = ranges.find((r) => rangeSize(r) === missing) ??
-    ranges.find((r) => rangeSize(r) > missing) ??
+  const range = ranges.find((r) => rangeSize(r) === neededCount) ??
+    ranges.find((r) => rangeSize(r) > neededCount) ??
     bySize.at(-1) ?? [0, -1];
-  return { range, touches: undefined };
+  return { range, adjacentEnd: undefined };
 }
 
-function adjacentEndOf([first, last]: SlotRange, target: readonly SlotRange[]): RangeChoice['touches'] {
+function adjacentEndOf([first, last]: SlotRange, target: readonly SlotRange[]): RangeChoice['adjacentEnd'] {
   if (target.some((r) => r[1] === first - 1)) return 'first';
   return target.some((r) => r[0] === last + 1) ? 'last' : undefined;
 }
@@ -263,22 +268,25 @@ export interface SlotShare {
  * is chosen.
  * @returns by id, the resulting number of slots
  */
-export function distributeSlots(masters: readonly SlotShare[], slotDelta: number): Map<string, number> {
+export function distributeSlotsByShare(
+  masters: readonly SlotShare[],
+  slotDelta: number,
+): Map<string, number> {
   const counts = new Map(masters.map((p) => [p.id, p.slotCount]));
   const step = Math.sign(slotDelta);
   for (let remaining = Math.abs(slotDelta); remaining > 0; remaining--) {
-    let chosen: SlotShare | undefined;
+    let chosenMaster: SlotShare | undefined;
     let bestRatio = Number.POSITIVE_INFINITY;
     for (const master of masters) {
       const nextCount = (counts.get(master.id) ?? 0) + step;
       if (nextCount < master.min || nextCount > master.max) continue;
       const ratio = (step * nextCount) / master.fairShare;
       if (ratio >= bestRatio) continue;
-      chosen = master;
+      chosenMaster = master;
       bestRatio = ratio;
     }
-    if (!chosen) break;
-    counts.set(chosen.id, (counts.get(chosen.id) ?? 0) + step);
+    if (!chosenMaster) break;
+    counts.set(chosenMaster.id, (counts.get(chosenMaster.id) ?? 0) + step);
   }
   return counts;
 }

@@ -1,13 +1,19 @@
-import { clusterViewOf, configEpochOf, ownSlots, peersOf, selfPeer } from '../../../core/model/cluster-facts';
+import {
+  claimedSlotsOf,
+  clusterPeersOf,
+  clusterViewOf,
+  configEpochOf,
+  myselfEntryOf,
+} from '../../../core/model/cluster-facts';
 import { includesSlot, intersectSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { hostOf, masterOf, mastersOf, observedRole } from '../../../core/model/topology';
-import { userAction } from '../../../core/model/user-actions';
+import { userActionTitle } from '../../../core/model/user-actions';
 import { getOrCreate } from '../../../core/model/util/collections';
 
 /** A master that reports an open slot, and which node it names as the other end. */
-interface OpenEnd {
+interface OpenSlotReport {
   /** Snapshot id. */
   readonly node: string;
   /** Snapshot id of the master that is now at the other end; undefined if no responding node knows it. */
@@ -21,8 +27,8 @@ interface UnfinishedSlot {
   readonly slot: number;
   /** Snapshot id of the master that serves it: among those that claim it, the one with the highest config epoch. */
   readonly owner: string | undefined;
-  readonly migrating: readonly OpenEnd[];
-  readonly importing: readonly OpenEnd[];
+  readonly migrating: readonly OpenSlotReport[];
+  readonly importing: readonly OpenSlotReport[];
   /**
    * Snapshot ids of masters that do not report the slot as open although one of their replicas does. Valkey informs
    * replicas first, so an interruption in between leaves only them with the open slot (valkey#1664).
@@ -31,17 +37,17 @@ interface UnfinishedSlot {
 }
 
 /** All slots that any node reports as open, in ascending order. Misses those known only to nodes that do not answer. */
-export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
+export function findUnfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
   const masters = mastersOf(snapshot);
   const endsBySlot = new Map<
     number,
-    { migrating: OpenEnd[]; importing: OpenEnd[]; openOnlyOnReplicas: string[] }
+    { migrating: OpenSlotReport[]; importing: OpenSlotReport[]; openOnlyOnReplicas: string[] }
   >();
   const endsOf = (slot: number) =>
     getOrCreate(endsBySlot, slot, () => ({ migrating: [], importing: [], openOnlyOnReplicas: [] }));
   for (const master of masters) {
     for (const { slot, kind, peerId } of clusterViewOf(master)?.open ?? [])
-      endsOf(slot)[kind].push({ node: master.id, peer: masterById(snapshot, peerId)?.id, peerId });
+      endsOf(slot)[kind].push({ node: master.id, peer: masterByClusterId(snapshot, peerId)?.id, peerId });
   }
   for (const replica of snapshot.nodes.filter((n) => observedRole(n) === 'replica')) {
     const master = masterOf(replica, snapshot);
@@ -64,17 +70,18 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
 export function replacedImportingMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const masters = mastersOf(snapshot);
   const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
-    configEpochOf(other) > configEpochOf(node) && intersectSlots(ownSlots(other), ownSlots(node)).length > 0;
+    configEpochOf(other) > configEpochOf(node) &&
+    intersectSlots(claimedSlotsOf(other), claimedSlotsOf(node)).length > 0;
   return masters
     .filter((node) => clusterViewOf(node)?.open.some(({ kind }) => kind === 'importing'))
     .filter((node) => masters.some((other) => replaces(other, node)));
 }
 
 /** The master behind a cluster id: the node itself or, after a failover, the master that it now follows. */
-function masterById(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
+function masterByClusterId(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
   const node = snapshot.nodes.find((n) => clusterViewOf(n)?.myId === clusterId);
   if (node && observedRole(node) === 'master') return node;
-  const masterId = node ? selfPeer(node)?.masterId : successorOf(snapshot, clusterId);
+  const masterId = node ? myselfEntryOf(node)?.masterId : successorOf(snapshot, clusterId);
   return snapshot.nodes.find((n) => clusterViewOf(n)?.myId === masterId && observedRole(n) === 'master');
 }
 
@@ -96,12 +103,12 @@ function successorOf(snapshot: TopologySnapshot, clusterId: string): string | un
 }
 
 function hadClusterId(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
-  const peers = snapshot.nodes.flatMap(peersOf);
+  const peers = snapshot.nodes.flatMap(clusterPeersOf);
   return peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node));
 }
 
 function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
-  const claims = (n: NodeSnapshot) => includesSlot(ownSlots(n), slot);
+  const claims = (n: NodeSnapshot) => includesSlot(claimedSlotsOf(n), slot);
   return masters.filter(claims).sort((a, b) => configEpochOf(b) - configEpochOf(a))[0];
 }
 
@@ -112,7 +119,7 @@ function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot |
  * - `settle`: the owner is certain, and both ends drop the open state.
  * - `stuck`: not possible until something else changes.
  */
-export type SlotClosing =
+export type SlotClosingPlan =
   | { readonly kind: 'forward'; readonly slot: number; readonly from: string; readonly to: string }
   | {
       readonly kind: 'settle';
@@ -135,10 +142,10 @@ interface SlotEnd {
  * the slot but may not know that it is open (on servers that do not replicate SETSLOT), while the importing node still
  * holds some of its keys.
  */
-export function planSlotClosing(snapshot: TopologySnapshot, openSlot: UnfinishedSlot): SlotClosing {
+export function planSlotClosing(snapshot: TopologySnapshot, openSlot: UnfinishedSlot): SlotClosingPlan {
   const { slot, owner, migrating, importing, openOnlyOnReplicas } = openSlot;
   if (owner === undefined) return stuckClosing(slot, text('no responding master owns slot {0}', slot));
-  const ends: SlotEnd[] = [
+  const reportingNodes: SlotEnd[] = [
     ...migrating.map(({ node }) => ({ node, kind: 'migrating' as const })),
     ...importing.map(({ node }) => ({ node, kind: 'importing' as const })),
     // Closing a slot on a master also closes it on its replicas.
@@ -156,23 +163,23 @@ export function planSlotClosing(snapshot: TopologySnapshot, openSlot: Unfinished
       text('{0} and {1} both import slot {2}', nameOf(to), otherReceivers.map(nameOf).join(', '), slot),
       text(
         'Use {0} on the finding about these slots. The repair moves all their keys to one master.',
-        userAction('repair'),
+        userActionTitle('repair'),
       ),
     );
   }
   if (ownerEnd && to === undefined && hasContainerFor(snapshot, ownerEnd.peerId))
     return stuckClosing(slot, text('the node that is importing slot {0} is not responding', slot));
-  return { kind: 'settle', slot, owner, ends };
+  return { kind: 'settle', slot, owner, ends: reportingNodes };
 }
 
 const stuckClosing = (
   slot: number,
   why: Text,
   next = text('Start the stopped nodes or promote their replicas, then try again.'),
-): SlotClosing => ({ kind: 'stuck', slot, why, next });
+): SlotClosingPlan => ({ kind: 'stuck', slot, why, next });
 
 /** Whether a cluster id belongs to a node that still has a container. A removed node holds no keys. */
 function hasContainerFor(snapshot: TopologySnapshot, clusterId: string): boolean {
-  const peer = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
+  const peer = snapshot.nodes.flatMap(clusterPeersOf).find((p) => p.id === clusterId);
   return snapshot.nodes.some((n) => n.port === peer?.port && hostOf(n) === peer.ip);
 }

@@ -14,13 +14,13 @@ import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { findNodeByName } from '../../../core/model/topology';
 import {
-  assignSlots,
-  distributeSlots,
+  chooseSlotsForTransfers,
+  distributeSlotsByShare,
+  impossibleMovePlan,
   type MasterSlots,
-  type MovePlan,
-  noMovePlan,
   noSuchMasterPlan,
-  planTransfers,
+  planSlotCountTransfers,
+  type SlotMovePlan,
   type SlotShare,
   slotMoveObstacle,
   slotsByMaster,
@@ -31,9 +31,9 @@ import {
  * Plans a migration. The same snapshot and request always give the same plan, so extension and dashboard can both
  * compute it.
  */
-export function planMoves(snapshot: TopologySnapshot, request: MigrationRequest): MovePlan {
+export function planSlotMoves(snapshot: TopologySnapshot, request: MigrationRequest): SlotMovePlan {
   const obstacle = slotMoveObstacle(snapshot);
-  if (obstacle) return noMovePlan(obstacle);
+  if (obstacle) return impossibleMovePlan(obstacle);
   const masters = slotsByMaster(snapshot);
   switch (request.kind) {
     case 'reshard':
@@ -87,7 +87,7 @@ export type MigrationRequest = ReshardRequest | RebalanceRequest | DrainRequest 
  * A request from an assistant or another extension, with nodes given by name or id. Callers may be untyped, so fields
  * can be missing.
  */
-export interface NamedMigrationRequest {
+export interface MigrationRequestByName {
   readonly how: 'move' | 'drain' | 'rebalance';
   /** move: the masters that give slots (default: all others); drain: the master to empty. */
   readonly from?: readonly string[];
@@ -100,7 +100,7 @@ export interface NamedMigrationRequest {
 /** @throws Failure that names the missing field or the unknown node */
 export function resolveMigrationRequest(
   topology: TopologySnapshot,
-  { how, from = [], to, slots }: NamedMigrationRequest,
+  { how, from = [], to, slots }: MigrationRequestByName,
 ): MigrationRequest {
   const sources = from.map((name) => findNodeByName(topology, name).id);
   switch (how) {
@@ -128,28 +128,32 @@ export function resolveMigrationRequest(
 const missingFieldFailure = (field: string) => new Failure(text('“{0}” is missing', field));
 
 /** Moves slots from one, several or all masters to one. */
-export function planReshard(masters: readonly MasterSlots[], request: ReshardRequest): MovePlan {
+export function planReshard(masters: readonly MasterSlots[], request: ReshardRequest): SlotMovePlan {
   const target = masters.find((master) => master.id === request.to);
   if (!target) return noSuchMasterPlan();
   const isMaster = (id: string) => masters.some((master) => master.id === id);
   if (!request.from.every(isMaster)) return noSuchMasterPlan();
   if (request.from.includes(target.id))
-    return noMovePlan(text('Slots cannot be moved from {0} to itself.', target.name));
+    return impossibleMovePlan(text('Slots cannot be moved from {0} to itself.', target.name));
   const sources = masters.filter(
     (master) => master.id !== target.id && (request.from.length === 0 || request.from.includes(master.id)),
   );
   if (!('count' in request.slots)) return planByRanges(masters, sources, target, request.slots.ranges);
   const { count } = request.slots;
   const available = sources.reduce((sum, master) => sum + countSlots(master.slots), 0);
-  if (count > available) return noMovePlan(text('Only {0} slots are available.', available));
+  if (count > available) return impossibleMovePlan(text('Only {0} slots are available.', available));
   if (!Number.isInteger(count) || count < 0)
-    return noMovePlan(text('The number of slots must be a whole number, 0 or more.'));
+    return impossibleMovePlan(text('The number of slots must be a whole number, 0 or more.'));
   const transfers = [...slotCountsBySource(sources, count)].map(([from, n]) => ({
     from,
     to: target.id,
     count: n,
   }));
-  return toMovePlan(masters, assignSlots(masters, transfers), text('There are no slots to move.'));
+  return toMovePlan(
+    masters,
+    chooseSlotsForTransfers(masters, transfers),
+    text('There are no slots to move.'),
+  );
 }
 
 /**
@@ -186,9 +190,9 @@ function planByRanges(
   sources: readonly MasterSlots[],
   target: MasterSlots,
   ranges: readonly SlotRange[],
-): MovePlan {
+): SlotMovePlan {
   const problem = rangeProblem(ranges);
-  if (problem) return noMovePlan(problem);
+  if (problem) return impossibleMovePlan(problem);
   const requestedSlots = new Set(eachSlot(ranges));
   const moves: SlotMove[] = sources.flatMap(({ id, slots }) => {
     const sourceSlots = [...eachSlot(slots)].filter((slot) => requestedSlots.has(slot));
@@ -197,7 +201,7 @@ function planByRanges(
   for (const slot of eachSlot([...moves.flatMap((m) => m.slots), ...target.slots]))
     requestedSlots.delete(slot);
   if (requestedSlots.size > 0)
-    return noMovePlan(
+    return impossibleMovePlan(
       text('The selected sources do not own slots {0}.', formatSlots(toSlotRanges(requestedSlots))),
     );
   return toMovePlan(masters, moves, text('{0} already owns these slots.', target.name));
@@ -218,32 +222,38 @@ export const DEFAULT_REBALANCE_THRESHOLD = 2;
  * Gives every master its share, exactly except for rounding, while moving as few slots as possible. As in `redis-cli`, the
  * threshold only decides whether anything moves: nothing does while all masters are that close to their shares.
  */
-export function planRebalance(masters: readonly MasterSlots[], request: RebalanceRequest): MovePlan {
+export function planRebalance(masters: readonly MasterSlots[], request: RebalanceRequest): SlotMovePlan {
   const { weights, thresholdPercent, includeEmpty } = request;
   if (!(thresholdPercent >= 0 && thresholdPercent <= 100))
-    return noMovePlan(text('The threshold must be a percentage from 0 to 100.'));
+    return impossibleMovePlan(text('The threshold must be a percentage from 0 to 100.'));
   const weightOf = (master: MasterSlots) =>
     countSlots(master.slots) === 0 && !includeEmpty ? 0 : (weights[master.id] ?? 1);
   const totalWeight = masters.reduce((all, master) => all + weightOf(master), 0);
   if (masters.some((master) => !(weightOf(master) >= 0)) || !Number.isFinite(totalWeight))
-    return noMovePlan(text('A weight must be a number, 0 or more.'));
-  if (totalWeight === 0) return noMovePlan(text('At least one master needs a weight above 0.'));
+    return impossibleMovePlan(text('A weight must be a number, 0 or more.'));
+  if (totalWeight === 0) return impossibleMovePlan(text('At least one master needs a weight above 0.'));
   const totalSlots = masters.reduce((all, master) => all + countSlots(master.slots), 0);
   const sharesWithin = (threshold: number) =>
     masters.map((master) => boundedShare(master, (totalSlots * weightOf(master)) / totalWeight, threshold));
-  const tolerated = sharesWithin(thresholdPercent / 100);
-  const isBalanced = masters.every(({ slots }, i) => countSlots(slots) === tolerated[i]?.slotCount);
-  const bounded = isBalanced ? tolerated : sharesWithin(0);
-  const unassignedCount = totalSlots - bounded.reduce((all, p) => all + p.slotCount, 0);
-  const finalCounts = distributeSlots(bounded, unassignedCount);
-  const change = new Map(
+  const sharesWithinThreshold = sharesWithin(thresholdPercent / 100);
+  const isBalanced = masters.every(
+    ({ slots }, i) => countSlots(slots) === sharesWithinThreshold[i]?.slotCount,
+  );
+  const targetShares = isBalanced ? sharesWithinThreshold : sharesWithin(0);
+  const unassignedCount = totalSlots - targetShares.reduce((all, p) => all + p.slotCount, 0);
+  const finalCounts = distributeSlotsByShare(targetShares, unassignedCount);
+  const slotDeltaById = new Map(
     masters.map((master) => [master.id, (finalCounts.get(master.id) ?? 0) - countSlots(master.slots)]),
   );
   const nothingReason = text(
     'Every master is already within {0} % of its target number of slots.',
     thresholdPercent,
   );
-  return toMovePlan(masters, assignSlots(masters, planTransfers(change)), nothingReason);
+  return toMovePlan(
+    masters,
+    chooseSlotsForTransfers(masters, planSlotCountTransfers(slotDeltaById)),
+    nothingReason,
+  );
 }
 
 /** A master with the number of slots closest to its current one that the threshold allows. */
@@ -258,33 +268,41 @@ function boundedShare({ id, slots }: MasterSlots, fairShare: number, threshold: 
  * Empties a master and distributes its slots as evenly as possible. Other masters without slots get none unless
  * requested, since they may have been emptied on purpose.
  */
-export function planDrain(masters: readonly MasterSlots[], { from, includeEmpty }: DrainRequest): MovePlan {
+export function planDrain(
+  masters: readonly MasterSlots[],
+  { from, includeEmpty }: DrainRequest,
+): SlotMovePlan {
   const source = masters.find((master) => master.id === from);
   if (!source) return noSuchMasterPlan();
-  const others = masters.filter((master) => master.id !== from);
-  if (others.length === 0) return noMovePlan(text('There is no other master that could take its slots.'));
-  const mastersWithSlots = others.filter((master) => countSlots(master.slots) > 0);
-  const targets = includeEmpty || mastersWithSlots.length === 0 ? others : mastersWithSlots;
+  const otherMasters = masters.filter((master) => master.id !== from);
+  if (otherMasters.length === 0)
+    return impossibleMovePlan(text('There is no other master that could take its slots.'));
+  const mastersWithSlots = otherMasters.filter((master) => countSlots(master.slots) > 0);
+  const targets = includeEmpty || mastersWithSlots.length === 0 ? otherMasters : mastersWithSlots;
   const shares = targets.map(({ id, slots }) => {
     const slotCount = countSlots(slots);
     return { id, slotCount, fairShare: 1, min: slotCount, max: SLOT_COUNT };
   });
-  const finalCounts = distributeSlots(shares, countSlots(source.slots));
+  const finalCounts = distributeSlotsByShare(shares, countSlots(source.slots));
   const transfers = shares.map(({ id, slotCount }) => ({
     from,
     to: id,
     count: (finalCounts.get(id) ?? slotCount) - slotCount,
   }));
-  return toMovePlan(masters, assignSlots(masters, transfers), text('{0} has no slots.', source.name));
+  return toMovePlan(
+    masters,
+    chooseSlotsForTransfers(masters, transfers),
+    text('{0} has no slots.', source.name),
+  );
 }
 
 /** Moves the slot of a key to another master, together with all other keys in it. */
-export function planMoveSlot(masters: readonly MasterSlots[], { key, to }: MoveSlotRequest): MovePlan {
+export function planMoveSlot(masters: readonly MasterSlots[], { key, to }: MoveSlotRequest): SlotMovePlan {
   const target = masters.find((master) => master.id === to);
   if (!target) return noSuchMasterPlan();
   const slot = keySlot(key);
   const owner = masters.find((master) => includesSlot(master.slots, slot));
-  if (!owner) return noMovePlan(text('Slot {0} is unassigned.', slot));
+  if (!owner) return impossibleMovePlan(text('Slot {0} is unassigned.', slot));
   const moves = owner === target ? [] : [{ from: owner.id, to, slots: [[slot, slot] as const] }];
   return toMovePlan(masters, moves, text('{0} already serves slot {1}.', target.name, slot));
 }

@@ -15,7 +15,7 @@ export interface NonKeyDataTransfer {
 }
 
 export interface NonKeyDataPlan {
-  readonly deliveries: readonly NonKeyDataTransfer[];
+  readonly transfers: readonly NonKeyDataTransfer[];
   readonly losses: readonly Text[];
 }
 
@@ -41,13 +41,15 @@ export function planNonKeyDataTransfers(
   pairs: readonly Pick<NonKeyDataTransfer, 'from' | 'to'>[],
   method: MigrationMethod,
 ): NonKeyDataPlan {
-  const deliveries: NonKeyDataTransfer[] = [];
+  const transfers: NonKeyDataTransfer[] = [];
   const losses: Text[] = [];
   for (const { from, to } of pairs) {
     const targetLibraries = [
       { from: to, libraries: to.libraries },
-      ...deliveries.filter((one) => one.to.id === to.id),
-    ].flatMap(({ from: holder, libraries }) => libraries.map((library) => ({ holder, library })));
+      ...transfers.filter((one) => one.to.id === to.id),
+    ].flatMap(({ from: libraryOwner, libraries }) =>
+      libraries.map((library) => ({ holder: libraryOwner, library })),
+    );
     const libraries: FunctionLibrary[] = [];
     for (const library of from.libraries) {
       const conflicting = targetLibraries.find((other) => areConflicting(other.library, library));
@@ -55,14 +57,14 @@ export function planNonKeyDataTransfers(
       else if (!targetLibraries.some((other) => isSameLibrary(other.library, library)))
         libraries.push(library);
     }
-    const missing = from.indexes.filter((index) => !to.indexes.includes(index));
+    const missingIndexes = from.indexes.filter((index) => !to.indexes.includes(index));
     const willArrive =
-      from.indexesSpreadBy === 'coordinator' ||
-      (from.indexesSpreadBy === 'atomicMigration' && method === 'atomic');
-    if (missing.length > 0 && !willArrive) losses.push(indexLoss(missing, from));
-    deliveries.push({ from, to, libraries, indexes: willArrive ? missing : [] });
+      from.indexPropagation === 'coordinator' ||
+      (from.indexPropagation === 'atomicMigration' && method === 'atomic');
+    if (missingIndexes.length > 0 && !willArrive) losses.push(indexLoss(missingIndexes, from));
+    transfers.push({ from, to, libraries, indexes: willArrive ? missingIndexes : [] });
   }
-  return { deliveries, losses: distinctBy(losses, (one) => JSON.stringify(one)) };
+  return { transfers, losses: distinctBy(losses, (one) => JSON.stringify(one)) };
 }
 
 /** Plans how the remaining masters get the libraries that only the removed masters have. */
@@ -77,34 +79,34 @@ export function planNonKeyDataPreservation(
     );
     return remainingMasters.map((to) => ({ from: { ...removedMaster, libraries, indexes: [] }, to }));
   });
-  const { deliveries, losses } = planNonKeyDataTransfers(pairs, 'keyByKey');
+  const { transfers, losses } = planNonKeyDataTransfers(pairs, 'keyByKey');
   const indexLosses = removedMasters.flatMap(({ name, indexes }) => {
-    const onlyHere = indexes.filter(
+    const indexesOnlyOnRemoved = indexes.filter(
       (index) => !remainingMasters.some((master) => master.indexes.includes(index)),
     );
-    return onlyHere.length > 0
+    return indexesOnlyOnRemoved.length > 0
       ? text(
           'The search indexes {0} are deleted with {1}, since no master with slots has them.',
-          onlyHere.join(', '),
+          indexesOnlyOnRemoved.join(', '),
           name,
         )
       : [];
   });
-  return { deliveries, losses: [...losses, ...indexLosses] };
+  return { transfers, losses: [...losses, ...indexLosses] };
 }
 
 const conflictLoss = (
   library: FunctionLibrary,
-  holder: NonKeyData,
+  libraryOwner: NonKeyData,
   otherLibrary: FunctionLibrary,
-  otherHolder: NonKeyData,
+  otherLibraryOwner: NonKeyData,
 ): Text =>
   text(
     'The function library {0} of {1} conflicts with the library {2} of {3}, and one master can keep only one of them.',
     library.name,
-    holder.name,
+    libraryOwner.name,
     otherLibrary.name,
-    otherHolder.name,
+    otherLibraryOwner.name,
   );
 
 const indexLoss = (indexes: readonly string[], { name }: NonKeyData): Text =>

@@ -14,13 +14,13 @@ export const displayPathOf = (uri: Uri): string => (uri.scheme === 'file' ? uri.
 
 /**
  * Writes a file to a location chosen by the user, which may be on another machine.
- * @param mode permission bits, applied if {@link supportsPermissions}. They are set before the content is written,
+ * @param mode permission bits, applied if {@link supportsFilePermissions}. They are set before the content is written,
  * because it may be secret.
  * @throws Failure
  */
-export async function writeChosenFile(file: Uri, content: string, mode: number): Promise<void> {
+export async function writeFileToUri(file: Uri, content: string, mode: number): Promise<void> {
   try {
-    if (supportsPermissions(file)) {
+    if (supportsFilePermissions(file)) {
       await writeFile(file.fsPath, '', { mode });
       // `writeFile` leaves the mode of an existing file alone, and applies the process's umask to a new one.
       await chmod(file.fsPath, mode);
@@ -35,20 +35,20 @@ export async function writeChosenFile(file: Uri, content: string, mode: number):
  * Whether a file can be made readable for its owner only. VS Code's file system API has no permissions, so it must be on
  * this machine, and on Windows, `chmod` only changes whether a file can be written.
  */
-export const supportsPermissions = ({ scheme }: Uri): boolean =>
+export const supportsFilePermissions = ({ scheme }: Uri): boolean =>
   scheme === 'file' && process.platform !== 'win32';
 
 /**
  * Writes files into a new folder, and deletes it again if one of them cannot be written.
  * @throws Failure, also if the folder exists, because its contents must not be overwritten
  */
-export async function writeChosenFolder(folder: Uri, files: readonly ExportedFile[]): Promise<void> {
+export async function writeNewFolderToUri(folder: Uri, files: readonly ExportedFile[]): Promise<void> {
   if (await uriExists(folder)) throw writeFailure(folder, 'it already exists');
   try {
     for (const { path, content, mode } of files) {
       const file = Uri.joinPath(folder, path);
       await workspace.fs.createDirectory(Uri.joinPath(file, '..'));
-      await writeChosenFile(file, content, mode);
+      await writeFileToUri(file, content, mode);
     }
   } catch (error) {
     if (await uriExists(folder)) await workspace.fs.delete(folder, { recursive: true });
@@ -77,7 +77,7 @@ export async function chooseFileToSave(name: string, options: SaveDialogOptions)
 }
 
 /** Asks where a new folder of this name belongs. @throws Cancelled */
-export async function chooseFolder(name: string): Promise<Uri> {
+export async function chooseNewFolderLocation(name: string): Promise<Uri> {
   const [parent] =
     (await window.showOpenDialog({
       canSelectFiles: false,

@@ -1,6 +1,6 @@
 import { window, workspace } from 'vscode';
 import { Cancelled, Failure } from '../../../core/model/failure';
-import { LossRefused } from '../../../core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../core/model/refuse-loss';
 import { type Text, text } from '../../../core/model/text';
 import type { Confirmation, Proposal } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
@@ -12,17 +12,19 @@ import { type ProgressWork, withNotificationProgress } from './progress';
  * @param confirmLabel label of the confirming button
  * @throws Cancelled if the user declines
  */
-export async function confirm(
+export async function confirmInDialog(
   { title, remarks, lines, brief = remarks }: Confirmation,
   confirmLabel: string,
 ): Promise<void> {
-  const ask = (detail: string, ...buttons: string[]) =>
+  const showDialog = (detail: string, ...buttons: string[]) =>
     window.showWarningMessage(localize(title), { modal: true, detail }, confirmLabel, ...buttons);
   const briefDetail = brief.map(localize).join('\n');
   const fullDetail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
   const detailsButton = t('Show Details');
-  let answer = await (fullDetail === briefDetail ? ask(briefDetail) : ask(briefDetail, detailsButton));
-  if (answer === detailsButton) answer = await ask(fullDetail);
+  let answer = await (fullDetail === briefDetail
+    ? showDialog(briefDetail)
+    : showDialog(briefDetail, detailsButton));
+  if (answer === detailsButton) answer = await showDialog(fullDetail);
   if (answer !== confirmLabel) throw new Cancelled();
 }
 
@@ -38,7 +40,7 @@ export async function askInDialog(
 }
 
 /** Shows progress that can be canceled, and asks about a loss that the work refuses. @throws Failure, Cancelled */
-export const runWithProgress = <T>(
+export const runWithProgressAndLossPrompt = <T>(
   { log }: CommandContext,
   title: string,
   work: ProgressWork<T>,
@@ -54,14 +56,14 @@ export const runWithProgress = <T>(
  * @param progressTitle title of the progress notification
  * @throws Failure, Cancelled
  */
-export async function confirmAndRun<T>(
+export async function confirmAndRunProposal<T>(
   context: CommandContext,
   proposal: Proposal<T>,
   confirmLabel: string,
   progressTitle: string,
 ): Promise<T> {
-  await confirm(proposal, confirmLabel);
-  return runWithProgress(context, progressTitle, proposal.run);
+  await confirmInDialog(proposal, confirmLabel);
+  return runWithProgressAndLossPrompt(context, progressTitle, proposal.run);
 }
 
 /**
@@ -72,25 +74,25 @@ export async function runWithLossPrompt<T>(run: (acceptLoss: boolean) => Promise
   try {
     return await run(false);
   } catch (error) {
-    if (!(error instanceof LossRefused)) throw error;
+    if (!(error instanceof LossNotAcceptedFailure)) throw error;
     // Enter chooses the first button other than Cancel, and must not accept the loss.
-    const decline = t('Do Not Continue');
-    const accept = t('Accept the Loss');
+    const declineButton = t('Do Not Continue');
+    const acceptButton = t('Accept the Loss');
     const answer = await askInDialog(
       t('Continue and accept this loss?'),
       failureSentence(error),
-      decline,
-      accept,
+      declineButton,
+      acceptButton,
     );
-    if (answer !== accept) throw new Cancelled();
+    if (answer !== acceptButton) throw new Cancelled();
     return run(true);
   }
 }
 
 /** Someone who opens a stranger's folder has not asked for what its files request. @throws Failure in Restricted Mode */
-export function assertTrusted(refusal: Text): void {
+export function assertWorkspaceTrusted(failureMessage: Text): void {
   if (workspace.isTrusted) return;
-  throw new Failure(refusal, {
+  throw new Failure(failureMessage, {
     next: text('Trust this workspace if you know who wrote its files.'),
     remedies: ['manageTrust'],
   });

@@ -8,24 +8,24 @@ import { showNotices } from './inform';
  * Makes a context whose notices wait until `flush` is called. Those that come later, for example from a button, are
  * shown at once.
  */
-export function collectNotices(base: CommandContext): {
+export function collectNotices(baseContext: CommandContext): {
   readonly context: CommandContext;
   readonly flush: (...finalNotices: Notice[]) => void;
 } {
   let pendingNotices: Notice[] | undefined = [];
   const notify: CommandContext['notify'] = (message, options) => {
     if (pendingNotices) pendingNotices.push({ what: message, ...options });
-    else showNotices(base.log, [{ what: message, ...options }]);
+    else showNotices(baseContext.log, [{ what: message, ...options }]);
   };
   const withCollectingNotify = (context: CommandContext): CommandContext => ({
     ...context,
     notify,
-    forId: (id) => withCollectingNotify(context.forId(id)),
+    forEngineHosting: (id) => withCollectingNotify(context.forEngineHosting(id)),
   });
   return {
-    context: withCollectingNotify(base),
+    context: withCollectingNotify(baseContext),
     flush(...finalNotices) {
-      showNotices(base.log, [...(pendingNotices ?? []), ...finalNotices]);
+      showNotices(baseContext.log, [...(pendingNotices ?? []), ...finalNotices]);
       pendingNotices = undefined;
     },
   };
@@ -35,7 +35,11 @@ export function collectNotices(base: CommandContext): {
 const MAX_SEARCHED_ENTRIES = 50;
 
 /** Whether the user has a result in sight already: its dashboard is visible, and the activity has it as a success. */
-export function isVisibleInActivity(context: CommandContext, topologyId: string, result: Text): boolean {
+export function isResultVisibleInDashboard(
+  context: CommandContext,
+  topologyId: string,
+  result: Text,
+): boolean {
   if (!context.isDashboardVisible(topologyId)) return false;
   const entries = context.activity.latest(topologyId, MAX_SEARCHED_ENTRIES);
   const entry = entries.findLast(({ what }) => render(what) === render(result));
@@ -43,6 +47,6 @@ export function isVisibleInActivity(context: CommandContext, topologyId: string,
 }
 
 /** Tells the result of an operation, unless the user has it in sight already. */
-export function notifyResult(context: CommandContext, topologyId: string, result: Text): void {
-  if (!isVisibleInActivity(context, topologyId, result)) context.notify(result);
+export function notifyResultUnlessVisible(context: CommandContext, topologyId: string, result: Text): void {
+  if (!isResultVisibleInDashboard(context, topologyId, result)) context.notify(result);
 }

@@ -5,20 +5,24 @@ import {
   type DiscoveredCapability,
   discoveredCapabilities,
 } from '../../../core/model/capabilities';
-import { Cancelled, Failure, requireExisting } from '../../../core/model/failure';
-import { describeMembers, describeNode } from '../../../core/model/health/describe';
+import { Cancelled, Failure, requireTopologyExists } from '../../../core/model/failure';
+import { describeNode, describeShapeAndRoleCounts } from '../../../core/model/health/describe';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { readOnlyFailure } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import { allTopologies, ensureListed, type TopologyOnEngine } from '../../../core/monitor/known-topologies';
+import {
+  ensureTopologiesListed,
+  type TopologyOnEngine,
+  topologiesOfAllEngines,
+} from '../../../core/monitor/known-topologies';
 import type { SelectedNode } from '../../../topologies/node-actions/node-actions';
 import type { CommandContext } from '../command-context';
-import { engineName } from '../context-keys';
+import { engineDisplayName } from '../context-keys';
 import { type EditorCapability, editorCapabilities } from '../editor-capabilities';
 import { localize, t } from '../localize';
-import { isSelectedInTree, selectedFirst, selectedRow } from '../tree/selection';
+import { getSelectedRowId, isSelectedInTree, sortSelectedFirst } from '../tree/selection';
 import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
 
 /**
@@ -46,9 +50,9 @@ export async function pickTopology(
   prompt: Text,
   capability: EditorCapability,
 ): Promise<PickedTopology> {
-  assertOnEngine(baseContext, args);
+  assertNotWatchedByAddress(baseContext, args);
   const topology = await chooseTopology(baseContext, args, prompt, capability, []);
-  return { context: baseContext.forId(topology.id), topology };
+  return { context: baseContext.forEngineHosting(topology.id), topology };
 }
 
 /**
@@ -56,21 +60,21 @@ export async function pickTopology(
  * no engine can be reached.
  * @throws Failure, Cancelled
  */
-export async function pickShownTopology(
+export async function pickTopologyToRead(
   baseContext: CommandContext,
   args: readonly unknown[],
   prompt: Text,
 ): Promise<TopologySnapshot> {
-  const monitor = baseContext.sessions.addressSession?.monitor;
+  const monitor = baseContext.sessions.watchedAddressSession?.monitor;
   if (monitor && !monitor.store.listed) await monitor.relist();
   const [id] = args;
-  if (typeof id === 'string' && baseContext.sessions.addressSessionOf(id))
-    return requireExisting(monitor?.store.get(id) ?? monitor?.store.findNode(id)?.topology);
+  if (typeof id === 'string' && baseContext.sessions.watchedAddressSessionOf(id))
+    return requireTopologyExists(monitor?.store.get(id) ?? monitor?.store.findNode(id)?.topology);
   return chooseTopology(baseContext, args, prompt, 'showable', monitor?.store.topologies ?? []);
 }
 
-function assertOnEngine({ sessions }: CommandContext, [id]: readonly unknown[]): void {
-  if (sessions.addressSessionOf(id)) throw readOnlyFailure();
+function assertNotWatchedByAddress({ sessions }: CommandContext, [id]: readonly unknown[]): void {
+  if (sessions.watchedAddressSessionOf(id)) throw readOnlyFailure();
 }
 
 async function chooseTopology(
@@ -82,19 +86,19 @@ async function chooseTopology(
 ): Promise<TopologySnapshot> {
   const [id] = args;
   if (typeof id === 'string') {
-    await ensureListed(monitor);
-    return requireExisting(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
+    await ensureTopologiesListed(monitor);
+    return requireTopologyExists(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
   }
   assertRowExists(args);
   const hasSeveralEngines = monitor.otherMonitors.length > 0;
-  await ensureListed(monitor).catch((error: unknown) => {
+  await ensureTopologiesListed(monitor).catch((error: unknown) => {
     if (addressTopologies.length === 0) throw error;
   });
   const topologies = [
-    ...allTopologies(monitor),
+    ...topologiesOfAllEngines(monitor),
     ...addressTopologies.map((topology) => ({ topology, on: undefined })),
   ];
-  const candidates = selectedFirst(
+  const candidates = sortSelectedFirst(
     topologies.filter(({ topology }) => editorCapabilities(topology).includes(capability)),
     ({ topology }) => isSelectedInTree(topology.id),
   );
@@ -102,8 +106,8 @@ async function chooseTopology(
   const items = candidates.map(({ topology, on }) => ({
     label: topology.name,
     description: [
-      localize(describeMembers(topology)),
-      ...(hasSeveralEngines && on ? [engineName(on)] : []),
+      localize(describeShapeAndRoleCounts(topology)),
+      ...(hasSeveralEngines && on ? [engineDisplayName(on)] : []),
     ].join(' · '),
     detail: localize(topologyHealth(topology).sentence),
     topology,
@@ -112,7 +116,7 @@ async function chooseTopology(
   // or when the user has selected topology A, but only B supports the command.
   const mustAsk =
     capability === 'stoppableAll' ||
-    allTopologies(monitor).some(
+    topologiesOfAllEngines(monitor).some(
       ({ topology }) => isSelectedInTree(topology.id) && !editorCapabilities(topology).includes(capability),
     );
   const picked = await (mustAsk ? quickPick : pickUnlessSingle)(items, {
@@ -137,15 +141,16 @@ export async function pickNodes(
   { canPickMany = false } = {},
 ): Promise<PickedNodes> {
   const { monitor } = baseContext;
-  assertOnEngine(baseContext, args);
-  await ensureListed(monitor);
-  const [clicked, selected] = args;
+  assertNotWatchedByAddress(baseContext, args);
+  await ensureTopologiesListed(monitor);
+  const [clickedRow, selectedRows] = args;
   const isEligible = (candidate: SelectedNode) =>
     typeof capability === 'function'
       ? capability(candidate)
       : capability === undefined || containerCapabilities(candidate.node).includes(capability);
-  if (typeof clicked === 'string') {
-    const rows: unknown[] = Array.isArray(selected) && selected.includes(clicked) ? selected : [clicked];
+  if (typeof clickedRow === 'string') {
+    const rows: unknown[] =
+      Array.isArray(selectedRows) && selectedRows.includes(clickedRow) ? selectedRows : [clickedRow];
     const ids = rows.filter((id) => typeof id === 'string');
     const hasNode = ({ store }: EngineMonitor, id: string) => store.findNode(id) !== undefined;
     if (ids.some((id) => !hasNode(monitor, id) && monitor.otherMonitors.some((other) => hasNode(other, id))))
@@ -167,7 +172,9 @@ export async function pickNodes(
   }
   assertRowExists(args);
   const hasSeveralEngines = monitor.otherMonitors.length > 0;
-  const topologies = selectedFirst(allTopologies(monitor), ({ topology }) => isSelectedInTree(topology.id));
+  const topologies = sortSelectedFirst(topologiesOfAllEngines(monitor), ({ topology }) =>
+    isSelectedInTree(topology.id),
+  );
   const items = topologies.flatMap((one) => nodeItemsOf(one, hasSeveralEngines, isEligible));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
   const [firstItem, ...otherItems] = items.filter(({ candidate }) => candidate);
@@ -178,20 +185,20 @@ export async function pickNodes(
     : [isReadOnlyCommand && otherItems.length === 0 ? firstItem : await window.showQuickPick(items, options)];
   const [first, ...rest] = picked.flatMap((item) => item?.candidate ?? []);
   if (!first) throw new Cancelled();
-  return { context: baseContext.forId(first.node.id), chosenNodes: [first, ...rest] };
+  return { context: baseContext.forEngineHosting(first.node.id), chosenNodes: [first, ...rest] };
 }
 
 /** One node for a command that only reads, including servers that are watched by address. @throws Failure, Cancelled */
-export async function pickShownNode(
+export async function pickNodeToRead(
   baseContext: CommandContext,
   args: readonly unknown[],
   prompt: Text,
 ): Promise<SelectedNode> {
   const [id] = args;
-  const isEngineOnly = !baseContext.sessions.addressSession?.monitor.store.topologies.length;
-  if (typeof id === 'string' ? !baseContext.sessions.addressSessionOf(id) : isEngineOnly)
+  const hasNoAddressTopologies = !baseContext.sessions.watchedAddressSession?.monitor.store.topologies.length;
+  if (typeof id === 'string' ? !baseContext.sessions.watchedAddressSessionOf(id) : hasNoAddressTopologies)
     return (await pickNodes(baseContext, args, prompt, undefined)).chosenNodes[0];
-  const topology = await pickShownTopology(baseContext, args, text('Select a topology'));
+  const topology = await pickTopologyToRead(baseContext, args, text('Select a topology'));
   const items = topology.nodes
     .filter((node) => typeof id !== 'string' || node.id === id)
     .map((node) => ({ label: node.name, description: localize(describeNode(node, topology)), node }));
@@ -210,7 +217,7 @@ function nodeItemsOf(
   hasSeveralEngines: boolean,
   isEligible: (one: SelectedNode) => boolean,
 ): NodeItem[] {
-  const nodes = selectedFirst(topology.nodes, ({ id }) => isSelectedInTree(id));
+  const nodes = sortSelectedFirst(topology.nodes, ({ id }) => isSelectedInTree(id));
   const candidates = nodes.map((node) => ({ node, topology })).filter(isEligible);
   if (candidates.length === 0) return [];
   const rows = candidates.map((candidate) => ({
@@ -218,7 +225,7 @@ function nodeItemsOf(
     description: localize(describeNode(candidate.node, topology)),
     candidate,
   }));
-  const label = hasSeveralEngines ? `${topology.name} · ${engineName(on)}` : topology.name;
+  const label = hasSeveralEngines ? `${topology.name} · ${engineDisplayName(on)}` : topology.name;
   return [{ label, kind: QuickPickItemKind.Separator }, ...rows];
 }
 
@@ -230,7 +237,7 @@ export async function pickDiscoveredNodes(
   capability: DiscoveredCapability,
 ): Promise<PickedNodes> {
   const { monitor } = baseContext;
-  await ensureListed(monitor);
+  await ensureTopologiesListed(monitor);
   const isEligible = ({ node, topology }: SelectedNode) =>
     discoveredCapabilities(node, topology).includes(capability);
   const topology = typeof args[0] === 'string' ? monitor.store.get(args[0]) : undefined;
@@ -248,22 +255,22 @@ export async function chooseEngine(
   args: readonly unknown[],
 ): Promise<CommandContext> {
   const { sessions } = baseContext;
-  if (!sessions.hasSeveral || sessions.sessionOf(args[0])) return baseContext;
-  const selected = sessions.sessionOf(selectedRow());
-  const items = selectedFirst(sessions.all, (session) => session === selected).map((session) => {
+  if (!sessions.hasSeveralEngines || sessions.sessionOf(args[0])) return baseContext;
+  const selectedSession = sessions.sessionOf(getSelectedRowId());
+  const items = sortSelectedFirst(sessions.all, (session) => session === selectedSession).map((session) => {
     const { engine } = session.monitor.store;
     const problem = engine.kind === 'unavailable' ? localize(engine.failure.what) : '';
     return { label: session.name || t('the current engine'), description: problem, session };
   });
   const picked = await quickPick(items, { placeHolder: t('Select a Docker engine') });
-  return baseContext.forId(picked.session.id);
+  return baseContext.forEngineHosting(picked.session.id);
 }
 
 /**
  * The topology whose migration a command refers to: the one it was invoked on, else the only one with a migration in
  * this window, else the user picks.
  */
-export async function chooseMigration(
+export async function chooseMigratingTopologyId(
   { sessions, migrations }: CommandContext,
   args: readonly unknown[],
   prompt: Text,
@@ -273,7 +280,7 @@ export async function chooseMigration(
   const topologyIds =
     typeof id === 'string' ? runningTopologyIds.filter((one) => one === id) : runningTopologyIds;
   if (topologyIds.length === 0) throw new Failure(text('No slot migration is running in this window.'));
-  const items = selectedFirst(topologyIds, isSelectedInTree).map((topologyId) => ({
+  const items = sortSelectedFirst(topologyIds, isSelectedInTree).map((topologyId) => ({
     label: sessions.sessionOf(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
     topologyId,
   }));

@@ -3,17 +3,17 @@ import type { Log } from '../../../core/model/log';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { render, type Text } from '../../../core/model/text';
 import { localize } from '../localize';
-import { VIEW_ID } from '../tree/tree-view';
+import { TREE_VIEW_ID } from '../tree/tree-view';
 
 export type ProgressWork<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
 
 /** Shows progress in the tree view, for short operations. */
 export function withViewProgress<T>(log: Log, work: (operation: OperationContext) => Promise<T>): Promise<T> {
-  return withProgress(log, { location: { viewId: VIEW_ID } }, work);
+  return withProgress(log, { location: { viewId: TREE_VIEW_ID } }, work);
 }
 
 /** Like {@link withViewProgress}, and shows the steps in the status bar, because a view has no room for them. */
-export function withStatusProgress<T>(
+export function withStatusBarProgress<T>(
   log: Log,
   work: (operation: OperationContext) => Promise<T>,
 ): Promise<T> {
@@ -55,13 +55,13 @@ function throttle(show: (line: Text) => void): (line: Text) => void {
 
 async function withProgress<T>(log: Log, options: ProgressOptions, work: ProgressWork<T>): Promise<T> {
   return window.withProgress(options, (progress, token) => {
-    const abort = new AbortController();
-    token.onCancellationRequested(() => abort.abort());
+    const abortController = new AbortController();
+    token.onCancellationRequested(() => abortController.abort());
     const report = throttle((line) => progress.report({ message: localize(line) }));
     const step = (message: Text) => {
       log.info(render(message));
       report(message);
     };
-    return work({ signal: abort.signal, step }, report);
+    return work({ signal: abortController.signal, step }, report);
   });
 }

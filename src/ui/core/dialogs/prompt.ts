@@ -21,10 +21,10 @@ function closeLastAnsweredInput(): void {
 /** How many sequences are asking, one within another. */
 let nestingDepth = 0;
 
-async function runSequence<T>(questions: () => Promise<T>): Promise<T> {
+async function runPromptSequence<T>(askQuestions: () => Promise<T>): Promise<T> {
   nestingDepth++;
   try {
-    return await questions();
+    return await askQuestions();
   } finally {
     if (--nestingDepth === 0) closeLastAnsweredInput();
   }
@@ -79,15 +79,15 @@ class Prompt {
     input.password = masked;
     return this.#show(input, (accept, fail) => {
       let timer: NodeJS.Timeout | undefined;
-      let latestValidation = 0;
+      let latestValidationId = 0;
       /** @returns the value, if it can be accepted */
       const validateInput = async (): Promise<string | undefined> => {
-        const validationId = ++latestValidation;
+        const validationId = ++latestValidationId;
         input.busy = true;
         const validatedValue = input.value;
         const problem = await validate(validatedValue);
         // Only the latest validation counts: the value has changed since the earlier ones began.
-        if (validationId !== latestValidation) return undefined;
+        if (validationId !== latestValidationId) return undefined;
         input.busy = false;
         input.validationMessage = problem;
         return problem?.severity === vscode.InputBoxValidationSeverity.Error ? undefined : validatedValue;
@@ -150,13 +150,13 @@ class Prompt {
  * `saveState` before is not lost.
  */
 export type PromptStep<S> = (
-  ask: Prompt,
+  prompt: Prompt,
   currentState: S,
   saveState: (currentState: S) => void,
 ) => Promise<S | undefined>;
 
 /** How a sequence is presented. A nested one has no step numbers, and its first step also has a back button. */
-interface SequenceOptions {
+interface PromptSequenceOptions {
   readonly title: string;
   readonly isNested?: boolean;
   /** Index of the first step to ask, if those before it are already answered. */
@@ -167,17 +167,17 @@ interface SequenceOptions {
  * Asks the steps in order. Going back returns to the previous step, which shows its previous answer.
  * @returns undefined if the user went back from the first step
  */
-export function askSteps<S>(
-  sequence: SequenceOptions,
+export function runPromptSteps<S>(
+  options: PromptSequenceOptions,
   steps: readonly PromptStep<S>[],
   initialState: S,
 ): Promise<S | undefined> {
-  const { title, isNested = false, firstStep = 0 } = sequence;
+  const { title, isNested = false, firstStep = 0 } = options;
   let currentState = initialState;
   const saveState = (state: S) => {
     currentState = state;
   };
-  return runSequence(async () => {
+  return runPromptSequence(async () => {
     for (let index = firstStep, step = steps[index]; step; step = steps[index]) {
       const position = isNested ? undefined : { step: index + 1, total: steps.length };
       const nextState = await step(
@@ -196,8 +196,8 @@ export function askSteps<S>(
 }
 
 /** Asks for one line, alone or within a sequence. @returns undefined if the user went back */
-export const askForLine = (title: string, options: TextInputOptions): Promise<string | undefined> =>
-  runSequence(() => new Prompt(title, nestingDepth > 1).inputText(options));
+export const promptForText = (title: string, options: TextInputOptions): Promise<string | undefined> =>
+  runPromptSequence(() => new Prompt(title, nestingDepth > 1).inputText(options));
 
 export interface PromptChoice<T> extends vscode.QuickPickItem {
   readonly value: T;
@@ -235,7 +235,7 @@ export function validationWarning(message: Text | undefined): ValidationMessage 
 }
 
 /** Parses a whole number, ignoring surrounding spaces; undefined if it is not one. */
-export function parseWholeNumber(input: string): number | undefined {
+export function parseWholeNumberInput(input: string): number | undefined {
   const digits = input.trim();
   return /^\d{1,9}$/.test(digits) ? Number(digits) : undefined;
 }

@@ -64,7 +64,7 @@ export async function pickUnlessSingle<T extends QuickPickItem>(
  * @param allItems replaces `initialItems` when it arrives; the highlighted item stays highlighted if it is among them
  * @throws Cancelled, and the error of `allItems` if the list is still open
  */
-export async function growingQuickPick<T extends QuickPickItem>(
+export async function quickPickWhileLoading<T extends QuickPickItem>(
   initialItems: readonly T[],
   allItems: Promise<readonly T[]>,
   { title, placeHolder, matchOnDetail = false }: QuickPickOptions,

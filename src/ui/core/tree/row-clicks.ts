@@ -9,20 +9,20 @@ let commandCount = 0;
  * command outlives its row, which may still be on the screen.
  */
 export class RowClickCommands implements Disposable {
-  readonly #commands = new Map<string, { readonly id: string; readonly registration: Disposable }>();
+  readonly #commandsByRowId = new Map<string, { readonly id: string; readonly registration: Disposable }>();
 
   constructor(private readonly onClick: (rowId: string) => unknown) {}
 
   /** The id of a row's command. The underscore hides it from lists of commands. */
-  commandOf(rowId: string): string {
-    return getOrCreate(this.#commands, rowId, () => {
+  commandIdOf(rowId: string): string {
+    return getOrCreate(this.#commandsByRowId, rowId, () => {
       const id = `_redisTopologyLab.clickRow.${++commandCount}`;
       return { id, registration: commands.registerCommand(id, () => this.onClick(rowId)) };
     }).id;
   }
 
   dispose(): void {
-    Disposable.from(...[...this.#commands.values()].map(({ registration }) => registration)).dispose();
-    this.#commands.clear();
+    Disposable.from(...[...this.#commandsByRowId.values()].map(({ registration }) => registration)).dispose();
+    this.#commandsByRowId.clear();
   }
 }

@@ -3,15 +3,21 @@ const PROBE_PREFIX = '\nprobe\n';
 const FORMER_ID_SEPARATOR = '\nwas\n';
 
 /** The element for an item id that a row had before, and that an open menu may still name. */
-export const formerElement = (rowId: string, itemId: string): string => rowId + FORMER_ID_SEPARATOR + itemId;
+export const elementForFormerItemId = (rowId: string, itemId: string): string =>
+  rowId + FORMER_ID_SEPARATOR + itemId;
 
-export const formerItemId = (element: string): string | undefined => element.split(FORMER_ID_SEPARATOR)[1];
+export const parseFormerItemId = (element: string): string | undefined =>
+  element.split(FORMER_ID_SEPARATOR)[1];
 
-export const rowIdOf = (element: string): string => element.split(FORMER_ID_SEPARATOR)[0] ?? element;
+export const rowIdOfElement = (element: string): string => element.split(FORMER_ID_SEPARATOR)[0] ?? element;
 
 /** A command's argument, with rows in place of elements. */
-export const withRowIds = (arg: unknown): unknown =>
-  typeof arg === 'string' ? rowIdOf(arg) : Array.isArray(arg) ? arg.map(withRowIds) : arg;
+export const replaceElementsWithRowIds = (arg: unknown): unknown =>
+  typeof arg === 'string'
+    ? rowIdOfElement(arg)
+    : Array.isArray(arg)
+      ? arg.map(replaceElementsWithRowIds)
+      : arg;
 
 /**
  * Keeps every row known to VS Code while the tree changes.
@@ -22,7 +28,7 @@ export const withRowIds = (arg: unknown): unknown =>
  * the window's next message. So we reveal a probe below each row that must be known, and end the call when it asks for
  * the probe's item, before anything is shown.
  */
-export class RowLoader {
+export class TreeRowReloader {
   /** The parent of each probe. The promise resolves when it is that probe's turn. */
   readonly #probeParents = new Map<string, Promise<string>>();
 
@@ -35,39 +41,41 @@ export class RowLoader {
 
   /** Resolves when the window has drawn all changes, so that the host takes up the next one at once. */
   waitUntilIdle(): Promise<void> {
-    return this.#probe(PROBE_PREFIX);
+    return this.#revealProbe(PROBE_PREFIX);
   }
 
   /**
    * Sends a change, and has these elements, their siblings and their ancestors fetched again. Await `waitUntilIdle`
    * first.
    */
-  async send(fire: () => void, elements: readonly string[]): Promise<void> {
+  async fireChangeAndReload(fireChange: () => void, elements: readonly string[]): Promise<void> {
     // The host forgets the rows in promise callbacks. The next tick comes after those, and before any message.
-    let turn = Promise.resolve().then(() => new Promise<void>((resolve) => process.nextTick(resolve)));
+    let previousProbe = Promise.resolve().then(
+      () => new Promise<void>((resolve) => process.nextTick(resolve)),
+    );
     // All calls start now, because a later one would wait for the window. They take turns, or they would cancel each other.
     for (const element of elements) {
       this.#probeParents.set(
         PROBE_PREFIX + element,
-        turn.then(() => element),
+        previousProbe.then(() => element),
       );
-      turn = this.#probe(PROBE_PREFIX + element);
+      previousProbe = this.#revealProbe(PROBE_PREFIX + element);
     }
-    fire();
-    await turn;
+    fireChange();
+    await previousProbe;
     this.#probeParents.clear();
   }
 
-  parentOf(element: string): Promise<string> | undefined {
+  parentOfProbe(element: string): Promise<string> | undefined {
     return this.#probeParents.get(element);
   }
 
   /** @throws for a probe, which ends its `reveal` */
-  endProbe(element: string): void {
+  throwIfProbe(element: string): void {
     if (element.startsWith(PROBE_PREFIX)) throw new Error('a probe has no item');
   }
 
-  async #probe(probe: string): Promise<void> {
+  async #revealProbe(probe: string): Promise<void> {
     // It always rejects, by `endProbe`. VS Code itself logs a row that it could not fetch.
     await Promise.allSettled([this.reveal(probe)]);
   }

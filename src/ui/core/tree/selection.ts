@@ -1,9 +1,9 @@
 /** The row selected in the tree: commands invoked elsewhere most likely refer to it. */
 let selectedRowId: string | undefined;
 
-export const selectedRow = (): string | undefined => selectedRowId;
+export const getSelectedRowId = (): string | undefined => selectedRowId;
 
-export function selectRow(id: string | undefined): void {
+export function setSelectedRowId(id: string | undefined): void {
   selectedRowId = id;
 }
 
@@ -12,5 +12,5 @@ export const isSelectedInTree = (id: string): boolean =>
   selectedRowId === id || selectedRowId?.split(/[/#]/, 1)[0] === id;
 
 /** The choices for a picker in their order, except that the selected ones come first, where Enter accepts them. */
-export const selectedFirst = <T>(items: readonly T[], isSelectedItem: (item: T) => boolean): T[] =>
+export const sortSelectedFirst = <T>(items: readonly T[], isSelectedItem: (item: T) => boolean): T[] =>
   [...items].sort((a, b) => Number(isSelectedItem(b)) - Number(isSelectedItem(a)));

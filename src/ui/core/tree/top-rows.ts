@@ -4,18 +4,22 @@ import { describeWithCause, type Failure } from '../../../core/model/failure';
 import { formatBytes, formatCount } from '../../../core/model/format';
 import { toDisplaySnapshot } from '../../../core/model/health/shown-state';
 import type { HealthLevel } from '../../../core/model/snapshot';
-import type { Store } from '../../../core/monitor/store';
-import type { EngineSession, EngineSessions, Session } from '../../../core/sessions/engine-sessions';
+import type { TopologyStore } from '../../../core/monitor/store';
+import type {
+  EngineSession,
+  EngineSessions,
+  MonitoringSession,
+} from '../../../core/sessions/engine-sessions';
 import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { addressMonitorOf } from '../../../diagnosis/watch/address-monitor';
-import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
-import { backupOrigin } from '../../../topologies/backup/one-shard';
+import { totalBackupBytes, totalBackupKeys } from '../../../topologies/backup/backup-layout';
+import { describeBackupOrigin } from '../../../topologies/backup/one-shard';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
 import {
   escapeMarkdown,
   groupRow,
-  healthWord,
+  healthLevelLabel,
   leafRow,
   markdownTable,
   type TreeRow,
@@ -23,17 +27,17 @@ import {
 } from './topology-rows';
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
-export function topRows(sessions: EngineSessions): readonly TreeRow[] {
-  const addressRows = watchedRows(sessions);
-  if (!sessions.hasSeveral) return singleEngineRows(sessions, addressRows);
+export function buildTopLevelRows(sessions: EngineSessions): readonly TreeRow[] {
+  const addressRows = addressAndNamespaceRows(sessions);
+  if (!sessions.hasSeveralEngines) return singleEngineRows(sessions, addressRows);
   return [...sessions.all.map((session) => engineRow(sessions, session)), ...addressRows];
 }
 
 /** The topologies that are watched by address, and a row for each namespace with its topologies below. */
-function watchedRows(sessions: EngineSessions): readonly TreeRow[] {
+function addressAndNamespaceRows(sessions: EngineSessions): readonly TreeRow[] {
   const monitor = addressMonitorOf(sessions);
-  if (!sessions.addressSession || !monitor) return [];
-  const rows = topologyRows(sessions, sessions.addressSession);
+  if (!sessions.watchedAddressSession || !monitor) return [];
+  const rows = topologyRows(sessions, sessions.watchedAddressSession);
   const rowsOfNamespace = (id: string): TreeRow[] => rows.filter((row) => row.id.startsWith(`${id}@`));
   return [
     ...rows.filter(({ id }) => monitor.surveyOf(id)?.id === id),
@@ -43,10 +47,10 @@ function watchedRows(sessions: EngineSessions): readonly TreeRow[] {
 
 function namespaceRow(
   { id, name, entry, listError, podCount }: PodSurvey,
-  topologies: readonly TreeRow[],
+  childRows: readonly TreeRow[],
 ): TreeRow {
   const emptyDescription = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');
-  const defaultDescription = topologies.length === 0 ? emptyDescription : (entry.context ?? '');
+  const defaultDescription = childRows.length === 0 ? emptyDescription : (entry.context ?? '');
   const description = listError ? localize(listError.what) : defaultDescription;
   return {
     id,
@@ -65,7 +69,7 @@ function namespaceRow(
       open: true,
       container: true,
     },
-    children: listError ? topologies.map(withUnknownState) : topologies,
+    children: listError ? childRows.map(withUnknownState) : childRows,
   };
 }
 
@@ -79,11 +83,16 @@ function singleEngineRows(sessions: EngineSessions, addressRows: readonly TreeRo
   if (topologies.length === 0 && engine.kind !== 'ready') {
     if (addressRows.length === 0 || engine.kind !== 'unavailable') return addressRows;
     // Whoever only watches addresses may not have Docker at all.
-    return [...addressRows, engineLostRow(engine.name, engine.failure, 'off')];
+    return [...addressRows, engineUnavailableRow(engine.name, engine.failure, 'off')];
   }
-  const welcome = topologies.length === 0 && backups.length > 0 ? welcomeRows() : [];
-  const rows = [...topologies, ...addressRows, ...welcome, ...backupGroupRows(sessions.main.id, backups)];
-  return engine.kind === 'unavailable' ? [engineLostRow(engine.name, engine.failure), ...rows] : rows;
+  const welcomeButtonRows = topologies.length === 0 && backups.length > 0 ? welcomeRows() : [];
+  const rows = [
+    ...topologies,
+    ...addressRows,
+    ...welcomeButtonRows,
+    ...backupGroupRows(sessions.main.id, backups),
+  ];
+  return engine.kind === 'unavailable' ? [engineUnavailableRow(engine.name, engine.failure), ...rows] : rows;
 }
 
 /** The buttons of the welcome text, for when backups have taken its place. */
@@ -101,7 +110,7 @@ const commandRow = (command: CommandId, title: string, icon: string): TreeRow =>
     click: { command, title },
   });
 
-function topologyRows(sessions: EngineSessions, session: Session): readonly TreeRow[] {
+function topologyRows(sessions: EngineSessions, session: MonitoringSession): readonly TreeRow[] {
   const rows = sessions
     .topologiesOf(session)
     .map((topology) => topologyRow(toDisplaySnapshot(topology), session.diagnostics.findingsOf(topology.id)));
@@ -151,7 +160,7 @@ function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
               [t('Version'), status.kind === 'ready' ? status.version : undefined],
             ]),
       context: ['engine', ...(requestedEngine === undefined ? [] : ['hideable'])].join(' '),
-      spoken: [label, ...(level ? [healthWord(level)] : []), description].join(', '),
+      spoken: [label, ...(level ? [healthLevelLabel(level)] : []), description].join(', '),
       open: true,
       container: true,
     },
@@ -160,7 +169,7 @@ function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
 }
 
 function describeEngineStatus(
-  { engine: status, listed }: Store,
+  { engine: status, listed }: TopologyStore,
   isDuplicate: boolean,
   topologyCount: number,
 ): string {
@@ -168,7 +177,7 @@ function describeEngineStatus(
     case 'idle':
       return t('not connected yet');
     case 'connecting':
-      return status.delay ? localize(status.delay) : t('connecting…');
+      return status.delayReason ? localize(status.delayReason) : t('connecting…');
     case 'unavailable':
       return localize(describeWithCause(status.failure));
     case 'ready':
@@ -180,7 +189,7 @@ function describeEngineStatus(
 }
 
 /** Shown above the topologies while their engine is not responding, because their state may be stale. */
-function engineLostRow(engineName: string, failure: Failure, level: HealthLevel = 'error'): TreeRow {
+function engineUnavailableRow(engineName: string, failure: Failure, level: HealthLevel = 'error'): TreeRow {
   const description = localize(failure.what);
   return leafRow('#engine', {
     label: t('{0} is not responding', engineName),
@@ -201,9 +210,10 @@ function backupGroupRows(sessionId: string, backups: readonly Backup[]): readonl
 }
 
 function backupRow(sessionId: string, backup: Backup): TreeRow {
-  const source = localize(backupOrigin(backup));
-  const keys = formatCount(totalKeys(backup));
-  const description = backup.name === source ? t('{0} keys', keys) : t('of {0} · {1} keys', source, keys);
+  const source = localize(describeBackupOrigin(backup));
+  const keyCount = formatCount(totalBackupKeys(backup));
+  const description =
+    backup.name === source ? t('{0} keys', keyCount) : t('of {0} · {1} keys', source, keyCount);
   const savedAt = new Date(backup.at).toLocaleString(env.language, {
     dateStyle: 'medium',
     timeStyle: 'medium',
@@ -217,7 +227,7 @@ function backupRow(sessionId: string, backup: Backup): TreeRow {
         [t('Topology'), source],
         [t('Saved'), savedAt],
         [t('Server'), backup.server],
-        [t('Size'), formatBytes(totalBytes(backup))],
+        [t('Size'), formatBytes(totalBackupBytes(backup))],
       ]),
     context: 'saved',
     click: { command: 'redisTopologyLab.compareBackup', title: t('Compare with Backup…') },
@@ -228,8 +238,9 @@ function backupRow(sessionId: string, backup: Backup): TreeRow {
 export const backupRowId = (sessionId: string, backupId: string): string => `${sessionId}#saved/${backupId}`;
 
 /** The backups that a command was invoked on: all selected rows, or the clicked one. */
-export function backupIdsOf(args: readonly unknown[]): readonly string[] {
-  const [clicked, selected] = args;
-  const rows: readonly unknown[] = Array.isArray(selected) && selected.length > 0 ? selected : [clicked];
+export function backupIdsInCommandArgs(args: readonly unknown[]): readonly string[] {
+  const [clickedRow, selectedRows] = args;
+  const rows: readonly unknown[] =
+    Array.isArray(selectedRows) && selectedRows.length > 0 ? selectedRows : [clickedRow];
   return rows.flatMap((row) => (typeof row === 'string' ? (/#saved\/(.+)$/.exec(row)?.[1] ?? []) : []));
 }

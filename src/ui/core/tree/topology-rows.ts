@@ -1,34 +1,34 @@
 import {
+  areAllNodesStopped,
   type DisplayRole,
   discoveredCapabilities,
-  isStopped,
   nodeCapabilities,
 } from '../../../core/model/capabilities';
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { shortId } from '../../../core/model/format';
 import {
-  describeMembers,
   describeNode,
   describeNodeInRow,
+  describeShapeAndRoleCounts,
   describeTopologyInRow,
 } from '../../../core/model/health/describe';
-import { explainNodeSymptom } from '../../../core/model/health/explained';
+import { explainNodeSymptomByOperations } from '../../../core/model/health/explained';
 import { nodeHealth } from '../../../core/model/health/node-health';
 import { reportsMasterDown } from '../../../core/model/health/outage';
 import {
-  displayStructure,
   orphanShardKey,
   type ReplicaChain,
   replicaChains,
+  structureToDisplay,
 } from '../../../core/model/health/replica-chains';
 import {
-  awaitsMaster,
-  displayNodeHealth,
-  displayOutage,
   displayStateOf,
+  isMissingMasterExpected,
+  nodeHealthToDisplay,
+  outageToDisplay,
 } from '../../../core/model/health/shown-state';
 import { isOnCutOffSide, observedPartitionOf } from '../../../core/model/health/sides';
-import { levelWithFindings, needsRepair } from '../../../core/model/health/topology-health';
+import { needsRepair, nodeLevelWithFindings } from '../../../core/model/health/topology-health';
 import { shortNodeName } from '../../../core/model/node-names';
 import { type Finding, repairableFindings } from '../../../core/model/rules/rule';
 import { formatSlots } from '../../../core/model/slot-ranges';
@@ -49,7 +49,7 @@ import {
   usesTls,
 } from '../../../core/model/topology';
 import { currentStepIndex } from '../../../learn/goals/exercise-steps';
-import { temporaryLabel, temporaryWarning } from '../../../topologies/runs/temporary';
+import { temporaryTopologyLabel, temporaryTopologyWarning } from '../../../topologies/runs/temporary';
 import type { CommandId } from '../../command-ids';
 import { editorCapabilities } from '../editor-capabilities';
 import { localize, t } from '../localize';
@@ -58,8 +58,8 @@ import { localize, t } from '../localize';
  * Escapes text so that Markdown shows it verbatim, without links, images, HTML, table cells or line breaks.
  * `MarkdownString.appendText` would make every space non-breaking, so that sentences would never wrap.
  */
-export function escapeMarkdown(plain: string): string {
-  return plain.replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');
+export function escapeMarkdown(plainText: string): string {
+  return plainText.replace(/\s+/g, ' ').replace(/[!-/:-@[-`{-~]/g, '\\$&');
 }
 
 /** A two-column Markdown table of plain text; rows without a value are left out. */
@@ -128,24 +128,24 @@ function decorateWithFindings(row: TreeRow, findings: readonly Finding[]): TreeR
   const children = row.children.map((child) => decorateWithFindings(child, findings));
   if (rowFindings.length === 0) return { ...row, children };
   const messages = rowFindings.map((f) => localize(f.what));
-  const related = findings.filter((f) =>
+  const relatedFindings = findings.filter((f) =>
     rowFindings.some(
       (rowFinding) => rowFinding === f || rowFinding.causedBy === f.id || rowFinding.id === f.causedBy,
     ),
   );
-  const brief = rowFindings.find((f) => f.brief)?.brief;
+  const briefFindingText = rowFindings.find((f) => f.brief)?.brief;
   const { view } = row;
   const baseLevel = view.level ?? 'ok';
-  const level = levelWithFindings(row.id, baseLevel, rowFindings);
+  const level = nodeLevelWithFindings(row.id, baseLevel, rowFindings);
   return {
     ...row,
     view: {
       ...view,
       level,
-      description: brief ? localize(brief) : view.description,
-      tooltip: () => withFindings(view.tooltip?.() ?? '', related),
+      description: briefFindingText ? localize(briefFindingText) : view.description,
+      tooltip: () => withFindings(view.tooltip?.() ?? '', relatedFindings),
       spoken: [
-        view.spoken.replace(`, ${healthWord(baseLevel)},`, `, ${healthWord(level)},`),
+        view.spoken.replace(`, ${healthLevelLabel(baseLevel)},`, `, ${healthLevelLabel(level)},`),
         ...messages,
       ].join(', '),
     },
@@ -153,7 +153,7 @@ function decorateWithFindings(row: TreeRow, findings: readonly Finding[]): TreeR
   };
 }
 
-const HEALTH_WORDS: Readonly<Record<HealthLevel, Text>> = {
+const HEALTH_LEVEL_LABELS: Readonly<Record<HealthLevel, Text>> = {
   ok: text('healthy'),
   warning: text('needs attention'),
   error: text('has errors'),
@@ -162,30 +162,30 @@ const HEALTH_WORDS: Readonly<Record<HealthLevel, Text>> = {
 };
 
 /** A health level in words, for those who cannot see the icon. */
-export const healthWord = (level: HealthLevel): string => localize(HEALTH_WORDS[level]);
+export const healthLevelLabel = (level: HealthLevel): string => localize(HEALTH_LEVEL_LABELS[level]);
 
 /** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
 export const exerciseIcon = (level: HealthLevel, topology: TopologySnapshot): { readonly icon?: string } =>
   level === 'pending' && currentStepIndex(topology) !== undefined ? { icon: 'mortar-board' } : {};
 
 /** A node that is not a member yet: it is being added, or its addition was interrupted. */
-function joiningRow(node: JoiningNode, topology: TopologySnapshot): TreeRow {
-  const abandoned = node.state === 'abandoned';
-  const level = abandoned ? 'warning' : 'pending';
-  const description = abandoned ? t('not fully added') : t('being added');
+function joiningNodeRow(node: JoiningNode, topology: TopologySnapshot): TreeRow {
+  const isAbandoned = node.state === 'abandoned';
+  const level = isAbandoned ? 'warning' : 'pending';
+  const description = isAbandoned ? t('not fully added') : t('being added');
   return leafRow(node.id, {
     label: shortNodeName(node, topology),
     description,
     level,
-    context: abandoned ? 'joining abandoned leavable' : 'joining',
-    spoken: [node.name, healthWord(level), description, topology.name].join(', '),
+    context: isAbandoned ? 'joining abandoned leavable' : 'joining',
+    spoken: [node.name, healthLevelLabel(level), description, topology.name].join(', '),
   });
 }
 
 const isNotQueried = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
 
 /** The keyboard stays in the tree, to go on to the next node. */
-const inspectClick = (): RowView['click'] => ({
+const inspectNodeClickCommand = (): RowView['click'] => ({
   command: 'redisTopologyLab.inspect',
   title: t('Inspect Node'),
   options: { preserveFocus: true },
@@ -193,19 +193,19 @@ const inspectClick = (): RowView['click'] => ({
 
 /** The row of a node; `kind` is the first word of its context value. */
 function nodeRow(
-  kind: DisplayRole,
+  displayRole: DisplayRole,
   node: NodeSnapshot,
   topology: TopologySnapshot,
   children: readonly TreeRow[] = [],
 ): TreeRow {
-  const explanation = explainNodeSymptom(node, topology);
+  const explanation = explainNodeSymptomByOperations(node, topology);
   // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
   const fullDescription = localize(explanation ?? describeNode(node, topology, { withLag: false }));
   const cutOffLabel = isOnCutOffSide(node, observedPartitionOf(topology)) ? text('cut off') : undefined;
   const shortDescription =
     explanation ?? joinTexts([describeNodeInRow(node) ?? [], cutOffLabel ?? []].flat(), ' · ');
-  const capabilities = nodeCapabilities(kind, node, topology);
-  const { level } = displayNodeHealth(node, topology);
+  const capabilities = nodeCapabilities(displayRole, node, topology);
+  const { level } = nodeHealthToDisplay(node, topology);
   return {
     id: node.id,
     view: {
@@ -221,29 +221,29 @@ function nodeRow(
         node.name,
         isNotQueried(node)
           ? t('unknown')
-          : healthWord(explanation ? level : nodeHealth(node, topology).level),
+          : healthLevelLabel(explanation ? level : nodeHealth(node, topology).level),
         fullDescription,
       ].join(', '),
       open: true,
-      ...(capabilities.includes('inspectable') && { click: inspectClick() }),
+      ...(capabilities.includes('inspectable') && { click: inspectNodeClickCommand() }),
     },
     children,
   };
 }
 
 /** More ranges of slots would make a tooltip taller than a small window. */
-const MAX_RANGES = 40;
+const MAX_TOOLTIP_SLOT_RANGES = 40;
 
 /** The container and health of a node, as a table. */
 function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
   const { container, pod, answer } = node;
   const server = 'server' in answer ? answer.server : undefined;
   const role = observedRole(node);
-  const { level, sentence } = displayNodeHealth(node, topology);
+  const { level, sentence } = nodeHealthToDisplay(node, topology);
   return markdownTable(node.name, [
-    [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
-    [t('Role'), role ? localize(ROLE_WORDS[role]) : describeUnknownRole(node, topology)],
-    [t('Slots'), formatSlots(ownSlots(node), MAX_RANGES)],
+    [t('State'), level === 'ok' && role === 'master' ? healthLevelLabel(level) : localize(sentence)],
+    [t('Role'), role ? localize(ROLE_LABELS[role]) : describeUnknownRole(node, topology)],
+    [t('Slots'), formatSlots(claimedSlotsOf(node), MAX_TOOLTIP_SLOT_RANGES)],
     [t('Pod'), pod && t('{0}, restarts: {1}', pod.status, pod.restartCount)],
     [t('Container'), container?.name ?? pod?.container],
     [t('Container id'), container && shortId(container.id)],
@@ -263,7 +263,7 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
 
 /** The role that a data node was created with says nothing after a failover. */
 function describeUnknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
-  if (origin === 'created' && intended === 'sentinel') return localize(ROLE_WORDS[intended]);
+  if (origin === 'created' && intended === 'sentinel') return localize(ROLE_LABELS[intended]);
   return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
@@ -274,16 +274,16 @@ function replicaRows(shard: Shard, topology: TopologySnapshot): TreeRow[] {
   return replicaChains(shard, topology).map(toRow);
 }
 
-const ROLE_WORDS: Readonly<Record<IntendedRole, Text>> = {
+const ROLE_LABELS: Readonly<Record<IntendedRole, Text>> = {
   master: text('master'),
   replica: text('replica'),
   sentinel: text('sentinel'),
 };
 
 /** How many sentinels agree on the master, or that it is down. */
-function describeAgreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
+function describeSentinelAgreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
   if (sentinels.every(({ container }) => container?.state === 'exited')) return t('stopped');
-  const lostMaster = displayOutage(topology)?.lostMaster;
+  const lostMaster = outageToDisplay(topology)?.lostMaster;
   const reportingCount = sentinels.filter(reportsMasterDown).length;
   if (lostMaster && reportingCount > 0)
     return t(
@@ -313,7 +313,7 @@ export const groupRow = (
 function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): TreeRow {
   const view = {
     label: t('sentinels'),
-    description: describeAgreement(sentinels, topology),
+    description: describeSentinelAgreement(sentinels, topology),
     context: 'sentinels',
   };
   const rows = sentinels.map((node) => nodeRow('sentinel', node, topology));
@@ -328,15 +328,15 @@ const isShardUnknown = ({ master, replicas }: Shard): boolean =>
 function shardRow(shard: Shard, topology: TopologySnapshot): TreeRow {
   const replicas = replicaRows(shard, topology);
   if (shard.master) return nodeRow('master', shard.master, topology, replicas);
-  const successor = displayOutage(topology)?.heir;
+  const successor = outageToDisplay(topology)?.heir;
   const label = topology.shape === 'cluster' ? t('Shard without a master') : t('No master is responding');
   // If all nodes are stopped, no response is expected, and the rows below say so.
-  const stopped = shard.replicas.every((node) => displayNodeHealth(node, topology).level === 'off');
+  const areAllStopped = shard.replicas.every((node) => nodeHealthToDisplay(node, topology).level === 'off');
   return {
     id: `${topology.id}#${shard.key}`,
     view: {
       label,
-      level: stopped ? 'off' : 'error',
+      level: areAllStopped ? 'off' : 'error',
       context: 'masterless',
       spoken: label,
       open: true,
@@ -353,24 +353,24 @@ function markAsTakingOver(row: TreeRow): TreeRow {
 /** A topology with everything in it, including its findings. */
 export function topologyRow(topology: TopologySnapshot, allFindings: readonly Finding[] = []): TreeRow {
   const state = displayStateOf(topology, allFindings);
-  const { findings, doing } = state;
+  const { findings, operationTitle } = state;
   const { level, sentence } = state.health;
-  const shape = localize(describeMembers(topology));
-  const health = localize(sentence);
+  const shapeDescription = localize(describeShapeAndRoleCounts(topology));
+  const healthSentence = localize(sentence);
   const capabilities = editorCapabilities(topology);
   const { temporary } = topology;
-  const temporaryLabels = temporary ? [localize(temporaryLabel(temporary))] : [];
+  const temporaryLabels = temporary ? [localize(temporaryTopologyLabel(temporary))] : [];
   return {
     id: topology.id,
     view: {
       label: topology.name,
       description: [
         ...temporaryLabels,
-        localize(describeTopologyInRow(topology, level, findings, doing)),
+        localize(describeTopologyInRow(topology, level, findings, operationTitle)),
       ].join(' · '),
       level,
-      ...(!doing && exerciseIcon(level, topology)),
-      tooltip: () => withFindings(topologyTooltip(topology, health, shape), findings),
+      ...(!operationTitle && exerciseIcon(level, topology)),
+      tooltip: () => withFindings(topologyTooltip(topology, healthSentence, shapeDescription), findings),
       context: [
         'topology',
         topology.shape,
@@ -379,7 +379,13 @@ export function topologyRow(topology: TopologySnapshot, allFindings: readonly Fi
         ...(!isReadOnly(topology) && repairableFindings(findings).length > 0 ? ['repairable'] : []),
         ...(needsRepair(topology, findings) ? ['broken'] : []),
       ].join(' '),
-      spoken: [topology.name, ...temporaryLabels, shape, healthWord(level), health].join(', '),
+      spoken: [
+        topology.name,
+        ...temporaryLabels,
+        shapeDescription,
+        healthLevelLabel(level),
+        healthSentence,
+      ].join(', '),
       open: true,
       container: true,
       click: { command: 'redisTopologyLab.openDashboard', title: t('Open Dashboard') },
@@ -394,7 +400,7 @@ function topologyTooltip(topology: TopologySnapshot, health: string, shape: stri
   return markdownTable(name, [
     [t('State'), health],
     [t('Shape'), shape],
-    [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
+    [t('Temporary'), temporary && localize(temporaryTopologyWarning(temporary))],
     [t('Image'), [...images].join(', ')],
     [t('Created by'), origin === 'discovered' ? t('someone else; discovered on this engine') : undefined],
     [t('TLS'), describeTls(topology)],
@@ -405,23 +411,26 @@ function topologyTooltip(topology: TopologySnapshot, health: string, shape: stri
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
 function topologyChildRows(topology: TopologySnapshot): readonly TreeRow[] {
   const pendingNodes = topology.nodes.filter((node) => node.answer.kind === 'pending');
-  const running = topology.nodes.filter((node) =>
+  const runningNodes = topology.nodes.filter((node) =>
     node.container ? node.container.state === 'running' : !isNotQueried(node),
   );
-  if (topology.state === 'creating' || (pendingNodes.length > 0 && pendingNodes.length >= running.length))
+  if (
+    topology.state === 'creating' ||
+    (pendingNodes.length > 0 && pendingNodes.length >= runningNodes.length)
+  )
     return [];
-  const { shards, sentinels } = displayStructure(topology);
+  const { shards, sentinels } = structureToDisplay(topology);
   return [
     ...shards.flatMap((shard) =>
       isShardUnknown(shard) ||
-      isStopped(topology) ||
+      areAllNodesStopped(topology) ||
       shard.key === orphanShardKey(topology) ||
-      (!shard.master && awaitsMaster(shard, topology))
+      (!shard.master && isMissingMasterExpected(shard, topology))
         ? replicaRows(shard, topology)
         : shardRow(shard, topology),
     ),
     ...(sentinels.length > 0 ? [sentinelsRow(sentinels, topology)] : []),
-    ...(topology.joining ?? []).map((node) => joiningRow(node, topology)),
+    ...(topology.joining ?? []).map((node) => joiningNodeRow(node, topology)),
   ];
 }
 

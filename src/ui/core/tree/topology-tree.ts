@@ -12,8 +12,8 @@ import {
 import type { HealthLevel } from '../../../core/model/snapshot';
 import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { RowClickCommands } from './row-clicks';
-import { formerElement, formerItemId, RowLoader } from './row-loader';
-import { topRows } from './top-rows';
+import { elementForFormerItemId, parseFormerItemId, TreeRowReloader } from './row-loader';
+import { buildTopLevelRows } from './top-rows';
 import type { TreeRow } from './topology-rows';
 
 /** One event, such as a kill, is reported in several changes that follow each other at once. ms */
@@ -38,7 +38,7 @@ const appearanceKey = ({ view, children }: TreeRow): string =>
   );
 
 /** The rows for the engines' stores, by id. Tells VS Code only about rows that changed. */
-export class TopologyTree implements TreeDataProvider<string>, Disposable {
+export class TopologyTreeProvider implements TreeDataProvider<string>, Disposable {
   readonly #changeEmitter = new EventEmitter<string[] | undefined>();
   readonly onDidChangeTreeData = this.#changeEmitter.event;
   readonly #displaceEmitter = new EventEmitter<readonly string[]>();
@@ -50,33 +50,33 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   readonly #sessions: EngineSessions;
   readonly #disposables: Disposable;
   #topRows: readonly TreeRow[] = [];
-  #rows: ReadonlyMap<string, TreeRow> = new Map();
+  #rowsById: ReadonlyMap<string, TreeRow> = new Map();
   #parentIds = new Map<string, string>();
   /**
    * Ids for VS Code of rows that got their first children, latest first. It only expands rows that are new to it, and a request to
    * expand one (`reveal`) is silently dropped if the tree changes again meanwhile.
    */
-  readonly #itemIds = new Map<string, readonly string[]>();
+  readonly #itemIdsByRowId = new Map<string, readonly string[]>();
   /** Earlier item ids, by the childless row that carries them. The window never asks for that row's children. */
-  readonly #formerElements = new Map<string, readonly string[]>();
-  readonly #loader: RowLoader;
-  readonly #clicks = new RowClickCommands((id) => this.#onRowClick(id));
+  readonly #formerElementsByCarrierId = new Map<string, readonly string[]>();
+  readonly #rowReloader: TreeRowReloader;
+  readonly #clickCommands = new RowClickCommands((id) => this.#onRowClick(id));
   /** The tooltips that VS Code has asked for. It keeps each until its row is sent again. */
-  readonly #tooltips = new Map<string, string>();
+  readonly #resolvedTooltips = new Map<string, string>();
   #updateCount = 0;
   #isStale = false;
   /** Set from a change until the pause after it has ended. */
-  #timer: NodeJS.Timeout | undefined;
+  #updateTimer: NodeJS.Timeout | undefined;
   #isDisposed = false;
 
   /** @param reveal the `reveal` of the view that shows this tree */
   constructor(sessions: EngineSessions, reveal: (element: string) => PromiseLike<void>) {
     this.#sessions = sessions;
-    this.#loader = new RowLoader(reveal);
-    this.#setTopRows(topRows(sessions));
+    this.#rowReloader = new TreeRowReloader(reveal);
+    this.#setTopRows(buildTopLevelRows(sessions));
     const scheduleUpdate = () => this.#scheduleUpdate();
     this.#disposables = Disposable.from(
-      this.#clicks,
+      this.#clickCommands,
       { dispose: sessions.subscribe(scheduleUpdate) },
       sessions.attachToAll(({ diagnostics }) => ({ dispose: diagnostics.onChange(scheduleUpdate) })),
     );
@@ -84,98 +84,100 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
 
   getChildren(id?: string): string[] {
     if (id === undefined) return this.#topRows.map((row) => row.id);
-    const formerElements = this.#loader.isLoading ? this.#formerElements.get(id) : undefined;
-    return [...(formerElements ?? this.#rows.get(id)?.children.map((row) => row.id) ?? [])];
+    const formerElements = this.#rowReloader.isLoading ? this.#formerElementsByCarrierId.get(id) : undefined;
+    return [...(formerElements ?? this.#rowsById.get(id)?.children.map((row) => row.id) ?? [])];
   }
 
   getTreeItem(id: string): TreeItem {
-    this.#loader.endProbe(id);
-    const formerId = formerItemId(id);
+    this.#rowReloader.throwIfProbe(id);
+    const formerId = parseFormerItemId(id);
     if (formerId !== undefined) return { id: formerId, label: '' };
-    const row = this.#rows.get(id);
+    const row = this.#rowsById.get(id);
     // The row has been removed; VS Code was told, but had already asked for it.
     if (!row) return new TreeItem('');
-    this.#tooltips.delete(id);
-    const item = treeItem(row, this.#itemIds.get(id)?.[0] ?? id);
-    if (row.view.click) item.command = { title: row.view.click.title, command: this.#clicks.commandOf(id) };
+    this.#resolvedTooltips.delete(id);
+    const item = toTreeItem(row, this.#itemIdsByRowId.get(id)?.[0] ?? id);
+    if (row.view.click)
+      item.command = { title: row.view.click.title, command: this.#clickCommands.commandIdOf(id) };
     return item;
   }
 
   resolveTreeItem(item: TreeItem, id: string): TreeItem {
-    const tooltip = this.#rows.get(id)?.view.tooltip?.();
+    const tooltip = this.#rowsById.get(id)?.view.tooltip?.();
     if (tooltip === undefined) return item;
-    this.#tooltips.set(id, tooltip);
+    this.#resolvedTooltips.set(id, tooltip);
     // Neither trusted nor HTML: text from servers must not run commands or load anything.
     item.tooltip = new MarkdownString(tooltip);
     return item;
   }
 
   getParent(id: string): string | Promise<string> | undefined {
-    return this.#loader.parentOf(id) ?? this.#parentIds.get(id);
+    return this.#rowReloader.parentOfProbe(id) ?? this.#parentIds.get(id);
   }
 
   dispose(): void {
     this.#isDisposed = true;
     this.#disposables.dispose();
-    clearTimeout(this.#timer);
+    clearTimeout(this.#updateTimer);
     this.#changeEmitter.dispose();
     this.#displaceEmitter.dispose();
   }
 
   async #onRowClick(id: string): Promise<void> {
-    const click = this.#rows.get(id)?.view.click;
+    const click = this.#rowsById.get(id)?.view.click;
     if (click) await commands.executeCommand(click.command, id, ...(click.options ? [click.options] : []));
   }
 
   #scheduleUpdate(): void {
     this.#isStale = true;
-    this.#timer ??= setTimeout(() => void this.#updateIfStale(), UPDATE_DELAY_MS);
+    this.#updateTimer ??= setTimeout(() => void this.#updateIfStale(), UPDATE_DELAY_MS);
   }
 
   async #updateIfStale(): Promise<void> {
-    if (this.#isStale) await this.#loader.waitUntilIdle();
-    this.#timer = undefined;
+    if (this.#isStale) await this.#rowReloader.waitUntilIdle();
+    this.#updateTimer = undefined;
     if (this.#isStale && !this.#isDisposed) this.#update();
   }
 
   #update(): void {
     this.#isStale = false;
     const previousTopRows = this.#topRows;
-    const previousRows = this.#rows;
+    const previousRows = this.#rowsById;
     const previousParentIds = this.#parentIds;
-    this.#setTopRows(topRows(this.#sessions));
-    const newParentIds = findNewParents(previousRows, this.#rows.values());
+    this.#setTopRows(buildTopLevelRows(this.#sessions));
+    const newParentIds = findRowsThatGainedChildren(previousRows, this.#rowsById.values());
     this.#updateCount++;
-    for (const id of this.#itemIds.keys()) if (!this.#rows.has(id)) this.#itemIds.delete(id);
+    for (const id of this.#itemIdsByRowId.keys())
+      if (!this.#rowsById.has(id)) this.#itemIdsByRowId.delete(id);
     for (const id of newParentIds)
-      this.#itemIds.set(id, [`${id}#${this.#updateCount}`, ...(this.#itemIds.get(id) ?? [id])]);
+      this.#itemIdsByRowId.set(id, [`${id}#${this.#updateCount}`, ...(this.#itemIdsByRowId.get(id) ?? [id])]);
     this.#attachFormerElements();
-    this.#send(treeDifference(previousTopRows, this.#topRows));
-    const moved = [...previousParentIds.keys()].filter(
-      (id) => this.#rows.has(id) && this.#parentIds.get(id) !== previousParentIds.get(id),
+    this.#fireTreeChange(treeDifference(previousTopRows, this.#topRows));
+    const movedRowIds = [...previousParentIds.keys()].filter(
+      (id) => this.#rowsById.has(id) && this.#parentIds.get(id) !== previousParentIds.get(id),
     );
-    const displaced = [...newParentIds, ...moved];
-    if (displaced.length > 0) this.#displaceEmitter.fire(displaced);
+    const displacedRowIds = [...newParentIds, ...movedRowIds];
+    if (displacedRowIds.length > 0) this.#displaceEmitter.fire(displacedRowIds);
   }
 
-  #send(difference: TreeDifference): void {
-    const outdated = [...this.#tooltips].flatMap(([id, cachedTooltip]) =>
-      this.#rows.get(id)?.view.tooltip?.() === cachedTooltip ? [] : id,
+  #fireTreeChange(difference: TreeDifference): void {
+    const outdatedTooltipIds = [...this.#resolvedTooltips].flatMap(([id, cachedTooltip]) =>
+      this.#rowsById.get(id)?.view.tooltip?.() === cachedTooltip ? [] : id,
     );
-    for (const id of outdated) this.#tooltips.delete(id);
+    for (const id of outdatedTooltipIds) this.#resolvedTooltips.delete(id);
     const ids =
       difference === 'all'
         ? undefined
-        : [...new Set([...difference, ...outdated.filter((id) => this.#rows.has(id))])];
+        : [...new Set([...difference, ...outdatedTooltipIds.filter((id) => this.#rowsById.has(id))])];
     if (ids?.length === 0) return;
-    const firstChildIds = [...this.#rows.values()].map(({ children }) => children[0]?.id);
-    const firstFormerElements = [...this.#formerElements.values()].map(([first]) => first);
+    const firstChildIds = [...this.#rowsById.values()].map(({ children }) => children[0]?.id);
+    const firstFormerElements = [...this.#formerElementsByCarrierId.values()].map(([first]) => first);
     const elementsToReload = [this.#topRows[0]?.id, ...firstChildIds, ...firstFormerElements].filter(
       (id) => id !== undefined,
     );
-    void this.#loader.send(() => this.#changeEmitter.fire(ids), elementsToReload);
+    void this.#rowReloader.fireChangeAndReload(() => this.#changeEmitter.fire(ids), elementsToReload);
     // Started after VS Code's own timer, so that it also ends after it on a busy machine.
-    this.#timer = setTimeout(() => void this.#updateIfStale(), MIN_UPDATE_INTERVAL_MS);
+    this.#updateTimer = setTimeout(() => void this.#updateIfStale(), MIN_UPDATE_INTERVAL_MS);
   }
 
   /**
@@ -183,15 +185,15 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
    * change.
    */
   #attachFormerElements(): void {
-    this.#formerElements.clear();
+    this.#formerElementsByCarrierId.clear();
     for (const topRow of this.#topRows) {
       const rows = flattenRows(topRow);
       const carrierRow = rows.find(({ view, children }) => children.length === 0 && !view.container);
       if (!carrierRow) continue;
       const formerElements = rows.flatMap(({ id }) =>
-        (this.#itemIds.get(id) ?? []).slice(1).map((itemId) => formerElement(id, itemId)),
+        (this.#itemIdsByRowId.get(id) ?? []).slice(1).map((itemId) => elementForFormerItemId(id, itemId)),
       );
-      this.#formerElements.set(carrierRow.id, formerElements);
+      this.#formerElementsByCarrierId.set(carrierRow.id, formerElements);
       for (const element of formerElements) this.#parentIds.set(element, carrierRow.id);
     }
   }
@@ -199,7 +201,7 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   #setTopRows(rootRows: readonly TreeRow[]): void {
     const rows = rootRows.flatMap(flattenRows);
     this.#topRows = rootRows;
-    this.#rows = new Map(rows.map((row) => [row.id, row]));
+    this.#rowsById = new Map(rows.map((row) => [row.id, row]));
     this.#parentIds = new Map(rows.flatMap(({ id, children }) => children.map((child) => [child.id, id])));
   }
 }
@@ -239,14 +241,17 @@ function changedRowIds(before: TreeRow, after: TreeRow): string[] {
  * Rows that now have children to show and had none, such as a replica that became master. That includes rows that were
  * missing: VS Code skips states that do not last, and may still know them from before.
  */
-export function findNewParents(before: ReadonlyMap<string, TreeRow>, after: Iterable<TreeRow>): string[] {
+export function findRowsThatGainedChildren(
+  before: ReadonlyMap<string, TreeRow>,
+  after: Iterable<TreeRow>,
+): string[] {
   return [...after]
     .filter(({ view, children }) => view.open && !view.container && children.length > 0)
     .filter(({ id }) => !before.get(id)?.children.length)
     .map((row) => row.id);
 }
 
-function treeItem({ view, children }: TreeRow, itemId: string): TreeItem {
+function toTreeItem({ view, children }: TreeRow, itemId: string): TreeItem {
   const item = new TreeItem(view.label, collapsibleState(view, children.length));
   item.id = itemId;
   item.contextValue = view.context;
@@ -259,8 +264,8 @@ function treeItem({ view, children }: TreeRow, itemId: string): TreeItem {
 function collapsibleState(view: TreeRow['view'], childCount: number): TreeItemCollapsibleState {
   // A topology whose nodes are not known yet is not expandable: VS Code only expands rows that were expandable when it
   // first saw them.
-  const empty = childCount === 0 && !view.container;
-  if (empty) return TreeItemCollapsibleState.None;
+  const isLeaf = childCount === 0 && !view.container;
+  if (isLeaf) return TreeItemCollapsibleState.None;
   return view.open ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed;
 }
 

@@ -6,13 +6,13 @@ import type { TopologySource } from '../../../core/monitor/roles';
 import type { EngineSessions } from '../../../core/sessions/engine-sessions';
 import { t } from '../localize';
 import { TreeStateRestorer } from './row-keeper';
-import { rowIdOf } from './row-loader';
-import { selectRow } from './selection';
-import { TopologyTree } from './topology-tree';
+import { rowIdOfElement } from './row-loader';
+import { setSelectedRowId } from './selection';
+import { TopologyTreeProvider } from './topology-tree';
 
 /** The tree view. Engines are connected to when it is first visible, and watched only while it is visible. */
-export class TopologyView implements Disposable {
-  readonly tree: TopologyTree;
+export class TopologyTreeView implements Disposable {
+  readonly tree: TopologyTreeProvider;
   readonly #view: TreeView<string>;
   readonly #disposables: Disposable;
   readonly #selectEmitter = new EventEmitter<string>();
@@ -24,8 +24,8 @@ export class TopologyView implements Disposable {
     private readonly sessions: EngineSessions,
     private readonly log: Log,
   ) {
-    this.tree = new TopologyTree(sessions, (element) => this.#view.reveal(element));
-    this.#view = window.createTreeView(VIEW_ID, {
+    this.tree = new TopologyTreeProvider(sessions, (element) => this.#view.reveal(element));
+    this.#view = window.createTreeView(TREE_VIEW_ID, {
       treeDataProvider: this.tree,
       showCollapseAll: true,
       canSelectMany: true,
@@ -35,7 +35,9 @@ export class TopologyView implements Disposable {
       this.tree,
       this.#selectEmitter,
       new TreeStateRestorer(this.#view, this.tree.onDidDisplaceRows, log),
-      this.#view.onDidChangeSelection(({ selection }) => this.#onSelectionChanged(selection.map(rowIdOf))),
+      this.#view.onDidChangeSelection(({ selection }) =>
+        this.#onSelectionChanged(selection.map(rowIdOfElement)),
+      ),
       this.#view.onDidChangeVisibility(({ visible }) => this.#onVisibilityChanged(visible)),
       { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#updateTitle()) },
       sessions.attachToAll(({ monitor }) => {
@@ -48,7 +50,7 @@ export class TopologyView implements Disposable {
 
   /** The selected rows, except those that VS Code is reloading. */
   get selection(): readonly string[] {
-    return this.#view.selection.map(rowIdOf);
+    return this.#view.selection.map(rowIdOfElement);
   }
 
   /** Selects a row if the view is visible; never opens the view or takes the focus. */
@@ -61,17 +63,17 @@ export class TopologyView implements Disposable {
   }
 
   #onSelectionChanged(selection: readonly string[]): void {
-    selectRow(selection[0]);
+    setSelectedRowId(selection[0]);
     if (selection.length === 0) return;
     const previous = this.#lastSelection;
     this.#lastSelection = selection;
-    const added = selection.findLast((id) => !previous.includes(id));
-    const id = added ?? (selection.length < previous.length ? selection.at(-1) : undefined);
+    const addedRowId = selection.findLast((id) => !previous.includes(id));
+    const id = addedRowId ?? (selection.length < previous.length ? selection.at(-1) : undefined);
     if (id !== undefined) this.#selectEmitter.fire(id);
   }
 
   #onVisibilityChanged(visible: boolean): void {
-    for (const { monitor } of this.sessions.allWithAddresses) {
+    for (const { monitor } of this.sessions.allWithWatchedAddresses) {
       if (visible) this.#startWatching(monitor);
       else monitor.setViewing('tree', undefined);
     }
@@ -84,11 +86,11 @@ export class TopologyView implements Disposable {
 
   /** Progress is shown in the view. Errors need no message here: the engine's row or the welcome text explains them. */
   #connect(monitor: EngineMonitor): void {
-    const connected = monitor.connect().catch((error: unknown) => {
+    const connecting = monitor.connect().catch((error: unknown) => {
       if (error instanceof Failure) this.log.warn(error.message);
       else this.log.error(`connecting: ${errorMessage(error)}`);
     });
-    void window.withProgress({ location: { viewId: VIEW_ID } }, () => connected);
+    void window.withProgress({ location: { viewId: TREE_VIEW_ID } }, () => connecting);
   }
 
   /**
@@ -96,12 +98,12 @@ export class TopologyView implements Disposable {
    * there.
    */
   #updateTitle(): void {
-    const { all, hasSeveral, main } = this.sessions;
+    const { all, hasSeveralEngines, main } = this.sessions;
     const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local'));
-    const title = hasSeveral ? t('{0} engines', all.length) : name;
+    const title = hasSeveralEngines ? t('{0} engines', all.length) : name;
     if (title !== '' && this.#view.title !== title) this.#view.title = title;
   }
 }
 
 /** The view's id in the manifest. */
-export const VIEW_ID = 'redisTopologyLab.topologies';
+export const TREE_VIEW_ID = 'redisTopologyLab.topologies';

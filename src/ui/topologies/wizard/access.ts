@@ -5,10 +5,10 @@ import { type AppRights, DEFAULT_APP_RIGHTS, masterNameOf } from '../../../core/
 import { masterNameProblem } from '../../../core/model/validate-spec';
 import { generatePassword } from '../../../topologies/create/new-secrets';
 import {
-  askForLine,
-  askSteps,
   type PromptChoice,
   type PromptStep,
+  promptForText,
+  runPromptSteps,
   validationError,
 } from '../../core/dialogs/prompt';
 import { t } from '../../core/localize';
@@ -18,12 +18,12 @@ import type { WizardDraft } from './draft';
 type AuthChoice = 'none' | 'generated' | 'own' | 'users';
 
 /** Asks who may connect: anyone, anyone with the password, or users with permissions. Passwords are never shown. */
-export const passwordStep: PromptStep<WizardDraft> = async (ask, draft) => {
+export const authenticationStep: PromptStep<WizardDraft> = async (prompt, draft) => {
   const { appRights: currentRights, ...spec } = draft.spec;
   const typedPassword = draft.isPasswordTyped ? draft.password : undefined;
-  const passwordKind = typedPassword === undefined ? 'generated' : 'own';
+  const currentPasswordChoice = typedPassword === undefined ? 'generated' : 'own';
   for (;;) {
-    const kind = await ask.pick<AuthChoice>({
+    const authChoice = await prompt.pick<AuthChoice>({
       placeholder: t('How should clients authenticate?'),
       items: [
         { value: 'none', label: t('No password'), detail: describePortExposure() },
@@ -39,20 +39,26 @@ export const passwordStep: PromptStep<WizardDraft> = async (ask, draft) => {
           detail: t('Everyone needs a user name; programs use “app”, with the rights you choose.'),
         },
       ],
-      isActive: (value) => value === (draft.spec.auth === 'password' ? passwordKind : draft.spec.auth),
+      isActive: (value) =>
+        value === (draft.spec.auth === 'password' ? currentPasswordChoice : draft.spec.auth),
     });
-    if (kind === undefined) return undefined;
-    if (kind === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
-    if (kind === 'users') {
-      const chosenRights = await askAppRights(ask.title, currentRights);
+    if (authChoice === undefined) return undefined;
+    if (authChoice === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
+    if (authChoice === 'users') {
+      const chosenRights = await askAppRights(prompt.title, currentRights);
       if (chosenRights)
         return { ...draft, spec: { ...spec, auth: 'users', appRights: chosenRights }, password: undefined };
       continue;
     }
     const password =
-      kind === 'generated' ? generatePassword() : await askForPassword(ask.title, typedPassword);
+      authChoice === 'generated' ? generatePassword() : await askForPassword(prompt.title, typedPassword);
     if (password !== undefined)
-      return { ...draft, spec: { ...spec, auth: 'password' }, password, isPasswordTyped: kind === 'own' };
+      return {
+        ...draft,
+        spec: { ...spec, auth: 'password' },
+        password,
+        isPasswordTyped: authChoice === 'own',
+      };
   }
 };
 
@@ -64,7 +70,7 @@ function describePortExposure(): string {
 }
 
 function askForPassword(title: string, currentPassword = ''): Promise<string | undefined> {
-  return askForLine(title, {
+  return promptForText(title, {
     prompt: t('Password of every data node (requirepass, masterauth)'),
     value: currentPassword,
     masked: true,
@@ -83,7 +89,7 @@ function askAppRights(
       items: rightsChoices(),
       isActive: (value) => value === selected,
     });
-  return askSteps({ title, isNested: true }, [step], currentRights);
+  return runPromptSteps({ title, isNested: true }, [step], currentRights);
 }
 
 const rightsChoices = (): PromptChoice<AppRights>[] => [
@@ -100,8 +106,8 @@ const rightsChoices = (): PromptChoice<AppRights>[] => [
   { value: 'full', label: t('Everything'), detail: t('Includes administration: as risky as no password.') },
 ];
 
-export const tlsStep: PromptStep<WizardDraft> = async (ask, draft) => {
-  const useTls = await ask.pick<boolean>({
+export const tlsStep: PromptStep<WizardDraft> = async (prompt, draft) => {
+  const useTls = await prompt.pick<boolean>({
     placeholder: t('Use TLS?'),
     items: [
       { value: false, label: t('No TLS'), detail: t('Clients connect without encryption.') },
@@ -121,11 +127,11 @@ export const tlsStep: PromptStep<WizardDraft> = async (ask, draft) => {
 };
 
 /** Asks where clients run, because cluster nodes and sentinels send them to other nodes' addresses. */
-export const clientsStep: PromptStep<WizardDraft> = async (ask, draft) => {
+export const clientLocationStep: PromptStep<WizardDraft> = async (prompt, draft) => {
   const { spec } = draft;
   if (spec.shape === 'replication') return draft;
   const isCluster = spec.shape === 'cluster';
-  const clients = await ask.pick<ClientLocation>({
+  const clientLocation = await prompt.pick<ClientLocation>({
     placeholder: t('Where do your clients run?'),
     items: [
       {
@@ -147,13 +153,13 @@ export const clientsStep: PromptStep<WizardDraft> = async (ask, draft) => {
     ],
     isActive: (value) => value === (spec.clients ?? 'containers'),
   });
-  return clients && { ...draft, spec: { ...spec, clients } };
+  return clientLocation && { ...draft, spec: { ...spec, clients: clientLocation } };
 };
 
-export const masterNameStep: PromptStep<WizardDraft> = async (ask, draft) => {
+export const masterNameStep: PromptStep<WizardDraft> = async (prompt, draft) => {
   const { spec } = draft;
   if (spec.shape !== 'sentinel') return draft;
-  const input = await ask.inputText({
+  const input = await prompt.inputText({
     prompt: t('The name by which clients ask the sentinels for the master, such as mymaster.'),
     value: masterNameOf(spec),
     validate: (name) => validationError(masterNameProblem(name.trim())),

@@ -1,5 +1,5 @@
 import { window } from 'vscode';
-import { ownSlots } from '../../../core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../core/model/cluster-facts';
 import { describeReplicaCount } from '../../../core/model/describe-roles';
 import { Cancelled, Failure } from '../../../core/model/failure';
 import { formatSlots } from '../../../core/model/slot-ranges';
@@ -9,11 +9,11 @@ import { topologyStructure } from '../../../core/model/topology';
 import { type Confirmation, withoutRoutineRemarks } from '../../../topologies/proposal';
 import { NO_SLOTS_YET_REMARK } from '../../../topologies/scaling/plan-addition';
 import type { AdditionInput } from '../../../topologies/scaling/scaling';
-import { askSteps, type PromptChoice, type PromptStep } from '../../core/dialogs/prompt';
+import { type PromptChoice, type PromptStep, runPromptSteps } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 
 /** A row of the summary. Each of its choices holds all answers as they would be afterwards. */
-interface SummaryField<Answers> {
+interface AdditionSummaryField<Answers> {
   readonly label: string;
   readonly placeholder: string;
   readonly choices: readonly (PromptChoice<Answers> & { readonly isCurrent: boolean })[];
@@ -23,7 +23,7 @@ interface AdditionSummary<Answers, Plan> {
   readonly title: string;
   readonly defaults: Answers;
   propose(answers: Answers): Promise<Plan>;
-  fields(answers: Answers): SummaryField<Answers>[];
+  fields(answers: Answers): AdditionSummaryField<Answers>[];
 }
 
 interface AcceptedAddition<Answers, Plan> {
@@ -39,12 +39,12 @@ interface ShardAnswers {
 const REPLICA_COUNTS = [0, 1, 2, 3, 4, 5];
 
 /** Proposes a shard with the cluster's usual replicas and its share of the slots. @throws Failure, Cancelled */
-export function askForShard<Plan extends Confirmation>(
+export function askForShardAddition<Plan extends Confirmation>(
   { name, spec }: TopologySnapshot,
   propose: (addition: AdditionInput) => Promise<Plan>,
 ): Promise<AcceptedAddition<ShardAnswers, Plan>> {
   const defaultReplicas = spec?.shape === 'cluster' ? spec.replicasPerMaster : 1;
-  return askInSummary<ShardAnswers, Plan>({
+  return confirmAdditionInSummary<ShardAnswers, Plan>({
     title: t('Add Shard to {0}', name),
     defaults: { replicas: defaultReplicas, rebalance: true },
     propose: ({ replicas }) => propose({ kind: 'shard', replicas }),
@@ -79,13 +79,13 @@ export function askForShard<Plan extends Confirmation>(
  * @param rowId the id of the row that was clicked or is selected
  * @throws Failure, Cancelled
  */
-export async function askForReplica<Plan extends Confirmation>(
+export async function askForReplicaAddition<Plan extends Confirmation>(
   topology: TopologySnapshot,
   rowId: unknown,
   propose: (addition: AdditionInput) => Promise<Plan>,
 ): Promise<Plan> {
   const shards = topologyStructure(topology).shards.flatMap(({ master, replicas }) =>
-    master ? [{ master, replicas, slots: formatSlots(ownSlots(master)) }] : [],
+    master ? [{ master, replicas, slots: formatSlots(claimedSlotsOf(master)) }] : [],
   );
   const defaultShard =
     shards.find(({ master, replicas }) => [master, ...replicas].some(({ id }) => id === rowId)) ??
@@ -93,10 +93,10 @@ export async function askForReplica<Plan extends Confirmation>(
       (a, b) => Number(!a.slots) - Number(!b.slots) || a.replicas.length - b.replicas.length,
     )[0];
   if (!defaultShard) throw new Failure(text('No master of {0} is responding', topology.name));
-  const { proposal } = await askInSummary<string, Plan>({
+  const { proposal } = await confirmAdditionInSummary<string, Plan>({
     title: t('Add Replica to {0}', topology.name),
     defaults: defaultShard.master.id,
-    propose: (of) => propose({ kind: 'replica', of }),
+    propose: (masterId) => propose({ kind: 'replica', of: masterId }),
     fields: (masterId) => [
       {
         label: `$(database) ${t('Master')}`,
@@ -117,35 +117,35 @@ export async function askForReplica<Plan extends Confirmation>(
 }
 
 /** Shows what will be added, and plans again after each change; Enter accepts the plan that is shown. */
-async function askInSummary<Answers, Plan extends Confirmation>({
+async function confirmAdditionInSummary<Answers, Plan extends Confirmation>({
   title,
   defaults,
   propose,
   fields,
 }: AdditionSummary<Answers, Plan>): Promise<AcceptedAddition<Answers, Plan>> {
-  const summaryStep: PromptStep<AcceptedAddition<Answers, Plan> | undefined> = async (ask) => {
+  const summaryStep: PromptStep<AcceptedAddition<Answers, Plan> | undefined> = async (prompt) => {
     let answers = defaults;
     for (;;) {
       const pendingPlan = propose(answers);
-      const chosen = await ask.pick<'add' | PromptStep<Answers>>({
+      const chosen = await prompt.pick<'add' | PromptStep<Answers>>({
         placeholder: t('Press Enter to add it, or select what to change'),
         items: pendingPlan.then((plan) => [
-          addItem(plan),
+          confirmAdditionItem(plan),
           ...fields(answers).map(fieldItem),
           detailsItem<Answers>(plan),
         ]),
       });
       if (chosen === undefined) return undefined;
       if (chosen === 'add') return { answers, proposal: await pendingPlan };
-      answers = (await askSteps({ title, isNested: true }, [chosen], answers)) ?? answers;
+      answers = (await runPromptSteps({ title, isNested: true }, [chosen], answers)) ?? answers;
     }
   };
-  const accepted = await askSteps({ title }, [summaryStep], undefined);
+  const accepted = await runPromptSteps({ title }, [summaryStep], undefined);
   if (!accepted) throw new Cancelled();
   return accepted;
 }
 
-const addItem = ({ title, remarks }: Confirmation): PromptChoice<'add'> => ({
+const confirmAdditionItem = ({ title, remarks }: Confirmation): PromptChoice<'add'> => ({
   value: 'add',
   label: `$(add) ${localize(title)}`,
   // The plan ends before any slots move, so only the row Slots knows what the master ends up with.
@@ -156,13 +156,14 @@ function fieldItem<Answers>({
   label,
   placeholder,
   choices,
-}: SummaryField<Answers>): PromptChoice<PromptStep<Answers>> {
-  const current = choices.find(({ isCurrent }) => isCurrent);
+}: AdditionSummaryField<Answers>): PromptChoice<PromptStep<Answers>> {
+  const currentChoice = choices.find(({ isCurrent }) => isCurrent);
   return {
-    value: (ask) => ask.pick({ placeholder, items: choices, isActive: (value) => value === current?.value }),
+    value: (prompt) =>
+      prompt.pick({ placeholder, items: choices, isActive: (value) => value === currentChoice?.value }),
     label,
-    description: current?.label,
-    detail: current?.detail,
+    description: currentChoice?.label,
+    detail: currentChoice?.detail,
   };
 }
 

@@ -5,11 +5,11 @@ import { listLocalImages } from '../../../core/docker/images/images';
 import { listTopologyNetworks } from '../../../core/docker/networks/networks';
 import { listTopologyVolumes } from '../../../core/docker/volumes/volumes';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
-import { convertToShape, defaultSpec, type Shape, type Spec } from '../../../core/model/spec';
+import { convertToShape, defaultSpec, type Spec, type TopologyShape } from '../../../core/model/spec';
 import type { Text } from '../../../core/model/text';
 import { findFreeName } from '../../../core/model/validate-spec';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import { needsHostClients } from '../../../core/monitor/reachability';
+import { reachesOnlyPublishedPorts } from '../../../core/monitor/reachability';
 import { describePortRangeOwner, withFreePorts } from '../../../topologies/create/create';
 
 /** The wizard's answers so far. Initially it is what pressing Enter at every step would create. */
@@ -24,15 +24,15 @@ export interface WizardDraft {
 }
 
 /** The draft that the wizard starts with. Nodes are named after it, so its name must not read like a role. */
-export function initialDraft(usedNames: readonly string[]): WizardDraft {
+export function initialWizardDraft(usedNames: readonly string[]): WizardDraft {
   return { spec: defaultSpec('replication', findFreeName('demo', usedNames), ''), password: undefined };
 }
 
-export const withShape = (draft: WizardDraft, shape: Shape): WizardDraft =>
+export const draftWithShape = (draft: WizardDraft, shape: TopologyShape): WizardDraft =>
   draft.spec.shape === shape ? draft : { ...draft, spec: convertToShape(draft.spec, shape) };
 
 /** Callers only pass fields of the spec's own shape. */
-export function withNumber(spec: Spec, field: string, value: number | undefined): Spec {
+export function specWithNumberField(spec: Spec, field: string, value: number | undefined): Spec {
   return { ...spec, [field]: value };
 }
 
@@ -42,31 +42,31 @@ export interface WizardContext extends Pick<Engine, 'machines' | 'absentMachines
   readonly defaultImage: string;
   /** Whether only published ports can be reached from this machine. */
   readonly needsHostClients: boolean;
-  takenNames(): Promise<readonly string[]>;
-  localImages(): Promise<readonly string[]>;
+  listTakenNames(): Promise<readonly string[]>;
+  listLocalImages(): Promise<readonly string[]>;
   /** Moves the spec's ports up until all are free. @throws Failure if there is no such range */
   withFreePorts(spec: Spec): Promise<Spec>;
   /** Names the topology or container that has one of some consecutive ports. */
-  holderOfPorts(first: number, count: number): Promise<Text | undefined>;
+  describePortRangeOwner(first: number, count: number): Promise<Text | undefined>;
 }
 
 /** The context for an engine. @throws Failure if the engine is not responding */
 export async function createWizardContext(monitor: EngineMonitor): Promise<WizardContext> {
   const engine = await monitor.connect();
   return {
-    defaultImage: defaultImage(),
+    defaultImage: configuredDefaultImage(),
     machines: engine.machines,
     absentMachines: engine.absentMachines,
     machineFacts: engine.machineFacts,
-    needsHostClients: await needsHostClients(monitor),
-    takenNames: () => listTakenNames(monitor, engine),
-    localImages: () => listLocalImages(engine),
+    needsHostClients: await reachesOnlyPublishedPorts(monitor),
+    listTakenNames: () => listTakenNames(monitor, engine),
+    listLocalImages: () => listLocalImages(engine),
     withFreePorts: (spec) => withFreePorts({ monitor }, spec),
-    holderOfPorts: (first, count) => describePortRangeOwner({ monitor }, first, count),
+    describePortRangeOwner: (first, count) => describePortRangeOwner({ monitor }, first, count),
   };
 }
 
-export const defaultImage = (): string =>
+export const configuredDefaultImage = (): string =>
   vscode.workspace.getConfiguration('redisTopologyLab').get<string>('defaultImage', '').trim() ||
   DEFAULT_IMAGE;
 
@@ -81,20 +81,20 @@ async function listTakenNames(monitor: EngineMonitor, engine: Engine): Promise<r
   const joinedNetworks = containers.flatMap((c) => c.facts.networkName ?? []);
   const topologyAndNetworkNames = [...monitor.store.topologies, ...networks].map(({ name }) => name);
   const containerAndVolumeNames = [...containers.map((c) => c.facts.name), ...volumes.map((v) => v.name)];
-  return namesInUse([...topologyAndNetworkNames, ...joinedNetworks], containerAndVolumeNames);
+  return unavailableTopologyNames([...topologyAndNetworkNames, ...joinedNetworks], containerAndVolumeNames);
 }
 
 /**
  * Topology names that are not available: those of topologies and networks, and those whose nodes would have the name of
  * an existing container or volume (`orders-7000` and `orders-sentinel-1` rule out `orders`).
  */
-export function namesInUse(
+export function unavailableTopologyNames(
   topologiesAndNetworks: readonly string[],
   containersAndVolumes: readonly string[],
 ): string[] {
-  const owners = containersAndVolumes.flatMap((name) => {
-    const owner = /^(.+?)-(?:sentinel-\d+|\d{4,5})$/.exec(name)?.[1];
-    return owner === undefined ? [name] : [name, owner];
+  const namesAndPrefixes = containersAndVolumes.flatMap((name) => {
+    const topologyName = /^(.+?)-(?:sentinel-\d+|\d{4,5})$/.exec(name)?.[1];
+    return topologyName === undefined ? [name] : [name, topologyName];
   });
-  return [...new Set([...topologiesAndNetworks, ...owners])];
+  return [...new Set([...topologiesAndNetworks, ...namesAndPrefixes])];
 }

@@ -11,18 +11,23 @@ import {
   imageProblem,
   topologyNameProblem,
 } from '../../../core/model/validate-spec';
-import { askForLine, type PromptChoice, type PromptStep, validationError } from '../../core/dialogs/prompt';
+import {
+  type PromptChoice,
+  type PromptStep,
+  promptForText,
+  validationError,
+} from '../../core/dialogs/prompt';
 import { t } from '../../core/localize';
 import type { WizardContext, WizardDraft } from './draft';
 
 /** Asks for the name. If it is taken on the engine, the error suggests a free one. */
-export function nameStep(context: WizardContext): PromptStep<WizardDraft> {
-  return async (ask, draft) => {
-    const input = await ask.inputText({
+export function topologyNameStep(context: WizardContext): PromptStep<WizardDraft> {
+  return async (prompt, draft) => {
+    const input = await prompt.inputText({
       prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
       value: draft.spec.name,
       validate: async (value) =>
-        validationError(nameProblemWithSuggestion(value.trim(), await context.takenNames())),
+        validationError(nameProblemWithSuggestion(value.trim(), await context.listTakenNames())),
     });
     return input === undefined ? undefined : { ...draft, spec: { ...draft.spec, name: input.trim() } };
   };
@@ -39,25 +44,28 @@ const OTHER_CHOICE = 'other';
 
 /**
  * Asks for the server image, newest first; the user can also enter any other.
- * @param unavailable an image that could not be pulled; images that the engine already has are then listed first
+ * @param unavailableImage an image that could not be pulled; images that the engine already has are then listed first
  */
-export function imageStep(context: WizardContext, unavailable?: string): PromptStep<WizardDraft> {
-  return async (ask, draft) => {
+export function imageStep(context: WizardContext, unavailableImage?: string): PromptStep<WizardDraft> {
+  return async (prompt, draft) => {
     for (;;) {
       const currentImage = draft.spec.image || context.defaultImage;
-      const items = context.localImages().then((localImages) => {
+      const items = context.listLocalImages().then((localImages) => {
         const choices = imageChoices(localImages, currentImage);
-        return [...(unavailable ? localFirst(choices) : choices).map(imageItem), otherItem()];
+        return [
+          ...(unavailableImage ? sortLocalImagesFirst(choices) : choices).map(imageItem),
+          otherImageItem(),
+        ];
       });
-      const chosen = await ask.pick<ImageChoice | typeof OTHER_CHOICE>({
+      const chosen = await prompt.pick<ImageChoice | typeof OTHER_CHOICE>({
         placeholder: t('Select an image'),
         items,
         isActive: (value) =>
-          value !== OTHER_CHOICE && value.image === currentImage && currentImage !== unavailable,
+          value !== OTHER_CHOICE && value.image === currentImage && currentImage !== unavailableImage,
       });
       if (chosen === undefined) return undefined;
       const image =
-        chosen === OTHER_CHOICE ? await askForOtherImage(ask.title, draft.spec.image) : chosen.image;
+        chosen === OTHER_CHOICE ? await askForOtherImage(prompt.title, draft.spec.image) : chosen.image;
       if (image !== undefined) return { ...draft, spec: { ...draft.spec, image } };
     }
   };
@@ -71,7 +79,7 @@ function imageItem(choice: ImageChoice): PromptChoice<ImageChoice> {
   };
 }
 
-function otherItem(): PromptChoice<typeof OTHER_CHOICE> {
+function otherImageItem(): PromptChoice<typeof OTHER_CHOICE> {
   return {
     value: OTHER_CHOICE,
     label: t('Other image…'),
@@ -80,7 +88,7 @@ function otherItem(): PromptChoice<typeof OTHER_CHOICE> {
 }
 
 async function askForOtherImage(title: string, currentImage: string): Promise<string | undefined> {
-  const image = await askForLine(title, {
+  const image = await promptForText(title, {
     prompt: t('Image reference. It is downloaded if the engine does not have it.'),
     placeholder: EXAMPLE_PRIVATE_IMAGE,
     value: currentImage,
@@ -99,7 +107,7 @@ interface ImageChoice {
 const NON_SERVER_PATTERN = /exporter|insight|commander|operator|admin|ui|proxy|benchmark|twemproxy|sentinel/;
 
 /** Whether an image looks like a Redis or Valkey server, judging by its name alone. */
-export function looksLikeServer(image: string): boolean {
+export function looksLikeServerImage(image: string): boolean {
   const { name } = parseImageReference(image);
   const baseName = name.split('/').at(-1) ?? '';
   return /(^|[-_.])(redis|valkey|keydb)($|[-_.\d])/.test(baseName) && !NON_SERVER_PATTERN.test(baseName);
@@ -111,19 +119,24 @@ export function looksLikeServer(image: string): boolean {
  */
 export function imageChoices(localImages: readonly string[], currentImage = ''): ImageChoice[] {
   const localNames = new Set(localImages.map(shortImageName));
-  const serverImages = [...OFFICIAL_IMAGES, ...[...localNames].filter(looksLikeServer)].sort(newestFirst);
-  const offered = new Set([DEFAULT_IMAGE, NEWEST_REDIS_IMAGE, NEWEST_VALKEY_IMAGE, ...serverImages]);
+  const serverImages = [...OFFICIAL_IMAGES, ...[...localNames].filter(looksLikeServerImage)].sort(
+    compareImagesNewestFirst,
+  );
+  const offeredImages = new Set([DEFAULT_IMAGE, NEWEST_REDIS_IMAGE, NEWEST_VALKEY_IMAGE, ...serverImages]);
   const currentName = shortImageName(currentImage);
-  const images = currentName === '' || offered.has(currentName) ? [...offered] : [currentName, ...offered];
+  const images =
+    currentName === '' || offeredImages.has(currentName)
+      ? [...offeredImages]
+      : [currentName, ...offeredImages];
   return images.map((image) => ({ image, local: localNames.has(image) }));
 }
 
-export function localFirst(choices: readonly ImageChoice[]): ImageChoice[] {
+export function sortLocalImagesFirst(choices: readonly ImageChoice[]): ImageChoice[] {
   return [...choices.filter(({ local }) => local), ...choices.filter(({ local }) => !local)];
 }
 
 /** Official images first, Redis before Valkey, then by tag from the newest version down. */
-function newestFirst(a: string, b: string): number {
+function compareImagesNewestFirst(a: string, b: string): number {
   const partsA = parseImageReference(a);
   const partsB = parseImageReference(b);
   return (

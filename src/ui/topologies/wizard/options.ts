@@ -10,131 +10,135 @@ import {
 } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { extraConfigProblem, specProblems } from '../../../core/model/validate-spec';
-import { suggestSpelling } from '../../../topologies/create/rejected-line';
+import { suggestDirectiveSpelling } from '../../../topologies/create/rejected-line';
 import {
   describeAuth,
-  describeClients,
+  describeClientLocation,
   describeExtraConfig,
   describeMemoryLimit,
   describePersistence,
-  describeSize,
+  describeTopologySize,
   formatMilliseconds,
   formatPortRange,
-  sizeOf,
   specWarnings,
   summarizeSpec,
+  topologySizeOf,
 } from '../../../topologies/create/spec-summary';
 import {
-  askForLine,
-  askSteps,
   type PromptChoice,
   type PromptStep,
+  promptForText,
+  runPromptSteps,
   validationError,
   validationWarning,
 } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
-import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
+import { authenticationStep, clientLocationStep, masterNameStep, tlsStep } from './access';
 import type { WizardContext, WizardDraft } from './draft';
-import { numberStep, validateFields } from './shape-size';
+import { specNumberFieldStep, validateSpecFields } from './shape-size';
 
 /**
  * Shows every option with its current value until the user creates the topology or goes back.
  * @param saveDraft gets the draft after each question
  * @returns false to return to the summary
  */
-export async function showOptionsMenu(
+export async function showWizardOptionsMenu(
   title: string,
   context: WizardContext,
   startDraft: WizardDraft,
   saveDraft: (draft: WizardDraft) => void,
 ): Promise<boolean> {
   let draft = startDraft;
-  let lastChoice: OptionId | 'create' = 'create';
-  const sequence = { title: t('{0}: Options', title), isNested: true };
-  const menu: PromptStep<OptionId | 'create'> = (ask, active) =>
-    ask.pick<OptionId | 'create'>({
+  let lastChoice: WizardOptionId | 'create' = 'create';
+  const sequenceOptions = { title: t('{0}: Options', title), isNested: true };
+  const menuStep: PromptStep<WizardOptionId | 'create'> = (prompt, activeChoice) =>
+    prompt.pick<WizardOptionId | 'create'>({
       placeholder: t('Select an option to change, or Create'),
-      items: [createItem(draft, context), ...optionRows(draft.spec).map(optionItem)],
-      isActive: (value) => value === active,
+      items: [confirmCreationItem(draft, context), ...wizardOptionRows(draft.spec).map(optionItem)],
+      isActive: (value) => value === activeChoice,
     });
   for (;;) {
-    const chosen: OptionId | 'create' | undefined = await askSteps(sequence, [menu], lastChoice);
+    const chosen: WizardOptionId | 'create' | undefined = await runPromptSteps(
+      sequenceOptions,
+      [menuStep],
+      lastChoice,
+    );
     if (chosen === undefined || chosen === 'create') return chosen === 'create';
     lastChoice = chosen;
-    draft = (await askSteps(sequence, [optionStep(chosen, context)], draft)) ?? draft;
+    draft = (await runPromptSteps(sequenceOptions, [wizardOptionStep(chosen, context)], draft)) ?? draft;
     saveDraft(draft);
   }
 }
 
-const optionItem = ({ id, label, value }: OptionRow): PromptChoice<OptionId> => ({
+const optionItem = ({ id, label, value }: WizardOptionRow): PromptChoice<WizardOptionId> => ({
   value: id,
   label: localize(label),
   description: localize(value),
 });
 
-export type OptionId = NumberOption | keyof typeof OPTION_STEPS;
+export type WizardOptionId = NumberOption | keyof typeof OPTION_STEPS;
 
-export interface OptionRow<Id = OptionId> {
+export interface WizardOptionRow<Id = WizardOptionId> {
   readonly id: Id;
   readonly label: Text;
   readonly value: Text;
 }
 
 /** The options for a spec's shape, each with its current value. */
-export function optionRows(spec: Spec): OptionRow[] {
+export function wizardOptionRows(spec: Spec): WizardOptionRow[] {
   const formatPorts = (field: PortField): string => formatPortRange(portRangeOf(spec, field));
   return [
     optionRow('firstPort', text('First port'), formatPorts('firstPort')),
     ...(spec.shape === 'sentinel'
       ? [optionRow('firstSentinelPort', text('First sentinel port'), formatPorts('firstSentinelPort'))]
       : []),
-    optionRow('password', text('Password or users'), authValue(spec)),
+    optionRow('password', text('Password or users'), describeAuthOption(spec)),
     optionRow('tls', text('TLS'), spec.tls ? text('required') : text('none')),
     optionRow('persistence', text('Persistence'), describePersistence(spec.persistence)),
     optionRow('maxmemoryMb', text('Memory limit'), describeMemoryLimit(spec)),
-    ...shapeRows(spec),
+    ...shapeSpecificRows(spec),
     optionRow('extraConfig', text('Configuration lines'), describeExtraConfig(spec)),
   ];
 }
 
 /** @param value a string if it is the same in every language */
-function optionRow(id: OptionId, label: Text, value: Text | string): OptionRow {
+function optionRow(id: WizardOptionId, label: Text, value: Text | string): WizardOptionRow {
   return { id, label, value: typeof value === 'string' ? text('{0}', value) : value };
 }
 
-function authValue(spec: Spec): Text {
+function describeAuthOption(spec: Spec): Text {
   if (spec.auth === 'users') return describeAuth(spec);
   return spec.auth === 'password' ? text('set') : text('none');
 }
 
-function shapeRows(spec: Spec): OptionRow[] {
+function shapeSpecificRows(spec: Spec): WizardOptionRow[] {
   if (spec.shape === 'replication') return [];
-  const clients = optionRow('clients', text('Clients'), describeClients(spec));
+  const clientsRow = optionRow('clients', text('Clients'), describeClientLocation(spec));
   if (spec.shape === 'cluster')
     return [
       optionRow('nodeTimeoutMs', text('Node timeout'), formatMilliseconds(spec.nodeTimeoutMs)),
-      clients,
+      clientsRow,
     ];
   return [
     optionRow('downAfterMs', text('Down after'), formatMilliseconds(spec.downAfterMs)),
     optionRow('failoverTimeoutMs', text('Failover timeout'), formatMilliseconds(spec.failoverTimeoutMs)),
     optionRow('parallelSyncs', text('Parallel syncs'), String(spec.parallelSyncs)),
     optionRow('masterName', text('Master name'), masterNameOf(spec)),
-    clients,
+    clientsRow,
   ];
 }
 
-export function optionStep(id: OptionId, context: WizardContext): PromptStep<WizardDraft> {
+export function wizardOptionStep(id: WizardOptionId, context: WizardContext): PromptStep<WizardDraft> {
   if (!isNumberOption(id)) return OPTION_STEPS[id];
-  return numberStep(id, localize(NUMBER_PROMPTS[id]), async (spec) =>
+  return specNumberFieldStep(id, localize(NUMBER_PROMPTS[id]), async (spec) =>
     id === 'firstPort' || id === 'firstSentinelPort'
-      ? validationError(portProblem(spec, id) ?? (await portsInUseProblem(spec, id, context)))
-      : validateFields(spec, [id]),
+      ? validationError(specPortProblem(spec, id) ?? (await portsInUseProblem(spec, id, context)))
+      : validateSpecFields(spec, [id]),
   );
 }
 
-const isNumberOption = (id: OptionId): id is NumberOption => id in NUMBER_PROMPTS;
+const isNumberOption = (id: WizardOptionId): id is NumberOption => id in NUMBER_PROMPTS;
 
 type NumberOption = keyof typeof NUMBER_PROMPTS;
 
@@ -154,8 +158,8 @@ const NUMBER_PROMPTS = {
   parallelSyncs: text('Parallel syncs: how many replicas synchronize with a new master at the same time.'),
 };
 
-const persistenceStep: PromptStep<WizardDraft> = async (ask, draft) => {
-  const persistence = await ask.pick<Persistence>({
+const persistenceStep: PromptStep<WizardDraft> = async (prompt, draft) => {
+  const persistence = await prompt.pick<Persistence>({
     placeholder: t('How should nodes persist their data?'),
     items: [
       {
@@ -187,9 +191,12 @@ async function portsInUseProblem(spec: Spec, field: PortField, context: WizardCo
     const firstFreePort = portRangeOf(await context.withFreePorts(spec), field).first;
     const { first } = portRangeOf(spec, field);
     if (firstFreePort === first) return undefined;
-    const inUse = text('Some of these ports are in use. A free range starts at port {0}.', firstFreePort);
-    const holder = await context.holderOfPorts(first, firstFreePort - first);
-    return holder ? text('{0} {1}', inUse, holder) : inUse;
+    const inUseMessage = text(
+      'Some of these ports are in use. A free range starts at port {0}.',
+      firstFreePort,
+    );
+    const ownerDescription = await context.describePortRangeOwner(first, firstFreePort - first);
+    return ownerDescription ? text('{0} {1}', inUseMessage, ownerDescription) : inUseMessage;
   } catch (error) {
     if (error instanceof Failure) return error.what;
     throw error;
@@ -197,7 +204,7 @@ async function portsInUseProblem(spec: Spec, field: PortField, context: WizardCo
 }
 
 /** What is wrong with a spec's ports, regardless of which ports are in use; undefined if nothing is. */
-export function portProblem(spec: Spec, field: PortField): Text | undefined {
+export function specPortProblem(spec: Spec, field: PortField): Text | undefined {
   if (field === 'firstPort' || spec.shape !== 'sentinel')
     return specProblems(spec, []).find((p) => p.field === 'firstPort')?.what;
   const { firstSentinelPort: first, sentinels } = spec;
@@ -209,15 +216,18 @@ export function portProblem(spec: Spec, field: PortField): Text | undefined {
 }
 
 function portRangesOverlap(spec: SentinelSpec): boolean {
-  const dataEnd = spec.firstPort + dataNodeCount(spec);
-  return spec.firstSentinelPort < dataEnd && spec.firstPort < spec.firstSentinelPort + spec.sentinels;
+  const firstPortAfterDataNodes = spec.firstPort + dataNodeCount(spec);
+  return (
+    spec.firstSentinelPort < firstPortAfterDataNodes &&
+    spec.firstPort < spec.firstSentinelPort + spec.sentinels
+  );
 }
 
 /** Lets the user add, edit and delete lines for the data nodes' configuration file. */
-const extraLinesStep: PromptStep<WizardDraft> = async (ask, draft) => {
+const extraConfigStep: PromptStep<WizardDraft> = async (prompt, draft) => {
   let lines = draft.spec.extraConfig;
   for (;;) {
-    const picked = await ask.pick<number>({
+    const picked = await prompt.pick<number>({
       placeholder: t('Lines added to every data node’s configuration file'),
       items: [
         ...lines.map((label, value) => ({ value, label })),
@@ -229,33 +239,39 @@ const extraLinesStep: PromptStep<WizardDraft> = async (ask, draft) => {
     // Each line was validated when it was entered, so going back counts as done.
     const index = picked ?? DONE_CHOICE;
     if (index === DONE_CHOICE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
-    const input = await askForLine(ask.title, {
+    const input = await promptForText(prompt.title, {
       prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
       value: lines[index] ?? '',
       validate: (line) =>
-        validationError(extraConfigProblem(line)) ?? validationWarning(suggestSpelling(line)),
+        validationError(extraConfigProblem(line)) ?? validationWarning(suggestDirectiveSpelling(line)),
     });
-    if (input !== undefined) lines = withLine(lines, index, input.trim());
+    if (input !== undefined) lines = replaceAppendOrDeleteLine(lines, index, input.trim());
   }
 };
 
 const OPTION_STEPS = {
-  password: passwordStep,
+  password: authenticationStep,
   tls: tlsStep,
-  clients: clientsStep,
+  clients: clientLocationStep,
   masterName: masterNameStep,
   persistence: persistenceStep,
-  extraConfig: extraLinesStep,
+  extraConfig: extraConfigStep,
 };
 
 const DONE_CHOICE = -1;
 
 /** Replaces or appends a line; an empty one deletes it. */
-const withLine = (lines: readonly string[], index: number, line: string): readonly string[] =>
-  line === '' ? lines.toSpliced(index, 1) : lines.toSpliced(index, 1, line);
+const replaceAppendOrDeleteLine = (
+  lines: readonly string[],
+  index: number,
+  line: string,
+): readonly string[] => (line === '' ? lines.toSpliced(index, 1) : lines.toSpliced(index, 1, line));
 
 /** The item that finishes the wizard. It describes the topology and warns of unwise settings. */
-export function createItem({ spec, machines }: WizardDraft, context: WizardContext): PromptChoice<'create'> {
+export function confirmCreationItem(
+  { spec, machines }: WizardDraft,
+  context: WizardContext,
+): PromptChoice<'create'> {
   const { publishOn } = settings.containers();
   const warnings = specWarnings(spec, publishOn, machines ?? context.machines).map(
     (warning) => `$(warning) ${localize(warning)}`,
@@ -263,7 +279,7 @@ export function createItem({ spec, machines }: WizardDraft, context: WizardConte
   return {
     value: 'create',
     label: `$(rocket) ${t('Create {0}', spec.name)}`,
-    description: [localize(describeSize(sizeOf(spec))), ...warnings].join(' '),
+    description: [localize(describeTopologySize(topologySizeOf(spec))), ...warnings].join(' '),
     detail: localize(summarizeSpec(spec)),
   };
 }

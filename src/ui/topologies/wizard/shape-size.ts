@@ -1,44 +1,44 @@
 import { majorityOf } from '../../../core/model/sizes';
-import type { Shape, Spec } from '../../../core/model/spec';
+import type { Spec, TopologyShape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { deepEqual } from '../../../core/model/util/deep-equal';
 import { specProblems } from '../../../core/model/validate-spec';
 import {
-  describeSize,
   describeSizeRequirements,
-  SUGGESTED_SIZES,
-  sizeOf,
-  sizeWarnings,
+  describeTopologySize,
+  SUGGESTED_TOPOLOGY_SIZES,
   type TopologySize,
-  withSize,
+  topologySizeOf,
+  topologySizeWarnings,
+  withTopologySize,
 } from '../../../topologies/create/spec-summary';
 import {
-  askSteps,
   type PromptChoice,
   type PromptStep,
-  parseWholeNumber,
+  parseWholeNumberInput,
+  runPromptSteps,
   type ValidationMessage,
   validationError,
   validationWarning,
 } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
-import { type WizardDraft, withNumber, withShape } from './draft';
+import { draftWithShape, specWithNumberField, type WizardDraft } from './draft';
 
 export function shapeStep(needsHostClients: boolean): PromptStep<WizardDraft> {
-  return async (ask, draft) => {
-    const shape = await ask.pick({
+  return async (prompt, draft) => {
+    const shape = await prompt.pick({
       placeholder: t('Select the kind of topology'),
       items: shapeChoices(),
       isActive: (value) => value === draft.spec.shape,
     });
     if (shape === undefined) return undefined;
-    const { spec, ...rest } = withShape(draft, shape);
-    const isForHost = needsHostClients && spec.shape !== 'replication';
-    return { ...rest, spec: isForHost ? { clients: 'host', ...spec } : spec };
+    const { spec, ...rest } = draftWithShape(draft, shape);
+    const defaultsToHostClients = needsHostClients && spec.shape !== 'replication';
+    return { ...rest, spec: defaultsToHostClients ? { clients: 'host', ...spec } : spec };
   };
 }
 
-function shapeChoices(): PromptChoice<Shape>[] {
+function shapeChoices(): PromptChoice<TopologyShape>[] {
   return [
     {
       value: 'replication',
@@ -64,17 +64,20 @@ function shapeChoices(): PromptChoice<Shape>[] {
 const OTHER_CHOICE = 'other';
 
 /** Asks how many nodes of each role: one of the usual sizes, or custom numbers. */
-export const sizeStep: PromptStep<WizardDraft> = async (ask, draft) => {
+export const sizeStep: PromptStep<WizardDraft> = async (prompt, draft) => {
   for (;;) {
-    const chosen = await ask.pick<TopologySize | typeof OTHER_CHOICE>({
+    const chosen = await prompt.pick<TopologySize | typeof OTHER_CHOICE>({
       placeholder: t('Select a size'),
-      items: [...offeredSizes(draft.spec).map((size) => sizeItem(draft.spec, size)), otherItem(draft.spec)],
-      isActive: (value) => value !== OTHER_CHOICE && deepEqual(value, sizeOf(draft.spec)),
+      items: [
+        ...offeredSizes(draft.spec).map((size) => sizeItem(draft.spec, size)),
+        customSizeItem(draft.spec),
+      ],
+      isActive: (value) => value !== OTHER_CHOICE && deepEqual(value, topologySizeOf(draft.spec)),
     });
     if (chosen === undefined) return undefined;
-    if (chosen !== OTHER_CHOICE) return { ...draft, spec: withSize(draft.spec, chosen) };
-    const customDraft = await askSteps(
-      { title: ask.title, isNested: true },
+    if (chosen !== OTHER_CHOICE) return { ...draft, spec: withTopologySize(draft.spec, chosen) };
+    const customDraft = await runPromptSteps(
+      { title: prompt.title, isNested: true },
       customSizeSteps(draft.spec),
       draft,
     );
@@ -84,23 +87,23 @@ export const sizeStep: PromptStep<WizardDraft> = async (ask, draft) => {
 
 /** The usual sizes, preceded by the current size if it is a custom one. */
 function offeredSizes(spec: Spec): readonly TopologySize[] {
-  const presets = SUGGESTED_SIZES[spec.shape];
-  const currentSize = sizeOf(spec);
+  const presets = SUGGESTED_TOPOLOGY_SIZES[spec.shape];
+  const currentSize = topologySizeOf(spec);
   return presets.some((size) => deepEqual(size, currentSize)) ? presets : [currentSize, ...presets];
 }
 
 function sizeItem(spec: Spec, size: TopologySize): PromptChoice<TopologySize> {
-  const resizedSpec = withSize(spec, size);
-  const warnings = sizeWarnings(resizedSpec);
+  const resizedSpec = withTopologySize(spec, size);
+  const warnings = topologySizeWarnings(resizedSpec);
   return {
     value: size,
-    label: localize(describeSize(size)),
+    label: localize(describeTopologySize(size)),
     description: localize(describeSizeRequirements(resizedSpec)),
     detail: warnings && `$(warning) ${localize(warnings)}`,
   };
 }
 
-const SIZE_LIMIT_HINTS: Readonly<Record<Shape, Text>> = {
+const SIZE_LIMIT_HINTS: Readonly<Record<TopologyShape, Text>> = {
   replication: text('Any number of replicas, at most 100 nodes.'),
   sentinel: text(
     'At least 1 replica and 1 sentinel, at most 100 nodes. The quorum cannot exceed the number of sentinels.',
@@ -108,7 +111,7 @@ const SIZE_LIMIT_HINTS: Readonly<Record<Shape, Text>> = {
   cluster: text('Automatic failover needs at least 3 masters. At most 100 nodes.'),
 };
 
-function otherItem({ shape }: Spec): PromptChoice<typeof OTHER_CHOICE> {
+function customSizeItem({ shape }: Spec): PromptChoice<typeof OTHER_CHOICE> {
   return { value: OTHER_CHOICE, label: t('Other…'), detail: localize(SIZE_LIMIT_HINTS[shape]) };
 }
 
@@ -119,10 +122,10 @@ function customSizeSteps({ shape }: Spec): PromptStep<WizardDraft>[] {
       countStep('masters', t('How many masters? They share the 16384 slots.')),
       countStep('replicasPerMaster', t('How many replicas for each master?')),
     ];
-  const replicas = countStep('replicas', t('How many replicas?'));
-  if (shape === 'replication') return [replicas];
+  const replicasStep = countStep('replicas', t('How many replicas?'));
+  if (shape === 'replication') return [replicasStep];
   return [
-    replicas,
+    replicasStep,
     countStep('sentinels', t('How many sentinels? Use an odd number, at least 3.')),
     countStep(
       'quorum',
@@ -133,38 +136,40 @@ function customSizeSteps({ shape }: Spec): PromptStep<WizardDraft>[] {
   ];
 }
 
-const countStep = (field: string, prompt: string): PromptStep<WizardDraft> =>
-  numberStep(field, prompt, (spec) => validateFields(spec, [field, 'size']));
+const countStep = (field: string, promptText: string): PromptStep<WizardDraft> =>
+  specNumberFieldStep(field, promptText, (spec) => validateSpecFields(spec, [field, 'size']));
 
 /** Asks for a whole number. @param validateSpec gets the spec with that number while the user types */
-export function numberStep(
+export function specNumberFieldStep(
   field: string,
-  prompt: string,
+  promptText: string,
   validateSpec: (spec: Spec) => Promise<ValidationMessage> | ValidationMessage,
 ): PromptStep<WizardDraft> {
-  return async (ask, draft) => {
+  return async (prompt, draft) => {
     const specWith = (value: number | undefined): Spec => {
-      const changed = withNumber(draft.spec, field, value);
+      const changedSpec = specWithNumberField(draft.spec, field, value);
       // The old quorum may no longer fit, so the next question proposes a majority.
-      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(value ?? 0)) : changed;
+      return field === 'sentinels'
+        ? specWithNumberField(changedSpec, 'quorum', majorityOf(value ?? 0))
+        : changedSpec;
     };
-    const answer = await ask.inputText({
-      prompt,
+    const answer = await prompt.inputText({
+      prompt: promptText,
       value: String(draft.spec[field as keyof Spec] ?? ''),
       validate: (input) => {
         if (field === 'maxmemoryMb' && input.trim() === '') return undefined;
-        const value = parseWholeNumber(input);
+        const value = parseWholeNumberInput(input);
         return value === undefined
           ? validationError(text('Enter a whole number.'))
           : validateSpec(specWith(value));
       },
     });
-    return answer === undefined ? undefined : { ...draft, spec: specWith(parseWholeNumber(answer)) };
+    return answer === undefined ? undefined : { ...draft, spec: specWith(parseWholeNumberInput(answer)) };
   };
 }
 
 /** The first error in these fields of a spec, or else the first warning. */
-export function validateFields(spec: Spec, fields: readonly string[]): ValidationMessage {
+export function validateSpecFields(spec: Spec, fields: readonly string[]): ValidationMessage {
   const problems = specProblems(spec, []).filter(({ field }) => fields.includes(field));
   const error = problems.find((p) => p.severity === 'error');
   return validationError(error?.what) ?? validationWarning(problems[0]?.what);

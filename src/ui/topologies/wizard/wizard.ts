@@ -2,14 +2,18 @@ import { window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import { isEncrypted, machineWarnings } from '../../../topologies/create/placement';
-import { describePlacement, describeSize, sizeOf } from '../../../topologies/create/spec-summary';
-import { askSteps, type PromptChoice, type PromptStep } from '../../core/dialogs/prompt';
+import { isAllTrafficEncrypted, swarmMachineWarnings } from '../../../topologies/create/placement';
+import {
+  describeNodesPerMachine,
+  describeTopologySize,
+  topologySizeOf,
+} from '../../../topologies/create/spec-summary';
+import { type PromptChoice, type PromptStep, runPromptSteps } from '../../core/dialogs/prompt';
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
-import { createWizardContext, initialDraft, type WizardContext, type WizardDraft } from './draft';
-import { imageStep, nameStep } from './name-image';
-import { createItem, optionStep, showOptionsMenu } from './options';
+import { createWizardContext, initialWizardDraft, type WizardContext, type WizardDraft } from './draft';
+import { imageStep, topologyNameStep } from './name-image';
+import { confirmCreationItem, showWizardOptionsMenu, wizardOptionStep } from './options';
 import { shapeStep, sizeStep } from './shape-size';
 
 /**
@@ -17,16 +21,20 @@ import { shapeStep, sizeStep } from './shape-size';
  * With a correction, the wizard starts at the answer that was wrong.
  * @throws Failure if the engine is not responding; Cancelled
  */
-export async function runWizard(
+export async function runCreationWizard(
   monitor: EngineMonitor,
   log: Log,
   correction?: WizardCorrection,
 ): Promise<WizardDraft> {
   const context = await createWizardContext(monitor);
-  const takenNames = await context.takenNames();
-  const sequence = { title: t('Create Topology'), firstStep: correction && SUMMARY_STEP_INDEX };
+  const takenNames = await context.listTakenNames();
+  const sequenceOptions = { title: t('Create Topology'), firstStep: correction && SUMMARY_STEP_INDEX };
   const steps = wizardSteps(context, correction);
-  const draft = await askSteps(sequence, steps, correction?.draft ?? initialDraft(takenNames));
+  const draft = await runPromptSteps(
+    sequenceOptions,
+    steps,
+    correction?.draft ?? initialWizardDraft(takenNames),
+  );
   if (!draft) throw new Cancelled();
   const { spec } = draft;
   log.info(`wizard: ${spec.shape} ${spec.name} of ${spec.image}, first port ${spec.firstPort}`);
@@ -48,7 +56,7 @@ export function wizardSteps(
   return [shapeStep(context.needsHostClients), summaryStep(context, correction)];
 }
 
-type SummaryField = 'name' | 'size' | 'image';
+type WizardSummaryField = 'name' | 'size' | 'image';
 
 /**
  * Shows what will be created, on ports that are free now; Enter creates it.
@@ -60,58 +68,67 @@ function summaryStep(
   correction: WizardCorrection | undefined,
 ): PromptStep<WizardDraft> {
   let invalidAnswer = correction?.invalidAnswer;
-  const questions: Record<SummaryField | 'lines', PromptStep<WizardDraft>> = {
-    lines: optionStep('extraConfig', context),
-    name: nameStep(context),
+  const stepsByField: Record<WizardSummaryField | 'lines', PromptStep<WizardDraft>> = {
+    lines: wizardOptionStep('extraConfig', context),
+    name: topologyNameStep(context),
     size: sizeStep,
     image: imageStep(context, invalidAnswer === 'image' ? correction?.draft.spec.image : undefined),
   };
-  return async (ask, draft, saveState) => {
-    let current: WizardDraft = {
+  return async (prompt, draft, saveState) => {
+    let currentDraft: WizardDraft = {
       ...draft,
       spec: { ...draft.spec, image: draft.spec.image || context.defaultImage },
     };
-    const updateDraft = (changed: WizardDraft): void => {
-      current = changed;
-      saveState(changed);
+    const updateDraft = (changedDraft: WizardDraft): void => {
+      currentDraft = changedDraft;
+      saveState(changedDraft);
     };
-    const edit = async (field: SummaryField | 'lines'): Promise<void> => {
-      current =
-        (await askSteps({ title: ask.title, isNested: true }, [questions[field]], current)) ?? current;
+    const editField = async (field: WizardSummaryField | 'lines'): Promise<void> => {
+      currentDraft =
+        (await runPromptSteps(
+          { title: prompt.title, isNested: true },
+          [stepsByField[field]],
+          currentDraft,
+        )) ?? currentDraft;
     };
-    if (invalidAnswer === 'image' || invalidAnswer === 'lines') await edit(invalidAnswer);
+    if (invalidAnswer === 'image' || invalidAnswer === 'lines') await editField(invalidAnswer);
     invalidAnswer = undefined;
     for (;;) {
-      const requested = current;
-      const items = context.withFreePorts(requested.spec).then((spec) => {
-        updateDraft({ ...requested, spec });
+      const requestedDraft = currentDraft;
+      const items = context.withFreePorts(requestedDraft.spec).then((spec) => {
+        updateDraft({ ...requestedDraft, spec });
         return [
-          createItem(current, context),
-          ...fieldItems(current),
-          ...machineItems(current, context),
-          moreItem(),
+          confirmCreationItem(currentDraft, context),
+          ...fieldItems(currentDraft),
+          ...machineItems(currentDraft, context),
+          moreOptionsItem(),
         ];
       });
-      const chosen = await ask.pick<'create' | SummaryField | 'machines' | 'more'>({
+      const chosen = await prompt.pick<'create' | WizardSummaryField | 'machines' | 'more'>({
         placeholder: t('Press Enter to create it, or select what to change'),
         items,
       });
       if (chosen === undefined) return undefined;
-      if (chosen === 'create') return current;
-      if (chosen === 'machines') current = await chooseMachines(ask.title, current, context);
-      else if (chosen !== 'more') await edit(chosen);
-      else if (await showOptionsMenu(ask.title, context, current, updateDraft)) return current;
+      if (chosen === 'create') return currentDraft;
+      if (chosen === 'machines') currentDraft = await chooseMachines(prompt.title, currentDraft, context);
+      else if (chosen !== 'more') await editField(chosen);
+      else if (await showWizardOptionsMenu(prompt.title, context, currentDraft, updateDraft))
+        return currentDraft;
     }
   };
 }
 
-const fieldItems = ({ spec }: WizardDraft): PromptChoice<SummaryField>[] => [
+const fieldItems = ({ spec }: WizardDraft): PromptChoice<WizardSummaryField>[] => [
   { value: 'name', label: `$(tag) ${t('Name')}`, description: spec.name },
-  { value: 'size', label: `$(layers) ${t('Nodes')}`, description: localize(describeSize(sizeOf(spec))) },
+  {
+    value: 'size',
+    label: `$(layers) ${t('Nodes')}`,
+    description: localize(describeTopologySize(topologySizeOf(spec))),
+  },
   { value: 'image', label: `$(package) ${t('Image')}`, description: spec.image },
 ];
 
-function moreItem(): PromptChoice<'more'> {
+function moreOptionsItem(): PromptChoice<'more'> {
   return {
     value: 'more',
     label: `$(settings-gear) ${t('More options…')}`,
@@ -123,8 +140,8 @@ function moreItem(): PromptChoice<'more'> {
 function machineItems({ spec, machines }: WizardDraft, context: WizardContext): PromptChoice<'machines'>[] {
   if (context.machines.length === 0) return [];
   const chosenMachines = machines ?? context.machines;
-  const placement = describePlacement(spec, chosenMachines, machines ? [] : context.absentMachines);
-  const facts = context.machineFacts.filter(({ name }) => chosenMachines.includes(name));
+  const placement = describeNodesPerMachine(spec, chosenMachines, machines ? [] : context.absentMachines);
+  const chosenMachineFacts = context.machineFacts.filter(({ name }) => chosenMachines.includes(name));
   return [
     {
       value: 'machines',
@@ -132,11 +149,13 @@ function machineItems({ spec, machines }: WizardDraft, context: WizardContext): 
       description: t('They must reach each other on ports 2377, 7946 and 4789'),
       detail: placement.map(localize).join(' · '),
     },
-    ...machineWarnings(facts, isEncrypted(spec, settings.containers())).map(({ what, detail }) => ({
-      value: 'machines' as const,
-      label: `$(warning) ${localize(what)}`,
-      detail: localize(detail),
-    })),
+    ...swarmMachineWarnings(chosenMachineFacts, isAllTrafficEncrypted(spec, settings.containers())).map(
+      ({ what, detail }) => ({
+        value: 'machines' as const,
+        label: `$(warning) ${localize(what)}`,
+        detail: localize(detail),
+      }),
+    ),
   ];
 }
 

@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import type { Shape } from '../../../../src/core/model/spec';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { resultsDir } from '../../../lab/paths';
 import { COMMANDS, type Command, type Use } from './commands';
 import { mustRun, type Result, runInProcess } from './in-process';
@@ -24,13 +24,19 @@ const NEVER_PRINTED = {
 const ABOUT_NO_TOPOLOGY = ['run', 'remove-engine', 'ls'];
 
 /** For cells that need a topology of their own. The smallest shape has most turns, to save time. */
-const ROTATION: readonly Shape[] = ['replication', 'sentinel', 'replication', 'cluster', 'replication'];
+const ROTATION: readonly TopologyShape[] = [
+  'replication',
+  'sentinel',
+  'replication',
+  'cluster',
+  'replication',
+];
 
 interface Cell {
   readonly name: string;
   readonly command: Command;
   readonly outcome: Outcome;
-  readonly shape: Shape;
+  readonly shape: TopologyShape;
   /** Whether the next cell needs a new topology. */
   readonly changes: boolean;
 }
@@ -41,11 +47,14 @@ function cellsOf(state: StateName): Cell[] {
   const { shapes = ['replication'], shapeFor } = STATES[state];
   const rotation = ROTATION.filter((shape) => shapes.includes(shape));
   const cells = [...OUTCOMES_OF].map(([name, outcomes], row): Cell => {
-    const [command, outcome] = [requireExisting(COMMANDS[name]), requireExisting(outcomes[column])];
+    const [command, outcome] = [
+      requireTopologyExists(COMMANDS[name]),
+      requireTopologyExists(outcomes[column]),
+    ];
     // A run removes what killed runs have left.
     const sweeps = name === 'run' && state === 'left by a killed run';
     const changes = sweeps || (command.changes !== undefined && ['ok', 'warn'].includes(outcome));
-    const rotated = requireExisting(changes ? rotation[(row + column) % rotation.length] : shapes[0]);
+    const rotated = requireTopologyExists(changes ? rotation[(row + column) % rotation.length] : shapes[0]);
     const needed = shapeFor?.[name] ?? command.shape;
     const shape = needed && shapes.includes(needed) ? needed : rotated;
     return { name, command: sweeps ? { ...command, changes: 'data' } : command, outcome, shape, changes };
@@ -71,7 +80,7 @@ function expectOutcome({ outcome }: Cell, { reason }: State, { code, output }: R
   const nothing = /Nothing to do|nothing to repair|Nothing was moved/;
   if (outcome === 'ok') expect(output).not.toMatch(nothing);
   else if (outcome === 'noop') expect(output).toMatch(nothing);
-  else expect(output).toMatch(outcome === 'n/a' ? /cluster/i : requireExisting(reason));
+  else expect(output).toMatch(outcome === 'n/a' ? /cluster/i : requireTopologyExists(reason));
 }
 
 /** Starts what is stopped first: keys on a volume count as long as they come back. */
@@ -101,7 +110,7 @@ function checkCells(name: StateName, all: readonly Cell[], suffix: string): void
   const state = STATES[name];
   const transcript = join(resultsDir, 'states', `${name.replaceAll(' ', '-')}${suffix}.log`);
   /** The shape in which each was proposed. */
-  const proposed = new Map<string, Shape>();
+  const proposed = new Map<string, TopologyShape>();
   let stage: Stage;
   let shared: Subject | undefined;
 

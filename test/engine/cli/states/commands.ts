@@ -4,13 +4,13 @@ import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { expect, vi } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
-import { nodeCount, type Shape } from '../../../../src/core/model/spec';
+import { nodeCount, type TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
-import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../src/topologies/backup/backup-layout';
 import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 import { projectDir } from '../../../lab/paths';
 import { nextPorts } from '../../../lab/port-blocks';
@@ -30,7 +30,7 @@ export interface Use {
 export interface Command {
   /** What it changes if it works, so that the next cell needs a new topology. `data` also consents to losing keys. */
   readonly changes?: 'nodes' | 'data';
-  readonly shape?: Shape;
+  readonly shape?: TopologyShape;
   /** The built-in engine refuses it. */
   readonly needsDocker?: true;
   use(subject: Subject, stage: Stage): Use | Promise<Use>;
@@ -256,7 +256,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
         run: ['repair', subject.argument, '--yes', ...strategy],
         async effect() {
           await expectAllUp(subject, count);
-          expect(openSlots(requireExisting(await subject.look()))).toEqual([]);
+          expect(openSlots(requireTopologyExists(await subject.look()))).toEqual([]);
         },
       };
     },
@@ -312,8 +312,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return {
         run: ['reshard', subject.argument, '--to', to, '--slots', '2'],
         async effect() {
-          const now = requireExisting((await subject.nodes()).find(({ name }) => name === to));
-          expect(countSlots(ownSlots(now))).toBe(countSlots(ownSlots(requireExisting(first))) + 2);
+          const now = requireTopologyExists((await subject.nodes()).find(({ name }) => name === to));
+          expect(countSlots(claimedSlotsOf(now))).toBe(
+            countSlots(claimedSlotsOf(requireTopologyExists(first))) + 2,
+          );
         },
       };
     },
@@ -353,8 +355,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return {
         run: ['backup', subject.argument, name],
         async effect() {
-          const backup = requireExisting((await savedBackups(stage)).find((one) => one.name === name));
-          expect(totalKeys(backup)).toBe((await subject.readKeys()).length);
+          const backup = requireTopologyExists((await savedBackups(stage)).find((one) => one.name === name));
+          expect(totalBackupKeys(backup)).toBe((await subject.readKeys()).length);
         },
       };
     },

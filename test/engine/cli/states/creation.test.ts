@@ -1,5 +1,5 @@
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { nodeCount } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
@@ -29,7 +29,7 @@ test('up finishes a creation that was killed between two containers, as it was a
   // Until the lease of the killed process has lapsed, it may still be at work.
   await expect.poll(async () => (await subject.look())?.state, { timeout: 20_000 }).toBe('partial');
   await mustRun('up', spec.name);
-  const { nodes, spec: now } = requireExisting(await subject.look());
+  const { nodes, spec: now } = requireTopologyExists(await subject.look());
   expect(nodes.map(observedRole)).toEqual(['master', 'replica', 'replica', 'replica']);
   expect(now).toEqual(spec);
 });
@@ -40,11 +40,11 @@ testRows([forRelease(['running']), ['removed']])(
     const spec = await stage.spec('replication', { replicas: 3 });
     // No step lies between the start of the first container and the creation of the last.
     const subject = await killedAt(stage, spec, 'Connecting');
-    const last = requireContainer(requireExisting(subject.created.nodes.at(-1)));
+    const last = requireContainer(requireTopologyExists(subject.created.nodes.at(-1)));
     await docker('rm', '-f', last.id);
     await docker('volume', 'rm', `${last.volumeName}`);
     await expect.poll(() => subject.withRole('master')).not.toEqual([]);
-    const master = requireExisting((await subject.withRole('master'))[0]);
+    const master = requireTopologyExists((await subject.withRole('master'))[0]);
     await subject.send(master, 'SET', 'order', '1');
     const { id, volumeName } = requireContainer(master);
     if (node === 'removed') {

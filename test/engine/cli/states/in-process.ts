@@ -1,5 +1,5 @@
 import { vi } from 'vitest';
-import { createProgram } from '../../../../src/cli/program';
+import { createCliProgram } from '../../../../src/cli/program';
 import { withProgramSeparator } from '../../../../src/cli/run/run-arguments';
 
 export interface Result {
@@ -41,7 +41,7 @@ export async function runInProcess(...given: readonly string[]): Promise<Result>
     };
   });
   try {
-    const program = await createProgram(given);
+    const program = await createCliProgram(given);
     await program.parseAsync(withProgramSeparator(program, given), { from: 'user' });
     return { code: Number(process.exitCode ?? 0), stdout: written.stdout, output: written.output };
   } finally {

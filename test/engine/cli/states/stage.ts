@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { listTopologyNetworks } from '../../../../src/core/docker/networks/networks';
 import { listAllLeaseVolumes, listBackups, removeVolume } from '../../../../src/core/docker/volumes/volumes';
-import { requireExisting } from '../../../../src/core/model/failure';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
 import { LABEL } from '../../../../src/core/stored/labels';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Fixture, pollTopology } from '../../../fixtures/fixture';
 import { projectDir } from '../../../lab/paths';
@@ -47,7 +47,7 @@ export class Stage {
   }
 
   /** With an append-only file, so that no key is only in memory. */
-  async spec(shape: Shape, changes: Partial<Spec> = {}): Promise<Spec> {
+  async spec(shape: TopologyShape, changes: Partial<Spec> = {}): Promise<Spec> {
     const spec = await this.fixture.spec(shape, IMAGE, {
       persistence: 'aof',
       ...(shape === 'sentinel' && { sentinels: 2 }),
@@ -69,8 +69,8 @@ export class Stage {
   async find(spec: Spec): Promise<Subject> {
     const { monitor } = this.fixture;
     await monitor.refresh();
-    const { id } = requireExisting(findCreatedTopology(monitor, spec.name));
-    return new Subject(monitor, spec, requireExisting(await pollTopology(monitor, id)));
+    const { id } = requireTopologyExists(findCreatedTopology(monitor, spec.name));
+    return new Subject(monitor, spec, requireTopologyExists(await pollTopology(monitor, id)));
   }
 
   /** Call when a process that was working on a topology has been killed. */
@@ -78,7 +78,7 @@ export class Stage {
     if (!this.skipsLapse) return;
     const engine = await this.fixture.engine();
     const network = (await listTopologyNetworks(engine)).find((one) => one.name === name);
-    const id = requireExisting(network?.labels[LABEL.topology]);
+    const id = requireTopologyExists(network?.labels[LABEL.topology]);
     for (const volume of await listAllLeaseVolumes(engine))
       if (volume.labels[LABEL.lease]?.includes(id)) await removeVolume(engine, volume.name);
   }
@@ -130,7 +130,7 @@ export class Stage {
     this.#hand = undefined;
     await monitor.relist();
     for (const { id, name } of monitor.store.topologies)
-      if (this.#present.includes(name)) await removeByLabel(await this.fixture.engine(), id);
+      if (this.#present.includes(name)) await removeTopologyResources(await this.fixture.engine(), id);
     this.#present = [];
   }
 

@@ -47,7 +47,7 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
       step(what) {
         isThere ||= isLast(what);
       },
-      async proveLock() {
+      async assertLockHeld() {
         if (!isThere) return;
         writeSync(1, 'waiting\n');
         // Ends with the test, should that be killed.

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { expect } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import { defaultSpec, type Spec, type TopologyShape } from '../../../../src/core/model/spec';
 import { findNodeByName, requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
-import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { createHeadlessApplication } from '../../../../src/features';
+import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { start } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { mustRun } from './in-process';
@@ -15,16 +15,16 @@ import type { StateName } from './table';
 
 export interface State {
   /** The shapes that cells rotate through; by default all. Cells that change nothing share the first. */
-  readonly shapes?: readonly [Shape, ...Shape[]];
+  readonly shapes?: readonly [TopologyShape, ...TopologyShape[]];
   /** Commands whose outcome in the table holds for only one shape. */
-  readonly shapeFor?: Readonly<Record<string, Shape>>;
+  readonly shapeFor?: Readonly<Record<string, TopologyShape>>;
   /** How a refusal, a warning or a failed check names this state. */
   readonly reason?: RegExp;
   /** What a refusal advises if no command can help. */
   readonly advice?: RegExp;
   /** Whether a run has left it. Any change then makes it an ordinary topology. */
   readonly isTemporary?: true;
-  reach(stage: Stage, shape: Shape): Promise<Subject>;
+  reach(stage: Stage, shape: TopologyShape): Promise<Subject>;
 }
 
 async function withKeys(subject: Subject): Promise<Subject> {
@@ -33,7 +33,7 @@ async function withKeys(subject: Subject): Promise<Subject> {
   return subject;
 }
 
-async function healthy(stage: Stage, shape: Shape): Promise<Subject> {
+async function healthy(stage: Stage, shape: TopologyShape): Promise<Subject> {
   const spec = await stage.spec(shape);
   return withKeys(new Subject(stage.fixture.monitor, spec, await stage.fixture.create(spec)));
 }
@@ -66,7 +66,7 @@ export async function killedAt(stage: Stage, spec: Spec, step: string): Promise<
 }
 
 /** Killed when there are volumes, but no container yet. creation.test.ts has the other early moments. */
-async function killedEarly(stage: Stage, shape: Shape): Promise<Subject> {
+async function killedEarly(stage: Stage, shape: TopologyShape): Promise<Subject> {
   const subject = await killedAt(stage, await stage.spec(shape, { replicas: 3 }), '(4 of');
   // The engine creates a volume just before its container, and no step lies between the two.
   const volumes = subject.created.nodes.map((node) => `${requireContainer(node).volumeName}`);
@@ -89,7 +89,7 @@ async function startRestore(subject: Subject, stage: Stage): Promise<void> {
   const worker = await stage.startOther('restore', 'Deleting the current data', subject.name, name);
   subject.worker = worker;
   const first = await Promise.race([
-    once(requireExisting(worker.stdout ?? undefined), 'data'),
+    once(requireTopologyExists(worker.stdout ?? undefined), 'data'),
     once(worker, 'exit'),
   ]);
   expect(String(first)).toBe('waiting\n');
@@ -101,7 +101,7 @@ async function moveHalf(subject: Subject): Promise<void> {
   await subject.write(keys);
   subject.keys = [...subject.keys, ...keys];
   const masters = await subject.withRole('master');
-  const [from, to] = [requireExisting(masters.at(-1)), requireExisting(masters[0])];
+  const [from, to] = [requireTopologyExists(masters.at(-1)), requireTopologyExists(masters[0])];
   const slot = String(await subject.send(from, 'CLUSTER', 'KEYSLOT', keys[0]));
   const [source, target] = await Promise.all([from, to].map((node) => subject.send(node, 'CLUSTER', 'MYID')));
   await subject.send(to, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', String(source));
@@ -223,8 +223,12 @@ export const STATES: Readonly<Record<StateName, State>> = {
     async reach(stage, shape) {
       const { name, firstPort, ...ports } = await stage.spec(shape);
       const more = 'firstSentinelPort' in ports && { firstSentinelPort: ports.firstSentinelPort };
-      const spec = { ...exerciseSpec(WIRING_PLANS[shape], name, IMAGE), firstPort, ...more } as Spec;
-      await startExercise(createEngineApplication(stage.fixture.monitor, 'test', '0'), spec, work());
+      const spec = {
+        ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], name, IMAGE),
+        firstPort,
+        ...more,
+      } as Spec;
+      await startExercise(createHeadlessApplication(stage.fixture.monitor, 'test', '0'), spec, work());
       return stage.find(spec);
     },
   },
@@ -238,7 +242,9 @@ export const STATES: Readonly<Record<StateName, State>> = {
     shapes: ['replication'],
     reason: /watched by address/,
     reach: after(async (subject) => {
-      const { publishedPort } = requireContainer(requireExisting((await subject.withRole('master'))[0]));
+      const { publishedPort } = requireContainer(
+        requireTopologyExists((await subject.withRole('master'))[0]),
+      );
       subject.argument = `redis://127.0.0.1:${publishedPort}`;
     }),
   },

@@ -2,7 +2,7 @@ import { type ChildProcess, execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { expect, vi } from 'vitest';
-import { LOCKOUT_PREFIX } from '../../../../src/core/model/config/acl-rules';
+import { RESTORE_LOCKOUT_USER_PREFIX } from '../../../../src/core/model/config/acl-rules';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { dataNodes, observedRole, topologyStructure } from '../../../../src/core/model/topology';
@@ -91,7 +91,7 @@ export class Subject {
   /** A restore that the worker is in the middle of has locked us out, and puts the rules back when it ends. */
   async #keysOn(node: NodeSnapshot, mayBeLockedOut = false): Promise<unknown> {
     const users = this.worker || mayBeLockedOut ? String(await this.send(node, 'ACL', 'USERS')) : '';
-    if (users.includes(LOCKOUT_PREFIX))
+    if (users.includes(RESTORE_LOCKOUT_USER_PREFIX))
       await this.send(node, 'ACL', 'SETUSER', String(await this.send(node, 'ACL', 'WHOAMI')), '+keys');
     return this.send(node, 'KEYS', '*');
   }

@@ -1,10 +1,10 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
-import { peersOf } from '../../../../src/core/model/cluster-facts';
+import { clusterPeersOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import {
   masterOf,
@@ -44,7 +44,7 @@ const told = (line: string | RegExp, timeout = 20_000): Promise<void> =>
 const withRole = (role: string): NodeSnapshot[] => t.nodes.filter((n) => observedRole(n) === role);
 
 /** Creates a topology, and returns its first master and that one's replicas once it is being watched. */
-async function watch(shape: Shape, image: string, changes: Partial<Spec>) {
+async function watch(shape: TopologyShape, image: string, changes: Partial<Spec>) {
   const { id } = await fixture.create(await fixture.spec(shape, image, changes));
   t = await fixture.see(id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok' && s);
   for (const sentinel of withRole('sentinel'))
@@ -218,7 +218,7 @@ onServers('redis:8.8', (image) => {
       await fixture.run(one, 'CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
     await kill(master);
     await fixture.see(t.id, 'FAIL', 20_000, (s) =>
-      peersOf(node(s, ({ id }) => id === replica.id)).some(({ flags }) => flags.includes('fail')),
+      clusterPeersOf(node(s, ({ id }) => id === replica.id)).some(({ flags }) => flags.includes('fail')),
     );
     await (await container(voter)).pause();
     await fixture.run(replica, 'CONFIG', 'SET', 'cluster-replica-no-failover', 'no');

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
 import {
   keyCountOf,
@@ -33,7 +33,7 @@ const otherWindow = new AppFixture();
 /** In a cluster, its slot belongs to the first master. */
 const KEY = '{b}ledger';
 
-const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
+const QUICK: Readonly<Record<TopologyShape, Partial<Spec>>> = {
   replication: {},
   sentinel: quickFailover(2000),
   cluster: { nodeTimeoutMs: 2000 },
@@ -75,7 +75,7 @@ function startLedger(master: NodeSnapshot) {
 }
 
 /** A topology that is watched as by a dashboard. */
-async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
+async function watched(shape: TopologyShape, image: string, changes = QUICK[shape]) {
   const created = await lab.create(await lab.spec(shape, image, changes));
   const { id } = created;
   onTestFinished(() => removeTopology(lab.monitor, id, work()).then(() => {}), 60_000);
@@ -102,7 +102,7 @@ async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
       // The next polls may add a count to that entry, but no second entry.
       await sleep(2000);
       expect(reports().map((entry) => entry.id)).toEqual([first.id]);
-      return requireExisting(reports()[0]);
+      return requireTopologyExists(reports()[0]);
     },
   };
 }
@@ -123,7 +123,7 @@ function expectFigure({ what }: ActivityEntry, lost: number): void {
 
 const explanation = ({ details = [] }: ActivityEntry): string => details.map((one) => render(one)).join(' ');
 
-async function splitBrain(shape: Shape, image: string, changes?: Partial<Spec>) {
+async function splitBrain(shape: TopologyShape, image: string, changes?: Partial<Spec>) {
   const topology = await watched(shape, image, changes);
   const { id, master, replicas, now } = topology;
   const ledger = startLedger(master);
@@ -137,7 +137,7 @@ async function splitBrain(shape: Shape, image: string, changes?: Partial<Spec>) 
 }
 
 async function expectSplitBrain(
-  shape: Shape,
+  shape: TopologyShape,
   image: string,
   why: RegExp,
   changes?: Partial<Spec>,
@@ -153,7 +153,7 @@ async function expectSplitBrain(
   expect(now(master).soleWrites).toBeUndefined();
 }
 
-testRows<[Shape, string, RegExp]>([
+testRows<[TopologyShape, string, RegExp]>([
   forRelease(['replication', 'redis:7.0', /split brain.*min-replicas-to-write/]),
   forRelease(['cluster', 'valkey/valkey:9.1', /split brain.*cluster-node-timeout/]),
 ])('%s on %s: a split brain is counted and reported', expectSplitBrain);
@@ -162,7 +162,7 @@ onServers('redis:8.8', (image) => {
   test('sentinel: a split brain is counted while it lasts, and reported when it ends', () =>
     expectSplitBrain('sentinel', image, /split brain.*min-replicas-to-write/, ON_HOST));
 
-  testRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
+  testRows<[TopologyShape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
     '%s: a crash loses what lagging replicas lack',
     async (shape) => {
       const { master, replicas, heir, report } = await watched(shape, image);
@@ -189,7 +189,7 @@ onServers('redis:8.8', (image) => {
     expectFigure(entry, await ledger.lostOn(await heir()));
   });
 
-  testRows<[Shape]>([['replication'], forRelease(['sentinel']), forRelease(['cluster'])])(
+  testRows<[TopologyShape]>([['replication'], forRelease(['sentinel']), forRelease(['cluster'])])(
     '%s: an empty restart loses all keys, and FLUSHALL none',
     async (shape) => {
       const { id, master, replicas, now, report, reports } = await watched(shape, image, {
@@ -263,7 +263,7 @@ test('a window knows the backups of another’s operation by the time that it se
   await runOperation(
     otherWindow.app,
     topology,
-    { doing: text('Saving'), effects: {} },
+    { progressTitle: text('Saving'), effects: {} },
     work(),
     async (own) => {
       await lab.see(id, 'the operation', 20_000, isRunning);

@@ -2,13 +2,13 @@ import { afterAll, expect, test } from 'vitest';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'shop', '1.1.0');
+const app = createHeadlessApplication(fixture.monitor, 'shop', '1.1.0');
 afterAll(() => fixture.dispose());
 
 test('what happened to one topology is not in the activity of another that was started with it', {

@@ -1,9 +1,9 @@
 import { expect, onTestFinished } from 'vitest';
 import { readLogTail } from '../../../../src/core/docker/containers/logs';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
-import { parseLog } from '../../../../src/core/model/parse/parse-log';
+import { parseServerLog } from '../../../../src/core/model/parse/parse-log';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { failOver, proposeFailover } from '../../../../src/topologies/failover/failover';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
@@ -20,7 +20,7 @@ const { app } = lab;
 /** Enough for a split vote and for TILT mode on a busy machine, ms. */
 const PATIENCE_MS = 180_000;
 
-const SETTINGS: Readonly<Record<Shape, Partial<Spec>>> = {
+const SETTINGS: Readonly<Record<TopologyShape, Partial<Spec>>> = {
   replication: {},
   sentinel: quickFailover(3000),
   cluster: { nodeTimeoutMs: 2000 },
@@ -105,13 +105,13 @@ async function logsOf({ nodes }: TopologySnapshot): Promise<Fact[]> {
   const facts: Fact[] = [];
   for (const one of nodes) {
     const lines = (await readLogTail(await lab.engine(), requireContainer(one).id, 10_000)).split('\n');
-    for (const { at = 0, message } of lines.flatMap((line) => parseLog(line)))
+    for (const { at = 0, message } of lines.flatMap((line) => parseServerLog(line)))
       facts.push({ node: one.name, at, message });
   }
   return facts;
 }
 
-testRows<[Shape, number, number]>([
+testRows<[TopologyShape, number, number]>([
   ['sentinel', 11, 1],
   ['cluster', 4, 1],
   ['replication', 12, 2],

@@ -9,8 +9,8 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { LABEL } from '../../../../src/core/stored/labels';
 import { runDrill } from '../../../../src/drills/drill/drill';
 import { describeDrillOutcome } from '../../../../src/drills/drill/drill-result';
-import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
-import { createEngineApplication } from '../../../../src/features';
+import { planDrillOrThrow } from '../../../../src/drills/drill/prepare-drill';
+import { createHeadlessApplication } from '../../../../src/features';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -27,7 +27,7 @@ afterAll(() => fixture.dispose());
 
 /** Another window that shows a topology. */
 async function openWindow(topologyId: string, monitor = new Fixture().monitor): Promise<ClosableApplication> {
-  const app = createEngineApplication(monitor, 'another window', '1.1.0');
+  const app = createHeadlessApplication(monitor, 'another window', '1.1.0');
   windows.add(app);
   app.monitor.setViewing('dashboard', topologyId);
   await app.monitor.refresh();
@@ -115,7 +115,7 @@ test('a drill and an operation are in other windows too, once, also after their 
   const topology = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const replica = node(topology, (n) => observedRole(n) === 'replica');
   const [first, second] = [await openWindow(topology.id), await openWindow(topology.id)];
-  const plan = await planPossibleDrill(first.monitor, topology, replica, 'kill');
+  const plan = await planDrillOrThrow(first.monitor, topology, replica, 'kill');
   const report = await runDrill(first, topology, plan, { ...work(), report: () => {} });
   await runNodeAction(first, 'stop', [{ node: replica, topology }], work());
   const drilled = await see(second, topology, render(describeDrillOutcome(report)));

@@ -17,9 +17,9 @@ import {
 } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
-import { isConflict, isNotFound } from '../../../../src/core/docker/engine-errors';
+import { isConflictError, isNotFoundError } from '../../../../src/core/docker/engine-errors';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { hasImage, inspectImage, listLocalImages } from '../../../../src/core/docker/images/images';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
 import { isHostPortFree, listTakenPorts } from '../../../../src/core/docker/networks/ports';
@@ -91,7 +91,7 @@ test('a container goes through its states, and repeating a step is fine', async 
   await startContainer(engine, id);
   await pauseContainer(engine, id);
   expect((await rowOf(id)).facts.state).toBe('paused');
-  expect(isConflict(await pauseContainer(engine, id).catch((e: unknown) => e))).toBe(true);
+  expect(isConflictError(await pauseContainer(engine, id).catch((e: unknown) => e))).toBe(true);
   await unpauseContainer(engine, id);
   await engine.docker.getContainer(id).restart({ t: 5 });
   await renameContainer(engine, id, lab.name('renamed'));
@@ -107,7 +107,7 @@ test('a container goes through its states, and repeating a step is fine', async 
   await killContainer(engine, id, 'SIGKILL');
   await removeContainer(engine, id);
   await removeContainer(engine, id);
-  expect(isNotFound(await inspectContainer(engine, id).catch((e: unknown) => e))).toBe(true);
+  expect(isNotFoundError(await inspectContainer(engine, id).catch((e: unknown) => e))).toBe(true);
 });
 
 test('a container that is removed is killed, not asked to stop and waited for', {
@@ -151,7 +151,7 @@ test('creating a container fails if its name is taken, and leaves nothing if it 
   await lab.container('twin');
   const failure: unknown = await lab.container('twin').catch((e: unknown) => e);
   expect(failure).toBeInstanceOf(Failure);
-  expect(isConflict(failure)).toBe(true);
+  expect(isConflictError(failure)).toBe(true);
   const controller = new AbortController();
   const { engine, labels } = lab;
   const making = createContainer(
@@ -177,8 +177,8 @@ test('files go into a container that never ran, also into its volume, and come b
   const gid = isBuiltIn() && process.getuid?.() !== 0 ? 999 : 1000;
   const secret = { path: 'redis.conf', content: 'requirepass x\n', mode: 0o600, uid: 999, gid };
   const folders = [{ path: 'lab', mode: 0o700, uid: 999, gid: 999 }];
-  await putFiles(engine, id, '/data', [secret]);
-  await putFiles(
+  await writeContainerFiles(engine, id, '/data', [secret]);
+  await writeContainerFiles(
     engine,
     id,
     '/etc',
@@ -267,7 +267,9 @@ test('reading a stopped container does not take its volume from another one that
   await createVolume(engine, { name: volume.name, labels: lab.labels });
   const old = await lab.container('old', ['sleep 600'], { volume });
   const next = await lab.container('next', ['sleep 600'], { volume });
-  await putFiles(engine, old, '/data', [{ path: 'file', content: 'kept', mode: 0o644, uid: 0, gid: 0 }]);
+  await writeContainerFiles(engine, old, '/data', [
+    { path: 'file', content: 'kept', mode: 0o644, uid: 0, gid: 0 },
+  ]);
   await Promise.allSettled([startContainer(engine, next), readContainerFile(engine, old, '/etc/passwd')]);
   expect((await execInContainer(engine, next, ['cat', '/data/file'])).stdout).toBe('kept');
   expect(String(await readContainerFile(engine, old, '/data/file'))).toBe('kept');

@@ -4,11 +4,11 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
-import { connectionProblemOf } from '../../../../src/core/docker/engine-errors';
-import { type EngineEvent, watchEvents } from '../../../../src/core/docker/events';
+import { engineConnectionProblemOf } from '../../../../src/core/docker/engine-errors';
+import { type EngineEvent, watchEngineEvents } from '../../../../src/core/docker/events';
 import { execInContainer, openExec } from '../../../../src/core/docker/exec/exec';
 import { RESTORE_VOLUME_PREFIX } from '../../../../src/core/docker/records/restore-records';
 import { Wire } from '../../../lab/engines/wire';
@@ -31,7 +31,7 @@ async function until(condition: () => boolean): Promise<void> {
 async function proxy() {
   const wire = await Wire.to(lab.engine.endpoint.host.replace('unix://', ''));
   const host = `tcp://127.0.0.1:${wire.port}`;
-  return { wire, engine: connectEngine({ id: 'p', name: 'p', host, source: 'setting' }) };
+  return { wire, engine: createEngineClient({ id: 'p', name: 'p', host, source: 'setting' }) };
 }
 
 test('the watch delivers engine events, loses none while the connection is broken, and ends on dispose', async () => {
@@ -39,7 +39,7 @@ test('the watch delivers engine events, loses none while the connection is broke
   const events: EngineEvent[] = [];
   let connected = 0;
   const troubles: unknown[] = [];
-  const watch = watchEvents(
+  const watch = watchEngineEvents(
     engine,
     {
       onEvent: (event) => events.push(event),
@@ -67,7 +67,7 @@ test('the watch delivers engine events, loses none while the connection is broke
   wire.cut();
   await refused;
   await until(() => troubles.length >= 2);
-  expect(troubles.map(connectionProblemOf)).toContain('notRunning');
+  expect(troubles.map(engineConnectionProblemOf)).toContain('notRunning');
   await stopContainer(lab.engine, id, { timeoutSeconds: 0 });
   connected = 0;
   await wire.accept();
@@ -98,7 +98,7 @@ test('disposing while it connects is safe', async () => {
   const failures: unknown[] = [];
   const handlers = { onEvent: () => {}, onConnected: () => {}, onError: (e: unknown) => failures.push(e) };
   for (let wait = 0; wait < 10; wait++) {
-    const watch = watchEvents(engine, handlers);
+    const watch = watchEngineEvents(engine, handlers);
     await sleep(wait);
     watch.dispose();
     watch.dispose();
@@ -123,7 +123,7 @@ test('when an engine stops responding, pending calls fail, and the watch reconne
       troubles.push(error);
     },
   };
-  const watch = watchEvents(engine, handlers, { pings: { intervalMs: 100, timeoutMs: 1000 } });
+  const watch = watchEngineEvents(engine, handlers, { pings: { intervalMs: 100, timeoutMs: 1000 } });
   await until(() => connected > 0);
   const id = await lab.container('silence');
   await startContainer(lab.engine, id);
@@ -137,7 +137,7 @@ test('when an engine stops responding, pending calls fail, and the watch reconne
   await failed;
   await until(() => troubles.length > 0 && connected > 0);
   expect(troubles).toMatchObject([{ why: 'no reply within 1 s' }]);
-  expect(connectionProblemOf(troubles[0])).toBe('unreachable');
+  expect(engineConnectionProblemOf(troubles[0])).toBe('unreachable');
   expect((await execInContainer(engine, id, ['echo', 'there'])).stdout).toBe('there\n');
   watch.dispose();
   engine.dispose();

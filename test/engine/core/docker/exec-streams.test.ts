@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
 import { execWithStreams } from '../../../../src/core/docker/exec/exec-streams';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
@@ -25,7 +25,7 @@ test('output after the end of the input arrives over a connection without half-c
   }).listen(0, '127.0.0.1');
   await once(relay, 'listening');
   const host = `tcp://127.0.0.1:${(relay.address() as AddressInfo).port}`;
-  const engine = connectEngine({ id: 'pipe', name: 'pipe', host, source: 'setting' });
+  const engine = createEngineClient({ id: 'pipe', name: 'pipe', host, source: 'setting' });
   onTestFinished(() => {
     engine.dispose();
     relay.close();

@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
-import { execInContainer, openExec, openTunnel } from '../../../../src/core/docker/exec/exec';
+import { execInContainer, openExec, openExecTunnel } from '../../../../src/core/docker/exec/exec';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { dialServer } from '../../../../src/core/redis/dial';
 import { type Lab, openLab } from './lab';
@@ -63,7 +63,7 @@ test('an exec fails when it times out, and rejects with Cancelled when it is abo
 
 test('a tunnel carries a megabyte of any bytes there and back', async () => {
   const started = performance.now();
-  const tunnel = await openTunnel(lab.engine, id, 7777);
+  const tunnel = await openExecTunnel(lab.engine, id, 7777);
   const opened = performance.now();
   const bytes = randomBytes(1024 * 1024);
   tunnel.write(bytes);
@@ -77,7 +77,7 @@ test('a tunnel carries a megabyte of any bytes there and back', async () => {
 });
 
 test('a tunnel reaches the server, whose end of the connection is noticed', async () => {
-  const tunnel = await openTunnel(lab.engine, id, 6379);
+  const tunnel = await openExecTunnel(lab.engine, id, 6379);
   tunnel.write('PING\r\n');
   expect((await read(tunnel, 7)).toString()).toBe('+PONG\r\n');
   const started = performance.now();
@@ -92,7 +92,7 @@ test('a tunnel reaches the server, whose end of the connection is noticed', asyn
 });
 
 test('a tunnel to a port where nothing is listening ends with the reason', async () => {
-  const tunnel = await openTunnel(lab.engine, id, 9);
+  const tunnel = await openExecTunnel(lab.engine, id, 9);
   tunnel.resume();
   const [error]: unknown[] = await once(tunnel, 'error', { signal: AbortSignal.timeout(5000) });
   expect(String(error)).toMatch(/refused/i);
@@ -107,7 +107,7 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
   await sleep(500);
   const hasNc = await execInContainer(lab.engine, bash, ['sh', '-c', 'command -v nc']);
   expect(hasNc.stdout).toBe('');
-  const tunnel = await openTunnel(lab.engine, bash, 7778);
+  const tunnel = await openExecTunnel(lab.engine, bash, 7778);
   const value = randomBytes(1024 * 1024);
   tunnel.write(
     Buffer.concat([Buffer.from(`*2\r\n$4\r\nECHO\r\n$${value.length}\r\n`), value, Buffer.from('\r\n')]),
@@ -119,9 +119,9 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
   tunnel.resume();
   await once(tunnel, 'end', { signal: AbortSignal.timeout(5000) });
 
-  const left = await openTunnel(lab.engine, bash, 7778);
+  const left = await openExecTunnel(lab.engine, bash, 7778);
   left.destroy();
-  const refused = await openTunnel(lab.engine, bash, 9);
+  const refused = await openExecTunnel(lab.engine, bash, 9);
   refused.resume();
   const [error]: unknown[] = await once(refused, 'error', { signal: AbortSignal.timeout(5000) });
   expect(String(error)).toMatch(/refused/i);
@@ -153,7 +153,7 @@ test('after its input is closed, the program’s whole output still arrives', as
 
 test('a tunnel into a container that does not run is a failure', async () => {
   const stopped = await lab.container('stopped');
-  await expect(openTunnel(lab.engine, stopped, 6379)).rejects.toMatchObject({
+  await expect(openExecTunnel(lab.engine, stopped, 6379)).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining('is not running'),
   });
@@ -161,8 +161,8 @@ test('a tunnel into a container that does not run is a failure', async () => {
 
 test('a server in a stopped container is reported as that, without the details of the tunnel', async () => {
   const stopped = await lab.container('unreachable');
-  const tunnel = () => openTunnel(lab.engine, stopped, 6379);
-  await expect(dialServer({ key: stopped, name: 'a', tunnel })).rejects.toMatchObject({
+  const tunnel = () => openExecTunnel(lab.engine, stopped, 6379);
+  await expect(dialServer({ key: stopped, name: 'a', openTunnel: tunnel })).rejects.toMatchObject({
     message: `container ${stopped.slice(0, 12)} is not running`,
   });
 });

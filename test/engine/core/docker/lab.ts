@@ -1,13 +1,13 @@
 import { homedir } from 'node:os';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import { isPodman } from '../../../../src/core/docker/connection/podman';
 import { createContainer, removeContainer } from '../../../../src/core/docker/containers/containers';
 import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { listTopologyNetworks, removeNetwork } from '../../../../src/core/docker/networks/networks';
 import { listTopologyVolumes, removeVolume } from '../../../../src/core/docker/volumes/volumes';
-import { LABEL, writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels, LABEL } from '../../../../src/core/stored/labels';
 import { busyboxImage } from '../../../lab/images';
 import { uniqueName } from '../../../lab/run-record';
 
@@ -31,9 +31,9 @@ export interface Lab {
 }
 
 export async function openLab(): Promise<Lab> {
-  const engine = connectEngine(await resolveEndpoint({ env: process.env, home: homedir() }));
+  const engine = createEngineClient(await resolveEngineEndpoint({ env: process.env, home: homedir() }));
   const topology = uniqueName('docker-test');
-  const labels = writeNodeLabels({
+  const labels = buildNodeLabels({
     ...{ topology, name: topology, shape: 'replication', node: 'n', role: 'master', index: 0 },
     ...{ shard: 0, port: 6379, nodes: 1, spec: undefined },
   });

@@ -11,7 +11,7 @@ import {
   removeNetwork,
 } from '../../../../src/core/docker/networks/networks';
 import { replaceContainer } from '../../../../src/core/docker/servers/replace-container';
-import { subnetAddresses } from '../../../../src/core/model/addresses/subnets';
+import { createSubnetAddressLookup } from '../../../../src/core/model/addresses/subnets';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { LABEL } from '../../../../src/core/stored/labels';
 import { IMAGE, type Lab, openLab } from './lab';
@@ -34,7 +34,8 @@ const create = (what: string, signal?: AbortSignal) =>
 test('networks made at once get subnets of their own', async () => {
   const networks = await Promise.all(['a', 'b', 'c'].map((what) => create(what)));
   expect(new Set(networks.map(({ subnet }) => subnet)).size).toBe(3);
-  for (const { subnet, gateway } of networks) expect(subnetAddresses(subnet, gateway)(0)).not.toBe(gateway);
+  for (const { subnet, gateway } of networks)
+    expect(createSubnetAddressLookup(subnet, gateway)(0)).not.toBe(gateway);
   await expect(create('a')).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining('already exists'),
@@ -47,7 +48,7 @@ test('networks made at once get subnets of their own', async () => {
 test('a fixed address stays through a restart, and is known while the container is stopped', async () => {
   const { engine } = lab;
   const network = await create('fixed');
-  const ip = subnetAddresses(network.subnet, network.gateway)(4);
+  const ip = createSubnetAddressLookup(network.subnet, network.gateway)(4);
   const id = await lab.container('fixed', ['sleep 600'], {
     network: { name: network.name, ip, aliases: ['alias-of-it'] },
   });
@@ -66,7 +67,7 @@ test('a fixed address stays through a restart, and is known while the container 
 test('a container that replaces another has its fixed address', { tags: ['docker'] }, async () => {
   const { engine } = lab;
   const network = await create('replaced');
-  const ip = subnetAddresses(network.subnet, network.gateway)(7);
+  const ip = createSubnetAddressLookup(network.subnet, network.gateway)(7);
   const old = await lab.container('replaced', undefined, {
     network: { name: network.name, ip, aliases: [] },
   });
@@ -80,7 +81,7 @@ test('a container with a fixed address keeps its MAC address, on Podman as on Do
   tags: ['docker'],
 }, async () => {
   const network = await create('mac');
-  const ip = subnetAddresses(network.subnet, network.gateway)(7);
+  const ip = createSubnetAddressLookup(network.subnet, network.gateway)(7);
   const id = await lab.container('mac', undefined, { network: { name: network.name, ip, aliases: [] } });
   const macs = new Set<string | undefined>();
   for (const _ of [1, 2]) {
@@ -99,13 +100,15 @@ test('Docker allows no fixed address in its default network, and before 29.1 onl
   await engine.docker.createNetwork({ Name: lab.name('given'), Labels: lab.labels });
   const given = await readNetworkAddresses(engine, lab.name('given'));
   const allowed = (name: string, address: string) => allowsFixedAddress(engine, IMAGE, { name, address });
-  expect(await allowed(network.name, subnetAddresses(network.subnet, network.gateway)(4))).toBe(true);
+  expect(await allowed(network.name, createSubnetAddressLookup(network.subnet, network.gateway)(4))).toBe(
+    true,
+  );
   const isCurrent = Number.parseFloat((await engine.docker.version()).Version) >= 29.1;
-  expect(await allowed(lab.name('given'), subnetAddresses(given.subnet, given.gateway)(4))).toBe(
+  expect(await allowed(lab.name('given'), createSubnetAddressLookup(given.subnet, given.gateway)(4))).toBe(
     isCurrent || lab.onPodman,
   );
   const usual = lab.onPodman ? await readNetworkAddresses(engine, 'bridge') : undefined;
-  const ip = usual ? subnetAddresses(usual.subnet, usual.gateway)(200) : '172.17.0.9';
+  const ip = usual ? createSubnetAddressLookup(usual.subnet, usual.gateway)(200) : '172.17.0.9';
   expect(await allowed('bridge', ip)).toBe(lab.onPodman);
   if (usual) {
     const id = await lab.container('usual', undefined, { network: { name: 'podman', ip, aliases: [] } });

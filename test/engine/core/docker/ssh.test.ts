@@ -2,13 +2,13 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient, pingEngine } from '../../../../src/core/docker/connect-engine';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { connectionProblemOf } from '../../../../src/core/docker/engine-errors';
-import { execInContainer, openTunnel } from '../../../../src/core/docker/exec/exec';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { engineConnectionProblemOf } from '../../../../src/core/docker/engine-errors';
+import { execInContainer, openExecTunnel } from '../../../../src/core/docker/exec/exec';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { observedRole } from '../../../../src/core/model/topology';
 import { createMonitor } from '../../../../src/features';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -51,7 +51,7 @@ const endpointOver = (port: number) => {
 const TUNNELS = 15;
 
 async function openTunnels(engine: Engine): Promise<Duplex[]> {
-  const tunnels = await Promise.all(Array.from({ length: TUNNELS }, () => openTunnel(engine, id, PORT)));
+  const tunnels = await Promise.all(Array.from({ length: TUNNELS }, () => openExecTunnel(engine, id, PORT)));
   for (const tunnel of tunnels) {
     tunnel.write('there?');
     expect(String((await once(tunnel, 'data'))[0])).toBe('there?');
@@ -60,10 +60,10 @@ async function openTunnels(engine: Engine): Promise<Duplex[]> {
 }
 
 test('API calls, file transfers, execs and tunnels share one ssh login', async () => {
-  const engine = connectEngine(endpointOver(sshd.port));
+  const engine = createEngineClient(endpointOver(sshd.port));
   expect(engine).toMatchObject({ portHost: SSH_ALIAS, local: false });
   await pingEngine(engine);
-  await putFiles(engine, id, '/data', [{ path: 'a', content: 'b', mode: 0o600, uid: 0, gid: 0 }]);
+  await writeContainerFiles(engine, id, '/data', [{ path: 'a', content: 'b', mode: 0o600, uid: 0, gid: 0 }]);
   expect((await readContainerFile(engine, id, '/data/a'))?.toString()).toBe('b');
   expect((await execInContainer(engine, id, ['cat', '/data/a'])).stdout).toBe('b');
   expect((await listTopologyContainers(engine)).map(({ facts }) => facts.id)).toContain(id);
@@ -106,7 +106,7 @@ test('if sshd forbids forwarding, connections use separate logins, few enough at
 }, async () => {
   const strict = await Sshd.start('AllowStreamLocalForwarding no\nMaxStartups 6\n');
   process.env.PATH = strict.path;
-  const engine = connectEngine(endpointOver(strict.port));
+  const engine = createEngineClient(endpointOver(strict.port));
   onTestFinished(async () => {
     engine.dispose();
     process.env.PATH = sshd.path;
@@ -124,7 +124,7 @@ test('the user’s existing ssh master connection is reused instead of a new log
   const theirs = spawn('ssh', ['-M', '-N', SSH_ALIAS], { stdio: 'ignore' });
   const isShared = () => spawnSync('ssh', ['-O', 'check', SSH_ALIAS]).status === 0;
   await expect.poll(isShared, { timeout: 10_000 }).toBe(true);
-  const engine = connectEngine(endpointOver(sshd.port));
+  const engine = createEngineClient(endpointOver(sshd.port));
   expect((await execInContainer(engine, id, ['echo', 'in'])).stdout).toBe('in\n');
   expect(sshd.logins).toBe(before + 1);
   engine.dispose();
@@ -132,13 +132,18 @@ test('the user’s existing ssh master connection is reused instead of a new log
 });
 
 test('a failed connection gives ssh’s error message as the reason', async () => {
-  const nowhere = connectEngine({ id: 'n', name: 'n', host: 'ssh://nowhere.invalid', source: 'setting' });
+  const nowhere = createEngineClient({
+    id: 'n',
+    name: 'n',
+    host: 'ssh://nowhere.invalid',
+    source: 'setting',
+  });
   const failure: unknown = await pingEngine(nowhere).catch((e: unknown) => e);
   expect(failure).toMatchObject({
     name: 'Failure',
     why: expect.stringMatching(/^ssh: Could not resolve hostname nowhere.invalid/),
   });
-  expect(connectionProblemOf(failure)).toBe('unreachable');
+  expect(engineConnectionProblemOf(failure)).toBe('unreachable');
   nowhere.dispose();
 });
 

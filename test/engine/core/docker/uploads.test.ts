@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { type Lab, openLab } from './lab';
 
 /** Larger than a socket's buffer, so that the request takes several writes. */
@@ -26,7 +26,7 @@ function stallBeforeWrites(connection: Duplex): void {
 
 beforeAll(async () => {
   lab = await openLab();
-  stalling = connectEngine(lab.engine.endpoint);
+  stalling = createEngineClient(lab.engine.endpoint);
   const { connections } = stalling;
   const connect = connections.createConnection.bind(connections);
   connections.createConnection = (request, done) => {
@@ -43,7 +43,7 @@ afterAll(async () => {
 
 test('an upload succeeds if the engine responds before the request has ended', async () => {
   const container = await lab.container('upload');
-  await putFiles(stalling, container, '/data', [FILE]);
+  await writeContainerFiles(stalling, container, '/data', [FILE]);
   const content = await readContainerFile(lab.engine, container, '/data/dump.rdb');
   expect(content?.equals(FILE.content)).toBe(true);
 });

@@ -1,19 +1,19 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { createEngineApplication, createMonitor } from '../../../../src/features';
+import { createHeadlessApplication, createMonitor } from '../../../../src/features';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { testLog } from '../../../lab/test-log';
 
 /** A window that fails over a topology and stops at a given step until the test lets it continue. */
 async function main([id = '', replica = '', atStep = '']: readonly string[]): Promise<void> {
-  const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
+  const endpoint = () => resolveEngineEndpoint({ env: process.env, home: homedir() });
   const monitor = createMonitor({ endpoint, log: testLog });
   await monitor.refresh();
   const topology = await monitor.queryNodes(id);
   if (!topology) throw new Error('no such topology');
-  await failOver(createEngineApplication(monitor, 'the first window', '1.0.0'), topology, replica, {
+  await failOver(createHeadlessApplication(monitor, 'the first window', '1.0.0'), topology, replica, {
     signal: new AbortController().signal,
     step(what) {
       const step = render(what);

@@ -5,7 +5,7 @@ import { listLeaseVolumes } from '../../../../src/core/docker/volumes/volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { tearDownTopology } from '../../../../src/topologies/create/create';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { type NodeActionName, runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
@@ -15,8 +15,8 @@ import { Fixture, node, work } from '../../../fixtures/fixture';
 /** Two windows, each with its own engine connection. */
 const [fixture, otherFixture] = [new Fixture(), new Fixture()];
 const [here, there] = [
-  createEngineApplication(fixture.monitor, 'shop (a)', '1.0.0'),
-  createEngineApplication(otherFixture.monitor, 'shop (b)', '1.0.0'),
+  createHeadlessApplication(fixture.monitor, 'shop (a)', '1.0.0'),
+  createHeadlessApplication(otherFixture.monitor, 'shop (b)', '1.0.0'),
 ];
 const children: ChildProcess[] = [];
 afterEach(() => {
@@ -61,10 +61,16 @@ test('a second operation is refused, naming the running one with its age and pla
   const replica = node(t, (n) => observedRole(n) === 'replica');
   const began = Promise.withResolvers<void>();
   const end = Promise.withResolvers<void>();
-  const running = runOperation(here, t, { doing: text('Moving slots in {0}', t.name) }, work(), async () => {
-    began.resolve();
-    await end.promise;
-  });
+  const running = runOperation(
+    here,
+    t,
+    { progressTitle: text('Moving slots in {0}', t.name) },
+    work(),
+    async () => {
+      began.resolve();
+      await end.promise;
+    },
+  );
   await began.promise;
 
   const busy = `${t.name} is busy: Moving slots in ${t.name}`;

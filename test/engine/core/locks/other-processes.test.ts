@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { beginRestore } from '../../../../src/core/docker/records/restore-records';
+import { writeRestoreRecord } from '../../../../src/core/docker/records/restore-records';
 import { listAllLeaseVolumes } from '../../../../src/core/docker/volumes/volumes';
 import { takeLease } from '../../../../src/core/locks/lease';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -75,7 +75,12 @@ test('a restore on another machine is no finding while its lease is renewed', {
   const [topology, engine] = [await single(), await fixture.engine()];
   const creator = `${topology.id}-work-0123abcd`;
   const lease = await takeLease(engine, creator, 'work');
-  await beginRestore(engine, topology, { source: 'nightly', backup: undefined, at: Date.now(), creator });
+  await writeRestoreRecord(engine, topology, {
+    source: 'nightly',
+    backup: undefined,
+    at: Date.now(),
+    creator,
+  });
   expect(await findingsOf(topology.name)).not.toContain('unfinished-restore');
   await lease.release();
   expect(await findingsOf(topology.name)).toContain('unfinished-restore');
@@ -86,7 +91,7 @@ test('a restore that version 1.3 left is a finding, whoever holds the lock', {
 }, async () => {
   const [topology, engine] = [await single(), await fixture.engine()];
   const record = { source: 'nightly', backup: undefined, at: Date.now(), creator: '4711 another-machine' };
-  await beginRestore(engine, topology, record);
+  await writeRestoreRecord(engine, topology, record);
   const later = await takeLease(engine, topology.id, JSON.stringify({ since: Date.now() }));
   expect(await findingsOf(topology.name).finally(() => later.release())).toContain('unfinished-restore');
 });

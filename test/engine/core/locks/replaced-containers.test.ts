@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { setAsideName } from '../../../../src/core/docker/containers/container-row';
+import { setAsideContainerName } from '../../../../src/core/docker/containers/container-row';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
-import { replaceNode } from '../../../../src/topologies/apply/rolling-restart/replace-node';
+import { replaceNodeContainer } from '../../../../src/topologies/apply/rolling-restart/replace-node';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 
@@ -29,8 +29,8 @@ function repairing<T>(act: (operation: OperationContext) => Promise<T>): Promise
 }
 
 async function replace(operation: OperationContext): Promise<void> {
-  const changes = { difference: {}, fill: async () => {} };
-  await replaceNode(
+  const changes = { containerChanges: {}, prepareNewContainer: async () => {} };
+  await replaceNodeContainer(
     { monitor: hand.monitor, topology: hand.of('a'), operation },
     hand.node('a'),
     changes,
@@ -72,7 +72,7 @@ test('a topology stays locked after its containers were replaced, and its neighb
 test('a container that a repair has set aside under another name stays locked', async () => {
   await repairing(async (operation) => {
     await replace(operation);
-    const aside = setAsideName('a', containerId());
+    const aside = setAsideContainerName('a', containerId());
     await hand.docker('rename', hand.name('a'), hand.name(aside));
     await expect(inNewWindow(aside)).rejects.toThrow('is busy: Repairing');
   });

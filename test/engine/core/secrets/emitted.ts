@@ -1,17 +1,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { renderMarkdown } from '../../../../src/core/document';
 import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { LABEL } from '../../../../src/core/stored/labels';
-import { nodeDocument, readNodeDetails } from '../../../../src/diagnosis/reports/node-report';
+import { nodeReportDocument, readNodeDetails } from '../../../../src/diagnosis/reports/node-report';
 import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
-import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
-import { composeFiles } from '../../../../src/topologies/export/compose';
+import { CONNECTION_CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
 import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
-import { readBlueprint } from '../../../../src/topologies/export/export';
-import { shellScript } from '../../../../src/topologies/export/shell-script';
+import { readExportBlueprint } from '../../../../src/topologies/export/export';
+import { generateShellScript } from '../../../../src/topologies/export/shell-script';
 import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { type Fixture, work } from '../../../fixtures/fixture';
@@ -54,16 +54,16 @@ export function processes(): string[] {
 /** Everything that a user can copy, export or save of a topology without asking for secrets. */
 export async function givenAway(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
   const login = await fixture.monitor.credentials.loginOf(topology.id, 'app');
-  const blueprint = await readBlueprint(fixture.monitor, topology.id, new AbortController().signal);
-  const files = composeFiles(blueprint, undefined, () => '0'.repeat(40), undefined);
+  const blueprint = await readExportBlueprint(fixture.monitor, topology.id, new AbortController().signal);
+  const files = composeExportFiles(blueprint, undefined, () => '0'.repeat(40), undefined);
   const ways = (['host', 'containers'] as const).map((place) =>
-    connectionInfo(topology, place, login !== undefined),
+    buildConnectionInfo(topology, place, login !== undefined),
   );
   return [
     ...files.map((file) => file.content),
-    shellScript(blueprint, render),
+    generateShellScript(blueprint, render),
     ...ways.flatMap((info) => [
-      ...CODE_GENERATORS.map((client) => client.code(info)),
+      ...CONNECTION_CODE_GENERATORS.map((client) => client.code(info)),
       JSON.stringify(clientEnvironmentOf(info)),
     ]),
     formatTopologyFile(currentSpecOf(topology)),
@@ -74,7 +74,7 @@ export async function givenAway(fixture: Fixture, topology: TopologySnapshot): P
 /** Every node's documents, and the Verify report. */
 export async function documents(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
   const nodes = topology.nodes.map(async (node) =>
-    renderMarkdown(nodeDocument(node, topology, await readNodeDetails(fixture.monitor, node)), (text) =>
+    renderMarkdown(nodeReportDocument(node, topology, await readNodeDetails(fixture.monitor, node)), (text) =>
       render(text),
     ),
   );

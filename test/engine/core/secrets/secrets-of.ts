@@ -3,7 +3,7 @@ import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { DATA_DIR, TLS_FOLDER } from '../../../../src/core/model/config/node-paths';
 import type { TopologySecrets } from '../../../../src/core/model/secrets';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { CA_KEY } from '../../../../src/topologies/server-config/tls';
+import { CA_KEY_PATH } from '../../../../src/topologies/server-config/tls';
 import type { Fixture } from '../../../fixtures/fixture';
 
 /**
@@ -21,7 +21,7 @@ async function keyLines(fixture: Fixture, topology: TopologySnapshot): Promise<s
   if (!topology.spec?.tls) return [];
   const engine = await fixture.engine();
   const files = topology.nodes.flatMap(({ container }) =>
-    [CA_KEY, `${TLS_FOLDER}/node.key`].map((path) =>
+    [CA_KEY_PATH, `${TLS_FOLDER}/node.key`].map((path) =>
       readContainerFile(engine, container?.id ?? '', `${DATA_DIR}/${path}`),
     ),
   );

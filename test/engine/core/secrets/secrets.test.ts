@@ -8,17 +8,17 @@ import { MigrationRegistry } from '../../../../src/core/activity/running-migrati
 import type { Application } from '../../../../src/core/application';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import type { Log } from '../../../../src/core/model/log';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { EngineSession, EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { LABEL } from '../../../../src/core/stored/labels';
 import { FEATURES } from '../../../../src/features';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { PageFeed } from '../../../../src/ui/dashboard/page-feed';
+import { DashboardMessageFeed } from '../../../../src/ui/dashboard/page-feed';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { firstSlots, master, moveOf } from '../../../fixtures/slot-moves';
 import { documents, givenAway, processes, toldByEngine } from './emitted';
@@ -40,14 +40,14 @@ const session = new EngineSession(
     requestedEngine: undefined,
     monitor: fixture.monitor,
     intervalMs: () => 1000,
-    isMoving,
+    isMovingSlots: isMoving,
   },
   FEATURES,
 );
 const { history, activity, diagnostics } = session;
 const context: Application = {
   features: FEATURES,
-  forId: () => context,
+  forEngineHosting: () => context,
   monitor: fixture.monitor,
   diagnostics,
   sessions: new EngineSessions(() => session),
@@ -57,11 +57,16 @@ afterAll(() => fixture.dispose());
 
 /** What a page is sent from now on, and what is kept of it on the engine. */
 function watched(id: string) {
-  const feed = new PageFeed(() => ({}), { history, activity, migrations, findings: diagnostics });
+  const feed = new DashboardMessageFeed(() => ({}), { history, activity, migrations, findings: diagnostics });
   const messages: string[] = [];
   const tell = () => {
     const { engine, listed } = fixture.monitor.store;
-    const seen = { topology: fixture.monitor.store.get(id), listed, engine, now: Date.now() };
+    const seen = {
+      topology: fixture.monitor.store.get(id),
+      areContainersListed: listed,
+      engine,
+      now: Date.now(),
+    };
     messages.push(...feed.nextMessages(seen).map((message) => JSON.stringify(message)));
   };
   fixture.monitor.setViewing('page', id);
@@ -78,7 +83,7 @@ function watched(id: string) {
 }
 
 /** Everything that an operation says or does to a topology in its life. */
-async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): Promise<void> {
+async function live(id: string, shape: TopologyShape, steps: ReturnType<typeof work>): Promise<void> {
   await runFailover(
     fixture.monitor,
     id,
@@ -88,7 +93,7 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
   const now = node(fixture.get(id), (n) => observedRole(n) === 'master');
   await addNodes(
     { monitor: fixture.monitor, operation: steps },
-    await prepareAddition(fixture.monitor, id, { kind: 'replica', of: now.id }),
+    await prepareNodeAddition(fixture.monitor, id, { kind: 'replica', of: now.id }),
   );
   if (shape === 'cluster') {
     const [from, to] = [master(fixture.get(id), 1), master(fixture.get(id), 2)];
@@ -116,7 +121,7 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
 const with32 = () => randomBytes(24).toString('base64url');
 
 async function expectNoSecretEmitted(
-  shape: Shape,
+  shape: TopologyShape,
   image: string,
   guards: Partial<Spec>,
   password?: string,
@@ -140,11 +145,11 @@ async function expectNoSecretEmitted(
     processes: [...running, ...processes()],
     documents: await documents(fixture, topology),
     tools: [
-      await listTool.invoke(context, {}, { operation: { signal, step() {} }, decide: leave }),
+      await listTool.invoke(context, {}, { operation: { signal, step() {} }, resolveKeyConflict: leave }),
       await readTopologyTool.invoke(
         context,
         { topology: spec.name },
-        { operation: { signal, step() {} }, decide: leave },
+        { operation: { signal, step() {} }, resolveKeyConflict: leave },
       ),
     ],
     given: await givenAway(fixture, topology),
@@ -171,7 +176,7 @@ test(
   () => expectNoSecretEmitted('replication', 'redis:7.0', { auth: 'password', replicas: 1 }, with32()),
 );
 
-test.each<[Shape, string]>([
+test.each<[TopologyShape, string]>([
   ['sentinel', 'redis:8.0'],
   ['cluster', 'valkey/valkey:9.1'],
 ])(

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { readImageFile } from '../../../../src/core/docker/files/files';
+import { readFileIfUnchangedFromImage } from '../../../../src/core/docker/files/files';
 import { ByHand } from '../../../fixtures/by-hand';
 
 test('what a container has written is not taken for its image’s file, even behind a link', async () => {
@@ -15,8 +15,8 @@ test('what a container has written is not taken for its image’s file, even beh
   );
   await hand.docker('wait', id);
   const engine = await hand.monitor.connect();
-  expect(await readImageFile(engine, id, '/link/r.conf')).toBeUndefined();
-  expect(await readImageFile(engine, id, '/tmp/r.conf')).toBeUndefined();
-  const own = await readImageFile(engine, id, '/usr/local/bin/docker-entrypoint.sh');
+  expect(await readFileIfUnchangedFromImage(engine, id, '/link/r.conf')).toBeUndefined();
+  expect(await readFileIfUnchangedFromImage(engine, id, '/tmp/r.conf')).toBeUndefined();
+  const own = await readFileIfUnchangedFromImage(engine, id, '/usr/local/bin/docker-entrypoint.sh');
   expect(own?.content.toString()).toMatch(/^#!/);
 });

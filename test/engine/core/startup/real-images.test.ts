@@ -6,13 +6,17 @@ import { chmod } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { canonicalDirectiveName, parseDirectives } from '../../../../src/core/model/config/directives';
-import { parseAssignment } from '../../../../src/core/startup/container';
+import { parseEnvAssignment } from '../../../../src/core/startup/container';
 import { cachedFileContent } from '../../../../src/core/startup/content';
-import { findKnownImage, imageNamed, stockImageEntryKind } from '../../../../src/core/startup/images';
-import { readStart } from '../../../../src/core/startup/read-start';
-import { optionLines } from '../../../../src/core/startup/server-command';
-import { plainWord } from '../../../../src/core/startup/traced';
-import { isKnownWord } from '../../../../src/core/startup/unknown-text';
+import {
+  findKnownImage,
+  findKnownImageByName,
+  stockImageEntryKind,
+} from '../../../../src/core/startup/images';
+import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
+import { optionsToConfigLines } from '../../../../src/core/startup/server-command';
+import { toUntracedWord } from '../../../../src/core/startup/traced';
+import { isFullyKnownWord } from '../../../../src/core/startup/unknown-text';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Unavailable } from '../../../lab/unavailable';
 
@@ -218,7 +222,7 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
 
   test('is known by its name, and by its configuration alone', async () => {
     const config = await configOf(reference);
-    const image = imageNamed(name);
+    const image = findKnownImageByName(name);
     expect(findKnownImage('', config)).toBe(image);
     expect([config.entrypoint.at(-1), config.cmd]).toEqual([
       image?.defaults.entrypoint[0],
@@ -231,9 +235,9 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
     const image = findKnownImage('', config);
     if (!image) throw new Error('the table does not know the image');
     const variables = Object.entries(env).map(([key, value]) => `${key}=${value}`);
-    const read = readStart({
-      command: [...config.entrypoint, ...(command ?? config.cmd)].map(plainWord),
-      environment: new Map([...config.env, ...variables].map(parseAssignment)),
+    const read = analyzeContainerStart({
+      command: [...config.entrypoint, ...(command ?? config.cmd)].map(toUntracedWord),
+      environment: new Map([...config.env, ...variables].map(parseEnvAssignment)),
       folder: config.workingDir,
       image,
       isRestart: false,
@@ -243,7 +247,7 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
           ? { kind: stockImageEntryKind(image, path) }
           : { kind: 'text', content: cachedFileContent(path, text) };
       },
-      kindOf: (path) => (path in files ? 'text' : stockImageEntryKind(image, path)),
+      entryKindAt: (path) => (path in files ? 'text' : stockImageEntryKind(image, path)),
       mountAt: (path) => (path in files ? { target: path, isReadOnly: false } : undefined),
       isReplaced: (path) => path in files,
     });
@@ -284,10 +288,10 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
     const printed = await hand.docker('run', ...options, reference, ...(command ?? []));
     const [before = '', started = '', file = '', included = ''] = printed.split(/^==/m);
     const [parent = '', ...args] = started.split('\n').slice(0, -1);
-    const lines = optionLines(args.map(plainWord)).replace(/^include .*$/m, () => included);
+    const lines = optionsToConfigLines(args.map(toUntracedWord)).replace(/^include .*$/m, () => included);
     const real = settingsOf(parseDirectives(`${file}\n${lines}`));
     const ours = settingsOf(
-      read.directives.map(({ words }) => words.map((word) => (isKnownWord(word) ? word.value : '?'))),
+      read.directives.map(({ words }) => words.map((word) => (isFullyKnownWord(word) ? word.value : '?'))),
     );
 
     const expected = [...ours].filter(([, value]) => value !== '?');

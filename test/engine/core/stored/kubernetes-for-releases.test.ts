@@ -4,7 +4,7 @@
 import { chmod, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, vi } from 'vitest';
-import type { ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
+import type { KubernetesPod } from '../../../../src/diagnosis/kubernetes/api-types';
 import { ByHand } from '../../../fixtures/by-hand';
 import { cli } from '../../../fixtures/command-line';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -14,7 +14,7 @@ import { expectAsRecorded, type Line } from './recorded-line';
 const hand = new ByHand();
 const [IMAGE, PASSWORD] = ['redis:8.0', 'pod-s3cret'];
 
-function podOf(name: string, command: readonly string[], podIP: string): ApiPod {
+function podOf(name: string, command: readonly string[], podIP: string): KubernetesPod {
   const app = name.replace(/-\d$/, '');
   const env = [{ name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'redis', key: 'password' } } }];
   const container = {
@@ -45,7 +45,7 @@ function podOf(name: string, command: readonly string[], podIP: string): ApiPod 
 // `cache` is healthy. The replica of `queue` has the wrong password for its master.
 beforeAll(async () => {
   const network = await hand.network('net');
-  const pods: ApiPod[] = [];
+  const pods: KubernetesPod[] = [];
   const ports: Record<string, string> = {};
   async function startPod(name: string, options: string): Promise<string> {
     const command =

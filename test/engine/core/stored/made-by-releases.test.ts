@@ -2,12 +2,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
-import { assertChecks } from '../../../../src/core/model/checks';
+import { assertChecksPassed } from '../../../../src/core/model/checks';
 import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
-import { createEngineApplication } from '../../../../src/features';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import { createHeadlessApplication } from '../../../../src/features';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { deleteBackups, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { restoreBackup as restoreFrom } from '../../../../src/topologies/backup/restore-backup';
@@ -39,7 +39,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   async (version, changes) => {
     const fixture = new Fixture();
-    const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
+    const app = createHeadlessApplication(fixture.monitor, 'an updated window', 'next');
     const specs = [
       await fixture.spec('replication', 'redis:8.0', { replicas: 1, auth: 'users', tls: true }),
       await fixture.spec('sentinel', 'redis:8.0', { replicas: 1, auth: 'password' }),
@@ -73,7 +73,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
         spec,
       });
       expect(topology.nodes.map((node) => node.id)).toEqual(nodes);
-      assertChecks((await verifyAndDiagnose(app, topology, true, work())).checks);
+      assertChecksPassed((await verifyAndDiagnose(app, topology, true, work())).checks);
 
       fixture.monitor.setViewing('dashboard', id);
       expect(activity).not.toEqual([]);
@@ -107,7 +107,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
 
 test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'] }, async () => {
   const fixture = new Fixture();
-  const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
+  const app = createHeadlessApplication(fixture.monitor, 'an updated window', 'next');
   const exerciseSpec = await fixture.spec('replication', 'redis:8.0');
   const read = () => readTopology(app, exerciseSpec.name);
   onTestFinished(async () => {
@@ -119,6 +119,6 @@ test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'
   expect(progress).toEqual({ shape: 'replication', done: 1 });
   // Today's progress also notes which keys a node has merely copied.
   expect((await read()).exercise).toMatchObject({ shape: 'replication', done: 1 });
-  await doExerciseStep(app, await read(), work());
+  await solveStepForLearner(app, await read(), work());
   expect((await read()).exercise).toMatchObject({ shape: 'replication', done: 2 });
 });

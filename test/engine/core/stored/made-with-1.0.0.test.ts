@@ -8,13 +8,13 @@ import { gunzipSync } from 'node:zlib';
 import type Dockerode from 'dockerode';
 import { afterAll, beforeAll, expect, vi } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { assertChecks } from '../../../../src/core/model/checks';
+import { assertChecksPassed } from '../../../../src/core/model/checks';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { observedRole } from '../../../../src/core/model/topology';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
@@ -107,7 +107,7 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
       (t) => topologyHealth(t).level === 'ok' && t,
     );
     expect(rowIds(topologyRow(ready)).sort()).toEqual([...rows].sort());
-    assertChecks(await verifyTopology({ monitor, operation: work() }, id));
+    assertChecksPassed(await verifyTopology({ monitor, operation: work() }, id));
     const keys = async () => {
       const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
       return (await Promise.all(masters.map((m) => fixture.run(m, 'DBSIZE')))).reduce<number>(
@@ -122,7 +122,7 @@ testRows(topologies.map((topology) => [topology.name, topology] as const))(
     const master = fixture.get(id).nodes.find((n) => observedRole(n) === 'master');
     await addNodes(
       { monitor, operation: work() },
-      await prepareAddition(monitor, id, { kind: 'replica', of: master?.id ?? '' }),
+      await prepareNodeAddition(monitor, id, { kind: 'replica', of: master?.id ?? '' }),
     );
     await monitor.refresh();
     expect(fixture.get(id).nodes).toHaveLength(stopped.nodes.length + 1);

@@ -4,12 +4,12 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { renderMarkdown } from '../../../../src/core/document';
 import type { Backup } from '../../../../src/core/model/backup';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { notesOf } from '../../../../src/core/stored/exercise-progress';
-import { createEngineApplication } from '../../../../src/features';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { exerciseNotesOfKind } from '../../../../src/core/stored/exercise-progress';
+import { createHeadlessApplication } from '../../../../src/features';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { cli, succeed } from '../../../fixtures/command-line';
@@ -21,13 +21,13 @@ import { makeWith, withoutEventIds } from './make-with';
 vi.setConfig({ testTimeout: 180_000 });
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
+const app = createHeadlessApplication(fixture.monitor, 'an updated window', 'next');
 afterAll(() => app.close());
 
 const backupsOf = async (name: string): Promise<Backup[]> =>
   (await listBackups(await fixture.engine())).saved.filter(({ topology }) => topology.name === name);
 
-async function newSpec(shape: Shape, changes: Partial<Spec>): Promise<Spec> {
+async function newSpec(shape: TopologyShape, changes: Partial<Spec>): Promise<Spec> {
   const spec = await fixture.spec(shape, 'redis:8.0', changes);
   onTestFinished(async () => {
     await cli('down', spec.name);
@@ -37,7 +37,7 @@ async function newSpec(shape: Shape, changes: Partial<Spec>): Promise<Spec> {
 }
 
 /** The release creates a topology, and cuts off the master of the key `b`, which then accepts three writes. */
-async function makeSplit(act: 'partition' | 'splitBrain', shape: Shape, changes: Partial<Spec>) {
+async function makeSplit(act: 'partition' | 'splitBrain', shape: TopologyShape, changes: Partial<Spec>) {
   const spec = await newSpec(shape, changes);
   const { name } = spec;
   await makeWith('2.0.0', { specs: [spec] });
@@ -56,19 +56,19 @@ test('an exercise with questions goes on at the same step, and its answers and h
   const topology = await readTopology(app, exerciseSpec.name);
   expect(topology.exercise).toMatchObject({ done: 1, notes: withoutEventIds(progress?.notes ?? []) });
   const { exercise = {} } = topology;
-  expect(notesOf(exercise, 'answer').map(({ choice }) => choice)).toEqual([1, 3]);
-  expect(notesOf(exercise, 'help').map(({ help }) => help)).toEqual(['doItForMe', 'hint']);
+  expect(exerciseNotesOfKind(exercise, 'answer').map(({ choice }) => choice)).toEqual([1, 3]);
+  expect(exerciseNotesOfKind(exercise, 'help').map(({ help }) => help)).toEqual(['doItForMe', 'hint']);
 
-  await doExerciseStep(app, topology, work());
+  await solveStepForLearner(app, topology, work());
   expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
   const own = (await listExerciseAttempts(app)).filter((one) => one.topology.id === topology.id);
-  const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
+  const report = renderMarkdown(await createExerciseReport(app, own, work()), (words) => render(words));
   expect(report).toContain('The master refuses it, since no replica is connected');
   expect(report).toContain('SET order:2');
 });
 
 // With `containers`, the cut consists of routes. With `host`, the node stops listening on 127.0.0.1.
-testRows<[Shape, 'containers' | 'host', Partial<Spec>]>([
+testRows<[TopologyShape, 'containers' | 'host', Partial<Spec>]>([
   ['sentinel', 'containers', { replicas: 1, ...quickFailover(2000) }],
   forRelease(['cluster', 'host', { nodeTimeoutMs: 5000 }]),
 ])(

@@ -7,13 +7,13 @@ import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { renderMarkdown } from '../../../../src/core/document';
 import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { masterChosenBySentinels, requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { transcriptOf } from '../../../../src/learn/console/transcript';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -27,7 +27,7 @@ import { makeWith, type Release, type Wanted } from './make-with';
 vi.setConfig({ testTimeout: 180_000 });
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
+const app = createHeadlessApplication(fixture.monitor, 'an updated window', 'next');
 afterAll(() => app.close());
 
 /** Removes a topology and its backups after the test. */
@@ -40,7 +40,7 @@ function removeLater(name: string): void {
   }, 60_000);
 }
 
-async function newSpec(shape: Shape = 'replication', changes: Partial<Spec> = { replicas: 0 }) {
+async function newSpec(shape: TopologyShape = 'replication', changes: Partial<Spec> = { replicas: 0 }) {
   const spec = await fixture.spec(shape, 'redis:8.0', changes);
   removeLater(spec.name);
   return spec;
@@ -77,13 +77,13 @@ describeRows<[Release]>([
     const topology = await readTopology(app, exerciseSpec.name);
     expect([progress, topology.exercise]).toMatchObject(Array(2).fill({ shape: 'replication', done: 1 }));
     expect(transcript).not.toEqual([]);
-    await doExerciseStep(app, topology, work());
+    await solveStepForLearner(app, topology, work());
     expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
     const entries = await transcriptOf(fixture.monitor, topology.id).readExerciseEntries();
     expect(entries).toEqual(expect.arrayContaining([...transcript]));
     expect(entries.length).toBeGreaterThan(transcript.length);
     const own = (await listExerciseAttempts(app)).filter((one) => one.topology.id === topology.id);
-    const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
+    const report = renderMarkdown(await createExerciseReport(app, own, work()), (words) => render(words));
     for (const { node, line } of transcript) expect(report).toContain(`${node}> ${line}`);
     // Only since 1.7.0 does the first step store its evidence.
     if (['1.3.0', '1.4.0', '1.5.0', '1.6.0'].includes(release))
@@ -189,13 +189,13 @@ describeRows<[Release]>([
 ])('after an operation of %s', (release) => {
   const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
-  async function make(shape: Shape, changes: Partial<Spec>) {
+  async function make(shape: TopologyShape, changes: Partial<Spec>) {
     const spec = await newSpec(shape, changes);
     await makeWith(release, { specs: [spec] });
     return readTopology(app, spec.name);
   }
 
-  async function withReplica(shape: Shape) {
+  async function withReplica(shape: TopologyShape) {
     const topology = await make(shape, shape === 'cluster' ? {} : { replicas: 1 });
     const replica = node(topology, (one) => one === replicasOf(topology)[0]);
     return { name: topology.name, master: headOf(topology), replica };
@@ -204,7 +204,7 @@ describeRows<[Release]>([
   const getsLastWrite = (replica: NodeSnapshot, keys: unknown) =>
     expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String), { timeout: 40_000 }).toBe(keys);
 
-  testRows<[Shape, string, string]>([
+  testRows<[TopologyShape, string, string]>([
     ['sentinel', 'replica-priority', '7'],
     forRelease(['cluster', 'cluster-replica-no-failover', 'no']),
   ])(

@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
-import { addServers } from '../../../../src/ui/diagnosis/addresses';
-import { SavedAddresses } from '../../../../src/ui/diagnosis/saved-addresses';
+import { addServersCommand } from '../../../../src/ui/diagnosis/addresses';
+import { SavedAddressMonitor } from '../../../../src/ui/diagnosis/saved-addresses';
 import { window } from '../../../fixtures/offline/fake-vscode';
 import { freePort } from '../../../lab/free-port';
 import { PlainServers } from '../../../lab/plain-servers';
@@ -19,7 +19,7 @@ async function add(login: string, earlier: string[] = []) {
   const update = vi.fn();
   const store = vi.fn();
   const storage = { workspaceState: { get: () => ({}), update }, secrets: { store } };
-  const monitor = new SavedAddresses(storage as never, testLog);
+  const monitor = new SavedAddressMonitor(storage as never, testLog);
   onTestFinished(() => {
     monitor.dispose();
     return servers.stop();
@@ -29,8 +29,8 @@ async function add(login: string, earlier: string[] = []) {
   for (const typed of [...earlier, `redis://${login}@${address}`]) showInputBox.mockResolvedValueOnce(typed);
   // Chooses to log in as another user.
   Object.assign(window, { showInputBox, showQuickPick: async (items: unknown[]) => items[1] });
-  const context = { sessions: { addressSession: { monitor } }, log: testLog, openDashboard() {} };
-  const error = await Promise.resolve(addServers(context as unknown as CommandContext, [])).catch(
+  const context = { sessions: { watchedAddressSession: { monitor } }, log: testLog, openDashboard() {} };
+  const error = await Promise.resolve(addServersCommand(context as unknown as CommandContext, [])).catch(
     (thrown: unknown) => thrown,
   );
   return { error, prompts: showInputBox.mock.calls.slice(1).flat(), update, store };

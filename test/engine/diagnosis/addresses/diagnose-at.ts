@@ -2,7 +2,7 @@ import { parseServerUrl } from '../../../../src/core/model/addresses/server-url'
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
 import { type Diagnosis, diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { AddressMonitor } from '../../../../src/diagnosis/watch/address-monitor';
-import { findByAddress } from '../../../../src/diagnosis/watch/watch-address';
+import { surveyServersByAddress } from '../../../../src/diagnosis/watch/watch-address';
 import { testLog } from '../../../lab/test-log';
 
 /** What `status` finds at an address, but in this process, where a test can answer name lookups. */
@@ -12,7 +12,11 @@ export async function diagnoseAt(address: string, password?: string): Promise<Di
   const entry = { ...parseServerUrl(address).url, allowed: 'all' as const };
   const operation = { signal: new AbortController().signal, step() {} };
   try {
-    const survey = await findByAddress(monitor, { entry, logins: password ? [{ password }] : [] }, operation);
+    const survey = await surveyServersByAddress(
+      monitor,
+      { entry, logins: password ? [{ password }] : [] },
+      operation,
+    );
     monitor.watch(survey);
     return await diagnoseTopology({ diagnostics }, survey.id);
   } finally {

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { SavedAddresses } from '../../../../src/ui/diagnosis/saved-addresses';
+import { SavedAddressMonitor } from '../../../../src/ui/diagnosis/saved-addresses';
 import { freePort } from '../../../lab/free-port';
 import { type PlainServer, PlainServers, says } from '../../../lab/plain-servers';
 import { testLog } from '../../../lab/test-log';
@@ -122,7 +122,10 @@ test('when the named master dies, the advice begins with starting it, and the ne
     workspaceState: { get: (key: string) => state.get(key) ?? {}, update: state.set.bind(state) },
     secrets: { get: secrets.get.bind(secrets), store: secrets.set.bind(secrets) },
   } as never;
-  const [first, next] = [new SavedAddresses(storage, testLog), new SavedAddresses(storage, testLog)];
+  const [first, next] = [
+    new SavedAddressMonitor(storage, testLog),
+    new SavedAddressMonitor(storage, testLog),
+  ];
   for (const window of [first, next]) onTestFinished(() => window.dispose());
   const entry = { seeds: [{ host: '127.0.0.1', port: master.port }], tls: false, allowed: 'all' as const };
   const survey = await first.createAddressSurvey({ entry, logins: [{ password: 's3cret' }] });

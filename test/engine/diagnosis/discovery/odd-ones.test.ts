@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { render } from '../../../../src/core/model/text';
-import { enterPassword } from '../../../../src/diagnosis/discovery/enter-password';
+import { tryAndSaveLogin } from '../../../../src/diagnosis/discovery/enter-password';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -159,13 +159,13 @@ test('a password that cannot be found has to be entered once, and is stored for 
 }, async () => {
   alone('locked', 'auth');
   const id = hand.node('locked').id;
-  await expect(enterPassword(monitor, [id], { password: 'wrong' }, work())).rejects.toMatchObject({
+  await expect(tryAndSaveLogin(monitor, [id], { password: 'wrong' }, work())).rejects.toMatchObject({
     why: expect.stringContaining('WRONGPASS'),
     remedies: ['enterPassword'],
   });
   alone('locked', 'auth');
   expect(hand.kept.size).toBe(0);
-  await enterPassword(monitor, [id], { password: 'never told' }, work());
+  await tryAndSaveLogin(monitor, [id], { password: 'never told' }, work());
   alone('locked');
   expect([...hand.kept.values()]).toContain('never told');
   const other = hand.newLab();
@@ -193,7 +193,7 @@ test('an admin user is found in the server’s start configuration, and another 
     await monitor.refresh();
     return hand.inShort(hand.of('users'))[0] === 'users auth';
   });
-  await enterPassword(monitor, [id], { user: 'boss', password: 'told' }, work());
+  await tryAndSaveLogin(monitor, [id], { user: 'boss', password: 'told' }, work());
   alone('users');
 });
 

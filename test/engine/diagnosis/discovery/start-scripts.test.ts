@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 // What operations rely on about a container's next start is certain or unknown, and hints for connecting remain.
 import { afterAll, expect, test } from 'vitest';
-import { readStartup, type Startup } from '../../../../src/core/docker/servers/read-startup';
+import { readServerStartup, type ServerStartup } from '../../../../src/core/docker/servers/read-startup';
 import { ByHand } from '../../../fixtures/by-hand';
 
 const hand = new ByHand();
@@ -14,12 +14,12 @@ const UNKNOWN = {
   follows: undefined,
   persistence: undefined,
   dataFolder: 'unknown',
-  isScripted: true,
+  isConfiguredByScript: true,
 } as const;
 
 let count = 0;
 
-test.each<[string, Partial<Startup>]>([
+test.each<[string, Partial<ServerStartup>]>([
   [
     'exec redis-server --replicaof ${H:-master} 6379 --dir "$D"/db',
     {
@@ -27,7 +27,7 @@ test.each<[string, Partial<Startup>]>([
       persistence: 'rdb',
       snapshotFile: '/a b/db/dump.rdb',
       dataFolder: undefined,
-      isScripted: false,
+      isConfiguredByScript: false,
     },
   ],
   [
@@ -37,11 +37,11 @@ test.each<[string, Partial<Startup>]>([
       follows: MASTER,
       persistence: 'none',
       snapshotFile: '/tmp/dump.rdb',
-      isScripted: true,
+      isConfiguredByScript: true,
     },
   ],
-  ['cp /in/s.conf /tmp/s.conf && exec redis-sentinel /tmp/s.conf', { getsIdAtStart: true }],
-  ['exec redis-sentinel /in/s.conf', { getsIdAtStart: false }],
+  ['cp /in/s.conf /tmp/s.conf && exec redis-sentinel /tmp/s.conf', { getsSameIdAtStart: true }],
+  ['exec redis-sentinel /in/s.conf', { getsSameIdAtStart: false }],
   [
     'exec sh /in/start.sh --port 7000',
     { port: 7000, follows: MASTER, persistence: 'aof', mayStartSeveral: false },
@@ -72,5 +72,5 @@ test.each<[string, Partial<Startup>]>([
     ...['--name', hand.name(`s${count++}`), '--label', `t-found=${hand.prefix}`, '-v', `${folder}:/in:ro`],
     ...['-e', 'D=/a b', '-e', 'PW=x', 'redis:8.0', 'sh', '-c', script],
   );
-  expect(await readStartup(await hand.monitor.connect(), id)).toMatchObject(expected);
+  expect(await readServerStartup(await hand.monitor.connect(), id)).toMatchObject(expected);
 });

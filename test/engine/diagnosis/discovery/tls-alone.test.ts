@@ -6,9 +6,9 @@ import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { discoveredCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
+import { cliCommandForDiscoveredNode } from '../../../../src/learn/redis-cli/redis-cli';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -16,8 +16,8 @@ import { work } from '../../../fixtures/fixture';
 const IMAGE = 'redis:8.0';
 const hand = new ByHand();
 const { monitor } = hand;
-const authority = createAuthority({ id: '12345678', name: 'theirs' }, Date.now());
-const another = createAuthority({ id: '87654321', name: 'other' }, Date.now());
+const authority = createCertificateAuthority({ id: '12345678', name: 'theirs' }, Date.now());
+const another = createCertificateAuthority({ id: '87654321', name: 'other' }, Date.now());
 const PASSWORD = 'never in sight';
 
 /** The options of a server that is open with TLS alone, and wants certificates of its clients. */
@@ -119,7 +119,7 @@ test('redis-cli connects over TLS with the certificate files in the server’s c
   const entrance = { login: undefined, tls: monitor.discovery.tlsFilesOf(node) };
   const engine = await monitor.connect();
   const said = await execInContainer(engine, requireContainer(node).id, [
-    ...discoveredCliCommand(node, false, entrance),
+    ...cliCommandForDiscoveredNode(node, false, entrance),
     'PING',
   ]);
   expect(said.stdout).toContain('NOAUTH');

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { enterPassword } from '../../../../src/diagnosis/discovery/enter-password';
+import { tryAndSaveLogin } from '../../../../src/diagnosis/discovery/enter-password';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 
@@ -27,7 +27,7 @@ test('a password belongs to the container for which it was typed, not to the nex
   timeout: 60_000,
 }, async () => {
   const first = await startLocked('one');
-  await enterPassword(monitor, [first.id], { password: 'one' }, work());
+  await tryAndSaveLogin(monitor, [first.id], { password: 'one' }, work());
   expect([...hand.kept.values()]).toContain('one');
   await hand.docker('rm', '-f', hand.name('locked'));
   await monitor.refresh();

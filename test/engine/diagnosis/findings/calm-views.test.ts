@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { timeLimits } from '../../../../src/core/time-limits';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
@@ -22,7 +22,7 @@ const lab = new AppFixture();
 const { app } = lab;
 const VIEWS = ['tree', 'status bar', 'header'] as const;
 
-async function prepare(shape: Shape, busyLoops: number) {
+async function prepare(shape: TopologyShape, busyLoops: number) {
   for (let i = 0; i < busyLoops; i++) {
     const loop = spawn(process.execPath, [
       '-e',
@@ -61,7 +61,7 @@ async function expectCalm(views: Recording, id: string, doing: string): Promise<
   return shown.map(({ words }) => words);
 }
 
-async function create(shape: Shape, busyLoops = 0) {
+async function create(shape: TopologyShape, busyLoops = 0) {
   const { spec, views } = await prepare(shape, busyLoops);
   const id = await setUpTopology(app, spec, undefined, work());
   lab.adopt(id);
@@ -77,7 +77,7 @@ const alarmsAbout = (views: Recording, { name }: NodeSnapshot): string[] =>
 const OPERATORS = { 'this window': thisWindow, 'the command line': commandLine };
 
 type Row = [
-  Shape,
+  TopologyShape,
   keyof typeof OPERATORS,
   'once' | 'twice',
   'quiet' | 'writing' | 'writing on a busy machine',
@@ -143,7 +143,7 @@ test('an operation of another process explains no node that is killed, and nothi
   );
 });
 
-describeRows<[Shape, number]>([
+describeRows<[TopologyShape, number]>([
   ['replication', 0],
   ['sentinel', 0],
   ['cluster', 0],
@@ -163,7 +163,7 @@ describeRows<[Shape, number]>([
     };
     const restart = runNodeAction(app, 'restart', [{ node: victim, topology: lab.get(id) }], {
       ...work(),
-      proveLock,
+      assertLockHeld: proveLock,
     });
     await isHeld.promise;
     await act('kill', id, [victim]);

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { gatherEvidence } from '../../../../src/diagnosis/evidence/collect-evidence';
+import { gatherNodeEvidence } from '../../../../src/diagnosis/evidence/collect-evidence';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';
 import { Watch } from '../../../fixtures/findings-watch';
@@ -22,7 +22,7 @@ beforeAll(async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 5000 }));
   id = t.id;
   nodes = t.nodes;
-  for (const n of nodes) clusterId.set(n, selfPeer(n)?.id ?? '');
+  for (const n of nodes) clusterId.set(n, myselfEntryOf(n)?.id ?? '');
   await watch.expect(id, []);
 });
 afterAll(async () => {
@@ -101,7 +101,7 @@ test('clients need not reach the container’s address if redirections name anot
     isRoutine: false,
   };
   const hidden = { ...at(0), container: { ...requireContainer(at(0)), ip: '127.254.254.254' } };
-  expect((await gatherEvidence(hidden, undefined, round)).addressReachable).toBe(true);
+  expect((await gatherNodeEvidence(hidden, undefined, round)).addressReachable).toBe(true);
 });
 
 test('several nodes that import a slot and hold its keys are an error, with a repair that closes the slot', {
@@ -275,6 +275,6 @@ test('a node that was removed with its volume is reported, with a repair that ma
   await fixture.see(id, 'gone', 8000, (t) => t.nodes.length === 5);
   const found = await watch.expect(id, ['leftovers'], 30_000);
   expect(found[0]?.remedy).toMatchObject({
-    repair: { kind: 'forgetNodes', clusterIds: [selfPeer(replica as NodeSnapshot)?.id] },
+    repair: { kind: 'forgetNodes', clusterIds: [myselfEntryOf(replica as NodeSnapshot)?.id] },
   });
 });

@@ -1,12 +1,12 @@
 import { onTestFinished } from 'vitest';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { observedRole } from '../../../../src/core/model/topology';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
-import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
+import { applyRequestForFields } from '../../../../src/topologies/apply/requested-changes';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
-import { discardBackup } from '../../../../src/topologies/backup/create-backup';
+import { tryDeleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import {
@@ -35,7 +35,7 @@ export interface Operator {
 
 const backupOf = async ({ monitor }: AppFixture, name: string) => {
   await monitor.relist();
-  return requireExisting(monitor.store.backups.find((backup) => backup.name === name));
+  return requireTopologyExists(monitor.store.backups.find((backup) => backup.name === name));
 };
 
 export function thisWindow(lab: AppFixture, id: string): Operator {
@@ -44,7 +44,7 @@ export function thisWindow(lab: AppFixture, id: string): Operator {
   return {
     add: async (wanted) => (await proposeAddition(app, await now(), wanted)).run(work()),
     remove: async (name, way) =>
-      requireExisting(proposeNodeRemovals(app, await now(), name, way)[0]).run(work()),
+      requireTopologyExists(proposeNodeRemovals(app, await now(), name, way)[0]).run(work()),
     failOver: async (name) => failOver(app, await now(), `${id}/${name}`, work()),
     async act(action, names) {
       const topology = await now();
@@ -54,7 +54,7 @@ export function thisWindow(lab: AppFixture, id: string): Operator {
     move: async (slots, to) => proposeReshard(app, await now(), { how: 'move', slots, to }).run(work()),
     rebalance: async () => proposeReshard(app, await now(), { how: 'rebalance' }).run(work()),
     apply: async (fields) =>
-      (await proposeApply(app, await now(), changeRequest(fields), work())).run(work()),
+      (await proposeApply(app, await now(), applyRequestForFields(fields), work())).run(work()),
     backUp: async (name) => backUpTopology(app, await now(), name, work()),
     restore: async (name) => restoreTopology(app, await backupOf(lab, name), await now(), work()),
   };
@@ -94,7 +94,10 @@ export function ordinaryOperations(lab: AppFixture, id: string, by: Operator): O
     [
       'Moving',
       async () =>
-        by.move(200, await named((one) => observedRole(one) === 'master' && ownSlots(one).length === 0)),
+        by.move(
+          200,
+          await named((one) => observedRole(one) === 'master' && claimedSlotsOf(one).length === 0),
+        ),
     ],
     [
       'Moving',
@@ -118,7 +121,7 @@ export function ordinaryOperations(lab: AppFixture, id: string, by: Operator): O
       async (round) => {
         await by.backUp(`${name}-${round}`);
         const backup = await backupOf(lab, `${name}-${round}`);
-        onTestFinished(async () => discardBackup(lab.monitor, await lab.engine(), backup));
+        onTestFinished(async () => tryDeleteBackup(lab.monitor, await lab.engine(), backup));
       },
     ],
     ['Restoring', (round) => by.restore(`${name}-${round}`)],

@@ -1,14 +1,14 @@
 import { vi } from 'vitest';
 import type { Application } from '../../../../src/core/application';
-import { isAlarm } from '../../../../src/core/model/health/shown-state';
+import { isWarningOrError } from '../../../../src/core/model/health/shown-state';
 import { render } from '../../../../src/core/model/text';
 import { showStatusBar } from '../../../../src/ui/core/status-bar';
-import { topRows } from '../../../../src/ui/core/tree/top-rows';
+import { buildTopLevelRows } from '../../../../src/ui/core/tree/top-rows';
 import type { TreeRow } from '../../../../src/ui/core/tree/topology-rows';
-import { PageFeed } from '../../../../src/ui/dashboard/page-feed';
-import type { Child } from '../../../../webview-ui/rendering/elements';
-import { createScene, type PageActions } from '../../../../webview-ui/state/scene';
-import { applyMessage, LOADING_STATE } from '../../../../webview-ui/state/state';
+import { DashboardMessageFeed } from '../../../../src/ui/dashboard/page-feed';
+import type { VNodeChild } from '../../../../webview-ui/rendering/elements';
+import { createRenderContext, type PageActions } from '../../../../webview-ui/state/scene';
+import { applyMessageToState, LOADING_STATE } from '../../../../webview-ui/state/state';
 import { readViewState } from '../../../../webview-ui/state/view-state';
 import { statusBarItems } from '../../../fixtures/offline/fake-vscode';
 
@@ -25,11 +25,11 @@ export interface Recording {
   stop(): void;
 }
 
-const wordsOf = (child: Child): string =>
+const wordsOf = (child: VNodeChild): string =>
   typeof child === 'object' ? child.children.map(wordsOf).join(' ') : child || '';
 
 const rowsIn = ({ view, children }: TreeRow): Shown[] => [
-  { view: 'tree', isAlarm: isAlarm(view.level ?? 'ok'), words: view.spoken },
+  { view: 'tree', isAlarm: isWarningOrError(view.level ?? 'ok'), words: view.spoken },
   ...children.flatMap(rowsIn),
 ];
 
@@ -48,7 +48,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
   const onlyOwn = vi.spyOn(sessions, 'topologiesOf').mockImplementation(own);
   const bar = showStatusBar(sessions, locks);
   const item = statusBarItems.at(-1);
-  const feed = new PageFeed(() => ({}), {
+  const feed = new DashboardMessageFeed(() => ({}), {
     history: sessions.main.history,
     activity,
     migrations,
@@ -66,14 +66,14 @@ export async function recordViews(app: Application, name: string): Promise<Recor
     const notChecked = diagnostics.describeUnchecked(topology.id);
     for (const message of feed.nextMessages({
       topology,
-      listed: true,
+      areContainersListed: true,
       engine: store.engine,
       now: Date.now(),
       notChecked,
     }))
-      page = applyMessage(page, structuredClone(message)) ?? LOADING_STATE;
+      page = applyMessageToState(page, structuredClone(message)) ?? LOADING_STATE;
     if (page.kind !== 'shown') throw new Error('the page has lost its data');
-    const scene = createScene(
+    const scene = createRenderContext(
       page,
       readViewState(undefined, false),
       model,
@@ -83,7 +83,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
     const top = stateHeader(scene);
     const part = (isAlarm: boolean, words: string): Shown => ({ view: 'dashboard', isAlarm, words });
     return [
-      ...topRows(sessions).flatMap(rowsIn),
+      ...buildTopLevelRows(sessions).flatMap(rowsIn),
       {
         view: 'status bar',
         isAlarm: /^\$\((error|warning)\)/.test(item?.text ?? ''),
@@ -96,7 +96,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
       },
       ...scene.snapshot.nodes.map((node) => {
         const { level, sentence } = scene.healthOf(node);
-        return part(isAlarm(level), `${node.name}: ${render(sentence)}`);
+        return part(isWarningOrError(level), `${node.name}: ${render(sentence)}`);
       }),
       ...scene.findings.map(({ severity, rule, what }) =>
         part(severity !== 'info', `${rule}: ${render(what)}`),

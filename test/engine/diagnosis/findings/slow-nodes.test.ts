@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { isAlarm } from '../../../../src/core/model/health/shown-state';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
+import { isWarningOrError } from '../../../../src/core/model/health/shown-state';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { openSlots, slotOwners } from '../../../../src/core/model/slots/slot-owners';
@@ -57,7 +57,7 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
 async function expectFourEqualShards(id: string): Promise<void> {
   const now = await waitForSlowNodes(lab.monitor, id);
   expect(masters(now)).toHaveLength(4);
-  for (const one of masters(now)) expect(countSlots(ownSlots(one))).toBeCloseTo(4096, -2.3);
+  for (const one of masters(now)) expect(countSlots(claimedSlotsOf(one))).toBeCloseTo(4096, -2.3);
   expect(masters(now).reduce((sum, one) => sum + keyCountOf(one), 0)).toBe(KEYS);
   expect(openSlots(now)).toEqual([]);
 }
@@ -83,7 +83,7 @@ test('a master that stands still for less than the node timeout is slow in every
     .toEqual(expect.arrayContaining(['tree', 'status bar', 'header', 'dashboard']));
   const { health } = await diagnoseTopology(app, id);
   await asleep;
-  expect(isAlarm(health.level), render(health.sentence)).toBe(false);
+  expect(isWarningOrError(health.level), render(health.sentence)).toBe(false);
   await expect.poll(slowIn, { timeout: 30_000 }).toEqual([]);
   expect(alarms()).toEqual([]);
 }, 300_000);

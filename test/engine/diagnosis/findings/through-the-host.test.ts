@@ -1,8 +1,8 @@
 // @module-tag docker
 // @module-tag linux
 import { expect, onTestFinished, test } from 'vitest';
-import type { plainFinding } from '../../../../src/api/core/plain-topology';
-import { requireExisting } from '../../../../src/core/model/failure';
+import type { toPublicFinding } from '../../../../src/api/core/plain-topology';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { cli, succeed } from '../../../fixtures/command-line';
 
@@ -11,7 +11,7 @@ const IMAGE = 'redis:8.0';
 function byHand() {
   const hand = new ByHand();
   onTestFinished(() => hand.dispose());
-  const findings = async (name: string): Promise<ReturnType<typeof plainFinding>[]> =>
+  const findings = async (name: string): Promise<ReturnType<typeof toPublicFinding>[]> =>
     JSON.parse((await cli('status', hand.name(name), '--json')).stdout).findings;
   const says = (name: string, words: string, ...command: string[]) =>
     hand.until(`${name} says ${words}`, async () => (await hand.cli(name, ...command)).includes(words));
@@ -42,7 +42,7 @@ test('replicas that sentinels take for the master, at the gateway, announce thei
     ({ causedBy, severity }) => !causedBy && severity === 'error',
   );
   expect(causes).toMatchObject([{ kind: 'seen-at-gateway', repairable: true }]);
-  await succeed('repair', hand.prefix, requireExisting(causes[0]).name, '--yes');
+  await succeed('repair', hand.prefix, requireTopologyExists(causes[0]).name, '--yes');
   await says('watch', `${host}:${outside}`, '-p', '26379', 'sentinel', 'replicas', 'shop');
   expect(await hand.cli('main', '-p', inside, 'incr', 'kept')).toBe('2');
   await hand.docker('kill', hand.name('main'));

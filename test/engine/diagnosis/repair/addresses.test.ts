@@ -4,7 +4,7 @@
 import { createServer, type Server, Socket } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { createMonitor } from '../../../../src/features';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Watch } from '../../../fixtures/findings-watch';
@@ -132,7 +132,7 @@ test('on a remote engine, redirections to container addresses are reported with 
   }
   const away = await awayEngine();
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: { DOCKER_HOST: away.url }, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: { DOCKER_HOST: away.url }, home: homedir() }),
     log: testLog,
     discovery: () => ({ enabled: true, ignore: [] }),
   });

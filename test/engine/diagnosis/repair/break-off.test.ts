@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { work } from '../../../fixtures/fixture';
 import { agreed } from '../../../fixtures/repairer';
@@ -17,7 +17,7 @@ async function breakOff(plan: RepairPlan, at: RegExp): Promise<string[]> {
   const doing = work((step, cancel) => {
     if (at.test(step)) cancel();
   });
-  await expect(runRepair(testbed.repairer, testbed.id, plan, doing)).rejects.toThrow(Cancelled);
+  await expect(executeRepairPlan(testbed.repairer, testbed.id, plan, doing)).rejects.toThrow(Cancelled);
   return doing.steps;
 }
 
@@ -45,7 +45,7 @@ test('a canceled repair of unassigned slots keeps its progress, and the next one
     .not.toContain('equal-epochs');
   const rest = await planFor('unassigned-slots');
   expect(slotsIn(rest)).toBeLessThan(slotsIn(plan));
-  await runRepair(testbed.repairer, testbed.id, rest, work());
+  await executeRepairPlan(testbed.repairer, testbed.id, rest, work());
   await testbed.well();
 }, 90_000);
 
@@ -67,7 +67,7 @@ test.each([
     // Some keys of each are over already.
     for (const slot of slots) await testbed.carryOver(source, target, slot, 10);
     await breakOff(await planFor('open-slots', way), /^1 of 1/);
-    await runRepair(testbed.repairer, testbed.id, await planFor('open-slots', way), work());
+    await executeRepairPlan(testbed.repairer, testbed.id, await planFor('open-slots', way), work());
     await testbed.well();
     const owner = way === 0 ? target : source;
     for (const slot of slots) {
@@ -92,7 +92,7 @@ test('if returning keys to a slot’s owner is canceled between two nodes, the n
   expect(homecomings).toHaveLength(2);
   await breakOff(plan, new RegExp(`^${homecomings[1]} of`));
   expect(await testbed.say(two, 'COUNTKEYSINSLOT', `${slot}`)).toBe(20);
-  await runRepair(testbed.repairer, testbed.id, await planFor('open-slots'), work());
+  await executeRepairPlan(testbed.repairer, testbed.id, await planFor('open-slots'), work());
   await testbed.well();
   expect(await testbed.say(owner, 'COUNTKEYSINSLOT', `${slot}`)).toBe(40);
 }, 90_000);

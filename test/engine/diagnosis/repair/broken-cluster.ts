@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
@@ -34,7 +34,7 @@ export class BrokenCluster {
   /** The masters that own slots, each with its replicas. */
   shards(): { master: NodeSnapshot; replicas: readonly NodeSnapshot[] }[] {
     return topologyStructure(this.fixture.get(this.id)).shards.flatMap(({ master, replicas }) =>
-      master && (selfPeer(master)?.slots.length ?? 0) > 0 ? [{ master, replicas }] : [],
+      master && (myselfEntryOf(master)?.slots.length ?? 0) > 0 ? [{ master, replicas }] : [],
     );
   }
 
@@ -47,7 +47,7 @@ export class BrokenCluster {
 
   ownerOf(slot: number): NodeSnapshot {
     const found = this.shards().find(({ master }) =>
-      selfPeer(master)?.slots.some(([a, b]) => slot >= a && slot <= b),
+      myselfEntryOf(master)?.slots.some(([a, b]) => slot >= a && slot <= b),
     );
     if (!found) throw new Error(`nobody owns ${slot}`);
     return found.master;
@@ -58,7 +58,7 @@ export class BrokenCluster {
   }
 
   firstSlot(master: NodeSnapshot): number {
-    const first = selfPeer(master)?.slots[0]?.[0];
+    const first = myselfEntryOf(master)?.slots[0]?.[0];
     if (first === undefined) throw new Error(`${master.name} has no slot`);
     return first;
   }
@@ -85,7 +85,7 @@ export class BrokenCluster {
   }
 
   clusterId(n: NodeSnapshot): string {
-    return selfPeer(n)?.id ?? '';
+    return myselfEntryOf(n)?.id ?? '';
   }
 
   well(): Promise<unknown> {

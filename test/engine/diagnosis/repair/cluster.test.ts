@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import { type Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { masterOf, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
-import type { KeyConflict } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
+import type { RepairKeyConflict } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { SERVER_GID, SERVER_UID } from '../../../../src/topologies/servers/inspect-image';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -30,12 +30,12 @@ afterAll(async () => {
 const masters = (): NodeSnapshot[] =>
   topologyStructure(fixture.get(id)).shards.flatMap((s) => s.master ?? []);
 const ownerOf = (slot: number): NodeSnapshot => {
-  const found = masters().find((m) => selfPeer(m)?.slots.some(([a, b]) => slot >= a && slot <= b));
+  const found = masters().find((m) => myselfEntryOf(m)?.slots.some(([a, b]) => slot >= a && slot <= b));
   if (!found) throw new Error(`nobody owns ${slot}`);
   return found;
 };
 const others = (m: NodeSnapshot) => masters().filter((o) => o.id !== m.id);
-const clusterId = (m: NodeSnapshot) => selfPeer(m)?.id ?? '';
+const clusterId = (m: NodeSnapshot) => myselfEntryOf(m)?.id ?? '';
 const say = (m: NodeSnapshot, ...args: string[]) => fixture.run(m, ...args);
 
 /** Puts a key into a slot that a node does not own. */
@@ -86,7 +86,7 @@ test('keys in numbered databases count: an unserved slot goes to the node that h
   const numbered = created.id;
   const [owner, holder] = topologyStructure(created).shards.flatMap((s) => s.master ?? []);
   if (!owner || !holder) throw new Error('three masters');
-  const slot = selfPeer(owner)?.slots[0]?.[0] ?? 0;
+  const slot = myselfEntryOf(owner)?.slots[0]?.[0] ?? 0;
   const tag = Array.from({ length: 200_000 }, (_, n) => `{${n}}`).find((key) => keySlot(key) === slot) ?? '';
   /** Sets a key on a node that does not own its slot. */
   const strayIn = async (database: string, at: NodeSnapshot, from: NodeSnapshot, key: string) => {
@@ -145,7 +145,7 @@ test.each(['owner', 'other'] as const)(
     const repair = await repairOf('open-slots');
     await expect(repairer.repair(id, repair)).rejects.toThrow(/different values on .* and/);
     expect(await say(owner, 'GET', key)).toBe('one');
-    const shown: KeyConflict[] = [];
+    const shown: RepairKeyConflict[] = [];
     repairer.resolveConflict = async (conflict) => {
       shown.push(conflict);
       return verdict;
@@ -206,7 +206,9 @@ test.each(['owner', 'other'] as const)(
       if (isLost) throw new Error('the lock is lost');
     };
     const plan = agreed(await repairer.plan(id, await repairOf('open-slots')));
-    await expect(runRepair(repairer, id, plan, { ...work(), proveLock })).rejects.toThrow('the lock is lost');
+    await expect(
+      executeRepairPlan(repairer, id, plan, { ...work(), assertLockHeld: proveLock }),
+    ).rejects.toThrow('the lock is lost');
     expect(await say(owner, 'GET', key)).toBe('one');
     expect(await say(other, 'CLUSTER', 'COUNTKEYSINSLOT', slot)).toBe(1);
     await repairer.repair(id, await repairOf('open-slots'));
@@ -270,7 +272,7 @@ test('a repair is refused if the cluster has changed since it was planned', asyn
   const plan = await repairer.plan(id, repair);
   if (plan.kind !== 'repair' || !other) throw new Error('a plan');
   await say(owner, 'CLUSTER', 'ADDSLOTS', String(keySlot(key)));
-  await expect(runRepair(repairer, id, plan, work())).rejects.toThrow(/changed since the plan/);
+  await expect(executeRepairPlan(repairer, id, plan, work())).rejects.toThrow(/changed since the plan/);
   await well();
 }, 60_000);
 
@@ -311,7 +313,7 @@ test('a node that was started with a copy of its master’s nodes.conf gets an i
   const engine = await fixture.engine();
   const file = await readContainerFile(engine, requireContainer(one).id, '/data/nodes.conf');
   const owner = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
-  await putFiles(engine, requireContainer(copy).id, '/data', [
+  await writeContainerFiles(engine, requireContainer(copy).id, '/data', [
     { path: 'nodes.conf', content: String(file), ...owner },
   ]);
   await startNodes(fixture.monitor, [copy.id], work());
@@ -344,7 +346,7 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
     10_000,
     (t) => topologyStructure(t).shards.filter((s) => !s.master).length === 2,
   );
-  const slots = selfPeer(one)?.slots ?? [];
+  const slots = myselfEntryOf(one)?.slots ?? [];
   expect(await repairer.plan(id, { kind: 'coverSlots', slots })).toMatchObject({ kind: 'cannot' });
   const repair = await repairOf('lost-majority');
   const plan = await repairer.plan(id, repair);

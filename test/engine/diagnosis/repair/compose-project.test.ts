@@ -2,10 +2,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { render } from '../../../../src/core/model/text';
-import { groupExplicitly } from '../../../../src/diagnosis/discovery/explicit-groups';
+import { groupAsOneTopology } from '../../../../src/diagnosis/discovery/explicit-groups';
 import { planRepairs } from '../../../../src/diagnosis/repair/preview-repairs';
 import { type RepairOutcome, repairTopology } from '../../../../src/diagnosis/repair/repair';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 
@@ -16,7 +16,7 @@ let app: ClosableApplication;
 
 beforeEach(async () => {
   hand = new ByHand();
-  app = createEngineApplication(hand.monitor, 'here', '1.1.0');
+  app = createHeadlessApplication(hand.monitor, 'here', '1.1.0');
   await hand.network('net');
 });
 
@@ -221,7 +221,7 @@ test('replicas of 127.0.0.1 on another network and without the password follow t
     hand.cli(name, '--no-auth-warning', '-a', 'secret', ...args);
   await hand.until('it has a key', async () => (await cli('db', 'SET', 'order', '1')) === 'OK');
   await hand.discover();
-  await groupExplicitly(app, ['db', 'one', 'two'].map((name) => hand.name(name)).join());
+  await groupAsOneTopology(app, ['db', 'one', 'two'].map((name) => hand.name(name)).join());
   expect(outcome(await repairAll('db'))).toMatchObject({ remaining: [], resolved: true });
   expect([await cli('one', 'GET', 'order'), await cli('two', 'GET', 'order')]).toEqual(['1', '1']);
 });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
+import { planDrillOrThrow } from '../../../../src/drills/drill/prepare-drill';
 import { describeAutoRemovedContainers, restartNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -27,7 +27,7 @@ test('a container that was started with --rm is neither recreated, restarted nor
   const repair = { kind: 'recreateWithVolume', nodes: [node.id] } as const;
   await expect(repairer.repair(topology.id, repair)).rejects.toThrow(deleted);
   await expect(restartNodes(hand.monitor, [node.id], work())).rejects.toThrow(deleted);
-  await expect(planPossibleDrill(hand.monitor, topology, node, 'restart')).rejects.toThrow(deleted);
+  await expect(planDrillOrThrow(hand.monitor, topology, node, 'restart')).rejects.toThrow(deleted);
   expect(await describeAutoRemovedContainers(hand.monitor, [node])).toMatchObject([
     { args: [hand.name('temporary')] },
   ]);

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -75,7 +75,7 @@ function cancelledAtLook(n: number): AbortSignal {
 /** Whether it was done before anybody cancelled. */
 async function recreated(plan: RepairPlan, signal: AbortSignal): Promise<boolean> {
   try {
-    await runRepair(repairer, hand.of('b').id, plan, { ...work(), signal });
+    await executeRepairPlan(repairer, hand.of('b').id, plan, { ...work(), signal });
     return true;
   } catch (error) {
     if (error instanceof Cancelled) return false;

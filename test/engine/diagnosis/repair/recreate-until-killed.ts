@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { createMonitor } from '../../../../src/features';
 import { Repairer } from '../../../fixtures/repairer';
 import { testLog } from '../../../lab/test-log';
@@ -10,7 +10,7 @@ import { testLog } from '../../../lab/test-log';
 async function main(): Promise<void> {
   const [, , id = '', node = ''] = process.argv;
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   await monitor.refresh();

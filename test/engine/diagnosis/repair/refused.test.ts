@@ -7,7 +7,7 @@ import { findingLines } from '../../../../src/cli/diagnosis/finding-lines';
 import { render } from '../../../../src/core/model/text';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { work } from '../../../fixtures/fixture';
 import { UserProject } from '../../../fixtures/user-project';
 import { runPrinted } from './run-printed';
@@ -17,7 +17,7 @@ test('the commands for a second master work as printed, with a user, a password,
 }, async () => {
   const project = await UserProject.create();
   const password = 'never$in-sight';
-  const authority = createAuthority({ id: '12345678', name: 'theirs' }, Date.now());
+  const authority = createCertificateAuthority({ id: '12345678', name: 'theirs' }, Date.now());
   const { certificate, key } = authority.issue({
     container: 'any',
     name: 'any',

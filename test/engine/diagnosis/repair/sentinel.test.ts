@@ -3,7 +3,7 @@ import { Cancelled } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { observedRole } from '../../../../src/core/model/topology';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { agreed, Repairer } from '../../../fixtures/repairer';
 
@@ -85,7 +85,7 @@ test('if a repair is canceled after SENTINEL REMOVE, the idle sentinel is report
   const doing = work((step, cancel) => {
     if (step.startsWith('1 of 2')) cancel();
   });
-  await expect(runRepair(repairer, id, plan, doing)).rejects.toThrow(Cancelled);
+  await expect(executeRepairPlan(repairer, id, plan, doing)).rejects.toThrow(Cancelled);
   expect(await repairer.rules(id)).toEqual(['idle-sentinel']);
   await repairer.repair(id, await found('idle-sentinel'));
   expect(await repairer.rules(id)).toEqual([]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as containers from '../../../../src/core/docker/containers/containers';
 import * as files from '../../../../src/core/docker/files/files';
-import { LockLost } from '../../../../src/core/model/operation-context';
+import { LockLostFailure } from '../../../../src/core/model/operation-context';
 import { render, text } from '../../../../src/core/model/text';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Repairer } from '../../../fixtures/repairer';
@@ -56,7 +56,7 @@ afterEach(async () => {
 }, 60_000);
 
 /** An operation that has lost its lock undoes nothing. */
-const dies = () => Promise.reject(new LockLost(text('killed')));
+const dies = () => Promise.reject(new LockLostFailure(text('killed')));
 
 async function interruptedRepair() {
   const repair = repairer.repair(hand.of('b').id, { kind: 'recreateWithVolume', nodes: [hand.node('a').id] });

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { observedRole } from '../../../../src/core/model/topology';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { agreed, Repairer } from '../../../fixtures/repairer';
 import { headOf } from '../../../fixtures/shards';
@@ -31,9 +31,9 @@ onServers('redis:8.0', (image) => {
     const plan = agreed(await repairer.plan(t.id, repoint(written.id)));
     // The lock is proven between a step's check and its commands.
     const proveLock = async () => void (await fixture.run(written, 'SET', 'late', 'v'));
-    await expect(runRepair(repairer, t.id, plan, { ...work(), proveLock })).rejects.toThrow(
-      'is itself a master',
-    );
+    await expect(
+      executeRepairPlan(repairer, t.id, plan, { ...work(), assertLockHeld: proveLock }),
+    ).rejects.toThrow('is itself a master');
     await pollTopology(fixture.monitor, t.id);
     expect(observedRole(node(fixture.get(t.id), ({ id }) => id === written.id))).toBe('master');
     expect(await fixture.run(written, 'MGET', 'early', 'late')).toEqual(['v', 'v']);

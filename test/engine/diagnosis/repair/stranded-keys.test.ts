@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { masterOf, observedRole } from '../../../../src/core/model/topology';
@@ -39,7 +39,7 @@ async function failOver({ id }: TopologySnapshot, old: NodeSnapshot): Promise<No
       ({ answer }) =>
         answer.kind === 'data' &&
         answer.cluster?.peers.some(
-          (peer) => peer.masterId === selfPeer(heir)?.id && peer.id === selfPeer(old)?.id,
+          (peer) => peer.masterId === myselfEntryOf(heir)?.id && peer.id === myselfEntryOf(old)?.id,
         ) &&
         (answer.replication.role === 'master' || answer.replication.link === 'up'),
     ),
@@ -139,7 +139,7 @@ onEveryServer('redis:8.6', (image) => {
             'SETSLOT',
             String(slot),
             'IMPORTING',
-            selfPeer(from)?.id ?? '',
+            myselfEntryOf(from)?.id ?? '',
           );
         repairer.resolveConflict = async () => {
           await failOver(t, holder);
@@ -209,7 +209,7 @@ test(
         expect(await repairer.rules(t.id)).not.toContain('stranded-keys');
 
         const slot = String(keySlot(FIRST));
-        await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', selfPeer(owner)?.id ?? '');
+        await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', myselfEntryOf(owner)?.id ?? '');
         for (const key of ['same', 'own'])
           await inDatabase(holder, ['ASKING'], ['SET', `${FIRST}${key}`, 'v']);
         await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
@@ -244,7 +244,7 @@ test(
           /countkeysinslot:calls=(\d+)/.exec(String(await fixture.run(holder, 'INFO', 'commandstats')))?.[1],
         );
       const open = (slot: number) =>
-        fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', selfPeer(owner)?.id ?? '');
+        fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', myselfEntryOf(owner)?.id ?? '');
       const found = () => repairer.diagnostics.findingsOf(t.id).map(({ rule }) => rule);
       await fillSlot(fixture, holder, 6000, 50);
       await open(0);

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { describeRepair } from '../../../../src/core/model/rules/repair-text';
 import { render } from '../../../../src/core/model/text';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planRepairs } from '../../../../src/diagnosis/repair/preview-repairs';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { applyRepair } from '../../../fixtures/repairer';
@@ -15,14 +15,14 @@ afterAll(() => fixture.dispose(), 60_000);
 test('a repair says which nodes it will start, and afterwards what it did, in the activity too', async () => {
   const { id, nodes } = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const master = nodes[0]?.name ?? '';
-  const app = createEngineApplication(fixture.monitor, 'here', '1.1.0');
+  const app = createHeadlessApplication(fixture.monitor, 'here', '1.1.0');
   await stopNodes(fixture.monitor, [nodes[0]?.id ?? ''], work());
-  const lost = evaluateNow(
+  const lost = evaluateRulesWithoutDelay(
     (await fixture.monitor.queryNodes(id)) ?? fixture.get(id),
     fixture.monitor.now(),
   ).find(({ what }) => render(what) === 'No master is responding');
   const { examinedTopology, finding, plan } = await planRepairs(app, id, { finding: lost?.id ?? '' }).then(
-    ({ plans }) => requireExisting(plans[0]),
+    ({ plans }) => requireTopologyExists(plans[0]),
   );
   expect(render(describeRepair(finding.remedy.repair, examinedTopology.nodes))).toBe(`Start ${master}.`);
   const { summary: done } = await applyRepair(app, examinedTopology, finding, plan);

@@ -1,25 +1,25 @@
 import { marked } from 'marked';
 import { afterAll, expect, test } from 'vitest';
 import { renderMarkdown } from '../../../../src/core/document';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { splitConfigLine } from '../../../../src/core/model/quoting';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { findNodeByName, masterOf } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { explainTopology } from '../../../../src/diagnosis/reports/report';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { queryTopology } from '../../../../src/topologies/find-topologies';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'test', '0');
+const app = createHeadlessApplication(fixture.monitor, 'test', '0');
 afterAll(async () => {
   await fixture.dispose();
   await app.close();
@@ -62,9 +62,9 @@ async function follow(
 }
 
 const layoutOf = (topology: TopologySnapshot): unknown[] =>
-  topology.nodes.map((n) => [n.name, masterOf(n, topology)?.name, ownSlots(n)]);
+  topology.nodes.map((n) => [n.name, masterOf(n, topology)?.name, claimedSlotsOf(n)]);
 
-testRows<[Shape, string, Partial<Spec>]>([
+testRows<[TopologyShape, string, Partial<Spec>]>([
   ['replication', 'redis:7.0', { auth: 'none' }],
   forRelease(['replication', 'valkey/valkey:8.1', { auth: 'password' }]),
   forRelease(['sentinel', 'redis:7.0', { auth: 'none', clients: 'host' }]),
@@ -85,10 +85,12 @@ testRows<[Shape, string, Partial<Spec>]>([
     const { users = {} } = await fixture.monitor.credentials.secretsOf(original.id);
     for (const secret of ['wordz', IN_HEX, ...Object.values(users)]) expect(markdown).not.toContain(secret);
     expect(markdown, 'the hash of a password').not.toMatch(/[0-9a-f]{64}/);
-    await removeByLabel(await fixture.engine(), original.id);
+    await removeTopologyResources(await fixture.engine(), original.id);
     await fixture.monitor.relist();
 
-    const { id } = await createTopology(fixture.monitor, spec, { password }, work(), { unconnected: true });
+    const { id } = await createTopology(fixture.monitor, spec, { password }, work(), {
+      leavesNodesUnconnected: true,
+    });
     fixture.adopt(id);
     await pollTopology(fixture.monitor, id);
     const fresh = fixture.get(id);
@@ -101,12 +103,12 @@ testRows<[Shape, string, Partial<Spec>]>([
     blanks.set('<password>', (await fixture.monitor.credentials.secretsOf(id)).users?.sentinel ?? IN_HEX);
     await follow(markdown, fresh, blanks);
 
-    await waitUntilVerified(fixture.monitor, id, PATIENCE.timeout, work());
+    await waitUntilTopologyVerified(fixture.monitor, id, PATIENCE.timeout, work());
     await expect
       .poll(async () => (await diagnoseTopology(app, id)).health, PATIENCE)
       .toMatchObject({ level: 'ok' });
     expect(layoutOf(await queryTopology(app, id))).toEqual(layoutOf(original));
-    await removeByLabel(await fixture.engine(), id);
+    await removeTopologyResources(await fixture.engine(), id);
   },
   240_000,
 );
@@ -119,7 +121,7 @@ test('a timeout with two masters names the check as failed', { tags: ['release']
     'NO',
     'ONE',
   );
-  await expect(waitUntilVerified(fixture.monitor, topology.id, 0, work())).rejects.toThrow(
+  await expect(waitUntilTopologyVerified(fixture.monitor, topology.id, 0, work())).rejects.toThrow(
     'Check failed: Exactly one node is master',
   );
 });

@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createApplication } from '../../../../src/cli/core/application';
-import { plainClusterCheck } from '../../../../src/cli/drills/plain-cluster-check';
+import { toPublicClusterCheck } from '../../../../src/cli/drills/plain-cluster-check';
 import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { TestTopology } from '../../../../src/cli/library-types';
 import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { startClusterCheck } from '../../../../src/drills/cluster-check/cluster-check';
-import type { ClusterOutcome } from '../../../../src/drills/cluster-check/finding';
-import { prepareProgramAccess } from '../../../../src/topologies/connection-code/program-access';
-import { openTopology } from '../../../../src/topologies/find-topologies';
+import type { OutcomeOnCluster } from '../../../../src/drills/cluster-check/finding';
+import { prepareProgramConnectionSettings } from '../../../../src/topologies/connection-code/program-access';
+import { prepareTopologyForChange } from '../../../../src/topologies/find-topologies';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { projectDir } from '../../../lab/paths';
 import { type RunResult, tryRun } from '../../../lab/run';
@@ -25,7 +25,7 @@ import { debianPython, nodeLibraries } from './libraries';
 /** The worst outcome that the check reports, and what a real cluster does. `fixable`: it fails until the fix is applied. */
 type Scenario = readonly [
   name: string,
-  reported: ClusterOutcome | 'nothing',
+  reported: OutcomeOnCluster | 'nothing',
   truth: 'works' | 'fixable' | 'fails',
 ];
 
@@ -137,15 +137,15 @@ async function compare(
     });
   await Promise.all([empty(single), empty(cluster)]);
   // As `run --check-cluster` does it, but without a new server for each scenario.
-  const { id } = await openTopology(app, single.name, operation);
-  const access = await prepareProgramAccess(app.monitor, id, tmpdir());
+  const { id } = await prepareTopologyForChange(app, single.name, operation);
+  const access = await prepareProgramConnectionSettings(app.monitor, id, tmpdir());
   const recording = await startClusterCheck(app, id, [], operation, { access });
   onTestFinished(recording.close);
   const alone = await runOn(single, recording.variables);
   expect(alone.code, alone.stderr).toBe(0);
   const check = await recording.stop(operation);
-  expect(check.forwarded).toBe('all');
-  const { findings, verdict } = plainClusterCheck(check);
+  expect(check.forwardedShare).toBe('all');
+  const { findings, verdict } = toPublicClusterCheck(check);
   const report = JSON.stringify(findings, null, 2);
   const real = await runOn(cluster);
   const [worst] = findings.filter(({ rule }) => name !== CONCURRENT || rule !== 'pipeline');

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
-import { OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
-import { endScript, startScript } from '../../../../src/drills/faults/scripts';
+import { killBlockingScript, startBlockingScript } from '../../../../src/drills/faults/scripts';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { quickFailover, work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
@@ -25,13 +25,13 @@ test.for([
   async ([image, auth]) => {
     const master = headOf(await create('replication', image, { replicas: 0, ...auth }));
     await fixture.run(master, 'CONFIG', 'SET', 'lua-time-limit', '100');
-    await startScript(fixture.monitor, master, 30_000);
+    await startBlockingScript(fixture.monitor, master, 30_000);
     await sleep(200);
     const connection = openDedicatedConnection(fixture.monitor, master);
     onTestFinished(() => connection.close());
     await expect(connection.run(['DBSIZE'])).rejects.toThrow(/^BUSY/);
-    await endScript(fixture.monitor, master.id);
-    await expect.poll(() => connection.run(['CLIENT', 'GETNAME'])).toBe(OWN_CLIENT_NAME);
+    await killBlockingScript(fixture.monitor, master.id);
+    await expect.poll(() => connection.run(['CLIENT', 'GETNAME'])).toBe(TOPOLOGY_LAB_CLIENT_NAME);
   },
 );
 
@@ -61,12 +61,12 @@ test.for(['redis:6.2', 'redis:8.0'])(
     const master = headOf(await create('replication', image, { replicas: 0 }));
     await fixture.run(master, 'CONFIG', 'SET', 'lua-time-limit', '100');
     let kills = 0;
-    await startScript(fixture.monitor, master, 500, () => kills++);
+    await startBlockingScript(fixture.monitor, master, 500, () => kills++);
     await expect.poll(() => fixture.run(master, 'PING'), { timeout: 10_000 }).toBe('PONG');
     await sleep(200);
     expect(kills).toBe(0);
-    await startScript(fixture.monitor, master, 30_000, () => kills++);
-    await endScript(fixture.monitor, master.id);
+    await startBlockingScript(fixture.monitor, master, 30_000, () => kills++);
+    await killBlockingScript(fixture.monitor, master.id);
     await expect.poll(() => kills).toBe(1);
   },
 );

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
@@ -10,7 +10,7 @@ import { testLog } from '../../../lab/test-log';
 async function main(): Promise<void> {
   const [, , topology = '', node = '', fault = ''] = process.argv;
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   await monitor.refresh();

@@ -11,17 +11,17 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer, topologyStructure } from '../../../../src/core/model/topology';
-import { TopologyBusy } from '../../../../src/core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../../../src/core/sessions/topology-locks';
 import { LABEL } from '../../../../src/core/stored/labels';
-import { ClientConnections, removeDrillKeys } from '../../../../src/drills/drill/drill-client';
+import { DrillClientConnections, removeDrillKeys } from '../../../../src/drills/drill/drill-client';
 import { describeDrillOutcome, longestWaitMs } from '../../../../src/drills/drill/drill-result';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import {
   undoInterruptedDrill,
   undoInterruptedDrillsOf,
 } from '../../../../src/drills/drill/undo-interrupted-drill';
-import { faultDisconnects } from '../../../../src/drills/faults/faults';
-import { createEngineApplication } from '../../../../src/features';
+import { faultDisconnectsNode } from '../../../../src/drills/faults/faults';
+import { createHeadlessApplication } from '../../../../src/features';
 import { interruptedDrillRemarks } from '../../../../src/topologies/find-topologies';
 import { Fixture, quickFailover, work } from '../../../fixtures/fixture';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
@@ -50,7 +50,7 @@ async function expectWell(t: TopologySnapshot): Promise<void> {
 
 /** Tags of tests for faults that the built-in engine cannot cause. */
 const onDockerOnly = (fault: Fault): string[] =>
-  faultDisconnects(fault) || fault === 'cannotSave' ? ['docker'] : [];
+  faultDisconnectsNode(fault) || fault === 'cannotSave' ? ['docker'] : [];
 
 describeRows<[Spec['shape'], string, Fault]>([
   ['sentinel', 'redis:8.0', 'kill'],
@@ -261,8 +261,8 @@ test('a node that shares its network is paused instead of disconnected, and the 
 test('a write that is still under way cannot arrive after the keys of a drill were deleted', async () => {
   const t = await create('replication', 'redis:8.0');
   const master = masterOf(t);
-  const writer = new ClientConnections(fixture.monitor, true);
-  const cleaner = new ClientConnections(fixture.monitor, true);
+  const writer = new DrillClientConnections(fixture.monitor, true);
+  const cleaner = new DrillClientConnections(fixture.monitor, true);
   const id = String(await writer.run(master, ['CLIENT', 'ID'], 5000));
   await writer.run(master, ['PSETEX', 'drill:0', '60000', '0'], 5000);
   await removeDrillKeys(t, 'drill', cleaner);
@@ -278,7 +278,7 @@ test('the keys of a dead client are deleted on whichever of two masters it wrote
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   for (const node of t.nodes) await fixture.run(node, 'REPLICAOF', 'NO', 'ONE');
   for (const node of t.nodes) await fixture.run(node, 'SET', 'drill:0', '0');
-  const cleaner = new ClientConnections(fixture.monitor, true);
+  const cleaner = new DrillClientConnections(fixture.monitor, true);
   onTestFinished(() => cleaner.close());
   await removeDrillKeys(await fixture.monitor.query(t.id), 'drill', cleaner);
   expect(await Promise.all(t.nodes.map((node) => fixture.run(node, 'DBSIZE')))).toEqual([0, 0]);
@@ -303,7 +303,7 @@ test('an interrupted drill that cannot be undone is reported, and undone by a la
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const master = masterOf(t);
   await killDuringDrill(t, master, 'full');
-  const app = createEngineApplication(new Fixture().monitor, 'a command', '1.1.0');
+  const app = createHeadlessApplication(new Fixture().monitor, 'a command', '1.1.0');
   onTestFinished(() => app.close());
   const notes = async (): Promise<unknown[]> => {
     await app.monitor.relist();
@@ -343,12 +343,12 @@ describeRows<[Fault]>([
     await expect.poll(interrupted, { timeout: 10_000 }).toMatchObject([{ fault }]);
     const [found] = await interrupted();
     if (!found) throw new Error('no drill');
-    const windows = [0, 1].map(() => createEngineApplication(new Fixture().monitor, 'a window', '1.1.0'));
+    const windows = [0, 1].map(() => createHeadlessApplication(new Fixture().monitor, 'a window', '1.1.0'));
     await Promise.all(windows.map(({ monitor }) => monitor.refresh()));
     const outcomes = await Promise.allSettled(windows.map((app) => undoInterruptedDrill(app, found, work())));
     expect(outcomes.filter((one) => one.status === 'fulfilled' && one.value)).toHaveLength(1);
     for (const one of outcomes)
-      if (one.status === 'rejected') expect(one.reason).toBeInstanceOf(TopologyBusy);
+      if (one.status === 'rejected') expect(one.reason).toBeInstanceOf(TopologyBusyFailure);
     await Promise.all(windows.map((app) => app.close()));
     await fixture.see(t.id, 'it is well', 30_000, (s) => topologyHealth(s).level === 'ok');
     await expectWell(t);

@@ -8,7 +8,7 @@ import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { longestWaitMs } from '../../../../src/drills/drill/drill-result';
 import { FaultVerifier } from '../../../../src/drills/drill/fault-verifier';
-import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
+import { planDrillOrThrow } from '../../../../src/drills/drill/prepare-drill';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, pollTopology, quickFailover, work } from '../../../fixtures/fixture';
@@ -70,7 +70,7 @@ test.for(FAULTS.filter((fault) => fault !== 'slow'))(
   '"%s" is not confirmed on a healthy server',
   { tags: ['release'] },
   async (fault) => {
-    const plan = await planPossibleDrill(fixture.monitor, t, headOf(t), 'freeze');
+    const plan = await planDrillOrThrow(fixture.monitor, t, headOf(t), 'freeze');
     const witness = new FaultVerifier(fixture.monitor, t, { ...plan, fault });
     await witness.open();
     await expect(witness.confirm(NEVER_ABORTED).finally(() => witness.close())).rejects.toThrow(

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
@@ -20,7 +20,7 @@ const quick = { ...quickFailover(2000), nodeTimeoutMs: 2000, replicas: 1 };
 /** Partitions the first master, and checks the report against a ledger. */
 async function splitBrain(t: TopologySnapshot) {
   const old = headOf(t);
-  const heir = requireExisting(replicasOf(t)[0]);
+  const heir = requireTopologyExists(replicasOf(t)[0]);
   const expectLost = await ledgerOf(old, heir);
   const { stdout, stderr } = await cli('drill', t.name, old.name, '--fault', 'partition', '--json');
   expect(stdout, stderr).toContain('was partitioned from the other nodes');
@@ -66,7 +66,7 @@ test('the next command heals the partition of a killed drill, and backs up what 
   for await (const line of lines)
     if (line.includes('Waiting for a replica to take over')) child.kill('SIGKILL');
   await ended;
-  const heir = requireExisting(replicasOf(t)[0]);
+  const heir = requireTopologyExists(replicasOf(t)[0]);
   await expect
     .poll(() => fixture.run(heir, 'INFO', 'replication'), { timeout: 30_000 })
     .toContain('role:master');

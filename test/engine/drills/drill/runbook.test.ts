@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { COMMAND, cli, start, succeed } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -41,7 +41,7 @@ async function rehearse({ name }: TopologySnapshot, script: string, ...options: 
 
 async function failOver(image: string, runbook: string, ...options: string[]) {
   const t = await create('sentinel', image, { ...quickFailover(20_000), clients: 'host', replicas: 1 });
-  const heir = requireExisting(replicasOf(t)[0]);
+  const heir = requireTopologyExists(replicasOf(t)[0]);
   const expectLost = await ledgerOf(headOf(t), heir);
   vi.stubEnv('RUNBOOK', runbook);
   const result = await rehearse(t, join(__dirname, 'runbook.mjs'), ...options);

@@ -5,13 +5,13 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { DrillResult } from '../../../../src/cli/library-types';
-import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
+import { GENERATED_CLIENT_NAME } from '../../../../src/core/model/client-environment';
 import {
+  buildConnectionInfo,
   type ConnectionInfo,
-  connectionInfo,
   connectionThroughEndpoint,
 } from '../../../../src/core/model/connection-info';
-import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
+import { CONNECTION_CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
 import { buildGoProgram } from '../../../fixtures/go-programs';
@@ -43,7 +43,7 @@ type Pace = keyof typeof PACES;
 const PROGRAMS = LIBRARIES.flatMap((library) =>
   (Object.keys(PACES) as Pace[])
     .filter((pace) => library !== 'redis-py' || pace !== 'slow')
-    .map((pace) => ({ library, pace, name: `${CLIENT_NAME}-${library}-${pace}` })),
+    .map((pace) => ({ library, pace, name: `${GENERATED_CLIENT_NAME}-${library}-${pace}` })),
 );
 
 interface Program {
@@ -53,7 +53,9 @@ interface Program {
 }
 
 /** It has tests of its own, so that the others need no compiler. */
-const GO_PROGRAMS: readonly Program[] = [{ library: 'go-redis', pace: 'steady', name: CLIENT_NAME }];
+const GO_PROGRAMS: readonly Program[] = [
+  { library: 'go-redis', pace: 'steady', name: GENERATED_CLIENT_NAME },
+];
 
 const goLoop = (pace: Pace): string => `
     for ; ; time.Sleep(${PACES[pace].pauseMs} * time.Millisecond) {
@@ -94,7 +96,7 @@ async function startPrograms(
   const codes = await Promise.all(libraries.map(codeOf));
   const programs = await Promise.all(
     wanted.map(async ({ library, pace, name }) => {
-      const code = codes[libraries.indexOf(library)]?.replaceAll(CLIENT_NAME, name) ?? '';
+      const code = codes[libraries.indexOf(library)]?.replaceAll(GENERATED_CLIENT_NAME, name) ?? '';
       const [program, ...args] = await commandOf(library, pace, code);
       const child = spawn(program, args);
       onTestFinished(() => void child.kill('SIGKILL'));
@@ -156,9 +158,9 @@ test.each(['sentinel', 'cluster'] as const)(
 );
 
 function endpointCode(library: Library, port: string | undefined): string {
-  const direct = connectionInfo(topology('sentinel', []), 'host', false);
+  const direct = buildConnectionInfo(topology('sentinel', []), 'host', false);
   const info: ConnectionInfo = connectionThroughEndpoint(direct, { host: '127.0.0.1', port: Number(port) });
-  return CODE_GENERATORS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
+  return CONNECTION_CODE_GENERATORS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
 }
 
 async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {

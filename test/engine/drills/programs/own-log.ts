@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
-import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
+import { IOREDIS_RECONNECT_CODE } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import { ensureStockClients, PYTHON } from '../../../fixtures/client-programs';
 
 export interface Recipe {
@@ -138,7 +138,7 @@ function startPublisher(variables: Variables): void {
     fixed: other !== undefined,
   } as const;
   new LoggingProgram(
-    { ...recipe, fix: ['failoverDetector: true, disconnectTimeout: 50', IOREDIS_REOPEN] },
+    { ...recipe, fix: ['failoverDetector: true, disconnectTimeout: 50', IOREDIS_RECONNECT_CODE] },
     { ...variables, ...(other && { REDIS_HOST: `${other.host}`, REDIS_PORT: `${other.port}` }) },
   );
 }

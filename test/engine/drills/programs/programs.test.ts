@@ -3,15 +3,18 @@ import { describe, expect, test } from 'vitest';
 import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import type { Application } from '../../../../src/core/application';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { Spec } from '../../../../src/core/model/spec';
 import { topologyStructure } from '../../../../src/core/model/topology';
 import { executeDrill } from '../../../../src/drills/drill/run-drill';
-import { listConnectedPrograms, ProgramList } from '../../../../src/drills/programs/connected-programs';
+import {
+  ConnectedProgramList,
+  listConnectedPrograms,
+} from '../../../../src/drills/programs/connected-programs';
 import { ProgramObserver } from '../../../../src/drills/programs/observe-programs';
-import { watchPrograms } from '../../../../src/drills/programs/programs';
+import { watchProgramsUntilNextFailure } from '../../../../src/drills/programs/programs';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { ensureStockClients } from '../../../fixtures/client-programs';
@@ -69,12 +72,12 @@ test(
   ALL,
   async () => {
     const t = await create('sentinel', 'valkey/valkey:9.1', quickFailover(2000));
-    const program = requireExisting((await startPrograms(t, 'ioredis'))[0]);
+    const program = requireTopologyExists((await startPrograms(t, 'ioredis'))[0]);
     const { monitor } = fixture;
     const activity = new ActivityLogs(monitor);
     try {
-      const app = { monitor, activity: activity, log: monitor.log } as Application;
-      const watching = watchPrograms(app, t, new AbortController().signal);
+      const app = { monitor, activity, log: monitor.log } as Application;
+      const watching = watchProgramsUntilNextFailure(app, t, new AbortController().signal);
       // The failure comes well after the watch has begun, which looks back from when it notices one.
       await sleep(3000);
       const master = topologyStructure(t).shards[0]?.master;
@@ -97,7 +100,7 @@ test('the list of programs shows who follows a failover, and who does not come b
 }, async () => {
   const t = await create('sentinel', 'redis:8.6', quickFailover(2000));
   await startPrograms(t, 'ioredis', 'ioredis-fixed');
-  const list = new ProgramList(fixture.monitor, () => {});
+  const list = new ConnectedProgramList(fixture.monitor, () => {});
   const listed = async () => {
     list.update((await fixture.monitor.queryNodes(t.id)) ?? t);
     return list.current.map(({ name, connections, goneAt }) => [

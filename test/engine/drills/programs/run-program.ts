@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterEach, expect } from 'vitest';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { PYTHON } from '../../../fixtures/client-programs';
@@ -58,7 +58,7 @@ export const endPrograms = (): void =>
  */
 export async function startPrograms(topology: TopologySnapshot, ...kinds: string[]): Promise<Program[]> {
   await requireContainerAddresses(topology.nodes);
-  const info = JSON.stringify(connectionInfo(topology, 'containers', false));
+  const info = JSON.stringify(buildConnectionInfo(topology, 'containers', false));
   const started = kinds.map((kind) => {
     const [program, script] = kind.startsWith('redis-py')
       ? [PYTHON, 'client-program.py']

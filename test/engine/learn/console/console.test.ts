@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
-import { findCommand } from '../../../../src/learn/console/command-list';
+import { createHeadlessApplication } from '../../../../src/features';
+import { findServerCommandInfo } from '../../../../src/learn/console/command-list';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { describeRows, forRelease } from '../../../fixtures/variants';
@@ -18,7 +18,7 @@ const SERVERS: (readonly [image: string, tls: boolean])[] = [
 
 describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
   const fixture = new Fixture();
-  const app = createEngineApplication(fixture.monitor, 'test', '0');
+  const app = createHeadlessApplication(fixture.monitor, 'test', '0');
   let me: Typist;
   let shared: string;
   const onMaster = (line: string): Promise<unknown> => fixture.run(me.node(0), ...line.split(' '));
@@ -83,7 +83,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
 
   test('has the server’s commands, and explains errors with what works instead', async () => {
     const list = await me.session.listCommands(me.node(0).id);
-    expect(findCommand(list, ['mset'])?.syntax).toBe('key value [key value ...]');
+    expect(findServerCommandInfo(list, ['mset'])?.syntax).toBe('key value [key value ...]');
     await me.followAdvice(1, 'SET a 1', 'only its master accepts writes');
     await me.followAdvice(0, 'hgetal h', 'The most similar command is HGETALL');
     await me.followAdvice(0, 'GET\u3000a', 'full-width');
@@ -201,14 +201,14 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
     ])
       await me.type(0, line);
     me.session.saveUnsentInput(`GET a\nn1> auth kept-s3cret\nredis-cli -a ${PASSWORD} ping`);
-    expect(await me.session.replay()).toBe('GET a\nn1> auth •••\nredis-cli -a ••• ping');
+    expect(await me.session.resendEntriesAndGetInput()).toBe('GET a\nn1> auth •••\nredis-cli -a ••• ping');
     expect(JSON.stringify(me.seen).match(/.{0,40}(s3cret|[\da-f]{64})/g)).toBeNull();
     expect(await onMaster('ACL USERS')).toContain('u');
   });
 
   test('a page that loads gets the earlier input, not what was typed while it waited', async () => {
     me.session.saveUnsentInput('GET earlier');
-    const loading = me.session.replay();
+    const loading = me.session.resendEntriesAndGetInput();
     me.session.saveUnsentInput('INCR meanwhile');
     expect(await loading).toBe('GET earlier');
   });
@@ -266,7 +266,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
 
 test('redirections are followed after AUTH as that user, and past a blocked node, or say why not', async () => {
   const fixture = new Fixture();
-  const app = createEngineApplication(fixture.monitor, 'test', '0');
+  const app = createHeadlessApplication(fixture.monitor, 'test', '0');
   try {
     const spec = await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0, auth: 'password' });
     const me = new Typist(app, (await fixture.create(spec, { password: PASSWORD })).id);
@@ -295,7 +295,7 @@ test('a server that was created elsewhere: the first write asks, and NOAUTH is e
   tags: ['core'],
 }, async () => {
   const hand = new ByHand();
-  const app = createEngineApplication(hand.monitor, 'test', '0');
+  const app = createHeadlessApplication(hand.monitor, 'test', '0');
   try {
     await hand.run('one', 'redis:8.8');
     await hand.discover();

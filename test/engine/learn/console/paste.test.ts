@@ -1,16 +1,16 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
-import { createEngineApplication } from '../../../../src/features';
-import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
+import { createHeadlessApplication } from '../../../../src/features';
+import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { CLUSTER_TUTORIAL, HANDOUT } from '../../../lab/handout';
 import { nextPorts } from '../../../lab/port-blocks';
@@ -22,22 +22,28 @@ let app: ClosableApplication;
 let me: Typist;
 
 /** None of the ports is the handout's. */
-async function begin(shape: Shape): Promise<void> {
+async function begin(shape: TopologyShape): Promise<void> {
   fixture = new Fixture();
-  app = createEngineApplication(fixture.monitor, 'a window', '0');
-  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-paste'), 'redis:8.0'), ...nextPorts() };
-  me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
+  app = createHeadlessApplication(fixture.monitor, 'a window', '0');
+  const spec = {
+    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-paste'), 'redis:8.0'),
+    ...nextPorts(),
+  };
+  me = new Typist(
+    app,
+    await startExercise(app, await withFreePortRanges(await fixture.engine(), spec), work()),
+  );
   await pollTopology(fixture.monitor, me.id);
 }
 
 afterEach(async () => {
   me.session.close();
   await app.sessions.main.flush();
-  await removeByLabel(await fixture.engine(), me.id);
+  await removeTopologyResources(await fixture.engine(), me.id);
   await app.close();
 });
 
-const reach = (step: BuiltInStepId | undefined): Promise<boolean> =>
+const reach = (step: BuiltInExerciseStepId | undefined): Promise<boolean> =>
   fixture.see(me.id, step ?? 'the end', 60_000, (now) => currentBuiltInStep(now) === step);
 
 test('the handout does the replication exercise, and a pasted flush asks first and respects the lock', async () => {
@@ -96,7 +102,7 @@ test('the handout does the Sentinel exercise, whichever replica is promoted', {
   await reach('failover');
   await me.paste('docker exec redis-master redis-cli shutdown');
   await reach('rejoin');
-  await doExerciseStep(app, fixture.get(me.id), work());
+  await solveStepForLearner(app, fixture.get(me.id), work());
   await reach('writeAgain');
   expect(await me.paste(HANDOUT.writeAgain)).toMatchObject([
     { on: me.nodes.findIndex((node) => observedRole(node) === 'master'), reply: ['OK'] },

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { Application } from '../../../../src/core/application';
-import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
+import { Cancelled, requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { type ConsoleEntry, hasEntrySucceeded } from '../../../../src/learn/console/entry';
@@ -8,9 +8,9 @@ import { transcriptOf } from '../../../../src/learn/console/transcript';
 import { ConsoleSession } from '../../../../src/learn/console-session/session';
 import type { NodeNameByAlias } from '../../../../src/learn/paste/match-servers';
 import { INITIAL_PASTE_PROGRESS } from '../../../../src/learn/paste/paste-context';
-import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
+import { pasteLinesToSend } from '../../../../src/learn/paste/paste-steps';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 
 export const PATIENCE = { timeout: 40_000 };
 
@@ -35,11 +35,11 @@ export class Typist {
   }
 
   get nodes(): readonly NodeSnapshot[] {
-    return requireExisting(this.app.monitor.store.get(this.id)).nodes;
+    return requireTopologyExists(this.app.monitor.store.get(this.id)).nodes;
   }
 
   node(index: number): NodeSnapshot {
-    return requireExisting(this.nodes[index]);
+    return requireTopologyExists(this.nodes[index]);
   }
 
   address(index: number): string {
@@ -54,28 +54,28 @@ export class Typist {
   }
 
   entry(id: string): ConsoleEntry & { readonly says: string } {
-    const entry = requireExisting(this.seen.findLast((one) => one.id === id));
+    const entry = requireTopologyExists(this.seen.findLast((one) => one.id === id));
     return { ...entry, says: entry.note ? render(entry.note.what) : '' };
   }
 
   /** Pastes text and confirms it as proposed. Every command must work. `on` is the position of its node. */
   async paste(text: string, { ticksAll = false } = {}): Promise<(ConsoleEntry & { readonly on: number })[]> {
     const topology = await this.app.monitor.query(this.id);
-    const current = requireExisting(topology.nodes.find(({ answer }) => answer.kind === 'data'));
+    const current = requireTopologyExists(topology.nodes.find(({ answer }) => answer.kind === 'data'));
     const list = await this.session.listCommands(current.id);
     const setting = {
       topology,
-      current,
+      consoleNode: current,
       list,
-      chosen: {},
+      chosenNodeNames: {},
       remembered: this.remembered,
       progress: INITIAL_PASTE_PROGRESS,
     };
-    const { commands, names } = planPaste(readPaste(text, list), setting);
+    const { commands, names } = planPaste(parsePastedText(text, list), setting);
     expect(commands.flatMap(({ obstacle }) => obstacle ?? [])).toEqual([]);
     this.remembered = names;
     const ran = [];
-    for (const { node, line } of pasteStepsOf(
+    for (const { node, line } of pasteLinesToSend(
       commands.filter(({ caution }) => ticksAll || !caution),
       {},
     )) {

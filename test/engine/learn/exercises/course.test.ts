@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
-import { COURSE } from '../../../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { testExercise } from '../../../../src/learn/exercises/test-exercise';
 import { work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';
@@ -14,7 +14,7 @@ async function prove(plan: ExercisePlan, image: string): Promise<void> {
 }
 
 onServers('redis:8.8', (image) => {
-  for (const [name, plan] of Object.entries(COURSE)) {
+  for (const [name, plan] of Object.entries(BUNDLED_EXERCISES)) {
     const tags = JSON.stringify(plan).includes('"do":"partition"') ? ['docker'] : [];
     test(`each step of ${name} begins unsolved, and its solution solves it`, { tags }, () =>
       prove(plan, image),

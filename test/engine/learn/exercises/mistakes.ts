@@ -1,12 +1,12 @@
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, sentinelViewsOf } from '../../../../src/core/model/topology';
-import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
+import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
-import { isStepReached } from '../../../../src/learn/goals/progress';
-import { allotSlots } from '../../../../src/topologies/server-config/cluster-config';
+import { isStepGoalMet } from '../../../../src/learn/goals/progress';
+import { splitSlotsEvenly } from '../../../../src/topologies/server-config/cluster-config';
 
 /** Chooses at random. */
 export type Pick = <T>(among: readonly T[]) => T;
@@ -25,7 +25,7 @@ const withRole = (now: TopologySnapshot, role: string): number[] =>
   where(now, (node) => observedRole(node) === role);
 
 const during =
-  (steps: readonly BuiltInStepId[], mistake: Mistake): Mistake =>
+  (steps: readonly BuiltInExerciseStepId[], mistake: Mistake): Mistake =>
   (now, pick) =>
     steps.some((step) => step === currentBuiltInStep(now)) ? mistake(now, pick) : [];
 
@@ -61,7 +61,7 @@ const unwatched =
   (now, pick) =>
     now.nodes.flatMap(sentinelViewsOf).length === 0 ? mistake(now, pick) : [];
 
-const BEFORE_FAILOVER: readonly BuiltInStepId[] = ['replicas', 'monitor', 'timeouts', 'failover'];
+const BEFORE_FAILOVER: readonly BuiltInExerciseStepId[] = ['replicas', 'monitor', 'timeouts', 'failover'];
 
 const monitor = (now: TopologySnapshot, pick: Pick): string =>
   `sentinel monitor ${pick([
@@ -84,14 +84,14 @@ const OF_SENTINELS: readonly Mistake[] = [
   during([...BEFORE_FAILOVER, 'writeAgain'], (_, pick) => [`${pick(SENTINELS)} sentinel remove mymaster`]),
   during(['replicas'], (_, pick) => [`${pick(SENTINELS)} replicaof #${pick(DATA)}`]),
   during(['failover'], (now, pick) =>
-    isStepReached('monitor', now) ? [`${pick(withRole(now, 'replica'))} ${pick(['stop', 'shutdown'])}`] : [],
+    isStepGoalMet('monitor', now) ? [`${pick(withRole(now, 'replica'))} ${pick(['stop', 'shutdown'])}`] : [],
   ),
 ];
 
 /** Of two nodes that claim the same slots, chance decides which becomes the other's replica. So these are free. */
 const assign: Mistake = (now, pick) => {
-  const free = [...allotSlots(3), [0, 16_383] as const].filter(
-    (range) => intersectSlots(now.nodes.flatMap(ownSlots), [range]).length === 0,
+  const free = [...splitSlotsEvenly(3), [0, 16_383] as const].filter(
+    (range) => intersectSlots(now.nodes.flatMap(claimedSlotsOf), [range]).length === 0,
   );
   if (free.length === 0) return [];
   const [node, range] = [pick(ALL), pick(free).join(' ')];
@@ -114,7 +114,7 @@ const OF_CLUSTERS: readonly Mistake[] = [
 ];
 
 /** Wrong nodes, wrong addresses, a wrong order and undoing. Some turn out to be right. */
-export const MISTAKES: Readonly<Record<Shape, readonly Mistake[]>> = {
+export const MISTAKES: Readonly<Record<TopologyShape, readonly Mistake[]>> = {
   replication: [...LINKS, write, (_, pick) => [`${pick(DATA)} ${pick(['del a', 'flushall'])}`]],
   sentinel: [...LINKS.slice(1).map(unwatched), ...OF_SENTINELS, write],
   cluster: [...OF_CLUSTERS, write],

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import { COURSE } from '../../../../src/learn/exercises/course';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { answerQuestion } from '../../../../src/learn/exercises/runner/runner';
 import { learnerOf } from './learner';
 
 test('the replica login exercise accepts a change of the master’s password, but only if all keys remain', async () => {
-  const me = await learnerOf(COURSE['replica-login']);
+  const me = await learnerOf(BUNDLED_EXERCISES['replica-login']);
   expect(await me.type('replica2', 'GET order:1')).toBe('(nil)');
   await me.reads('does not have both replicas');
   await me.type('master', 'DEL order:2');
@@ -13,11 +13,13 @@ test('the replica login exercise accepts a change of the master’s password, bu
   await me.reads('keys are missing');
   await me.type('master', 'SET order:2 paid');
   await me.reads('1 done');
-  expect(requireExisting(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(false);
+  expect(requireTopologyExists(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(
+    false,
+  );
 });
 
 test('the failover exercise is solved by fixing all sentinels, not by fixing one or starting the master', async () => {
-  const me = await learnerOf(COURSE['no-failover']);
+  const me = await learnerOf(BUNDLED_EXERCISES['no-failover']);
   await me.reads('There is no working master');
   await me.start('master');
   await me.reads('not every sentinel could replace it');
@@ -28,7 +30,7 @@ test('the failover exercise is solved by fixing all sentinels, not by fixing one
 });
 
 test('replicas that may not be promoted: starting the master is no cure, but one candidate is enough', async () => {
-  const me = await learnerOf(COURSE['no-promotion']);
+  const me = await learnerOf(BUNDLED_EXERCISES['no-promotion']);
   await me.reads('There is no working master');
   await me.start('master');
   await me.reads('next crash would end in the same way');
@@ -37,7 +39,7 @@ test('replicas that may not be promoted: starting the master is no cure, but one
 });
 
 test('a half-moved slot: closing it strands a key, and moving it back is a cure', async () => {
-  const me = await learnerOf(COURSE['half-moved-slot']);
+  const me = await learnerOf(BUNDLED_EXERCISES['half-moved-slot']);
   expect(await me.type('master3', 'MGET {a}1 {a}2')).toContain('TRYAGAIN');
   await me.reads('neither finished nor undone');
   await me.type('data-nodes', 'CLUSTER SETSLOT 15495 STABLE');
@@ -49,7 +51,7 @@ test('a half-moved slot: closing it strands a key, and moving it back is a cure'
 });
 
 test('slots without an owner: ignoring them is no cure, but any master may take them', async () => {
-  const me = await learnerOf(COURSE['slot-not-served']);
+  const me = await learnerOf(BUNDLED_EXERCISES['slot-not-served']);
   expect(await me.type('master1', 'GET user:23')).toContain('CLUSTERDOWN Hash slot not served');
   await me.type('data-nodes', 'CONFIG SET cluster-require-full-coverage no');
   await me.reads('still refused');
@@ -60,15 +62,15 @@ test('slots without an owner: ignoring them is no cure, but any master may take 
 test('slots without an owner: redis-cli --cluster fix is a cure, as in the course', {
   tags: ['release'],
 }, async () => {
-  const me = await learnerOf(COURSE['slot-not-served']);
+  const me = await learnerOf(BUNDLED_EXERCISES['slot-not-served']);
   await me.type('master1', 'redis-cli --cluster fix <master1.host>:<master1.port> --cluster-yes');
   await me.reads('1 done');
 });
 
 test('the keys of a preparation are not reported as lost, and the console says where a setting applies', async () => {
-  const me = await learnerOf(COURSE['no-failover']);
+  const me = await learnerOf(BUNDLED_EXERCISES['no-failover']);
   const losses: unknown[] = [];
-  me.app.monitor.store.onLoss(({ loss }) => losses.push(loss));
+  me.app.monitor.store.onDataLoss(({ loss }) => losses.push(loss));
   expect(await me.says(3, 'CONFIG SET min-replicas-to-write 1')).toContain('is a sentinel');
   await me.type('sentinels', 'SENTINEL SET mymaster quorum 2');
   await me.reads('1 done');

@@ -2,23 +2,23 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { renderMarkdown } from '../../../../src/core/document';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import type { Shape } from '../../../../src/core/model/spec';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { keyCountOf, observedRole } from '../../../../src/core/model/topology';
-import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
-import { createEngineApplication } from '../../../../src/features';
+import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
+import { createHeadlessApplication } from '../../../../src/features';
 import { transcriptOf } from '../../../../src/learn/console/transcript';
-import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import type { ExerciseReport } from '../../../../src/learn/report/exercise-report';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
 import type { NodeActionName } from '../../../../src/topologies/node-actions/node-actions';
 import { proposeActionOnNodes } from '../../../../src/topologies/node-actions/propose-node-action';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { expectEvidence, inChinese } from '../../../lab/report-evidence';
@@ -32,7 +32,7 @@ const learners: Typist[] = [];
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = createEngineApplication(fixture.monitor, 'a window', '0');
+  app = createHeadlessApplication(fixture.monitor, 'a window', '0');
 }
 
 beforeEach(openWindow);
@@ -40,14 +40,20 @@ afterEach(async () => {
   await app.sessions.main.flush();
   for (const { id, session } of learners.splice(0)) {
     session.close();
-    await removeByLabel(await fixture.engine(), id);
+    await removeTopologyResources(await fixture.engine(), id);
   }
   await app.close();
 });
 
-async function begin(shape: Shape): Promise<void> {
-  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
-  me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
+async function begin(shape: TopologyShape): Promise<void> {
+  const spec = {
+    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
+    ...nextPorts(),
+  };
+  me = new Typist(
+    app,
+    await startExercise(app, await withFreePortRanges(await fixture.engine(), spec), work()),
+  );
   learners.push(me);
 }
 
@@ -63,7 +69,7 @@ async function press(action: NodeActionName, index: number): Promise<void> {
   ).run(work());
 }
 
-const reach = (step: BuiltInStepId | undefined): Promise<boolean> =>
+const reach = (step: BuiltInExerciseStepId | undefined): Promise<boolean> =>
   fixture.see(me.id, step ?? 'the end', 90_000, (now) => currentBuiltInStep(now) === step);
 
 const inEnglish = (words: Text): string => render(words);
@@ -75,7 +81,7 @@ async function reportInNewWindow(): Promise<ExerciseReport> {
   const own = (await listExerciseAttempts(app)).filter(({ topology }) =>
     learners.some(({ id }) => id === topology.id),
   );
-  return reportExercises(app, own, work());
+  return createExerciseReport(app, own, work());
 }
 
 test('after quick commands and a reload, the report has all evidence, and no key was added', {
@@ -107,7 +113,7 @@ test('after quick commands and a reload, the report has all evidence, and no key
 
   await begin('cluster');
   await send([0], ...[1, 2, 3, 4, 5].map((i) => `cluster meet ${me.address(i)}`), 'cluster nodes');
-  for (const i of [0, 2, 4]) await send([i + 1], `cluster replicate ${selfPeer(me.node(i))?.id}`);
+  for (const i of [0, 2, 4]) await send([i + 1], `cluster replicate ${myselfEntryOf(me.node(i))?.id}`);
   for (const [i, slots] of ['0 5460', '5461 10920', '10921 16383'].entries())
     await send([2 * i], `cluster addslotsrange ${slots}`);
   await send([0], 'cluster slots');

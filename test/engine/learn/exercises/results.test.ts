@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { createVolume, listVolumesWithLabel } from '../../../../src/core/docker/volumes/volumes';
 import { renderMarkdown } from '../../../../src/core/document';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
 import { LABEL } from '../../../../src/core/stored/labels';
-import { COURSE } from '../../../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { endExercise } from '../../../../src/learn/exercises/exercise';
 import { exercisePlanOf } from '../../../../src/learn/exercises/plan-of';
 import {
@@ -18,13 +18,13 @@ import {
 } from '../../../../src/learn/exercises/results';
 import {
   answerQuestion,
-  askForHelp,
-  doExerciseStep,
+  recordHelpRequest,
   runStepActions,
-  waitForStep,
+  solveStepForLearner,
+  waitForStepCompletion,
 } from '../../../../src/learn/exercises/runner/runner';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
-import { reportExercises } from '../../../../src/learn/report/report-exercises';
+import { createExerciseReport } from '../../../../src/learn/report/report-exercises';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
 import { proposeTopologyRemoval } from '../../../../src/topologies/up/propose-creation';
 import { work } from '../../../fixtures/fixture';
@@ -37,7 +37,7 @@ type Learner = Awaited<ReturnType<typeof learnerOf>>;
 
 /** Tests beside this one have the original. */
 const copyOf = (plan: ExercisePlan | undefined): ExercisePlan => ({
-  ...requireExisting(plan),
+  ...requireTopologyExists(plan),
   title: uniqueName('t-copy'),
 });
 
@@ -57,7 +57,7 @@ async function inNewWindow(...plans: ExercisePlan[]) {
   const exercises = (await listExerciseAttempts(app)).filter(({ progress }) =>
     isOurs(exercisePlanOf(progress)),
   );
-  const report = await reportExercises(app, exercises, work(), '张三');
+  const report = await createExerciseReport(app, exercises, work(), '张三');
   const results = (await listExerciseResults(app)).filter(({ plan }) => isOurs(plan));
   return {
     app,
@@ -86,7 +86,7 @@ test('the furthest attempt outlives its topology, and every attempt is counted',
   const first = await begin(plan);
   await storeExerciseResult(first.app, first.id);
   await first.type('master', 'SET mine 1');
-  await askForHelp(first.app, first.id, 0, 'hint');
+  await recordHelpRequest(first.app, first.id, 0, 'hint');
   await answer(first, 0, 1);
   expect((await inNewWindow(plan)).data).toMatchObject([{ done: 1, attempts: 1 }]);
   await remove(first);
@@ -127,15 +127,15 @@ test('an exercise is kept, and can be removed, if its commands would not fit bes
   const plan = copyOf({ title: '', topology: { shape: 'replication', replicas: 0 }, steps });
   const me = await begin(plan);
   await runStepActions(me.app, me.id, 0, work());
-  await waitForStep(me.app, me.id, 0, work());
+  await waitForStepCompletion(me.app, me.id, 0, work());
   await remove(me);
   expect((await inNewWindow(plan)).data).toMatchObject([{ done: 1 }]);
 });
 
 test('a wiring exercise has the same report after its topology is removed, even if its nodes were stopped', async () => {
-  const plan = copyOf(COURSE.replication);
+  const plan = copyOf(BUNDLED_EXERCISES.replication);
   const me = await begin(plan);
-  for (const _ of plan.steps) await doExerciseStep(me.app, me.topology(), work());
+  for (const _ of plan.steps) await solveStepForLearner(me.app, me.topology(), work());
   await me.app.sessions.main.flush();
   await storeExerciseResult(me.app, me.id);
   const topology = me.topology();
@@ -153,12 +153,15 @@ test('a wiring exercise has the same report after its topology is removed, even 
 });
 
 test('an experiment and a repair are in one report, without the password or the cause', async () => {
-  const plans = [copyOf(COURSE.resynchronization), copyOf(COURSE['replica-login'])] as const;
+  const plans = [
+    copyOf(BUNDLED_EXERCISES.resynchronization),
+    copyOf(BUNDLED_EXERCISES['replica-login']),
+  ] as const;
   const experiment = await begin(plans[0]);
   for (const index of [0, 1]) {
     if (plans[0].steps[index]?.question) await answerQuestion(experiment.app, experiment.id, index, 1);
     await runStepActions(experiment.app, experiment.id, index, work());
-    await waitForStep(experiment.app, experiment.id, index, work());
+    await waitForStepCompletion(experiment.app, experiment.id, index, work());
   }
   await remove(experiment);
   const me = await begin(plans[1]);
@@ -166,9 +169,9 @@ test('an experiment and a repair are in one report, without the password or the 
   const open = await inNewWindow(plans[1]);
   expect(open.words).toContain('master_link_status:down');
   expect(open.words).not.toMatch(/password|masterauth|No finding/i);
-  await askForHelp(me.app, me.id, 0, 'findings');
-  const login = await me.app.monitor.targetTo(requireExisting(me.topology().nodes[0]).id)?.login?.();
-  const password = requireExisting(login?.password);
+  await recordHelpRequest(me.app, me.id, 0, 'findings');
+  const login = await me.app.monitor.targetTo(requireTopologyExists(me.topology().nodes[0]).id)?.login?.();
+  const password = requireTopologyExists(login?.password);
   await me.type('replica2', `CONFIG SET masterauth ${password}`);
   await me.reads('1 done');
   await answerQuestion(me.app, me.id, 1, 2);

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { ExercisePlan } from '../../../../src/core/stored/exercise-plan';
-import { notesOf } from '../../../../src/core/stored/exercise-progress';
+import { exerciseNotesOfKind } from '../../../../src/core/stored/exercise-progress';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
-import { COURSE } from '../../../../src/learn/exercises/course';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
-import { stepRepliesOf } from '../../../../src/learn/exercises/plan-of';
+import { recordedRepliesOfStep } from '../../../../src/learn/exercises/plan-of';
 import {
   answerQuestion,
-  askForHelp,
-  doExerciseStep,
+  recordHelpRequest,
   runStepActions,
+  solveStepForLearner,
 } from '../../../../src/learn/exercises/runner/runner';
 import { work } from '../../../fixtures/fixture';
 import { run } from '../../../lab/run';
@@ -57,24 +57,24 @@ test('a step needs its answer, its actions and its checks, and another window go
 
   const other = openWindow();
   const topology = await other.monitor.query(me.id, { relist: true });
-  const progress = requireExisting(topology.exercise);
+  const progress = requireTopologyExists(topology.exercise);
   expect(progress.done).toBe(1);
-  expect(notesOf(progress, 'answer').map(({ choice }) => choice)).toEqual([2]);
-  expect(stepRepliesOf(progress, 0).map(({ line, reply }) => `${line} ${reply}`)).toEqual([
+  expect(exerciseNotesOfKind(progress, 'answer').map(({ choice }) => choice)).toEqual([2]);
+  expect(recordedRepliesOfStep(progress, 0).map(({ line, reply }) => `${line} ${reply}`)).toEqual([
     'ECHO ••• "•••"',
     'INCR n (integer) 1',
     'GET n "1"',
   ]);
   expect(JSON.stringify(progress)).not.toMatch(/secret hint|solution/);
-  await expect(doExerciseStep(other, topology, work())).rejects.toThrow('gives no help');
+  await expect(solveStepForLearner(other, topology, work())).rejects.toThrow('gives no help');
   await expect(runStepActions(other, me.id, 0, work())).rejects.toThrow('no longer open');
 });
 
 test('the findings of a repair appear when the learner asks for them', async () => {
-  const me = await learnerOf(COURSE['half-moved-slot']);
+  const me = await learnerOf(BUNDLED_EXERCISES['half-moved-slot']);
   const rules = async () => (await diagnoseTopology(me.app, me.id)).findings.map(({ rule }) => rule);
   expect(await rules()).toEqual([]);
-  await askForHelp(me.app, me.id, 0, 'findings');
+  await recordHelpRequest(me.app, me.id, 0, 'findings');
   expect(await rules()).toContain('open-slots');
 });
 

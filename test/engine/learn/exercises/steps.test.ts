@@ -1,26 +1,26 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { renderMarkdown } from '../../../../src/core/document';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { seriousFindings } from '../../../../src/core/model/health/topology-health';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { masterOf, observedRole } from '../../../../src/core/model/topology';
-import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS } from '../../../../src/core/stored/built-in-steps';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
-import { createEngineApplication } from '../../../../src/features';
-import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import { createHeadlessApplication } from '../../../../src/features';
+import { endExercise, specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { cli } from '../../../fixtures/command-line';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -35,7 +35,7 @@ let id: string;
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = createEngineApplication(fixture.monitor, 'a window', '1.0.0');
+  app = createHeadlessApplication(fixture.monitor, 'a window', '1.0.0');
 }
 
 async function reopenWindow(): Promise<void> {
@@ -47,14 +47,17 @@ async function reopenWindow(): Promise<void> {
 beforeEach(openWindow);
 afterEach(async () => {
   await reopenWindow();
-  await removeByLabel(await fixture.engine(), id);
+  await removeTopologyResources(await fixture.engine(), id);
   expect(await fixture.leftovers(id)).toEqual([]);
   await app.close();
 });
 
-async function begin(shape: Shape, image = 'redis:8.8'): Promise<void> {
-  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), image), ...nextPorts() };
-  id = await startExercise(app, await choosePorts(await fixture.engine(), spec), work());
+async function begin(shape: TopologyShape, image = 'redis:8.8'): Promise<void> {
+  const spec = {
+    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
+    ...nextPorts(),
+  };
+  id = await startExercise(app, await withFreePortRanges(await fixture.engine(), spec), work());
   await pollTopology(fixture.monitor, id);
 }
 
@@ -62,7 +65,7 @@ const at = (index: number): NodeSnapshot => node(fixture.get(id), (one) => one.i
 const address = (index: number): string => `${at(index).container?.ip} ${at(index).port}`;
 const type = (index: number, line: string): Promise<unknown> => fixture.run(at(index), ...line.split(' '));
 const doStep = (acceptLoss = false): Promise<void> =>
-  doExerciseStep(app, fixture.get(id), { ...work(), acceptLoss });
+  solveStepForLearner(app, fixture.get(id), { ...work(), acceptLoss });
 
 /** The health level, followed by the problems. */
 async function verdict(): Promise<string[]> {
@@ -71,7 +74,7 @@ async function verdict(): Promise<string[]> {
   return [health.level, ...seriousFindings(findings).map(({ what }) => render(what))];
 }
 
-testRows<[Shape, string]>([
+testRows<[TopologyShape, string]>([
   forRelease(['replication', 'redis:8.6']),
   forRelease(['sentinel', 'redis:8.6']),
   forRelease(['cluster', 'redis:7.0']),
@@ -82,7 +85,7 @@ testRows<[Shape, string]>([
   async (shape, image) => {
     await ensureImages([image], () => {});
     await begin(shape, image);
-    for (const step of BUILT_IN_STEPS[shape]) {
+    for (const step of BUILT_IN_EXERCISE_STEPS[shape]) {
       expect(currentBuiltInStep(fixture.get(id))).toBe(step);
       // The stopped master is worth a warning.
       await expect.poll(verdict, { message: step }).toEqual([step === 'rejoin' ? 'warning' : 'pending']);
@@ -104,8 +107,8 @@ test('the docker run lines of a report start cluster nodes that protect their bu
   await begin('cluster', 'redis:8.12');
   const { name } = fixture.get(id);
   const own = (await listExerciseAttempts(app)).filter(({ topology }) => topology.id === id);
-  const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
-  await removeByLabel(await fixture.engine(), id);
+  const report = renderMarkdown(await createExerciseReport(app, own, work()), (words) => render(words));
+  await removeTopologyResources(await fixture.engine(), id);
   const [network = '', first = ''] = report.match(/docker (network create|run) .*/g) ?? [];
   const container = /--name (\S+)/.exec(first)?.[1] ?? '';
   const sh = (line: string) => run('sh', ['-c', line], { timeoutMs: 60_000 });
@@ -135,7 +138,7 @@ test('Do It for Me keeps the learner’s master, and asks before it discards key
   await type(0, 'SET mine 1');
   await type(1, `REPLICAOF ${address(2)}`);
   await fixture.see(id, 'the first tick', 20_000, (now) => currentBuiltInStep(now) === 'secondReplica');
-  await expect(doStep()).rejects.toThrow(LossRefused);
+  await expect(doStep()).rejects.toThrow(LossNotAcceptedFailure);
   expect(await type(0, 'GET mine')).toBe('1');
   await doStep(true);
   expect(masterOf(at(0), fixture.get(id))?.index).toBe(2);
@@ -197,7 +200,7 @@ test('slots may come before replicas, and a gap is a mistake only once every mas
   await type(2, 'CLUSTER ADDSLOTSRANGE 10923 16383');
   await expect.poll(verdict).toEqual(['error', '460 slots are unassigned: 5001–5460']);
   await doStep();
-  expect(ownSlots(at(5))).toEqual([[0, 5460]]);
+  expect(claimedSlotsOf(at(5))).toEqual([[0, 5460]]);
 });
 
 test('after REPLICAOF NO ONE on the only replica, the finding has the command, and a repair unless keys would be lost', {

@@ -1,22 +1,22 @@
 import { onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
-import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
-import { createEngineApplication } from '../../../../src/features';
-import { addressArgsOf } from '../../../../src/learn/console/addresses';
+import type { TopologyShape } from '../../../../src/core/model/spec';
+import { BUILT_IN_EXERCISE_STEPS } from '../../../../src/core/stored/built-in-steps';
+import { createHeadlessApplication } from '../../../../src/features';
+import { formatHostPortArgs } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { transcriptOf } from '../../../../src/learn/console/transcript';
-import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { nodeLayoutsOf } from '../../../../src/learn/goals/layout';
-import { allLayoutsOf } from '../../../../src/learn/report/exercise-result';
-import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { reportNodeInfosOf } from '../../../../src/learn/goals/layout';
+import { allRecordedNodeInfos } from '../../../../src/learn/report/exercise-result';
+import { groupCommandsByStep, successfulCommandsOf } from '../../../../src/learn/report/exercise-steps';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { serverImage } from '../../../lab/chosen-image';
 import { nextPorts } from '../../../lab/port-blocks';
@@ -33,7 +33,7 @@ interface Window {
 
 function openWindow(): Window {
   const fixture = new Fixture();
-  return { fixture, app: createEngineApplication(fixture.monitor, 'a window', '0') };
+  return { fixture, app: createHeadlessApplication(fixture.monitor, 'a window', '0') };
 }
 
 /**
@@ -54,23 +54,29 @@ export class Student {
     private readonly id: string,
   ) {
     this.typist = this.sitDown();
-    for (const [i, node] of this.now.nodes.entries()) this.signs.set(`#${i}`, addressArgsOf(node));
+    for (const [i, node] of this.now.nodes.entries()) this.signs.set(`#${i}`, formatHostPortArgs(node));
   }
 
-  static async begin(shape: Shape): Promise<Student> {
+  static async begin(shape: TopologyShape): Promise<Student> {
     const window = openWindow();
     const engine = await window.fixture.engine();
     const spec = {
-      ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), serverImage('redis:8.0')),
+      ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), serverImage('redis:8.0')),
       ...nextPorts(),
     };
-    const me = new Student(window, await startExercise(window.app, await choosePorts(engine, spec), work()));
+    const me = new Student(
+      window,
+      await startExercise(window.app, await withFreePortRanges(engine, spec), work()),
+    );
     onTestFinished(async () => {
       await me.close();
-      await removeByLabel(engine, me.id);
+      await removeTopologyResources(engine, me.id);
     });
     for (const i of shape === 'cluster' ? me.now.nodes.keys() : [])
-      me.signs.set(`@${i}`, await me.see('an id', ({ nodes }) => selfPeer(requireExisting(nodes[i]))?.id));
+      me.signs.set(
+        `@${i}`,
+        await me.see('an id', ({ nodes }) => myselfEntryOf(requireTopologyExists(nodes[i]))?.id),
+      );
     return me;
   }
 
@@ -80,11 +86,11 @@ export class Student {
 
   /** How many steps are ticked. */
   get done(): number {
-    return requireExisting(this.now.exercise).done;
+    return requireTopologyExists(this.now.exercise).done;
   }
 
   async look(): Promise<TopologySnapshot> {
-    return requireExisting(await this.window.fixture.monitor.queryNodes(this.id));
+    return requireTopologyExists(await this.window.fixture.monitor.queryNodes(this.id));
   }
 
   see<T>(what: string, look: (now: TopologySnapshot) => T | undefined | false): Promise<T> {
@@ -114,7 +120,7 @@ export class Student {
     } else
       entry = await this.typist.type(
         index,
-        line.replace(/[#@]\d/g, (sign) => requireExisting(this.signs.get(sign))),
+        line.replace(/[#@]\d/g, (sign) => requireTopologyExists(this.signs.get(sign))),
       );
     if (entry?.state !== 'failed') this.accepted.push(move);
     this.diary.push([begun, ...(entry?.reply ?? []), entry?.says].filter(Boolean).join(' | '));
@@ -137,9 +143,11 @@ export class Student {
     const entries = await transcriptOf(this.window.app.monitor, this.id).readExerciseEntries();
     return groupCommandsByStep(
       entries,
-      BUILT_IN_STEPS[this.now.shape],
-      allLayoutsOf(nodeLayoutsOf(this.now), entries),
-    ).map((step, i) => solutionOf(step, i < this.done).map(({ node, line }) => this.moveOf(node, line)));
+      BUILT_IN_EXERCISE_STEPS[this.now.shape],
+      allRecordedNodeInfos(reportNodeInfosOf(this.now), entries),
+    ).map((step, i) =>
+      successfulCommandsOf(step, i < this.done).map(({ node, line }) => this.moveOf(node, line)),
+    );
   }
 
   private sitDown(): Typist {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';
-import { findShortcomings } from '../../../../src/learn/goals/progress';
+import { findStepShortcomings } from '../../../../src/learn/goals/progress';
 import { Student } from './student';
 
 async function make(me: Student, ...moves: string[]): Promise<void> {
@@ -10,7 +10,7 @@ async function make(me: Student, ...moves: string[]): Promise<void> {
 
 async function isAskedToWrite(me: Student): Promise<void> {
   const said = async (): Promise<string[]> =>
-    findShortcomings('write', await me.look()).map(({ what }) => render(what));
+    findStepShortcomings('write', await me.look()).map(({ what }) => render(what));
   await expect.poll(said, { timeout: 40_000 }).toEqual([expect.stringContaining('its keys may be copies')]);
 }
 

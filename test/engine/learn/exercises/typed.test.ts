@@ -4,20 +4,20 @@ import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { renderMarkdown } from '../../../../src/core/document';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import type { Shape } from '../../../../src/core/model/spec';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
-import { createEngineApplication } from '../../../../src/features';
-import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
+import { createHeadlessApplication } from '../../../../src/features';
+import { endExercise, specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
-import { findShortcomings } from '../../../../src/learn/goals/progress';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { findStepShortcomings } from '../../../../src/learn/goals/progress';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { nextPorts } from '../../../lab/port-blocks';
@@ -30,41 +30,47 @@ let me: Typist;
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = createEngineApplication(fixture.monitor, 'a window', '0');
+  app = createHeadlessApplication(fixture.monitor, 'a window', '0');
 }
 
-async function begin(shape: Shape, image = 'redis:8.0'): Promise<void> {
+async function begin(shape: TopologyShape, image = 'redis:8.0'): Promise<void> {
   openWindow();
-  const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), image), ...nextPorts() };
-  me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
+  const spec = {
+    ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), image),
+    ...nextPorts(),
+  };
+  me = new Typist(
+    app,
+    await startExercise(app, await withFreePortRanges(await fixture.engine(), spec), work()),
+  );
   await pollTopology(fixture.monitor, me.id);
 }
 
 afterEach(async () => {
   me.session.close();
   await app.sessions.main.flush();
-  await removeByLabel(await fixture.engine(), me.id);
+  await removeTopologyResources(await fixture.engine(), me.id);
   expect(await fixture.leftovers(me.id)).toEqual([]);
   await app.close();
 });
 
-const reach = (step: BuiltInStepId): Promise<boolean> =>
+const reach = (step: BuiltInExerciseStepId): Promise<boolean> =>
   fixture.see(me.id, step, 60_000, (now) => currentBuiltInStep(now) === step);
-const doStep = (): Promise<void> => doExerciseStep(app, fixture.get(me.id), work());
+const doStep = (): Promise<void> => solveStepForLearner(app, fixture.get(me.id), work());
 
 async function reportInNewWindow(): Promise<string> {
   await app.close();
   openWindow();
   await pollTopology(fixture.monitor, me.id);
   const own = (await listExerciseAttempts(app)).filter(({ topology }) => topology.id === me.id);
-  return renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
+  return renderMarkdown(await createExerciseReport(app, own, work()), (words) => render(words));
 }
 
 testRows([['redis:8.0'], forRelease(['valkey/valkey:9.1'])])(
   'mistakes in a cluster are explained, and the advice works: %s',
   async (image) => {
     await begin('cluster', image);
-    const idOf = (index: number): string => `${selfPeer(me.node(index))?.id}`;
+    const idOf = (index: number): string => `${myselfEntryOf(me.node(index))?.id}`;
     await me.followAdvice(1, `cluster replicate ${idOf(0)}`, 'Connect them with CLUSTER MEET');
     await me.followAdvice(
       0,
@@ -114,8 +120,8 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
   timeout: 240_000,
 }, async () => {
   await begin('sentinel');
-  const toChange = (step: BuiltInStepId): string[] =>
-    findShortcomings(step, fixture.get(me.id)).flatMap(
+  const toChange = (step: BuiltInExerciseStepId): string[] =>
+    findStepShortcomings(step, fixture.get(me.id)).flatMap(
       ({ what }) => render(what).match(/sentinel-\d/g) ?? [],
     );
   await me.followAdvice(1, `slaveof ${me.node(0).container?.ip} 1`, 'Despite the OK');
@@ -158,7 +164,7 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
 
 test('two windows that type at once lose no command', async () => {
   await begin('replication');
-  const other = createEngineApplication(new Fixture().monitor, 'another window', '0');
+  const other = createHeadlessApplication(new Fixture().monitor, 'another window', '0');
   await pollTopology(other.monitor, me.id);
   const you = new Typist(other, me.id);
   for (let i = 0; i < 10; i++) await Promise.all([me, you].map((one) => one.type(0, `ECHO ${i}`)));
@@ -176,7 +182,7 @@ test.for(['sentinel', 'cluster'] as const)(
     const { name, nodes } = fixture.get(me.id);
     const lines = (await reportInNewWindow()).match(/docker (network|run) .*/g) ?? [];
     const names = nodes.map((node) => requireContainer(node).name);
-    await removeByLabel(await fixture.engine(), me.id);
+    await removeTopologyResources(await fixture.engine(), me.id);
     try {
       for (const line of lines) await shell(line);
       for (const { container, port, intended } of nodes) {

@@ -1,26 +1,26 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { renderMarkdown } from '../../../../src/core/document';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import { seriousFindings } from '../../../../src/core/model/health/topology-health';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { masterChosenBySentinels, votingMasters } from '../../../../src/core/model/topology';
-import type { BuiltInStepId } from '../../../../src/core/stored/built-in-steps';
+import { masterChosenBySentinels, slotOwningMasters } from '../../../../src/core/model/topology';
+import type { BuiltInExerciseStepId } from '../../../../src/core/stored/built-in-steps';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
-import { createEngineApplication } from '../../../../src/features';
-import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { writeExercise } from '../../../../src/learn/exercises/exercise-records';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
+import { createHeadlessApplication } from '../../../../src/features';
+import { specForExercise, startExercise } from '../../../../src/learn/exercises/exercise';
+import { writeExerciseProgress } from '../../../../src/learn/exercises/exercise-records';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { solveStepForLearner } from '../../../../src/learn/exercises/runner/runner';
 import { currentBuiltInStep } from '../../../../src/learn/goals/exercise-steps';
-import { awaitsDiagnosis, findShortcomings } from '../../../../src/learn/goals/progress';
-import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
-import { choosePorts } from '../../../../src/topologies/create/choose-ports';
+import { findStepShortcomings, isLastStepAwaitingDiagnosis } from '../../../../src/learn/goals/progress';
+import { createExerciseReport, listExerciseAttempts } from '../../../../src/learn/report/report-exercises';
+import { withFreePortRanges } from '../../../../src/topologies/create/choose-ports';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';
@@ -30,17 +30,24 @@ const PATIENCE = { timeout: 40_000, interval: 250 };
 /** Someone who gets every step wrong at first. Nodes are given by their position. */
 class Learner {
   private readonly fixture = new Fixture();
-  private readonly app: ClosableApplication = createEngineApplication(this.fixture.monitor, 'a window', '0');
+  private readonly app: ClosableApplication = createHeadlessApplication(
+    this.fixture.monitor,
+    'a window',
+    '0',
+  );
   private id = '';
 
-  static async begin(shape: Shape): Promise<Learner> {
+  static async begin(shape: TopologyShape): Promise<Learner> {
     const me = new Learner();
-    const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-learn'), 'redis:8.0'), ...nextPorts() };
+    const spec = {
+      ...specForExercise(WIRING_EXERCISE_BY_SHAPE[shape], uniqueName('t-learn'), 'redis:8.0'),
+      ...nextPorts(),
+    };
     const engine = await me.fixture.engine();
-    me.id = await startExercise(me.app, await choosePorts(engine, spec), work());
+    me.id = await startExercise(me.app, await withFreePortRanges(engine, spec), work());
     onTestFinished(async () => {
       await me.app.close();
-      await removeByLabel(engine, me.id);
+      await removeTopologyResources(engine, me.id);
     });
     await pollTopology(me.fixture.monitor, me.id);
     return me;
@@ -67,24 +74,27 @@ class Learner {
 
   /** Ticks steps whatever the servers' state. */
   async storeProgress(done: number): Promise<void> {
-    await writeExercise(await this.fixture.engine(), this.topology, { shape: this.topology.shape, done });
+    await writeExerciseProgress(await this.fixture.engine(), this.topology, {
+      shape: this.topology.shape,
+      done,
+    });
     await this.fixture.monitor.relist();
   }
 
   async report(): Promise<string> {
     const own = (await listExerciseAttempts(this.app)).filter(({ topology }) => topology.id === this.id);
-    return renderMarkdown(await reportExercises(this.app, own, work()), (words) => render(words));
+    return renderMarkdown(await createExerciseReport(this.app, own, work()), (words) => render(words));
   }
 
   async replicate(replica: number, master: number): Promise<void> {
-    await this.type(replica, `CLUSTER REPLICATE ${selfPeer(this.at(master))?.id}`);
+    await this.type(replica, `CLUSTER REPLICATE ${myselfEntryOf(this.at(master))?.id}`);
   }
 
   /** Waits until the step says this about what is wrong. `#1` stands for the name of node 1. */
-  async isTold(step: BuiltInStepId, advice: string): Promise<void> {
+  async isTold(step: BuiltInExerciseStepId, advice: string): Promise<void> {
     const said = async (): Promise<string> => {
       await pollTopology(this.fixture.monitor, this.id);
-      return findShortcomings(step, this.topology)
+      return findStepShortcomings(step, this.topology)
         .map(({ what }) => render(what))
         .join(' ');
     };
@@ -94,7 +104,7 @@ class Learner {
 
   /** Sends the commands that Show Commands lists, until the step is ticked. */
   followHints = (acceptLoss = false): Promise<void> =>
-    doExerciseStep(this.app, this.topology, { ...work(), acceptLoss });
+    solveStepForLearner(this.app, this.topology, { ...work(), acceptLoss });
 
   async problems(): Promise<string[]> {
     await pollTopology(this.fixture.monitor, this.id);
@@ -134,7 +144,7 @@ test('replication: the learner is told of wrong addresses, a loop, a chain, a ke
   await me.isTold('write', 'There is no key on the master, #0');
   await me.type(0, 'SET a 1');
   await expect
-    .poll(async () => (await me.problems()).length > 0 && awaitsDiagnosis(me.topology), PATIENCE)
+    .poll(async () => (await me.problems()).length > 0 && isLastStepAwaitingDiagnosis(me.topology), PATIENCE)
     .toBe(true);
   expect(await me.problems()).toEqual(['writable-replica']);
   expect(currentBuiltInStep(me.topology)).toBe('write');
@@ -224,9 +234,9 @@ test('cluster: the learner is told of two groups, two masters, all slots on one 
   await me.type(0, 'CLUSTER ADDSLOTSRANGE 0 16383');
   await expect.poll(() => me.type(0, 'SET mine 1'), PATIENCE).toBe('OK');
   await me.isTold('slots', '#0 has 16384 slots');
-  await expect(me.followHints()).rejects.toThrow(LossRefused);
+  await expect(me.followHints()).rejects.toThrow(LossNotAcceptedFailure);
   await me.followHints(true);
-  expect(votingMasters(me.topology)).toHaveLength(3);
+  expect(slotOwningMasters(me.topology)).toHaveLength(3);
 
   for (const key of ['{b}1', '{b}2', '{b}3']) await me.type(0, `SET ${key} 1`);
   await me.isTold('spread', 'Write more keys with different names');

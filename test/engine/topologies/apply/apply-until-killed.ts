@@ -1,8 +1,8 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { createEngineApplication, createMonitor } from '../../../../src/features';
+import { createHeadlessApplication, createMonitor } from '../../../../src/features';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { queryTopology } from '../../../../src/topologies/find-topologies';
 import { testLog } from '../../../lab/test-log';
@@ -12,10 +12,10 @@ import { atNewPoint } from './interrupt';
 async function main(): Promise<void> {
   const { id, request, passed, steps } = JSON.parse(process.argv[2] ?? '');
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
-  const app = createEngineApplication(monitor, 'a test', '0.0.0');
+  const app = createHeadlessApplication(monitor, 'a test', '0.0.0');
   await monitor.connect();
   const proposal = await proposeApply(app, await queryTopology(app, id), request, {
     signal: NEVER_ABORTED,

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import { Failure } from '../../../../src/core/model/failure';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import type { Text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { proposeNodeAction } from '../../../../src/topologies/node-actions/propose-node-action';
@@ -44,7 +44,11 @@ async function startAll(): Promise<void> {
   await expect.poll(roles, { timeout: 30_000 }).not.toContain(undefined);
 }
 
-async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promise<unknown>): Promise<void> {
+async function expectUpgrade(
+  shape: TopologyShape,
+  size: Partial<Spec>,
+  act: () => Promise<unknown>,
+): Promise<void> {
   await fixture.begin(shape, 'redis:7.0', size);
   const created = fixture.get(fixture.id);
   onTestFinished(() => deleteBackupsOf(fixture.app, created));
@@ -56,7 +60,7 @@ async function expectUpgrade(shape: Shape, size: Partial<Spec>, act: () => Promi
   await expectKept();
 }
 
-testRows<[role: string, Shape, steps: RegExp, leastKills: number, Partial<Spec>]>([
+testRows<[role: string, TopologyShape, steps: RegExp, leastKills: number, Partial<Spec>]>([
   ['master', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }],
   forRelease(['replica', 'replication', /^(Comparing|Failing over)/, 2, { replicas: 1 }]),
   forRelease(['master', 'replication', EVERY_STEP, 7, { replicas: 1 }]),

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import { render } from '../../../../src/core/model/text';
-import { readDifferences } from '../../../../src/topologies/apply/apply';
-import { CannotChangeInPlace } from '../../../../src/topologies/apply/apply-plan';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { readSpecDifferences } from '../../../../src/topologies/apply/apply';
+import { CannotChangeInPlaceFailure } from '../../../../src/topologies/apply/apply-plan';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ApplyFixture, file, only } from '../../../fixtures/apply-fixture';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -19,7 +19,7 @@ async function crashAndStart(): Promise<void> {
     work(),
   );
   await fixture.startAll(fixture.id);
-  await waitUntilVerified(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilTopologyVerified(fixture.monitor, fixture.id, 30_000, work());
 }
 
 test('an edited file changes size and settings, for good and in every window', {
@@ -51,7 +51,7 @@ test('a change that is invalid, impossible or rejected by one node leaves all no
     /oldest.*allkeys-lru/,
   );
   await expect(fixture.propose(only({ extraConfig: ['max-memory 1'] }))).rejects.toThrow(/max-memory/);
-  await expect(fixture.propose(only({ tls: true }))).rejects.toThrow(CannotChangeInPlace);
+  await expect(fixture.propose(only({ tls: true }))).rejects.toThrow(CannotChangeInPlaceFailure);
   const master = fixture.master(fixture.id);
   await fixture.run(master, 'ACL', 'SETUSER', 'default', '-config|set');
   await expect(fixture.apply(only({ persistence: 'rdb', extraConfig: ['hz 20'] }))).rejects.toThrow(
@@ -71,7 +71,7 @@ test('a lower memory limit evicts only if that is accepted, also when the data g
   const early = await fixture.propose(request);
   expect(early.losses).toEqual([]);
   for (let i = 0; i < 20; i++) await fixture.run(master, 'SETRANGE', `k${i}`, '1000000', 'x');
-  await expect(early.run(work())).rejects.toThrow(LossRefused);
+  await expect(early.run(work())).rejects.toThrow(LossNotAcceptedFailure);
   expect(await fixture.run(master, 'DBSIZE')).toBe(20);
   await fixture.apply(request, { ...work(), acceptLoss: true });
   expect(await fixture.run(master, 'DBSIZE')).toBeLessThan(11);
@@ -102,10 +102,10 @@ test('a setting changed by hand is a difference, which only a request about it u
   } as const;
   await fixture.begin('replication', 'redis:8.0', fields);
   const unedited = file({ shape: 'replication', ...fields });
-  expect(await readDifferences(fixture.app, fixture.get(fixture.id), unedited)).toEqual([]);
+  expect(await readSpecDifferences(fixture.app, fixture.get(fixture.id), unedited)).toEqual([]);
   await fixture.run(fixture.master(fixture.id), 'CONFIG', 'SET', 'repl-backlog-size', '3mb');
   await fixture.apply(only({ maxmemoryMb: 50 }));
-  expect(await readDifferences(fixture.app, fixture.get(fixture.id), unedited)).toMatchObject([
+  expect(await readSpecDifferences(fixture.app, fixture.get(fixture.id), unedited)).toMatchObject([
     { field: 'maxmemoryMb', from: '50', to: '' },
     { field: 'extraConfig', from: `repl-backlog-size ${mb(3)}, ${mb(2)}` },
   ]);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { parseInfo } from '../../../../src/core/model/parse/info';
 import { flatReplyToMap } from '../../../../src/core/model/parse/sentinel';
 import { countRoles } from '../../../../src/core/model/sizes';
@@ -34,7 +34,7 @@ testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])
 
 /** Writes once what fits into the backlog, and returns while the master reports a rate that would overflow it. */
 async function writeBurst(): Promise<void> {
-  const master = requireExisting(topologyStructure(fixture.get(fixture.id)).shards[0]?.master);
+  const master = requireTopologyExists(topologyStructure(fixture.get(fixture.id)).shards[0]?.master);
   await fixture.run(master, 'SET', 'burst', 'x'.repeat(400_000));
   await fixture.run(master, 'DEL', 'burst');
   const inputKbps = async (): Promise<number> =>

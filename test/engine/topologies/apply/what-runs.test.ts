@@ -1,12 +1,12 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { ChangeRolledBack } from '../../../../src/topologies/apply/rolling-restart/restart-all';
+import { ChangeRolledBackFailure } from '../../../../src/topologies/apply/rolling-restart/restart-all';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import * as comparison from '../../../../src/topologies/compare-data/compare-replica';
-import { compareReplica } from '../../../../src/topologies/compare-data/compare-replica';
+import { compareReplicaWithMaster } from '../../../../src/topologies/compare-data/compare-replica';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
@@ -24,7 +24,7 @@ const LONG = 240_000;
 
 const replica = (): NodeSnapshot => fixture.dataNodes.find((node) => !isMaster(node)) as NodeSnapshot;
 
-const adviceOf = (failure: unknown): string => render((failure as ChangeRolledBack).next as Text);
+const adviceOf = (failure: unknown): string => render((failure as ChangeRolledBackFailure).next as Text);
 
 /** Sends commands to a node until `act` has ended. A node that restarts or is demoted may refuse them. */
 async function whileSending<T>(
@@ -94,7 +94,7 @@ test('a change is taken back if a replica rejects what clients write', {
     () => CONDITIONAL,
     () => fixture.apply(only({ image: 'redis:8.0' })).catch((error: unknown) => error),
   );
-  expect(failure).toBeInstanceOf(ChangeRolledBack);
+  expect(failure).toBeInstanceOf(ChangeRolledBackFailure);
   expect(String(failure)).toMatch(/rejects writes.*syntax error.*'set'/);
   expect(adviceOf(failure)).toContain('Stop the programs that send such writes');
   await pollTopology(fixture.monitor, fixture.id);
@@ -109,8 +109,8 @@ test('a change is taken back if a replica still differs after a new copy, and no
   timeout: LONG,
 }, async () => {
   await fixture.begin('replication', 'redis:8.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
-  const compare = compareReplica;
-  const spy = vi.spyOn(comparison, 'compareReplica').mockImplementation(async (...args) => {
+  const compare = compareReplicaWithMaster;
+  const spy = vi.spyOn(comparison, 'compareReplicaWithMaster').mockImplementation(async (...args) => {
     await fixture.run(replica(), 'SET', 'stray', '1');
     return compare(...args);
   });
@@ -118,7 +118,7 @@ test('a change is taken back if a replica still differs after a new copy, and no
   const failure = await fixture
     .apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }))
     .catch((error: unknown) => error);
-  expect(failure).toBeInstanceOf(ChangeRolledBack);
+  expect(failure).toBeInstanceOf(ChangeRolledBackFailure);
   expect(String(failure)).toMatch(/does not have the same data.*stray/);
   expect(adviceOf(failure)).toBe(
     'The change was rolled back, and no data was lost. Choose another image or other settings.',
@@ -126,7 +126,7 @@ test('a change is taken back if a replica still differs after a new copy, and no
   expect(await fixture.setting('databases')).toEqual(['16', '16']);
 });
 
-testRows<[Shape, Partial<Spec>]>([
+testRows<[TopologyShape, Partial<Spec>]>([
   ['replication', { replicas: 1 }],
   forRelease(['cluster', { masters: 1, replicasPerMaster: 1 }]),
 ])(
@@ -141,7 +141,7 @@ testRows<[Shape, Partial<Spec>]>([
     });
     await expect(
       fixture.apply(only({ extraConfig: ['rename-command APPEND ""'] }), operation),
-    ).rejects.toThrow(ChangeRolledBack);
+    ).rejects.toThrow(ChangeRolledBackFailure);
     expect(await sent).toBe(2);
     await pollTopology(fixture.monitor, fixture.id);
     expect(fixture.master(fixture.id).id).toBe(master.id);
@@ -150,7 +150,7 @@ testRows<[Shape, Partial<Spec>]>([
   LONG,
 );
 
-testRows<[Shape, Partial<Spec>]>([
+testRows<[TopologyShape, Partial<Spec>]>([
   ['replication', { replicas: 1 }],
   forRelease(['cluster', { masters: 1, replicasPerMaster: 1, persistence: 'rdb' }]),
 ])(
@@ -208,7 +208,8 @@ test(
   async () => {
     await fixture.begin('replication', 'redis:7.0', { replicas: 1, extraConfig: ['replica-read-only no'] });
     const master = fixture.master(fixture.id);
-    const compare = (): Promise<unknown> => compareReplica(fixture.monitor, master, replica(), work());
+    const compare = (): Promise<unknown> =>
+      compareReplicaWithMaster(fixture.monitor, master, replica(), work());
     const cases: [made: string, spoiled: string][] = [
       ['SET k a', 'SET k b'],
       ['SET k a', 'DEL k'],

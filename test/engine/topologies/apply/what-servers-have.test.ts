@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { render, type Text } from '../../../../src/core/model/text';
-import { readDifferences } from '../../../../src/topologies/apply/apply';
+import { readSpecDifferences } from '../../../../src/topologies/apply/apply';
 import { proposeClone } from '../../../../src/topologies/clone/propose-clone';
 import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ApplyFixture, file, only } from '../../../fixtures/apply-fixture';
 import { isMaster, versions } from '../../../fixtures/checked-data';
@@ -21,9 +21,9 @@ const RESTART = only({ extraConfig: ['databases 20'] });
 
 async function stopAndStart(): Promise<void> {
   const ids = fixture.dataNodes.map(({ id }) => id);
-  await stopNodes(fixture.monitor, ids, work(), { mayLoseData: ids });
+  await stopNodes(fixture.monitor, ids, work(), { lossAcceptedNodeIds: ids });
   await fixture.startAll(fixture.id);
-  await waitUntilVerified(fixture.monitor, fixture.id, 30_000, work());
+  await waitUntilTopologyVerified(fixture.monitor, fixture.id, 30_000, work());
 }
 
 const keyCounts = (): Promise<unknown[]> =>
@@ -73,9 +73,9 @@ test('a copy gets the settings and users that were set by hand, and names the re
     ...(await fixture.spec('cluster', 'redis:8.0', { masters: 2, replicasPerMaster: 0 })),
     name: source.name,
   };
-  const copy = await (await proposeClone(fixture.app, source, { wanted, name: `${source.name}-2` })).run(
-    work(),
-  );
+  const copy = await (
+    await proposeClone(fixture.app, source, { wantedSpec: wanted, name: `${source.name}-2` })
+  ).run(work());
   onTestFinished(() => removeTopology(fixture.monitor, copy.id, work()));
   expect(said(copy.remarks)).toContain('copied too: notify-keyspace-events, user shop.');
   expect(said(copy.remarks)).toContain('not copied: maxmemory.');
@@ -163,7 +163,7 @@ test('a setting that the servers override and a changed port are reported as not
   const applied = await (await fixture.propose(moved)).run(work());
   expect(applied.differences.map(({ field }) => field)).toContain('maxmemoryMb');
   expect(said(applied.remarks)).toContain(`Set it back to ${firstPort}`);
-  expect(await readDifferences(fixture.app, fixture.get(fixture.id), moved)).toEqual([
+  expect(await readSpecDifferences(fixture.app, fixture.get(fixture.id), moved)).toEqual([
     { field: 'firstPort', from: String(firstPort), to: String(firstPort + 1), inPlace: false },
   ]);
 });

@@ -6,8 +6,8 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { LABEL } from '../../../../src/core/stored/labels';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { backupVolumeName, totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { backupVolumeName, totalBackupKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-leftover-changes';
@@ -111,7 +111,7 @@ test('a backup or restore that is canceled, killed or refused halfway leaves the
   await expect.poll(() => heldContainers(engine, backup.id), { timeout: 15_000 }).toEqual([]);
   const unfinished = async () => {
     await fixture.monitor.relist();
-    return evaluateNow(fixture.get(topology.id), Date.now()).filter(
+    return evaluateRulesWithoutDelay(fixture.get(topology.id), Date.now()).filter(
       ({ rule }) => rule === 'unfinished-restore',
     );
   };
@@ -215,6 +215,6 @@ test('a backup from a newer server is refused by an older one, which keeps its d
   );
   await restoreBackup(fixture.monitor, upward, newer.id, work());
   expect([...(await contents(fixture, newer)).keys()]).toContain('b');
-  expect(totalKeys(upward)).toBeGreaterThan(0);
+  expect(totalBackupKeys(upward)).toBeGreaterThan(0);
   for (const { id } of [backup, upward]) await deleteBackup(await fixture.engine(), id);
 }, 120_000);

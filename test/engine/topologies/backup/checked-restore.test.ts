@@ -3,16 +3,16 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
 import { NEVER_ABORTED, type OperationContext } from '../../../../src/core/model/operation-context';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { findDataMasters } from '../../../../src/topologies/backup/data-masters';
-import { compareKeys } from '../../../../src/topologies/backup/restore/compare-keys';
-import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
+import { compareRestoredKeys } from '../../../../src/topologies/backup/restore/compare-keys';
+import { withLoadedBackupServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
 import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
 import { selectBackup } from '../../../../src/topologies/up/propose-restore';
@@ -22,7 +22,7 @@ import { forRelease, testRows } from '../../../fixtures/variants';
 
 const IMAGE = 'redis:8.0';
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
+const app = createHeadlessApplication(fixture.monitor, 'test', '0.0.0');
 let topology: TopologySnapshot;
 let master: NodeSnapshot;
 
@@ -95,7 +95,7 @@ testRows([forRelease(['noeviction']), ['volatile-lru']])(
 
 test('evictions that were not foreseen bring the previous data back', async () => {
   const operation = atStep('Deleting', cli('CONFIG SET maxmemory 12mb maxmemory-policy allkeys-lru'));
-  await expect(restore(await largeBackup(), operation)).rejects.toThrow(LossRefused);
+  await expect(restore(await largeBackup(), operation)).rejects.toThrow(LossNotAcceptedFailure);
   expect(await run('KEYS *')).toEqual(['previous']);
 });
 
@@ -180,8 +180,12 @@ testRows([[0], forRelease([5000])])(
     for (const [, change] of changes) await run(change);
     const to = openRestoreTarget(fixture.monitor, await findDataMasters(fixture.monitor, topology.id));
     const software = { image: IMAGE, modules: await readLoadedModules(to.masters[0]) };
-    const found = await withLoadedServers(await fixture.engine(), software, backup, NEVER_ABORTED, (from) =>
-      compareKeys(from, to, () => {}, NEVER_ABORTED),
+    const found = await withLoadedBackupServers(
+      await fixture.engine(),
+      software,
+      backup,
+      NEVER_ABORTED,
+      (from) => compareRestoredKeys(from, to, () => {}, NEVER_ABORTED),
     ).finally(to.close);
     expect(found).toMatchObject({ different: 8, missing: 1, extra: 1, unchecked: 0 });
   },

@@ -13,7 +13,7 @@ import { requireContainer } from '../../../../src/core/model/topology';
 import { inspectDataFile, measureDataFile } from '../../../../src/topologies/backup/data-file';
 import { findImportData } from '../../../../src/topologies/backup/data-sources';
 import { assertCanDecompress, importData } from '../../../../src/topologies/backup/import-data';
-import { loadSeed } from '../../../../src/topologies/backup/load-seed';
+import { tryLoadSeedDirectly } from '../../../../src/topologies/backup/load-seed';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { compress } from './compress';
 
@@ -84,9 +84,9 @@ test('an import or a seed needs Valkey 9.2, and says so before it changes anythi
   const data = await findImportData([saved(await compress(snapshot, 'lz4'))]);
   const refusal = 'dump.rdb is compressed in a way that only Valkey 9.2 or later can load';
   await expect(importData(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);
-  await expect(loadSeed({ monitor: fixture.monitor, operation: work() }, data, topology.id)).rejects.toThrow(
-    refusal,
-  );
+  await expect(
+    tryLoadSeedDirectly({ monitor: fixture.monitor, operation: work() }, data, topology.id),
+  ).rejects.toThrow(refusal);
   expect(await fixture.run(master, 'DBSIZE')).toBe(3);
 
   const check = (product: string, version: string) => () =>

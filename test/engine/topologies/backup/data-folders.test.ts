@@ -21,7 +21,7 @@ import { render } from '../../../../src/core/model/text';
 import { importIntoTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { waitUntilNotSaving } from '../../../../src/topologies/data-files/consistent-save';
-import { bringUp } from '../../../../src/topologies/up/bring-up';
+import { bringUpTopology } from '../../../../src/topologies/up/bring-up';
 import { selectBackup } from '../../../../src/topologies/up/propose-restore';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { pollTopology, work } from '../../../fixtures/fixture';
@@ -245,7 +245,9 @@ testRows<[string, () => string]>([
 
 test('a seed with an empty appendonlydir gives the keys of its snapshot', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
-  const { id } = await bringUp(fixture.app, spec, work(), { seed: { paths: [mixed(original, blank)] } });
+  const { id } = await bringUpTopology(fixture.app, spec, work(), {
+    seed: { paths: [mixed(original, blank)] },
+  });
   fixture.adopt(id);
   expect(await fixture.run(fixture.master(id), 'DBSIZE')).toBe(100);
 });
@@ -307,7 +309,7 @@ test('files that overlap are not taken for shards', async () => {
 
 test('a data folder seeds a cluster', { tags: ['release'] }, async () => {
   const spec = await fixture.spec('cluster', 'redis:8.6', { replicasPerMaster: 0 });
-  const { id } = await bringUp(fixture.app, spec, work(), { seed: { paths: [original] } });
+  const { id } = await bringUpTopology(fixture.app, spec, work(), { seed: { paths: [original] } });
   fixture.adopt(id);
   const sizes = await Promise.all(
     (await pollTopology(fixture.monitor, id))?.nodes.map((n) => fixture.run(n, 'DBSIZE')) ?? [],

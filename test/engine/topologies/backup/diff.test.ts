@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { requireExisting } from '../../../../src/core/model/failure';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { restoreAsNewTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { backUpNode } from '../../../../src/topologies/backup/create-backup';
-import { describeValue } from '../../../../src/topologies/backup/diff/diff';
-import { isOneShardBackup } from '../../../../src/topologies/backup/one-shard';
+import { describeValuePreview } from '../../../../src/topologies/backup/diff/diff';
+import { isSingleShardBackup } from '../../../../src/topologies/backup/one-shard';
 import { heldContainers } from '../../../fixtures/backup-remains';
 import { node, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -15,7 +15,7 @@ import { KeyRestoreStage, listed } from './key-restore-stage';
 
 const BINARY = Buffer.from([0, 255, 254, 13, 10, 123]);
 
-testRows<[Shape, string, Partial<Spec>]>([
+testRows<[TopologyShape, string, Partial<Spec>]>([
   ['cluster', 'redis:8.8', { auth: 'password' }],
   forRelease(['sentinel', 'redis:7.0', { replicas: 1 }]),
   forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users', tls: true }]),
@@ -56,8 +56,8 @@ testRows<[Shape, string, Partial<Spec>]>([
       'onlyInTopology new',
     ]);
     const shown = (name: string): string[] => {
-      const { inBackup, inTopology } = requireExisting(diff.keys.find(({ key }) => key === name));
-      return [inBackup, inTopology].map((value) => render(describeValue(value)));
+      const { inBackup, inTopology } = requireTopologyExists(diff.keys.find(({ key }) => key === name));
+      return [inBackup, inTopology].map((value) => render(describeValuePreview(value)));
     };
     expect(shown('plain:1')).toEqual(['"value 1"', '"another\\x1b[31m"']);
     expect(shown('scores')).toEqual(['zset (3) two: -2, one: 1.5, three: 3', '"another type"']);
@@ -76,7 +76,7 @@ testRows<[Shape, string, Partial<Spec>]>([
     expect(listed(await stage.diff(backup))).toEqual(['onlyInTopology new']);
 
     const engine = await stage.fixture.engine();
-    const safety = requireExisting(
+    const safety = requireTopologyExists(
       (await listBackups(engine)).saved.find(({ name }) => name === replaced.safetyBackup),
     );
     expect((await stage.diff(safety)).counts).toMatchObject({ different: 5, onlyInBackup: 0 });
@@ -92,7 +92,7 @@ test('the backup of one shard is compared with its slots only, and does not repl
   await stage.send(['SET', 'a', '1'], ['SET', 'b', '1'], ['SET', 'c', '1']);
   const first = node(stage.topology, ({ index }) => index === 0);
   const backup = await backUpNode(fixture.monitor, stage.topology, first, work());
-  expect([backup, await stage.backUp()].map(isOneShardBackup)).toEqual([true, false]);
+  expect([backup, await stage.backUp()].map(isSingleShardBackup)).toEqual([true, false]);
   await stage.send(['DEL', 'b'], ['SET', 'f', '1'], ['SET', 'd', '1']);
   expect(listed(await stage.diff(backup))).toEqual(['onlyInBackup b', 'onlyInTopology f']);
 

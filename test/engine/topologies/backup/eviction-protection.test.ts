@@ -6,7 +6,7 @@ import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import type { RedisCommand } from '../../../../src/core/redis/reply';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
@@ -132,6 +132,6 @@ test('a repair that returns keys to the owner of their slot protects them again'
   const plan = agreed(await repairer.plan(t.id, { kind: 'closeSlots', slots: [slot] }));
   simulateBless(true);
   expect(plan.steps.map(({ kind }) => kind)).toContain('returnKeys');
-  expect(await runRepair(repairer, t.id, plan, work())).toEqual([]);
+  expect(await executeRepairPlan(repairer, t.id, plan, work())).toEqual([]);
   expect(await fixture.run(owner, 'SMEMBERS', '{b}blessed')).toEqual(['{b}vip']);
 });

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { putFiles } from '../../../../src/core/docker/files/files';
+import { writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { Cancelled, type Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { importIntoTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../../src/topologies/backup/export-backup';
@@ -20,7 +20,7 @@ import { dataPorts } from '../../../fixtures/generated-data/round-trip';
 import { type Contents, readData, writeData } from '../../../fixtures/generated-data/servers';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
+const app = createHeadlessApplication(fixture.monitor, 'test', '0.0.0');
 const root = mkdtempSync(join(tmpdir(), 'rdb files '));
 let single: TopologySnapshot;
 let cluster: TopologySnapshot;
@@ -94,7 +94,7 @@ test('a server loads an exported file by itself', { tags: ['release'] }, async (
   const wanted = await contentsOf(single);
   const content = readFileSync(join(await exported(single), 'dump.rdb'));
   await fill(single, 3);
-  await putFiles(await fixture.engine(), container?.id ?? '', '/data', [
+  await writeContainerFiles(await fixture.engine(), container?.id ?? '', '/data', [
     { path: 'dump.rdb', content, mode: 0o644, uid: 999, gid: 999 },
   ]);
   await execInContainer(await fixture.engine(), container?.id ?? '', [

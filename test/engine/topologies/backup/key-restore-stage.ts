@@ -2,8 +2,8 @@ import { onTestFinished } from 'vitest';
 import type { Backup } from '../../../../src/core/model/backup';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { createEngineApplication } from '../../../../src/features';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
+import { createHeadlessApplication } from '../../../../src/features';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { diffBackup } from '../../../../src/topologies/backup/diff/diff';
 import type { BackupDiff } from '../../../../src/topologies/backup/diff/find-differences';
@@ -24,10 +24,14 @@ export class KeyRestoreStage {
     readonly fixture: Fixture,
     private readonly id: string,
   ) {
-    this.app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
+    this.app = createHeadlessApplication(fixture.monitor, 'test', '0.0.0');
   }
 
-  static async create(shape: Shape, image: string, changes: Partial<Spec> = {}): Promise<KeyRestoreStage> {
+  static async create(
+    shape: TopologyShape,
+    image: string,
+    changes: Partial<Spec> = {},
+  ): Promise<KeyRestoreStage> {
     const fixture = new Fixture();
     const secrets = changes.auth === 'password' ? { password: 'pw-of-the-test' } : {};
     const topology = await fixture.create(await fixture.spec(shape, image, changes), secrets);

@@ -6,14 +6,14 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { prepareSeed } from '../../../../src/topologies/backup/seed';
+import { createSeedLoader } from '../../../../src/topologies/backup/seed';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
+import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { pollTopology, work } from '../../../fixtures/fixture';
 import { dataSet } from '../../../fixtures/generated-data/data-set';
@@ -32,16 +32,16 @@ async function snapshotOf(image: string, fill: (t: TopologySnapshot) => Promise<
   await fill(t);
   await fixture.run(fixture.master(t.id), 'SAVE');
   const content = docker('exec', requireContainer(fixture.master(t.id)).id, 'cat', '/data/dump.rdb');
-  await removeByLabel(await fixture.engine(), t.id);
+  await removeTopologyResources(await fixture.engine(), t.id);
   return content;
 }
 
 async function seeded(spec: Spec, content: Buffer, operation = work()) {
   const path = join(folder, `${spec.name}.rdb`);
   writeFileSync(path, content);
-  const loadData = await prepareSeed(fixture.app, { paths: [path] });
+  const loadData = await createSeedLoader(fixture.app, { paths: [path] });
   const id = await setUpTopology(fixture.app, spec, undefined, operation, undefined, { loadData });
-  onTestFinished(async () => removeByLabel(await fixture.engine(), id), 60_000);
+  onTestFinished(async () => removeTopologyResources(await fixture.engine(), id), 60_000);
   await pollTopology(fixture.monitor, id);
   expect(readFileSync(path).equals(content)).toBe(true);
   const wasTried = operation.steps.includes(`Loading ${spec.name}.rdb`);
@@ -78,7 +78,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-testRows<[Shape, string, string, number, Partial<Spec>]>([
+testRows<[TopologyShape, string, string, number, Partial<Spec>]>([
   forRelease(['replication', 'redis:7.0', 'redis:7.0', 7, { replicas: 2, persistence: 'aof' }]),
   ['replication', 'redis:7.0', 'valkey/valkey:9.1', 11, { replicas: 0, persistence: 'rdb' }],
   forRelease(['sentinel', 'redis:8', 'redis:8', 17, { replicas: 1, persistence: 'aof', downAfterMs: 5000 }]),
@@ -124,7 +124,7 @@ test('expired keys are counted, and without persistence a crash leaves nothing',
     work(),
   );
   await fixture.startAll(t.id);
-  await waitUntilReady(fixture.app, fixture.get(t.id), work());
+  await waitUntilTopologyReady(fixture.app, fixture.get(t.id), work());
   expect(await valuesOn(t)).toEqual([null, null]);
 });
 

@@ -6,18 +6,18 @@ import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { backupVolumeName } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { type RestoreOutcome, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-leftover-changes';
-import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
+import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { node, pollTopology, work } from '../../../fixtures/fixture';
@@ -57,18 +57,26 @@ function atStep(part: string, act: (cancel: () => void) => unknown): ReturnType<
   });
 }
 
-async function create(shape: Shape, image: string, changes: Partial<Spec>): Promise<TopologySnapshot> {
+async function create(
+  shape: TopologyShape,
+  image: string,
+  changes: Partial<Spec>,
+): Promise<TopologySnapshot> {
   const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
   const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
   onTestFinished(async () => {
     await deleteBackupsOf(fixture.app, t);
-    await removeByLabel(await fixture.engine(), t.id);
+    await removeTopologyResources(await fixture.engine(), t.id);
   }, 60_000);
   return t;
 }
 
 /** A topology with a backup of about 1,000 keys and 10 MB that does not compress, and with one other key since. */
-async function prepared(changes: Partial<Spec> = {}, shape: Shape = 'replication', image = 'redis:8.0') {
+async function prepared(
+  changes: Partial<Spec> = {},
+  shape: TopologyShape = 'replication',
+  image = 'redis:8.0',
+) {
   const t = await create(shape, image, changes);
   const random = Array.from({ length: 1000 }, (_, i) => ['SET', `{b}${i}`, randomBytes(10_000)]);
   await send(fixture, t, [...everyKind(10), ...random]);
@@ -103,7 +111,7 @@ async function crashAndStart({ id, nodes }: TopologySnapshot): Promise<void> {
     work(),
   );
   await fixture.startAll(id);
-  await waitUntilReady(fixture.app, fixture.get(id), work());
+  await waitUntilTopologyReady(fixture.app, fixture.get(id), work());
 }
 
 describe('masters load snapshots', { timeout: 240_000 }, () => {
@@ -177,7 +185,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
     expect(values).toEqual(['no', 'no', 'zstd', 'zstd']);
   });
 
-  testRows<[Shape, string, Partial<Spec>]>([
+  testRows<[TopologyShape, string, Partial<Spec>]>([
     forRelease(['sentinel', 'redis:8.0', { downAfterMs: 5000 }]),
     forRelease(['cluster', 'redis:7.0', { nodeTimeoutMs: 5000 }]),
     forRelease(['cluster', 'valkey/valkey:9.1', { nodeTimeoutMs: 5000 }]),
@@ -357,7 +365,7 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
     await crashAndStart(t);
     expect(await isRestored()).toBe(true);
-    expect(evaluateNow(fixture.get(t.id), Date.now()).map(({ rule }) => rule)).toContain(
+    expect(evaluateRulesWithoutDelay(fixture.get(t.id), Date.now()).map(({ rule }) => rule)).toContain(
       'unfinished-restore',
     );
     for (const kept of await safetyBackups()) await restoreBackup(fixture.monitor, kept, t.id, work());
@@ -375,7 +383,7 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     if (!kept) throw new Error('there is no safety backup');
     expect(failure instanceof Failure && failure.next && render(failure.next)).toContain(kept.name);
     await fixture.startAll(t.id);
-    await waitUntilReady(fixture.app, fixture.get(t.id), work());
+    await waitUntilTopologyReady(fixture.app, fixture.get(t.id), work());
     await restoreBackup(fixture.monitor, kept, t.id, work());
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
   });

@@ -7,24 +7,24 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
 import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
-import { Cancelled, errorMessage, requireExisting } from '../../../../src/core/model/failure';
+import { Cancelled, errorMessage, requireTopologyExists } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { dataNodes, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../../src/topologies/backup/export-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
-import { prepareSeed } from '../../../../src/topologies/backup/seed';
+import { createSeedLoader } from '../../../../src/topologies/backup/seed';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { openTopology } from '../../../../src/topologies/find-topologies';
+import { prepareTopologyForChange } from '../../../../src/topologies/find-topologies';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { bringUp } from '../../../../src/topologies/up/bring-up';
+import { bringUpTopology } from '../../../../src/topologies/up/bring-up';
 import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
@@ -55,14 +55,14 @@ function clientOf(at: NodeSnapshot): NodeConnection {
 }
 
 /** A topology whose keys are all on its first master, and have changed since its backup. */
-async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}, bytes = 1) {
+async function prepared(shape: TopologyShape, image: string, changes: Partial<Spec> = {}, bytes = 1) {
   await ensureImages([image], () => {});
   const spec = await fixture.spec(shape, image, { ...(shape !== 'cluster' && { replicas: 1 }), ...changes });
   const t = await fixture.create(spec, spec.auth === 'password' ? { password: 'a secret' } : {});
   onTestFinished(async () => {
     // The temporary server of a killed restore takes a moment to end, and mounts the backup until then.
     await vi.waitFor(() => deleteBackupsOf(fixture.app, t), 30_000);
-    await removeByLabel(await fixture.engine(), t.id);
+    await removeTopologyResources(await fixture.engine(), t.id);
   }, 60_000);
   await send(fixture, t, [
     ['SET', '{b}count', '1000'],
@@ -81,11 +81,11 @@ async function prepared(shape: Shape, image: string, changes: Partial<Spec> = {}
 function probing(probe: (isBegun: boolean) => Promise<void>): OperationContext & ReturnType<typeof work> {
   const operation = work();
   const isBegun = (): boolean => operation.steps.some((step) => step.startsWith('Taking a consistent'));
-  return { ...operation, proveLock: () => probe(isBegun()) };
+  return { ...operation, assertLockHeld: () => probe(isBegun()) };
 }
 
 describe('clients are locked out while data is replaced', { timeout: 180_000 }, () => {
-  testRows<[Shape, string, 'keys' | 'snapshots', Partial<Spec>]>([
+  testRows<[TopologyShape, string, 'keys' | 'snapshots', Partial<Spec>]>([
     ['sentinel', 'redis:7.0', 'snapshots', { auth: 'password' }],
     forRelease(['replication', 'redis:6.2', 'keys', {}]),
     forRelease(['cluster', 'valkey/valkey:9.1', 'keys', { auth: 'users' }]),
@@ -180,14 +180,14 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     const users = await usersOf(t);
     const open = async (): Promise<string> => {
       const notes: string[] = [];
-      await openTopology(fixture.app, t.id, work(), (note) => notes.push(render(note)));
+      await prepareTopologyForChange(fixture.app, t.id, work(), (note) => notes.push(render(note)));
       return notes.join();
     };
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await expect(run(master, 'GET {b}count')).rejects.toThrow('NOPERM');
     const remarks: string[] = [];
     const onRemark = (what: Text): void => void remarks.push(render(what));
-    await bringUp(fixture.app, requireExisting(t.spec), { ...work(), onRemark });
+    await bringUpTopology(fixture.app, requireTopologyExists(t.spec), { ...work(), onRemark });
     expect(remarks.join()).toMatch(/can read and write again\.$/);
     expect(fixture.get(t.id).unfinishedRestore).toBeUndefined();
     expect(await run(master, 'GET {b}count')).toBe('0');
@@ -208,7 +208,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await killNodes(fixture.monitor, [replica.id], work());
     expect(await open()).toContain('the data may be incomplete');
     expect(await open()).toBe('');
-    await bringUp(fixture.app, requireExisting(t.spec), work());
+    await bringUpTopology(fixture.app, requireTopologyExists(t.spec), work());
     expect(await usersOf(t)).toEqual(users);
     for (const one of t.nodes) {
       const file = String(
@@ -234,7 +234,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     expect(await run(master, 'INCR {b}count')).toBe(1);
   });
 
-  testRows<[Shape, string, Partial<Spec>]>([
+  testRows<[TopologyShape, string, Partial<Spec>]>([
     ['replication', 'redis:8.0', {}],
     forRelease(['sentinel', 'redis:6.2', { auth: 'password' }]),
     forRelease(['cluster', 'valkey/valkey:9.1', { auth: 'users' }]),
@@ -271,13 +271,13 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
         while (isWriting) replies.push(await client.incr('{b}count').catch(errorMessage));
       })();
 
-      const loadData = await prepareSeed(fixture.app, { paths: files });
+      const loadData = await createSeedLoader(fixture.app, { paths: files });
       const id = await setUpTopology(fixture.app, spec, login.password, work(), undefined, {
         loadData,
       }).finally(() => {
         isWriting = false;
       });
-      onTestFinished(async () => removeByLabel(await fixture.engine(), id), 60_000);
+      onTestFinished(async () => removeTopologyResources(await fixture.engine(), id), 60_000);
       await writer;
       expect(replies).toContainEqual(expect.stringContaining('NOPERM'));
       const counts = [...replies.filter((reply) => typeof reply === 'number'), await client.incr('{b}count')];
@@ -298,7 +298,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
   }, async () => {
     const { t, backup, master } = await prepared('replication', 'redis:8.0');
     await run(master, 'ACL SETUSER default -acl|setuser');
-    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(LossRefused);
+    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(
+      LossNotAcceptedFailure,
+    );
     expect(await run(master, 'GET {b}count')).toBe('0');
     const { remarks = [] } = await restoreBackup(fixture.monitor, backup, t.id, {
       ...work(),

@@ -2,9 +2,9 @@
 import { afterAll, expect, test } from 'vitest';
 import { announcedClientLocation } from '../../../../src/core/model/connection-info';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
+import { createTopologyFromBackup, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -56,8 +56,8 @@ test('a cluster from docker run can redirect clients to this machine and back, a
   expect(announcedClientLocation(hand.of(`n${first}`))).toBe('containers');
 
   const backup = await createBackup({ monitor, operation: work() }, id, `${hand.prefix} by hand`);
-  expect([totalKeys(backup), backup.spec]).toEqual([30, undefined]);
-  await expect(createAndRestore({ monitor, operation: work() }, backup, 'another')).rejects.toThrow(
+  expect([totalBackupKeys(backup), backup.spec]).toEqual([30, undefined]);
+  await expect(createTopologyFromBackup({ monitor, operation: work() }, backup, 'another')).rejects.toThrow(
     'cannot be recreated',
   );
   await cli('-c', 'SET', 'key:7', 'changed');

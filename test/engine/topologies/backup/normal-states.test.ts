@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import type { Backup } from '../../../../src/core/model/backup';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { AppFixture } from '../../../fixtures/app-fixture';
@@ -33,17 +33,20 @@ testRows([['allkeys-lru'], forRelease(['volatile-lru'])])(
         Array.from({ length: 20 }, (_, n) => ['SET', `k${i + n}`, 'x'.repeat(1000), 'EX', '9000']),
       );
     const backup = await backUp(t);
-    expect(totalKeys(backup)).toBeLessThan(20_000);
+    expect(totalBackupKeys(backup)).toBeLessThan(20_000);
 
     const restored = await restoreBackup(fixture.monitor, backup, t.id, work());
 
     expect(restored.expired).toBe(0);
-    expect(restored.keys).toBeGreaterThan(0.9 * totalKeys(backup));
-    if (restored.keys < totalKeys(backup)) expect(JSON.stringify(restored.remarks)).toContain('evicted');
+    expect(restored.keys).toBeGreaterThan(0.9 * totalBackupKeys(backup));
+    if (restored.keys < totalBackupKeys(backup))
+      expect(JSON.stringify(restored.remarks)).toContain('evicted');
     expect(await savedVolumes(await fixture.engine(), t.name)).toHaveLength(2);
 
     await fixture.run(master, 'CONFIG', 'SET', 'maxmemory', '15mb');
-    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(LossRefused);
+    await expect(restoreBackup(fixture.monitor, backup, t.id, work())).rejects.toThrow(
+      LossNotAcceptedFailure,
+    );
   },
 );
 
@@ -63,9 +66,9 @@ test('a cluster is backed up while a master still holds the keys of slots that i
     t.id,
     'the slot has moved',
     30_000,
-    ({ nodes }) => nodes.filter((n) => ownSlots(n).length === 2).length === 2,
+    ({ nodes }) => nodes.filter((n) => claimedSlotsOf(n).length === 2).length === 2,
   );
   expect(await fixture.run(source, 'INFO', 'keyspace')).toContain('keys=500');
 
-  expect(totalKeys(await backUp(t))).toBe(500);
+  expect(totalBackupKeys(await backUp(t))).toBe(500);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
@@ -27,8 +27,22 @@ onServers('redis:8.6', (image) => {
     await plant(fixture, open, first, second, '{b}both', 'hidden');
     await plant(fixture, closed, third, first, '{a}stranded', 'v');
     await plant(fixture, closed, third, first, '{a}both', 'hidden');
-    await fixture.run(second, 'CLUSTER', 'SETSLOT', String(open), 'IMPORTING', selfPeer(first)?.id ?? '');
-    await fixture.run(first, 'CLUSTER', 'SETSLOT', String(open), 'MIGRATING', selfPeer(second)?.id ?? '');
+    await fixture.run(
+      second,
+      'CLUSTER',
+      'SETSLOT',
+      String(open),
+      'IMPORTING',
+      myselfEntryOf(first)?.id ?? '',
+    );
+    await fixture.run(
+      first,
+      'CLUSTER',
+      'SETSLOT',
+      String(open),
+      'MIGRATING',
+      myselfEntryOf(second)?.id ?? '',
+    );
 
     await backUpTopology(fixture.app, t, t.name, work());
     const engine = await fixture.engine();

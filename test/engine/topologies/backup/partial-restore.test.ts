@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import { masterOf, observedRole, requireContainer } from '../../../../src/core/model/topology';
@@ -132,7 +132,7 @@ test('keys that would evict others are refused, and a canceled restore says what
     ['SET', 'mine', '1'],
     ['CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'allkeys-random'],
   );
-  await expect(stage.restore(backup, { missing: true })).rejects.toThrow(LossRefused);
+  await expect(stage.restore(backup, { missing: true })).rejects.toThrow(LossNotAcceptedFailure);
   expect(cli(firstNode(stage), 'KEYS', '*')).toBe('mine');
 
   await stage.send(['CONFIG', 'SET', 'maxmemory', '0']);

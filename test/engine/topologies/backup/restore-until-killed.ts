@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { render } from '../../../../src/core/model/text';
 import { createMonitor } from '../../../../src/features';
@@ -10,7 +10,7 @@ import { testLog } from '../../../lab/test-log';
 async function main(): Promise<void> {
   const [, , savedId, topologyId = ''] = process.argv;
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   const { saved: backups } = await listBackups(await monitor.connect());

@@ -1,13 +1,13 @@
 import { afterAll, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { describeShape } from '../../../../src/core/model/health/describe';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import { describeShapeCompactly } from '../../../../src/core/model/health/describe';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
+import { createTopologyFromBackup, restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
@@ -20,7 +20,7 @@ const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
 /** Who may come in differs, for data goes over connections that must be let in. */
-testRows<[Shape, string, Partial<Spec>]>([
+testRows<[TopologyShape, string, Partial<Spec>]>([
   forRelease(['replication', 'redis:8.0', { auth: 'password' }]),
   forRelease(['sentinel', 'redis:8.0', {}]),
   ['cluster', 'redis:8.0', { auth: 'password' }],
@@ -43,7 +43,7 @@ testRows<[Shape, string, Partial<Spec>]>([
       topology.id,
       `${topology.name} full`,
     );
-    expect(totalKeys(backup)).toBeGreaterThanOrEqual(before.size - 1);
+    expect(totalBackupKeys(backup)).toBeGreaterThanOrEqual(before.size - 1);
     expect(await heldContainers(await fixture.engine(), backup.id)).toEqual([]);
 
     await send(fixture, topology, [
@@ -53,13 +53,17 @@ testRows<[Shape, string, Partial<Spec>]>([
     ]);
     for (const master of mastersOf(topology)) await fixture.run(master, 'FUNCTION', 'FLUSH');
     const restored = await restoreBackup(fixture.monitor, backup, topology.id, work());
-    expect(restored).toEqual({ keys: totalKeys(backup), expired: 0 });
+    expect(restored).toEqual({ keys: totalBackupKeys(backup), expired: 0 });
     expect(await contents(fixture, topology)).toEqual(before);
 
     const name = `${topology.name}-b`;
-    const anew = await createAndRestore({ monitor: fixture.monitor, operation: work() }, backup, name);
+    const anew = await createTopologyFromBackup(
+      { monitor: fixture.monitor, operation: work() },
+      backup,
+      name,
+    );
     fixture.adopt(anew.id);
-    expect(anew.restored.keys).toBe(totalKeys(backup));
+    expect(anew.restored.keys).toBe(totalBackupKeys(backup));
     await fixture.monitor.refresh();
     expect(await contents(fixture, fixture.get(anew.id))).toEqual(before);
 
@@ -73,7 +77,7 @@ testRows<[Shape, string, Partial<Spec>]>([
   120_000,
 );
 
-test.each<[Shape, RemovalStrategy, Partial<Spec>, string]>([
+test.each<[TopologyShape, RemovalStrategy, Partial<Spec>, string]>([
   ['cluster', 'failover', { masters: 4 }, 'cluster 4+4'],
   ['replication', 'leave', { replicas: 1 }, 'replication 1+0'],
 ])(
@@ -91,10 +95,14 @@ test.each<[Shape, RemovalStrategy, Partial<Spec>, string]>([
       way,
     );
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, name);
-    const anew = await createAndRestore({ monitor: fixture.monitor, operation: work() }, backup, `${name}-b`);
+    const anew = await createTopologyFromBackup(
+      { monitor: fixture.monitor, operation: work() },
+      backup,
+      `${name}-b`,
+    );
     fixture.adopt(anew.id);
     await fixture.monitor.refresh();
-    expect(render(describeShape(fixture.get(anew.id)))).toBe(size);
+    expect(render(describeShapeCompactly(fixture.get(anew.id)))).toBe(size);
     await deleteBackup(await fixture.engine(), backup.id);
   },
 );

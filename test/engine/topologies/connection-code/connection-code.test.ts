@@ -1,8 +1,8 @@
 // @module-tag posix
 import { expect } from 'vitest';
 import { PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
-import type { Shape } from '../../../../src/core/model/spec';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -12,7 +12,7 @@ import { AWKWARD, runCopiedCode } from './copied-code';
 const clients = clientFixture();
 const { fixture } = clients;
 
-testRows<[Shape, string, 'password' | 'users']>([
+testRows<[TopologyShape, string, 'password' | 'users']>([
   forRelease(['replication', 'redis:7.0', 'password']),
   forRelease(['sentinel', 'redis:8.0', 'password']),
   ['cluster', 'valkey/valkey:9.1', 'password'],
@@ -26,7 +26,7 @@ testRows<[Shape, string, 'password' | 'users']>([
     const topology = await fixture.create(spec, auth === 'password' ? { password: AWKWARD } : {});
     const login = await fixture.monitor.credentials.loginOf(topology.id, 'app');
     if (!login) throw new Error('nobody can log in');
-    expect(connectionInfo(topology, 'host', true).natMap).toHaveLength(
+    expect(buildConnectionInfo(topology, 'host', true).natMap).toHaveLength(
       shape === 'replication' ? 0 : topology.nodes.filter((n) => n.intended !== 'sentinel').length,
     );
     const copied = await runCopiedCode(clients, topology.id, { [PASSWORD_VARIABLE]: login.password });

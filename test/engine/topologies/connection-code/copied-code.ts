@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { ioredisCode } from '../../../../src/topologies/connection-code/ioredis';
 import { nodeRedisCode } from '../../../../src/topologies/connection-code/node-redis';
 import { redisCliCode } from '../../../../src/topologies/connection-code/redis-cli';
@@ -23,7 +23,7 @@ export async function runCopiedCode(
   env: Readonly<Record<string, string>>,
 ): Promise<string[]> {
   const { shape } = fixture.get(topologyId);
-  const first = connectionInfo(fixture.get(topologyId), 'host', true);
+  const first = buildConnectionInfo(fixture.get(topologyId), 'host', true);
   const forNode = [ioredisCode(first), nodeRedisCode(first)];
   for (const js of forNode)
     expect(await runProgram('node', [scratch.file(`${shape}.mjs`, js)], { env })).toBe('hello\n');
@@ -31,7 +31,7 @@ export async function runCopiedCode(
   // Debian's redis-py is too old for address maps, so a cluster's nodes announce themselves with this machine's
   // address.
   if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topologyId, 'host', work());
-  const info = connectionInfo(fixture.get(topologyId), 'host', true);
+  const info = buildConnectionInfo(fixture.get(topologyId), 'host', true);
   const py = redisPyCode(info);
   expect(await runProgram(PYTHON, [scratch.file(`${shape}.py`, py)], { env })).toBe('hello\n');
 

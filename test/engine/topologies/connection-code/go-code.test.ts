@@ -1,7 +1,7 @@
 // @module-tag linux
 // @module-tag release
 import { expect, test } from 'vitest';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { runProgram } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { buildGoProgram } from '../../../fixtures/go-programs';
@@ -9,7 +9,7 @@ import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 
 const { create } = topologiesPerTest();
 
-test.for<[Shape, Partial<Spec>]>([
+test.for<[TopologyShape, Partial<Spec>]>([
   ['replication', {}],
   ['replication', { auth: 'password', tls: true }],
   ['sentinel', { auth: 'users', tls: true, clients: 'containers' }],

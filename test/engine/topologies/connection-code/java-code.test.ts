@@ -2,7 +2,7 @@
 // @module-tag docker
 // @module-tag release
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { runProgram, Scratch } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { buildSpringApplication } from '../../../fixtures/spring-application';
@@ -16,7 +16,7 @@ afterAll(() => scratch.dispose());
 
 const SECURED = { auth: 'users', tls: true } as const;
 
-test.for<[Shape, Partial<Spec>]>([
+test.for<[TopologyShape, Partial<Spec>]>([
   ['replication', { replicas: 0 }],
   ['replication', { replicas: 1, ...SECURED }],
   ['sentinel', { replicas: 1, ...SECURED, clients: 'containers' }],

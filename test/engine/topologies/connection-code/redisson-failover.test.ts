@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
-import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
-import { connectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
+import { GENERATED_CLIENT_NAME } from '../../../../src/core/model/client-environment';
+import { buildConnectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
 import { redissonCode } from '../../../../src/topologies/connection-code/redisson';
 import { succeed } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -50,7 +50,7 @@ test.for(['sentinel', 'cluster', 'endpoint'] as const)(
   { timeout: 600_000 },
   async (way) => {
     await using redis = await startTopologyInProcess({ image: 'redis:8.6', ...WAYS[way] });
-    const direct = connectionInfo(topology('sentinel', []), 'host', false);
+    const direct = buildConnectionInfo(topology('sentinel', []), 'host', false);
     const working = await startWriting(
       redis.endpoint
         ? redissonCode(connectionThroughEndpoint(direct, redis.endpoint))
@@ -67,7 +67,7 @@ test.for(['sentinel', 'cluster', 'endpoint'] as const)(
       const verdict = lostWrites === 0 ? 'survived' : expect.not.stringMatching('failed');
       expect
         .soft(programs, `${fault}: ${programs.map(({ summary }) => summary).join('; ')}`)
-        .toMatchObject([{ name: CLIENT_NAME, outcome: 'back', verdict }]);
+        .toMatchObject([{ name: GENERATED_CLIENT_NAME, outcome: 'back', verdict }]);
     }
   },
 );

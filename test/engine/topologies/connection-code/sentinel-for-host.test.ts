@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { node, pollTopology, quickFailover, work } from '../../../fixtures/fixture';
@@ -43,8 +43,8 @@ test.each([
     const engine = await fixture.engine();
     const desktop = await onlyPublishedPorts(engine.endpoint.host);
     onTestFinished(desktop.close);
-    const info = connectionInfo(fixture.get(id), 'host', true);
-    expect([...info.natMap, ...info.sentinelMap]).toEqual([]);
+    const info = buildConnectionInfo(fixture.get(id), 'host', true);
+    expect([...info.natMap, ...info.sentinelNatMap]).toEqual([]);
     const caFile = scratch.file('ca.crt', (await fixture.monitor.credentials.caCertificateOf(id)) ?? '');
     const env = { ...clientEnvironmentOf(info, AWKWARD), REDIS_CA_FILE: caFile };
     const clients = Object.entries(await commands(scratch, caFile)).map(([name, command]) => ({

@@ -2,10 +2,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { Cancelled, errorMessage, Failure } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels } from '../../../../src/core/stored/labels';
 import { createMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -35,7 +35,7 @@ const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
 };
 
 describe('cancelled at any step, nothing is left', () => {
-  testRows<[Shape, string]>([
+  testRows<[TopologyShape, string]>([
     forRelease(['replication', 'Creating the network']),
     ['replication', '(2 of 3)'],
     forRelease(['sentinel', '(5 of 6)']),
@@ -215,7 +215,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const garbage = await engine.docker.createContainer({
       Image: 'redis:8.0',
       Labels: {
-        ...writeNodeLabels({
+        ...buildNodeLabels({
           topology: t.id,
           name: 'x',
           shape: 'cluster',

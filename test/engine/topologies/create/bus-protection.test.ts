@@ -6,7 +6,7 @@ import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vi
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -124,7 +124,7 @@ test('nodes of somebody else that exit get a finding whose advice makes them sta
   tags: ['docker', 'release'],
 }, async () => {
   const hand = new ByHand();
-  const app = createEngineApplication(hand.monitor, 'a test', '0.0.0');
+  const app = createHeadlessApplication(hand.monitor, 'a test', '0.0.0');
   onTestFinished(() => app.close().finally(() => hand.dispose()));
   const command = [NEW, 'redis-server', '--cluster-enabled', 'yes'];
   const network = await hand.network('net');

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { createMonitor } from '../../../../src/features';
@@ -13,7 +13,7 @@ import { testLog } from '../../../lab/test-log';
 async function main(): Promise<void> {
   const spec = JSON.parse(process.argv[2] ?? '') as Spec;
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { render } from '../../../../src/core/model/text';
@@ -52,7 +52,7 @@ onEveryServer('redis:8.0', (image) => {
       'All 16384 slots are served by 3 masters; every master has a replica in sync',
     );
     const { shards } = topologyStructure(t);
-    expect(shards.map((s) => s.master && ownSlots(s.master))).toEqual([
+    expect(shards.map((s) => s.master && claimedSlotsOf(s.master))).toEqual([
       [[0, 5460]],
       [[5461, 10922]],
       [[10923, 16383]],
@@ -88,7 +88,7 @@ test('clusters of 4 masters without replicas, and of 3 masters with 2 replicas e
     await fixture.spec('cluster', 'redis:8.0', { masters: 4, replicasPerMaster: 0 }),
   );
   expect(topologyHealth(bare).level).toBe('ok');
-  expect(bare.nodes.reduce((sum, n) => sum + countSlots(ownSlots(n)), 0)).toBe(16384);
+  expect(bare.nodes.reduce((sum, n) => sum + countSlots(claimedSlotsOf(n)), 0)).toBe(16384);
   await removeTopology(fixture.monitor, bare.id, work());
   const wide = await fixture.create(
     await fixture.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 2, auth: 'password' }),

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { Failure } from '../../../../src/core/model/failure';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -83,7 +83,7 @@ test('an engine that is down is shown as unavailable, and is reconnected automat
 
 test('a temporary topology outlives an interruption of its owner’s connection, whatever others clean up', async () => {
   const [own, others] = [relay.monitor(), fixture.monitor].map((monitor) =>
-    createEngineApplication(monitor, 'a job', '1.1.0'),
+    createHeadlessApplication(monitor, 'a job', '1.1.0'),
   );
   if (!own || !others) throw new Error('no applications');
   const temporary = await createTemporaryTopology(

@@ -2,13 +2,13 @@ import { afterAll, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { readExitReport } from '../../../../src/core/docker/containers/logs';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { putFiles } from '../../../../src/core/docker/files/files';
+import { writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { type Log, silentLog } from '../../../../src/core/model/log';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { ClusterSpec } from '../../../../src/core/model/spec';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { serverTarget } from '../../../../src/core/monitor/server-target';
+import { buildServerTarget } from '../../../../src/core/monitor/server-target';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { configureServers } from '../../../../src/topologies/create/configure-servers';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
@@ -26,7 +26,7 @@ afterAll(async () => {
 
 /** As a creation has them: with connections of their own, which live through a restart. */
 function member(engine: Engine, n: NodeSnapshot): NodeHandle {
-  const connection = new NodeConnection(serverTarget(engine, n, async () => undefined));
+  const connection = new NodeConnection(buildServerTarget(engine, n, async () => undefined));
   connections.push(connection);
   const { id, ip = '' } = requireContainer(n);
   return {
@@ -37,7 +37,7 @@ function member(engine: Engine, n: NodeSnapshot): NodeHandle {
     address: ip,
     port: n.port,
     connection,
-    postMortem: () => readExitReport(engine, id),
+    readExitReason: () => readExitReport(engine, id),
   };
 }
 
@@ -49,7 +49,7 @@ onEveryServer('valkey/valkey:8.1', (image) => {
     const [first] = t.nodes;
     const id = first?.container?.id ?? '';
     await stopContainer(engine, id);
-    await putFiles(engine, id, '/data', [
+    await writeContainerFiles(engine, id, '/data', [
       { path: 'nodes.conf', content: 'not a cluster\n', mode: 0o600, uid: 999, gid: 999 },
     ]);
     await startContainer(engine, id);

@@ -12,7 +12,7 @@ import { FEATURES } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
-import { performTask } from '../../../../src/ui/topologies/topology-file-commands';
+import { runTopologyFileTask } from '../../../../src/ui/topologies/topology-file-commands';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { answers, asked, Uri } from '../../../fixtures/offline/fake-vscode';
 import { testLog } from '../../../lab/test-log';
@@ -38,7 +38,7 @@ const context: CommandContext = {
   log: testLog,
   locks: new TopologyLocks(() => 'this test'),
   activity: new ActivityLogs(fixture.monitor),
-  forId: () => context,
+  forEngineHosting: () => context,
   sessions: new EngineSessions(
     (name) =>
       new EngineSession(
@@ -46,7 +46,7 @@ const context: CommandContext = {
           requestedEngine: name,
           monitor: fixture.monitor,
           intervalMs: () => 1000,
-          isMoving: () => false,
+          isMovingSlots: () => false,
         },
         FEATURES,
       ),
@@ -65,7 +65,7 @@ test('a file’s task removes what the file made, and asks about another topolog
   const file = `${spec.name}.redis-topology.json`;
   writeFileSync(join(folder, file), formatTopologyFile(spec));
   const perform = (action: 'up' | 'down') =>
-    performTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
+    runTopologyFileTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
 
   const byHand = await fixture.create(spec);
   await expect(perform('down')).rejects.toBeInstanceOf(Cancelled);
@@ -93,7 +93,7 @@ test('a file’s task finishes a creation that was interrupted', async () => {
   const { id = '', state } = findCreatedTopology(fixture.monitor, spec.name) ?? {};
   fixture.adopt(id);
   expect(state).toBe('incomplete');
-  await performTask(
+  await runTopologyFileTask(
     context,
     { type: 'redisTopology', action: 'up', file },
     Uri.file(folder) as never,

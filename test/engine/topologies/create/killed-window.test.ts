@@ -7,11 +7,11 @@ import { listTopologyContainers } from '../../../../src/core/docker/containers/l
 import { Failure } from '../../../../src/core/model/failure';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { finishCreation } from '../../../../src/topologies/start-stop/bring-up';
+import { finishInterruptedCreation } from '../../../../src/topologies/start-stop/bring-up';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
 import { cli } from '../../../fixtures/command-line';
@@ -37,7 +37,7 @@ async function another(afterMs = 0): Promise<EngineMonitor> {
   return monitor;
 }
 
-testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
+testRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
   '%s: a window that dies while wiring leaves what another can finish',
   async (shape) => {
     const spec = await fixture.spec(shape, 'redis:8.0');
@@ -46,7 +46,7 @@ testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['clus
     const seen = monitor.store.topologies.find((t) => t.name === spec.name);
     expect(seen?.state).toBe('incomplete');
     const id = seen?.id ?? '';
-    await finishCreation(monitor, id, work());
+    await finishInterruptedCreation(monitor, id, work());
     const finished = await monitor.queryNodes(id);
     expect(finished?.state).toBe('complete');
     expect(finished && topologyHealth(finished).level).toBe('ok');
@@ -91,7 +91,7 @@ test('a creation that died with containers missing cannot be finished, but can b
   const seen = monitor.store.topologies.find((t) => t.name === spec.name);
   expect(seen?.state).toBe('partial');
   const id = seen?.id ?? '';
-  const error = await finishCreation(monitor, id, work()).catch((e: unknown) => e);
+  const error = await finishInterruptedCreation(monitor, id, work()).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(Failure);
   expect((error as Failure).remedies).toContain('removeTopology');
   await removeTopology(monitor, id, work());

@@ -2,15 +2,15 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { startRelay } from '../../../../src/core/docker/networks/loopback-relay';
+import { startLoopbackRelay } from '../../../../src/core/docker/networks/loopback-relay';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { findUnreachableSearchPorts } from '../../../../src/diagnosis/evidence/container-evidence';
-import { searchCutOff } from '../../../../src/diagnosis/findings/cluster/modules';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
+import { searchCannotReachMastersRule } from '../../../../src/diagnosis/findings/cluster/modules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { interactiveRedisCliCommand } from '../../../../src/topologies/nodes/cli-command';
 import { succeed } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';
 import { run } from '../../../lab/run';
@@ -38,7 +38,7 @@ const shell = async ({ container }: NodeSnapshot, script: string, ...args: strin
 
 /** Dials a node as the search module does. @returns the port of the server that responds, if any does */
 const dial = (from: NodeSnapshot, to: NodeSnapshot): Promise<string> =>
-  shell(from, 'timeout 5 "$@" CONFIG GET tls-port | tail -n 1', ...cliCommand(to, false));
+  shell(from, 'timeout 5 "$@" CONFIG GET tls-port | tail -n 1', ...interactiveRedisCliCommand(to, false));
 
 const relays = (node: NodeSnapshot): Promise<string> =>
   shell(node, "grep -l '^loopback-relay' /proc/[0-9]*/cmdline | wc -l");
@@ -64,7 +64,9 @@ test('large values pass unchanged in both directions, for several clients at onc
     head -c 8000000 /dev/urandom > /tmp/$i; "$@" -x SET {a}$i < /tmp/$i > /dev/null
     [ "$("$@" GET {a}$i | head -c 8000000 | cksum)" = "$(cksum < /tmp/$i)" ] && echo same; rm /tmp/$i
   ) & done; wait`;
-  expect(await shell(nodeAt(0), script, ...cliCommand(nodeAt(2), false))).toBe('same\nsame\nsame\nsame');
+  expect(await shell(nodeAt(0), script, ...interactiveRedisCliCommand(nodeAt(2), false))).toBe(
+    'same\nsame\nsame\nsame',
+  );
 });
 
 test('a node that is disconnected is out of reach until it is connected again', {
@@ -103,11 +105,13 @@ test('without the relay, as in clusters of earlier releases, search is reported 
   const nodes = topology.nodes.map((one) =>
     one.id === node.id ? { ...one, evidence: { searchMisses } as NodeEvidence } : one,
   );
-  expect(evaluateNow({ ...topology, nodes }, 0, [searchCutOff])).toMatchObject([
+  expect(evaluateRulesWithoutDelay({ ...topology, nodes }, 0, [searchCannotReachMastersRule])).toMatchObject([
     { rule: 'search-cut-off', nodes: [node.id] },
   ]);
   expect(await missedBySearch(node, 81_000)).toBeUndefined();
   expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
-  expect(await startRelay(await fixture.engine(), requireContainer(node).id, NEVER_ABORTED)).toBe(true);
+  expect(await startLoopbackRelay(await fixture.engine(), requireContainer(node).id, NEVER_ABORTED)).toBe(
+    true,
+  );
   expect(await relays(node)).toBe('1');
 });

@@ -3,11 +3,11 @@ import { expect, onTestFinished } from 'vitest';
 import { inspectContainer } from '../../../../src/core/docker/containers/containers';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
-import { bringUp } from '../../../../src/topologies/up/bring-up';
+import { interactiveRedisCliCommand } from '../../../../src/topologies/nodes/cli-command';
+import { bringUpTopology } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -24,21 +24,21 @@ testRows<['password' | 'users', string]>([
   'a password with any characters survives a failover and a restart: %s, %s',
   async (auth, image) => {
     const spec = await fixture.spec('sentinel', image, { auth, replicas: 1 });
-    const { id } = await bringUp(fixture.app, spec, work(), { password: PASSWORD });
+    const { id } = await bringUpTopology(fixture.app, spec, work(), { password: PASSWORD });
     fixture.adopt(id);
     await pollTopology(fixture.monitor, id);
     // Every server rewrites its configuration file.
     await runFailover(fixture.monitor, id, undefined, work());
     await fixture.stopAll(id);
     fixture.monitor.credentials.forget(id);
-    await expect(bringUp(fixture.app, spec, work(), { password: 'another' })).rejects.toThrow(
+    await expect(bringUpTopology(fixture.app, spec, work(), { password: 'another' })).rejects.toThrow(
       'does not have this password',
     );
-    await bringUp(fixture.app, spec, work(), { password: PASSWORD });
+    await bringUpTopology(fixture.app, spec, work(), { password: PASSWORD });
     await fixture.expectHealthy(id);
 
     const client = new Redis(
-      clientEnvironmentOf(connectionInfo(fixture.get(id), 'host', true), PASSWORD).REDIS_URL ?? '',
+      clientEnvironmentOf(buildConnectionInfo(fixture.get(id), 'host', true), PASSWORD).REDIS_URL ?? '',
     );
     onTestFinished(() => client.disconnect());
     expect(await client.set('greeting', 'hello')).toBe('OK');
@@ -47,7 +47,7 @@ testRows<['password' | 'users', string]>([
       'sésame',
     );
     const terminal = await execInContainer(engine, requireContainer(master).id, [
-      ...cliCommand(master, false),
+      ...interactiveRedisCliCommand(master, false),
       'GET',
       'greeting',
     ]);

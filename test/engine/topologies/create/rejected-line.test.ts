@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { RejectedLine } from '../../../../src/topologies/create/rejected-line';
+import { RejectedConfigLineFailure } from '../../../../src/topologies/create/rejected-line';
 import { Fixture } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
@@ -10,7 +10,7 @@ test('a creation that fails at a misspelled line names the line and the setting 
   const extraConfig = ['hz 20', 'maxmemory-polcy allkeys-lru'];
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0, extraConfig });
   const failure: unknown = await fixture.create(spec).catch((error: unknown) => error);
-  if (!(failure instanceof RejectedLine)) throw new Error(`another outcome: ${String(failure)}`);
+  if (!(failure instanceof RejectedConfigLineFailure)) throw new Error(`another outcome: ${String(failure)}`);
   expect(render(failure.what)).toContain('“maxmemory-polcy allkeys-lru”');
   expect(failure.next && render(failure.next)).toBe('Did you mean “maxmemory-policy”?');
 });

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -17,7 +17,7 @@ test('a topology is ready although its sentinels remember a removed replica, whi
   await docker('rm', '-f', id);
   await docker('volume', 'rm', ...Mounts.flatMap(({ Name }) => Name ?? []));
 
-  await waitUntilVerified(fixture.monitor, t.id, 20_000, work());
+  await waitUntilTopologyVerified(fixture.monitor, t.id, 20_000, work());
   const failed = (await verifyTopology({ monitor: fixture.monitor, operation: work() }, t.id)).filter(
     (c) => c.outcome === 'failed',
   );

@@ -7,7 +7,7 @@ import type { Engine } from '../../../../src/core/docker/engine';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { adminLogin } from '../../../../src/core/model/secrets';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { serverTarget } from '../../../../src/core/monitor/server-target';
+import { buildServerTarget } from '../../../../src/core/monitor/server-target';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { ROUTE_NAMES, type RouteName, type ServerTarget } from '../../../../src/core/redis/dial';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
@@ -54,7 +54,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     const connection = new NodeConnection(
       only(
         route,
-        serverTarget(engine, found, async () => adminLogin({ password: secret }, found.intended)),
+        buildServerTarget(engine, found, async () => adminLogin({ password: secret }, found.intended)),
       ),
     );
     open.push(connection);
@@ -130,7 +130,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
 /** A node of the topology with a password, as something else may stand where its server should be. */
 const behind = (published: ServerTarget['published'], address: ServerTarget['address']): ServerTarget => {
   const found = node(sentinel, (n) => n.intended === 'master');
-  return { ...serverTarget(engine, found, async () => ({ password })), published, address };
+  return { ...buildServerTarget(engine, found, async () => ({ password })), published, address };
 };
 
 test('where its port and its address refuse, as in a dev container, a server is reached through its container', async () => {
@@ -169,15 +169,15 @@ test('a different server at the container’s address gets no password and no wr
 test('ten simultaneous connections need only one tunnel to verify their route', async () => {
   const found = node(sentinel, (n) => n.intended === 'replica');
   const target = only('published', {
-    ...serverTarget(engine, found, async () => ({ password })),
+    ...buildServerTarget(engine, found, async () => ({ password })),
     key: 'new',
   });
   let tunnels = 0;
-  const tunnel: ServerTarget['tunnel'] = () => {
+  const tunnel: ServerTarget['openTunnel'] = () => {
     tunnels++;
-    return target.tunnel?.() ?? Promise.reject(new Error('no tunnel'));
+    return target.openTunnel?.() ?? Promise.reject(new Error('no tunnel'));
   };
-  const connections = Array.from({ length: 10 }, () => new NodeConnection({ ...target, tunnel }));
+  const connections = Array.from({ length: 10 }, () => new NodeConnection({ ...target, openTunnel: tunnel }));
   await Promise.all(connections.map((connection) => connection.run(['PING'])));
   for (const connection of connections) connection.close();
   expect(connections.map(({ route }) => route)).toEqual(Array(10).fill('published'));
@@ -186,7 +186,7 @@ test('ten simultaneous connections need only one tunnel to verify their route', 
 
 test('a tunnel to a port where nothing listens says so', async () => {
   const found = node(sentinel, (n) => n.intended === 'master');
-  const target = serverTarget(engine, { ...found, port: 1 }, async () => undefined);
+  const target = buildServerTarget(engine, { ...found, port: 1 }, async () => undefined);
   const connection = new NodeConnection(only('tunnel', target));
   const answer = await queryNode(connection, { kind: 'data', cluster: false }, Date.now, 3000);
   expect(answer.kind).toBe('unreachable');

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { isSlotStats, supportsSlotStats } from '../../../../src/core/model/slots/slot-stats';
 import { observedRole } from '../../../../src/core/model/topology';
@@ -15,7 +15,7 @@ test('slot statistics come from each master, with the metrics that it has enable
   const slot = keySlot('user:42');
   const owner = node(
     fixture.get(t.id),
-    (n) => ownSlots(n).some(([a, b]) => a <= slot && slot <= b) && observedRole(n) === 'master',
+    (n) => claimedSlotsOf(n).some(([a, b]) => a <= slot && slot <= b) && observedRole(n) === 'master',
   );
   await fixture.run(owner, 'SET', 'user:42', 'x');
 

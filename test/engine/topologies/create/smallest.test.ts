@@ -1,6 +1,6 @@
 import { Cluster, Redis } from 'ioredis';
 import { expect } from 'vitest';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { work } from '../../../fixtures/fixture';
@@ -8,7 +8,7 @@ import { forRelease, testRows } from '../../../fixtures/variants';
 
 const fixture = new AppFixture();
 
-testRows<[string, Shape, string, Partial<Spec>]>([
+testRows<[string, TopologyShape, string, Partial<Spec>]>([
   ['a single server', 'replication', 'redis:8.0', { replicas: 0 }],
   ['a cluster of one node', 'cluster', 'redis:7.0', { masters: 1, replicasPerMaster: 0 }],
   forRelease([

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { errorMessage, Failure } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { Fixture, pollTopology } from '../../../fixtures/fixture';
 import { ACTS } from './acts';
 import { type Moment, withFaultAt } from './moments';
@@ -12,7 +12,7 @@ import { type Moment, withFaultAt } from './moments';
  */
 async function main(): Promise<void> {
   const [, , act = '', id = '', befalls, moment, forSeconds] = process.argv;
-  const app = createEngineApplication(new Fixture().monitor, 'a window that is harmed', '1.0.0');
+  const app = createHeadlessApplication(new Fixture().monitor, 'a window that is harmed', '1.0.0');
   const topology = await pollTopology(app.monitor, id);
   if (!topology) throw new Error('no topology');
   const harm = async (): Promise<void> => {

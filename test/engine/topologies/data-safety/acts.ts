@@ -6,15 +6,15 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Text } from '../../../../src/core/model/text';
 import { prepareRepair } from '../../../../src/diagnosis/repair/prepare-repair';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import { runDrill } from '../../../../src/drills/drill/drill';
-import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
+import { planDrillOrThrow } from '../../../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { failOver, promoteReplica } from '../../../../src/topologies/failover/failover';
 import { planPromotions } from '../../../../src/topologies/failover/plan-failover';
 import { runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
-import { shardFor } from '../../../../src/topologies/nodes/shard-roles';
-import { prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { shardOfNode } from '../../../../src/topologies/nodes/shard-roles';
+import { prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../../../src/topologies/scaling/scaling';
 import { migrateSlots, undoOpenMigration } from '../../../../src/topologies/slots/migration';
@@ -42,7 +42,7 @@ async function killHead(app: Application, t: TopologySnapshot): Promise<Topology
 
 async function repair(app: Application, t: TopologySnapshot, what: Repair, operation: OperationContext) {
   const plan = agreed(await prepareRepair(app, t.id, what));
-  return runRepair({ ...app, resolveConflict: async () => 'leave' }, t.id, plan, operation);
+  return executeRepairPlan({ ...app, resolveConflict: async () => 'leave' }, t.id, plan, operation);
 }
 
 const send = async ({ monitor }: Application, { id }: NodeSnapshot, ...command: string[]) =>
@@ -60,7 +60,7 @@ export const ACTS = {
   'has died and is replaced': async (app, t, operation) => {
     const [replica] = replicasOf(t);
     const now = await killHead(app, t);
-    const shard = shardFor(now, replica?.id);
+    const shard = shardOfNode(now, replica?.id);
     const [best] = shard ? planPromotions(now, shard, undefined) : [];
     if (!best) throw new Error('nobody can be promoted');
     return promoteReplica(app, now, best, operation);
@@ -105,7 +105,7 @@ export const ACTS = {
     return repair(app, t, { kind: 'repoint', replicas: [second.id], master: headOf(t).id }, operation);
   },
   'loses a replica that was half added': async (app, t, operation) => {
-    const plan = await prepareAddition(app.monitor, t.id, { kind: 'replica', of: headOf(t).id });
+    const plan = await prepareNodeAddition(app.monitor, t.id, { kind: 'replica', of: headOf(t).id });
     const { signal, step } = work((told, cancel) => / synchronizes with /.test(told) && cancel());
     const both = (what: Text) => {
       step(what);
@@ -116,7 +116,7 @@ export const ACTS = {
     });
   },
   'is killed in a drill': async (app, t, operation) => {
-    const plan = await planPossibleDrill(app.monitor, t, headOf(t), 'kill');
+    const plan = await planDrillOrThrow(app.monitor, t, headOf(t), 'kill');
     return runDrill(app, t, plan, { ...operation, report() {} });
   },
   'is restored from a backup': async (app, t, operation) => {

@@ -9,7 +9,7 @@ import type { OperationContext } from '../../../../src/core/model/operation-cont
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { deleteBackupsOf, putBack } from '../../../fixtures/backups';
@@ -67,7 +67,7 @@ function titleOf(row: Row): string {
 export function checkFaults(rows: readonly Row[]): void {
   const fixture = new Fixture();
   const repairer = new Repairer(fixture.monitor);
-  const window = createEngineApplication(fixture.monitor, 'another window', '1.0.0');
+  const window = createHeadlessApplication(fixture.monitor, 'another window', '1.0.0');
   afterAll(async () => {
     repairer.dispose();
     await fixture.dispose();
@@ -78,7 +78,7 @@ export function checkFaults(rows: readonly Row[]): void {
     const [shape, what, who, befalls, at, changes, image = 'redis:8.0'] = row;
     const relay = new EngineRelay();
     await relay.listen();
-    const app = createEngineApplication(relay.monitor(), 'the test', '1.0.0');
+    const app = createHeadlessApplication(relay.monitor(), 'the test', '1.0.0');
     const { id } = await fixture.create(await fixture.spec(shape, image, changes));
     fixture.monitor.setViewing(id, id);
     const usual = new Set(await repairer.rules(id));

@@ -2,17 +2,17 @@
 // No server here writes or loads these files: they are snapshots of Valkey 9.1, compressed as 9.2 does it.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import type { NodeVolume } from '../../../../src/core/stored/node-volumes';
 import { decodeSnapshotHeader } from '../../../../src/topologies/data-files/decode-snapshot';
-import { discardSyncSnapshots } from '../../../../src/topologies/data-files/discard-sync-snapshots';
+import { discardLeftoverSyncSnapshots } from '../../../../src/topologies/data-files/discard-sync-snapshots';
 import { EMPTY_SNAPSHOT } from '../../../../src/topologies/data-files/sync-snapshot';
 import { readOrphanedNode } from '../../../../src/topologies/rebuild/orphaned-nodes';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { planStarts } from '../../../../src/topologies/start-stop/prepare-starts';
+import { planShardStarts } from '../../../../src/topologies/start-stop/prepare-starts';
 import { docker } from '../../../fixtures/docker-command';
 import { work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
@@ -37,7 +37,7 @@ async function snapshotOf(node: NodeSnapshot): Promise<Buffer> {
 }
 
 const putSnapshot = async (node: NodeSnapshot, content: Buffer): Promise<void> =>
-  putFiles(await fixture.engine(), requireContainer(node).id, '/data', [
+  writeContainerFiles(await fixture.engine(), requireContainer(node).id, '/data', [
     { path: 'dump.rdb', content, mode: 0o600, uid: 999, gid: 999 },
   ]);
 
@@ -51,7 +51,7 @@ async function pair(persistence: 'rdb' | 'none') {
 }
 
 async function stepsFor({ id }: TopologySnapshot, nodes: string[]) {
-  const plans = await planStarts(fixture.monitor, await fixture.monitor.query(id), nodes, work());
+  const plans = await planShardStarts(fixture.monitor, await fixture.monitor.query(id), nodes, work());
   return plans.flatMap(({ steps, losses }) =>
     [...steps, ...losses].map(({ kind, node }) => `${kind} ${node}`),
   );
@@ -83,11 +83,11 @@ test('the beginning of a compressed snapshot is decoded, or said to be unknown',
         Buffer.concat([file, Buffer.from('*1\r\n$5\r\nMULTI\r\n')]),
       );
       expect(bytes, line).toEqual(snapshot.subarray(0, 2048));
-      expect((await decodeSnapshotHeader(file.subarray(0, 60))).unknown, line).toContain(
+      expect((await decodeSnapshotHeader(file.subarray(0, 60))).whyUnreadable, line).toContain(
         'truncated or damaged',
       );
     }
-  expect((await decodeSnapshotHeader(await compress(Buffer.from('other'), 'zstd'))).unknown).toContain(
+  expect((await decodeSnapshotHeader(await compress(Buffer.from('other'), 'zstd'))).whyUnreadable).toContain(
     'no snapshot',
   );
 });
@@ -131,7 +131,7 @@ test('a master that saved when it was stopped starts beside a snapshot that cann
 test('a compressed snapshot that a synchronization left is recognized by a start and by a rebuild', async () => {
   const { t, master, all } = await pair('none');
   await replicated(t);
-  await stopNodes(fixture.monitor, all, work(), { mayLoseData: all });
+  await stopNodes(fixture.monitor, all, work(), { lossAcceptedNodeIds: all });
   await down(t);
   const left = await snapshotOf(master);
   const volume = { isSentinel: false } as NodeVolume;
@@ -140,11 +140,11 @@ test('a compressed snapshot that a synchronization left is recognized by a start
 
   await putSnapshot(master, await compress(left, 'zstd'));
   expect(await read()).toMatchObject({ hasSyncSnapshot: true, server: { product: 'valkey', minor: 1 } });
-  await discardSyncSnapshots(fixture.monitor, [master.id]);
+  await discardLeftoverSyncSnapshots(fixture.monitor, [master.id]);
   expect((await snapshotOf(master)).toString('latin1')).toBe(EMPTY_SNAPSHOT);
 
   await putSnapshot(master, UNKNOWN);
   expect(await read()).toMatchObject({ hasSyncSnapshot: true, server: { product: 'valkey', minor: 2 } });
-  await discardSyncSnapshots(fixture.monitor, [master.id]);
+  await discardLeftoverSyncSnapshots(fixture.monitor, [master.id]);
   expect(await snapshotOf(master)).toEqual(UNKNOWN);
 });

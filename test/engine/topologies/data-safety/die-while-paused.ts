@@ -4,7 +4,7 @@ import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { findNodeByName } from '../../../../src/core/model/topology';
 import { readTopology } from '../../../../src/topologies/find-topologies';
-import { withMisledSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
+import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
 
 /**
  * A process that is killed while it has misled sentinels paused. Arguments: the topology, its new master, and
@@ -12,9 +12,9 @@ import { withMisledSentinelsPaused } from '../../../../src/topologies/start-stop
  */
 async function main(): Promise<void> {
   const [, , name = '', master = '', old] = process.argv;
-  const app = createApplication({ discovery: true }, silentLog);
+  const app = createApplication({ discoversTopologies: true }, silentLog);
   const topology = await readTopology(app, name);
-  await withMisledSentinelsPaused(
+  await withOutdatedSentinelsPaused(
     app.monitor,
     topology.id,
     findNodeByName(topology, master),

@@ -8,7 +8,7 @@ import { text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { recreateNode } from '../../../../src/diagnosis/repair/recreate-node';
 import type { RecreateStep } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -24,7 +24,7 @@ const { fixture, create, keepsAll, put, replicated } = topologiesPerTest();
 
 const recreation = (node: NodeSnapshot): RecreateStep => ({
   kind: 'recreate',
-  node: nodeRef(node),
+  node: toNodeRef(node),
   what: text('The container of {0} is recreated with its data', node.name),
   change: { kind: 'fixedAddress' },
   before: [],
@@ -125,7 +125,7 @@ onServers('redis:8.8', (image) => {
         if (/ has received everything/.test(step)) orders = 0;
       }),
       // Before each order: the first one demotes the master.
-      proveLock: async () => {
+      assertLockHeld: async () => {
         if (++orders !== 2) return;
         execFileSync('docker', ['pause', frozen]);
         setTimeout(() => execFileSync('docker', ['unpause', frozen]), 5000);
@@ -301,7 +301,7 @@ onServers('redis:8.8', (image) => {
       await put(master, 100);
     };
     await recreateNode(
-      { monitor: fixture.monitor, topology: t, operation: { ...work(), proveLock } },
+      { monitor: fixture.monitor, topology: t, operation: { ...work(), assertLockHeld: proveLock } },
       recreation(master),
       [],
     );

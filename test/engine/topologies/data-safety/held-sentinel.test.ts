@@ -2,7 +2,7 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { postponeFailover } from '../../../../src/topologies/holds/holds';
+import { postponeSentinelFailover } from '../../../../src/topologies/holds/holds';
 import { releaseHolds } from '../../../../src/topologies/holds/release-holds';
 import { work } from '../../../fixtures/fixture';
 import { UserProject } from '../../../fixtures/user-project';
@@ -16,7 +16,7 @@ test('a sentinel whose connection to the master hangs gets its timeout back only
   await project.service('s', 'redis-server /conf/server.conf --sentinel', { mount });
   await project.says('s', 'INFO sentinel', /slaves=1/);
   const topology = await project.look('a');
-  await postponeFailover(project.monitor, topology);
+  await postponeSentinelFailover(project.monitor, topology);
   // The sentinel's next PUBLISH blocks its connection, while the master still answers us.
   await project.cli('a', 'CLIENT', 'PAUSE', '28000', 'WRITE');
   const pause = sleep(28_000);

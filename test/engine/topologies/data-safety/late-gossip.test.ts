@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Failure } from '../../../../src/core/model/failure';
-import { LockLost } from '../../../../src/core/model/operation-context';
+import { LockLostFailure } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
 import { pauseNodes, unpauseNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { work } from '../../../fixtures/fixture';
@@ -60,7 +60,7 @@ testRows<[string, string, string]>([
     for (let round = 0; round < ROUNDS; round++) {
       await migratePartly(from, to, firstSlots(from, SLOTS));
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', maxmemory);
-      await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+      await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
       expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     }
@@ -127,7 +127,7 @@ testRows<[string, 'accepts' | 'rejects', 'allows' | 'forbids']>([
       const importing = vi.waitUntil(isImporting, { timeout: 3000, interval: 5 });
       lag = Promise.allSettled([importing]).then(bus.release);
     });
-    await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+    await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
     await lag;
     expect(await fixture.run(from, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)).toBe(50_000);
   },
@@ -155,14 +155,14 @@ test('an undo that is interrupted while it waits can be finished', {
 }, async () => {
   const { id, to, isWaiting } = await withSlotToReverse();
   const proveLock = async () => {
-    if (await isWaiting()) throw new LockLost(text('Another window has taken over'));
+    if (await isWaiting()) throw new LockLostFailure(text('Another window has taken over'));
   };
   await expect(
-    undoMigration(fixture.monitor, new MigrationRegistry(), id, { ...work(), proveLock }),
+    undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, { ...work(), assertLockHeld: proveLock }),
   ).rejects.toThrow('taken over');
   expect(await isWaiting()).toBe(true);
   await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
-  await finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
+  await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
 });
 
@@ -179,14 +179,14 @@ testRows<['from' | 'to']>([['from'], forRelease(['to'])])(
       frozen = sleep(FROZEN_MS).then(() => unpauseNodes(fixture.monitor, [cluster[side].id], work()));
     });
     const [undone] = await Promise.allSettled([
-      undoMigration(fixture.monitor, new MigrationRegistry(), id, work()),
+      undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work()),
     ]);
     await frozen;
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
     // It may give up on a node that is frozen for so long.
     if (undone.status === 'rejected') {
       expect(undone.reason).toBeInstanceOf(Failure);
-      await finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
+      await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
     }
     expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
   },

@@ -4,13 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Failure, formatFailure } from '../../../../src/core/model/failure';
-import { LockLost } from '../../../../src/core/model/operation-context';
+import { LockLostFailure } from '../../../../src/core/model/operation-context';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { docker } from '../../../fixtures/docker-command';
 import { fillSlot } from '../../../fixtures/fill-slot';
@@ -134,7 +134,7 @@ onEveryServer('redis:8.0', (image) => {
     )) as string[];
     const way = [to.container?.ip ?? '', String(to.port), '', '0', '20000', 'REPLACE'];
     await connection.run(['MIGRATE', ...way, 'KEYS', ...left], 20_000);
-    await finishMigration(fixture.monitor, migrations, t.id, work());
+    await finishOpenSlotMoves(fixture.monitor, migrations, t.id, work());
     expect(await fixture.run(to, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot))).toBe(50_000);
   });
 
@@ -147,14 +147,14 @@ onEveryServer('redis:8.0', (image) => {
     const move = moveOf(from, to, [slot]);
     let isLost = false;
     const proveLock = async () => {
-      if (isLost) throw new LockLost(text('another one may have taken over'));
+      if (isLost) throw new LockLostFailure(text('another one may have taken over'));
     };
     const moving = moveSlots(
       {
         monitor: fixture.monitor,
         operation: {
           ...work(),
-          proveLock,
+          assertLockHeld: proveLock,
         },
       },
       migrations,
@@ -218,7 +218,7 @@ onEveryServer('redis:8.0', (image) => {
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
     expect(String(await moving)).toMatch(/could not send key \{.*OOM/);
     expect((await found(many)).open).toEqual([many]);
-    await undoMigration(fixture.monitor, migrations, t.id, work());
+    await undoOpenSlotMoves(fixture.monitor, migrations, t.id, work());
     expect(await found(many)).toEqual({ open: [], keys: [20_000, 0] });
     expect(await fixture.run(from, 'GET', `${tag}:1`)).toBe('1');
   });
@@ -245,7 +245,7 @@ onEveryServer('redis:8.0', (image) => {
       // If we stopped now, the open slot would show that the target has a key.
       expect(String(await fixture.run(to, 'CLUSTER', 'NODES')).includes(`[${slot}-<-`)).toBe(!isValkey);
     });
-    await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+    await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
     expect(await fixture.run(from, 'GET', key)).toBe('v');
   });
 

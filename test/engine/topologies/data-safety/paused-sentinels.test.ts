@@ -8,7 +8,7 @@ import { expect, test, vi } from 'vitest';
 import { listRecordVolumes } from '../../../../src/core/docker/records/record-volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
-import { withMisledSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
+import { withOutdatedSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../fixtures/user-project';
@@ -110,7 +110,7 @@ test('a start that fails while the old master is master leaves the sentinels pau
 }, async () => {
   const project = await withMisledSentinel();
   await project.monitor.relist();
-  const failing = withMisledSentinelsPaused(
+  const failing = withOutdatedSentinelsPaused(
     project.monitor,
     project.of('b').id,
     project.node('b'),

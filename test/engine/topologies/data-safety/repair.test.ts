@@ -4,7 +4,7 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../src/diagnosis/repair/run-repair';
 import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { node, work } from '../../../fixtures/fixture';
@@ -80,7 +80,7 @@ test('a second master that accepts a write after the repair was planned stays ma
   ];
   const late = work(() => execFileSync('docker', write));
   const plan = agreed(await repairer.plan(t.id, repair));
-  await expect(runRepair(repairer, t.id, plan, late)).rejects.toThrow('is itself a master');
+  await expect(executeRepairPlan(repairer, t.id, plan, late)).rejects.toThrow('is itself a master');
   expect(await fixture.run(second, 'GET', 'late')).toBe('v');
 });
 
@@ -91,7 +91,7 @@ test('a loss that the confirmed plan did not mention stops the repair', async ()
     await repairer.plan(t.id, { kind: 'repoint', replicas: [replica.id], master: master.id }),
   );
   await fixture.run(master, 'DEL', 'k:0');
-  await expect(runRepair(repairer, t.id, plan, work())).rejects.toThrow(
+  await expect(executeRepairPlan(repairer, t.id, plan, work())).rejects.toThrow(
     'has changed since the plan was shown',
   );
 });
@@ -117,7 +117,7 @@ test('a key that a client creates on the target after the keys were counted retu
     'key:3102',
     'v',
   ];
-  await runRepair(
+  await executeRepairPlan(
     repairer,
     t.id,
     plan,

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
+import { readRegularFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { render, type Text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -82,12 +82,12 @@ onServers('redis:8.8', (image) => {
         '/data/appendonlydir',
         'appendonly.aof.1.incr.aof',
       ];
-      const file = await readPlainFile(engine, requireContainer(master).id, `${folder}/${path}`);
+      const file = await readRegularFile(engine, requireContainer(master).id, `${folder}/${path}`);
       if (!file) throw new Error('no append-only file');
       const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
       // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
       await sleep(1000);
-      await putFiles(engine, requireContainer(master).id, folder, [{ ...file, path, content }]);
+      await writeContainerFiles(engine, requireContainer(master).id, folder, [{ ...file, path, content }]);
       const remarks = await startNodes(fixture.monitor, [master.id], work());
       expect(remarks.map(({ what }) => render(what))).toEqual([
         // The file was changed after the kill, which ends what we noted then.
@@ -250,11 +250,11 @@ test('a cluster node starts again although it died before it knew the shard id o
   if (!replica) throw new Error('no replica');
   await killNodes(fixture.monitor, [replica.id], work());
   const engine = await fixture.engine();
-  const file = await readPlainFile(engine, requireContainer(replica).id, '/data/nodes.conf');
+  const file = await readRegularFile(engine, requireContainer(replica).id, '/data/nodes.conf');
   if (!file) throw new Error('no nodes.conf');
   const content = String(file.content).replace(/\w{40} slave/, `${'f'.repeat(40)} slave`);
   expect(content).not.toBe(String(file.content));
-  await putFiles(engine, requireContainer(replica).id, '/data', [{ ...file, content }]);
+  await writeContainerFiles(engine, requireContainer(replica).id, '/data', [{ ...file, content }]);
   await startNodes(fixture.monitor, [replica.id], work());
   await expect
     .poll(() => fixture.run(replica, 'CLUSTER', 'INFO'), { timeout: 20_000 })

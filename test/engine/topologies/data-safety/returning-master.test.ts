@@ -6,7 +6,7 @@ import { allSentinelViews } from '../../../../src/core/model/health/node-health'
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { masterChosenBySentinels, observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ports } from '../../../fixtures/by-hand';
 import { succeed } from '../../../fixtures/command-line';
@@ -31,7 +31,7 @@ function count(port: () => number | Promise<number>): Counter {
 }
 
 async function counted({ id }: TopologySnapshot): Promise<number> {
-  await waitUntilVerified(monitor, id, 60_000, work());
+  await waitUntilTopologyVerified(monitor, id, 60_000, work());
   return Number(await fixture.run(headOf(await monitor.query(id)), 'GET', 'n'));
 }
 
@@ -42,7 +42,7 @@ test('a master that was killed and replaced accepts no write at its own address'
   await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels);
   const counter = count(() => portOf(old));
   expect(await startNodes(monitor, [old.id], work())).toEqual([]);
-  await waitUntilVerified(monitor, t.id, 60_000, work());
+  await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
   expect(await counter.stop()).toBe(0);
 });
 

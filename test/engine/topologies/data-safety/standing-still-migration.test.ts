@@ -4,12 +4,12 @@ import { readFile } from 'node:fs/promises';
 import { text as readAll } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { LockLost } from '../../../../src/core/model/operation-context';
+import { LockLostFailure } from '../../../../src/core/model/operation-context';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import { text } from '../../../../src/core/model/text';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { runOperation } from '../../../../src/topologies/run-operation';
-import { MigrationNodes, setSlotStates } from '../../../../src/topologies/slots/migration-node';
+import { MigrationNodePool, setSlotStates } from '../../../../src/topologies/slots/migration-node';
 import { succeed } from '../../../fixtures/command-line';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -55,9 +55,9 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
 
     if (meanwhile === 'repaired') await succeed('repair', t.name, '--yes', '--strategy', 'finish');
     else {
-      const app = createEngineApplication(new Fixture().monitor, 'another window', 'next');
+      const app = createHeadlessApplication(new Fixture().monitor, 'another window', 'next');
       onTestFinished(() => app.sessions.dispose());
-      await runOperation(app, t, { doing: text('Taking over') }, work(), async () => {});
+      await runOperation(app, t, { progressTitle: text('Taking over') }, work(), async () => {});
     }
     const before = await open();
     expect(before === 0).toBe(meanwhile === 'repaired');
@@ -76,12 +76,14 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
 test('no slot is opened if the lock is lost while the connection is being made', async () => {
   const t = await create('cluster', 'redis:8.0', { replicasPerMaster: 0 });
   const [from, to] = [master(t, 0), master(t, 1)];
-  const nodes = new MigrationNodes(fixture.monitor, t, async (): Promise<void> => {
-    const hasConnected = nodes.of(to.id).control.route !== undefined;
-    if (hasConnected) throw new LockLost(text('Another operation has taken over'));
+  const nodes = new MigrationNodePool(fixture.monitor, t, async (): Promise<void> => {
+    const hasConnected = nodes.of(to.id).controlConnection.route !== undefined;
+    if (hasConnected) throw new LockLostFailure(text('Another operation has taken over'));
   });
   onTestFinished(() => nodes.close());
-  const importing = { state: 'importing', peer: nodes.of(from.id).clusterId } as const;
-  await expect(setSlotStates(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(LockLost);
+  const importing = { state: 'importing', peerId: nodes.of(from.id).clusterId } as const;
+  await expect(setSlotStates(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(
+    LockLostFailure,
+  );
   expect(openSlots(await fixture.monitor.query(t.id))).toEqual([]);
 });

@@ -177,7 +177,7 @@ test.each(['the lock is lost', 'the user cancels'])(
         isTooLate = true;
         if (what === 'the user cancels') cancelled.abort();
       },
-      async proveLock() {
+      async assertLockHeld() {
         if (isTooLate && what === 'the lock is lost') throw new Error(what);
       },
     });
@@ -211,12 +211,12 @@ test('a master without persistence or replicas that gets its first keys after th
   await fillSlot(fixture, late, firstSlots(late, 1)[0] ?? 0, 100);
 
   // Agreeing to lose the keys of one node does not extend to another.
-  await expect(restartNodes(fixture.monitor, [early.id, late.id], work(), { mayLoseData })).rejects.toThrow(
-    `${late.name} was not restarted`,
-  );
+  await expect(
+    restartNodes(fixture.monitor, [early.id, late.id], work(), { lossAcceptedNodeIds: mayLoseData }),
+  ).rejects.toThrow(`${late.name} was not restarted`);
   expect(await fixture.run(early, 'DBSIZE')).toBe(0);
   expect(await fixture.run(late, 'DBSIZE')).toBe(100);
 
-  await restartNodes(fixture.monitor, [late.id], work(), { mayLoseData: [late.id] });
+  await restartNodes(fixture.monitor, [late.id], work(), { lossAcceptedNodeIds: [late.id] });
   await expect.poll(() => fixture.run(late, 'DBSIZE')).toBe(0);
 });

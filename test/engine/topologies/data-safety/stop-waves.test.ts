@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
-import { readStartup } from '../../../../src/core/docker/servers/read-startup';
-import { hasProcess } from '../../../../src/core/model/node-presence';
+import { readServerStartup } from '../../../../src/core/docker/servers/read-startup';
+import { isRunningOrPaused } from '../../../../src/core/model/node-presence';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../../fixtures/fixture';
@@ -20,7 +20,7 @@ test('a stop asks the nodes once for each wave, not for each node', async () => 
   );
   expect(query.mock.calls.length).toBeLessThan(t.nodes.length);
   query.mockRestore();
-  expect(fixture.get(t.id).nodes.filter(hasProcess)).toEqual([]);
+  expect(fixture.get(t.id).nodes.filter(isRunningOrPaused)).toEqual([]);
 });
 
 test('a configuration file is transferred again only if it has changed, even to the same size', async () => {
@@ -30,12 +30,12 @@ test('a configuration file is transferred again only if it has changed, even to 
   const sh = async (script: string) =>
     expect((await execInContainer(engine, id, ['sh', '-c', script])).exitCode).toBe(0);
   await sh('touch -d 2020-01-01 /data/redis.conf');
-  const first = await readStartup(engine, id);
+  const first = await readServerStartup(engine, id);
   expect(first.persistence).toBe('aof');
   const transfers = vi.spyOn(Object.getPrototypeOf(engine.docker.getContainer(id)), 'getArchive');
-  expect((await readStartup(engine, id)).directives).toEqual(first.directives);
+  expect((await readServerStartup(engine, id)).directives).toEqual(first.directives);
   expect(transfers).not.toHaveBeenCalled();
   transfers.mockRestore();
   await sh("sed -i 's/^appendonly yes/appendonly  no/' /data/redis.conf");
-  expect((await readStartup(engine, id)).persistence).not.toBe('aof');
+  expect((await readServerStartup(engine, id)).persistence).not.toBe('aof');
 });

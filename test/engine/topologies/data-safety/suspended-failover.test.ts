@@ -1,7 +1,7 @@
 // @module-tag docker
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { unpauseNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { cancelSuspendedFailovers } from '../../../../src/topologies/start-stop/suspended-failover';
@@ -166,7 +166,7 @@ test('a failover that begins just as its master comes back is warned of', { tags
   await project.docker('unpause', project.name('a'));
   await project.look('a');
   const { id } = project.node('a');
-  const { topology } = requireExisting(project.monitor.store.findNode(id));
+  const { topology } = requireTopologyExists(project.monitor.store.findNode(id));
   const remarks = await cancelSuspendedFailovers({ monitor: project.monitor, topology, operation: work() }, [
     id,
   ]);

@@ -1,18 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
-import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
+import { readRegularFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import { readTakeDownRecords } from '../../../../src/core/docker/records/take-down-records';
 import { allSentinelViews } from '../../../../src/core/model/health/node-health';
-import { LockLost } from '../../../../src/core/model/operation-context';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LockLostFailure } from '../../../../src/core/model/operation-context';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { masterChosenBySentinels, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import type { Remark } from '../../../../src/topologies/nodes/remark';
-import { DataNotLoaded } from '../../../../src/topologies/start-stop/confirm-data';
+import { DataNotLoadedFailure } from '../../../../src/topologies/start-stop/confirm-data';
 import {
   killNodes,
   pauseNodes,
@@ -103,7 +103,11 @@ onServers('redis:8.8', (image) => {
     await startNodes(monitor, [headOf(t).id], work());
     await endsWith(t, 100);
     expect(await setting(behind, 'replica-priority')).toBe('7');
-    const file = await readPlainFile(await fixture.engine(), requireContainer(behind).id, '/data/redis.conf');
+    const file = await readRegularFile(
+      await fixture.engine(),
+      requireContainer(behind).id,
+      '/data/redis.conf',
+    );
     expect(String(file?.content)).toMatch(/^replica-priority 7$/m);
   });
 
@@ -224,7 +228,7 @@ testRows<['aof' | 'rdb', string, string]>([
   const [engine, head] = [await fixture.engine(), headOf(t)];
   await fixture.run(head, 'SET', 'first', 'v');
   await fixture.run(head, 'SAVE');
-  const older = await readPlainFile(engine, requireContainer(head).id, `${folder}/${path}`);
+  const older = await readRegularFile(engine, requireContainer(head).id, `${folder}/${path}`);
   if (!older) throw new Error('no file');
   await put(head, 100);
   let isStarting = false;
@@ -232,13 +236,13 @@ testRows<['aof' | 'rdb', string, string]>([
     ...work((step) => {
       isStarting = step.startsWith('Restarting');
     }),
-    async proveLock() {
+    async assertLockHeld() {
       const state = execFileSync('docker', ['inspect', '-f', '{{.State.Status}}', requireContainer(head).id]);
       if (isStarting && String(state).trim() === 'exited')
-        await putFiles(engine, requireContainer(head).id, folder, [{ ...older, path }]);
+        await writeContainerFiles(engine, requireContainer(head).id, folder, [{ ...older, path }]);
     },
   };
-  await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoaded);
+  await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoadedFailure);
 });
 
 test('a replica that is only behind by pings still replaces a stopped master', {
@@ -306,7 +310,7 @@ test('a master is not started over a replica that somebody else let take over wi
     40_000,
     (now) => masterChosenBySentinels(now)?.id === replica(t).id,
   );
-  await expect(startNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossRefused);
+  await expect(startNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossNotAcceptedFailure);
   await startNodes(monitor, [headOf(t).id], { ...work(), acceptLoss: true });
   expect(await records(t)).toEqual([]);
 });
@@ -327,9 +331,11 @@ test('a replica and sentinels that an interrupted restart has left held back are
   await put(headOf(t), 100);
   const operation = work();
   const proveLock = async () => {
-    if ((await records(t)).length > sentinelsOf(t).length + 1) throw new LockLost(text('gone'));
+    if ((await records(t)).length > sentinelsOf(t).length + 1) throw new LockLostFailure(text('gone'));
   };
-  await expect(restartNodes(monitor, [headOf(t).id], { ...operation, proveLock })).rejects.toThrow('gone');
+  await expect(
+    restartNodes(monitor, [headOf(t).id], { ...operation, assertLockHeld: proveLock }),
+  ).rejects.toThrow('gone');
   const finding = (await repairer.wrong(t.id)).find(({ rule }) => rule === 'held-back');
   expect(finding?.nodes).toEqual([replica(t), ...sentinelsOf(t)].map(({ id }) => id));
   if (finding?.remedy.kind !== 'action') throw new Error('no repair');
@@ -345,7 +351,7 @@ test('a master without persistence is not stopped while its replica lacks some o
   await replicated(t);
   await cutLink(t, replica(t));
   await put(headOf(t), 100);
-  await expect(stopNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossRefused);
+  await expect(stopNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossNotAcceptedFailure);
   expect(await fixture.run(headOf(t), 'SET', 'still', 'writable')).toBe('OK');
 });
 

@@ -5,7 +5,7 @@ import { flatReplyToMap } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
-import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
+import { waitUntilTopologyVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { succeed } from '../../../fixtures/command-line';
 import { Counter } from '../../../fixtures/counter';
 import { docker } from '../../../fixtures/docker-command';
@@ -53,7 +53,7 @@ testRows<['sentinel' | 'cluster', 'we' | 'Docker', string, Partial<Spec>]>([
     await isReplaced();
     const before = counter.acknowledged;
     await succeed(...command.split(' '), t.name);
-    await waitUntilVerified(monitor, t.id, 60_000, work());
+    await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
     expect(await counter.stop()).toBe(before);
     expect(await fixture.run(master, 'INFO', 'replication')).toContain('role:slave');
     // Docker's pause is a crash to the others, so the write that was under way may be missing.

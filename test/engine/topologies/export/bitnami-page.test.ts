@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { beforeAll, expect, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { runProgram } from '../../../fixtures/client-programs';
 import { readText } from '../../../fixtures/offline/project-files';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -51,7 +51,7 @@ console.log('OLD', await client.get('old'));
 process.exit();
 `;
 
-const ROLES: Readonly<Record<Shape, string>> = {
+const ROLES: Readonly<Record<TopologyShape, string>> = {
   replication: 'ROLES master connected\n',
   sentinel: 'ROLES master connected sentinel sentinel sentinel\n',
   cluster: 'ROLES master connected master connected master connected\n',
@@ -73,7 +73,7 @@ function publishedPorts({ ports }: BitnamiService): number[] {
 }
 
 /** A project of the page's reader, whose `npm test` is the application. */
-async function reader(shape: Shape) {
+async function reader(shape: TopologyShape) {
   const name = uniqueName('t-bitnami');
   const blocks = [...movedPage(name).matchAll(/^```\w+\n(.*?)^```/gms)].map(([, body = '']) => body);
   const block = (words: string): string => {
@@ -126,7 +126,7 @@ async function reader(shape: Shape) {
 
 beforeAll(() => ensureImages([IMAGE], () => {}), 300_000);
 
-testRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
+testRows<[TopologyShape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
   'with `run`, the application keeps its settings: %s',
   async (shape) => {
     const { block, type } = await reader(shape);
@@ -135,7 +135,7 @@ testRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['clust
   180_000,
 );
 
-testRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
+testRows<[TopologyShape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])(
   'with the exported project, the application keeps its settings and gets its old keys: %s',
   async (shape) => {
     const { name, settings, block, write, type } = await reader(shape);

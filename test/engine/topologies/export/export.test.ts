@@ -5,20 +5,20 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { adminLogin, type TopologySecrets } from '../../../../src/core/model/secrets';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import type { ExportedFile } from '../../../../src/topologies/export/blueprint';
-import { type Blueprint, blueprintOf } from '../../../../src/topologies/export/blueprint';
-import { composeFiles } from '../../../../src/topologies/export/compose';
-import { shellScript } from '../../../../src/topologies/export/shell-script';
+import { buildExportBlueprint, type ExportBlueprint } from '../../../../src/topologies/export/blueprint';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
+import { generateShellScript } from '../../../../src/topologies/export/shell-script';
 import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
-import { NotYet, waitUntil } from '../../../../src/topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../../../src/topologies/nodes/wait';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { readServerVersion } from '../../../../src/topologies/servers/inspect-image';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
-import { checkTopology } from '../../../../src/topologies/verify/verify-topology';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
+import { runReadinessChecks } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
 import { docker } from '../../../fixtures/docker-command';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -44,11 +44,11 @@ afterAll(() => fixture.dispose(), 60_000);
 
 /** A topology of ours as a blueprint; the topology itself is gone afterwards, its names and ports are free. */
 async function blueprint(
-  shape: Shape,
+  shape: TopologyShape,
   image: string,
   auth: Auth,
   speech: Speech,
-): Promise<{ made: Blueprint; secrets: TopologySecrets }> {
+): Promise<{ made: ExportBlueprint; secrets: TopologySecrets }> {
   // One Sentinel topology of each form of export has a shared network.
   const forHost = shape === 'sentinel' &&
     auth === 'password' && { clients: 'host' as const, masterName: 'mymaster' };
@@ -60,32 +60,36 @@ async function blueprint(
   const server = await readServerVersion(engine, image, new AbortController().signal);
   // Changed after it was made: the export must say what the nodes say, not what was asked for.
   if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topology.id, 'host', work());
-  const made = blueprintOf(fixture.get(topology.id), { server, password: true });
+  const made = buildExportBlueprint(fixture.get(topology.id), { server, password: true });
   if (forHost) expect(new Set(made.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
   await removeTopology(fixture.monitor, topology.id, work());
   return { made, secrets };
 }
 
 /** The proof of readiness that our own topologies get, on containers that carry none of our labels. */
-async function proven(made: Blueprint, secrets: TopologySecrets, authority?: string): Promise<string[]> {
+async function proven(
+  made: ExportBlueprint,
+  secrets: TopologySecrets,
+  authority?: string,
+): Promise<string[]> {
   const nodes = made.nodes.map((node): NodeHandle => {
     const connection = new NodeConnection({
       key: node.name,
       name: node.name,
       published: { host: '127.0.0.1', port: node.publishedPort ?? 0 },
       address: undefined,
-      tunnel: () => Promise.reject(new Error('not wanted here')),
+      openTunnel: () => Promise.reject(new Error('not wanted here')),
       login: async () => adminLogin(secrets, node.role),
       tls: async () => (authority === undefined ? undefined : { authority, name: node.name }),
     });
     const shard = made.nodes
       .filter((n) => n.role === 'master')
       .findIndex((m) => m.name === (node.master ?? node.name));
-    return { ...node, containerId: '', shard, connection, postMortem: async () => undefined };
+    return { ...node, containerId: '', shard, connection, readExitReason: async () => undefined };
   });
   try {
     const what = { shape: made.shape, name: made.sentinel.masterName };
-    const checks = await checkTopology(what, nodes, 30_000, work().signal);
+    const checks = await runReadinessChecks(what, nodes, 30_000, work().signal);
     if (made.shape === 'cluster') await sendClientsHere(nodes);
     for (const { connection } of nodes.filter(({ role }) => role === 'sentinel'))
       expect(await connection.run(['ACL', 'LIST'])).toContainEqual(
@@ -109,7 +113,7 @@ async function sendClientsHere(members: readonly NodeHandle[]): Promise<void> {
       const places = (told as [number, number, ...[string][]][][])
         .flat()
         .flatMap(([, , ...nodes]) => nodes.map(([place]) => place));
-      return places.every((place) => place === '127.0.0.1') ? true : new NotYet(places.join(' '));
+      return places.every((place) => place === '127.0.0.1') ? true : new ConditionNotMet(places.join(' '));
     },
     { signal: work().signal, timeoutMs: 20_000, everyMs: 200 },
   );
@@ -130,7 +134,7 @@ function write(files: readonly ExportedFile[]): string {
   return folder;
 }
 
-testRows<[Shape, string, Auth, Speech]>([
+testRows<[TopologyShape, string, Auth, Speech]>([
   ['replication', 'redis:7.0', 'password', 'plain'],
   forRelease(['sentinel', 'redis:8.0', 'users', 'TLS']),
   forRelease(['sentinel', 'redis:7.0', 'password', 'plain']),
@@ -142,12 +146,14 @@ testRows<[Shape, string, Auth, Speech]>([
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const issuer =
-      speech === 'TLS' ? createAuthority({ id: made.subnet, name: made.name }, Date.now()) : undefined;
+      speech === 'TLS'
+        ? createCertificateAuthority({ id: made.subnet, name: made.name }, Date.now())
+        : undefined;
     const randomId = () => randomBytes(20).toString('hex');
-    for (const file of composeFiles(made, undefined, randomId, issuer))
+    for (const file of composeExportFiles(made, undefined, randomId, issuer))
       for (const word of wordsOf(secrets)) expect(file.content).not.toContain(word);
 
-    const folder = write(composeFiles(made, secrets, randomId, issuer));
+    const folder = write(composeExportFiles(made, secrets, randomId, issuer));
     const project = ['-p', made.name, '-f', join(folder, 'compose.yaml')];
     try {
       await run('docker-compose', [...project, 'up', '-d'], { timeoutMs: 90_000 });
@@ -160,7 +166,7 @@ testRows<[Shape, string, Auth, Speech]>([
   180_000,
 );
 
-testRows<[Shape, string, Auth, Speech]>([
+testRows<[TopologyShape, string, Auth, Speech]>([
   ['replication', 'valkey/valkey:8.1', 'password', 'plain'],
   forRelease(['sentinel', 'redis:7.0', 'users', 'plain']),
   forRelease(['sentinel', 'valkey/valkey:8.1', 'password', 'TLS']),
@@ -170,7 +176,7 @@ testRows<[Shape, string, Auth, Speech]>([
   'the exported script recreates the topology: %s, %s, %s, %s',
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
-    const script = shellScript(made, render);
+    const script = generateShellScript(made, render);
     for (const word of wordsOf(secrets)) expect(script).not.toContain(word);
     const own = auth === 'users' ? 'OnePasswordForAllUsers7' : password;
     const its = auth === 'users' ? { admin: own, app: own, replication: own, sentinel: own } : undefined;

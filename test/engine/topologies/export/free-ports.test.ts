@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { listTakenPorts } from '../../../../src/core/docker/networks/ports';
-import { readBlueprint } from '../../../../src/topologies/export/export';
+import { readExportBlueprint } from '../../../../src/topologies/export/export';
 import { Fixture, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
@@ -10,7 +10,7 @@ test('what is exported takes ports that the original and others leave free', { t
   const { id, name, nodes } = await fixture.create(
     await fixture.spec('cluster', 'redis:8.8', { replicasPerMaster: 0 }),
   );
-  const made = await readBlueprint(fixture.monitor, id, work().signal, 'script');
+  const made = await readExportBlueprint(fixture.monitor, id, work().signal, 'script');
   const taken = await listTakenPorts(await fixture.engine());
   expect(nodes.every((node) => taken.has(node.port))).toBe(true);
   expect(made.nodes.filter((node) => taken.has(node.port))).toEqual([]);

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -43,7 +43,7 @@ test('an export has what was set on all nodes, and names what it leaves out', as
   expect(stdout + stderr + script).not.toContain('s3cret');
 });
 
-testRows<[Shape, string, Partial<Spec>]>([
+testRows<[TopologyShape, string, Partial<Spec>]>([
   ['cluster', 'redis:8.0', { replicasPerMaster: 0, clients: 'host', extraConfig: ['loglevel verbose'] }],
   forRelease(['cluster', 'valkey/valkey:8.1', { auth: 'users', tls: true }]),
   forRelease(['sentinel', 'redis:7.0', { auth: 'users', tls: true, clients: 'host' }]),

@@ -3,9 +3,9 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
@@ -23,7 +23,7 @@ afterAll(() => fixture.dispose());
 const FILL =
   "for i = 1, 500 do redis.call('SET', KEYS[1] .. i, string.rep('x', 1000), 'EX', 9999) end return 1";
 
-const create = async (shape: Shape, image: string, policy: string, changes: Partial<Spec>) =>
+const create = async (shape: TopologyShape, image: string, policy: string, changes: Partial<Spec>) =>
   fixture.create(
     await fixture.spec(shape, image, {
       maxmemoryMb: 8,
@@ -90,7 +90,7 @@ test.each(ATOMIC)(
     }
     await fill(from, 2);
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '7mb');
-    await expect(move(2, 'keyByKey')).rejects.toThrow(LossRefused);
+    await expect(move(2, 'keyByKey')).rejects.toThrow(LossNotAcceptedFailure);
   },
 );
 

@@ -5,7 +5,7 @@ import { Cancelled, errorMessage, Failure } from '../../../../src/core/model/fai
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { parseInfo } from '../../../../src/core/model/parse/info';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { runPromotion } from '../../../../src/topologies/failover/promote';
@@ -84,7 +84,7 @@ test('cluster: writers do not wait for the 10 s for which Redis 6.2 would pause 
   expect(seen.waitedMs).toBeLessThan(MAX_WAIT_MS);
 });
 
-async function expectHandover(shape: Shape, image: string): Promise<void> {
+async function expectHandover(shape: TopologyShape, image: string): Promise<void> {
   const t = await fixture.create(await fixture.spec(shape, image));
   await watch.expect(t.id, []);
   expect(watch.told(t.id)).toEqual([]);
@@ -192,7 +192,7 @@ test('a lone sentinel monitors the new master', { tags: ['release'] }, async () 
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-describeRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
+describeRows<[TopologyShape]>([forRelease(['replication']), forRelease(['sentinel']), ['cluster']])(
   '%s: nothing changes and writers go on',
   (shape) => {
     test('a failover that is canceled, or whose replica cannot catch up, leaves the roles unchanged', {

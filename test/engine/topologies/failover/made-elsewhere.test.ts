@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { runPromotion } from '../../../../src/topologies/failover/promote';
-import { rejoinAsReplicas } from '../../../../src/topologies/failover/rejoin-as-replica';
-import { StepLog } from '../../../../src/topologies/failover/switch-roles';
+import { reconfigureStoppedAsReplicas } from '../../../../src/topologies/failover/rejoin-as-replica';
+import { FailoverStepLog } from '../../../../src/topologies/failover/switch-roles';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -77,16 +77,16 @@ test('a stopped server is told to follow another in its own configuration file, 
   });
   const master = { id: 'm', name: 'm', ip: '127.0.0.1', port: 1 };
   await hand.monitor.connect();
-  const steps = new StepLog(work(), testLog);
+  const steps = new FailoverStepLog(work(), testLog);
   const topology = { ...topologyOf('replication', nodes), origin: 'discovered' as const };
-  const { unreconfigured } = await rejoinAsReplicas(
+  const { unreconfiguredNodes } = await reconfigureStoppedAsReplicas(
     hand.monitor,
     topology,
-    nodes.map(nodeRef),
+    nodes.map(toNodeRef),
     master,
     steps,
   );
-  expect(unreconfigured.map((ref) => ref.name)).toEqual([nodes[1]?.name]);
+  expect(unreconfiguredNodes.map((ref) => ref.name)).toEqual([nodes[1]?.name]);
   await hand.docker('start', told);
   await hand.until('it follows', async () => {
     const said = await hand.cli('told', '-h', await hand.ip('told'), '-p', String(port), 'ROLE');
@@ -100,7 +100,7 @@ test(
   DOCKER,
   async () => {
     const { id, master, outcome } = await promoted(true);
-    expect(outcome.unreconfiguredMaster).toBeUndefined();
+    expect(outcome.unreconfiguredOldMaster).toBeUndefined();
     await hand.docker('start', hand.name(master));
     await hand.until('it follows', async () => {
       await hand.monitor.refresh();
@@ -115,7 +115,7 @@ test(
   DOCKER,
   async () => {
     const { id, master, outcome } = await promoted(false);
-    expect(outcome.unreconfiguredMaster).toBe(hand.node(master).name);
+    expect(outcome.unreconfiguredOldMaster).toBe(hand.node(master).name);
     expect(await startNodes(hand.monitor, [hand.node(master).id], work())).toEqual([]);
     await hand.monitor.queryNodes(id);
     expect(observedRole(hand.node(master))).toBe('replica');

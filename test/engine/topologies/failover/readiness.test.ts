@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { keyCountOf } from '../../../../src/core/model/topology';
@@ -47,7 +47,7 @@ test.for([
   const error = await runFailover(fixture.monitor, id, undefined, work()).catch((e: unknown) => e);
   await fixture.run(nodes[role], ...undo.split(' '));
   expect(String(error)).toContain(cause);
-  expect(error instanceof LossRefused).toBe(canAccept);
+  expect(error instanceof LossNotAcceptedFailure).toBe(canAccept);
   expect(await fixture.run(nodes.replica, 'INFO', 'replication')).toContain('master_link_status:up');
 });
 

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import { parseInfo } from '../../../../src/core/model/parse/info';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { sentinelNodes } from '../../../../src/core/model/topology';
 import { BacklogReader } from '../../../../src/core/redis/replication-stream';
-import { targetOf } from '../../../../src/topologies/nodes/node-handle';
+import { serverTargetOf } from '../../../../src/topologies/nodes/node-handle';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { onServers } from '../../../fixtures/variants';
@@ -47,7 +47,7 @@ async function writeLedger(client: Redis, hasDatabases: boolean) {
 
 const fullSyncs = async (client: Redis) => parseInfo(await client.info('stats')).get('sync_full');
 
-async function expectListed(shape: Shape, image: string) {
+async function expectListed(shape: TopologyShape, image: string) {
   const { id, name, topology, master, replicas, client, heir } = await unwatched(lab, shape, image);
   await succeed('partition', name, master.name);
   // A cluster master that is cut off accepts writes only until the node timeout.
@@ -91,7 +91,7 @@ onServers('redis:8.8', (image) => {
 
   test('a sentinel that asks INFO while the backlog is read learns of no replica', async () => {
     const { name, topology, master } = await unwatched(lab, 'sentinel', image, {});
-    using reader = await BacklogReader.open(targetOf(lab.monitor, master));
+    using reader = await BacklogReader.open(serverTargetOf(lab.monitor, master));
     const info = await reader.readInfo(0);
     const offset = Number(info.get('master_repl_offset'));
     // It never gets that far, so it stays a replica for longer than the 10 s between a sentinel's questions.

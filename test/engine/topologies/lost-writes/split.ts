@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { afterAll, onTestFinished } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, replicationOf, requireContainer } from '../../../../src/core/model/topology';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -10,7 +10,7 @@ import { succeed } from '../../../fixtures/command-line';
 import { Fixture, quickFailover, work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
 
-export const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
+export const QUICK: Readonly<Record<TopologyShape, Partial<Spec>>> = {
   replication: {},
   sentinel: quickFailover(2000),
   cluster: { nodeTimeoutMs: 4000 },
@@ -39,7 +39,7 @@ export function clientOf(node: NodeSnapshot): Redis {
 }
 
 /** A topology with some data. Only the command line looks at it, so no process of the product remembers anything. */
-export async function unwatched(lab: Fixture, shape: Shape, image: string, changes = QUICK[shape]) {
+export async function unwatched(lab: Fixture, shape: TopologyShape, image: string, changes = QUICK[shape]) {
   const topology = await lab.create(await lab.spec(shape, image, changes));
   const { id, name } = topology;
   onTestFinished(async () => {

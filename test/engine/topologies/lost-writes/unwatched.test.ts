@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
 import { removePartition } from '../../../../src/topologies/partition/cut';
 import { cli, succeed } from '../../../fixtures/command-line';
@@ -12,7 +12,7 @@ import { bystander, json, TAG, unwatched } from './split';
 const lab = bystander();
 
 /** Redis itself replaces and demotes the master, while no process of ours runs. */
-async function splitBrain(shape: Shape, image: string, writes: number) {
+async function splitBrain(shape: TopologyShape, image: string, writes: number) {
   const scene = await unwatched(lab, shape, image, shape === 'sentinel' ? {} : undefined);
   const { id, name, topology, master, replicas, client, heir, demotion } = scene;
   const [sentinel] = sentinelNodes(topology);

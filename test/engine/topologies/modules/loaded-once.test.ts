@@ -9,9 +9,9 @@ import { cloneCreateOptions } from '../../../../src/core/docker/servers/replace-
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { composeFiles } from '../../../../src/topologies/export/compose';
-import { readBlueprint } from '../../../../src/topologies/export/export';
-import { shellScript } from '../../../../src/topologies/export/shell-script';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
+import { readExportBlueprint } from '../../../../src/topologies/export/export';
+import { generateShellScript } from '../../../../src/topologies/export/shell-script';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes, restartNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -210,7 +210,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
 
 test('exported servers start again', { tags: ['docker', 'release'] }, async () => {
   const { id } = await fixture.create(await fixture.spec('replication', image, { image, replicas: 1 }));
-  const blueprint = await readBlueprint(fixture.monitor, id, work().signal);
+  const blueprint = await readExportBlueprint(fixture.monitor, id, work().signal);
   await removeTopology(fixture.monitor, id, work());
   const [{ name = '', port = 0 } = {}] = blueprint.nodes;
   const survives = async (container: string) => {
@@ -222,7 +222,7 @@ test('exported servers start again', { tags: ['docker', 'release'] }, async () =
   };
 
   // As the service of the Compose file has it.
-  const files = composeFiles(blueprint, undefined, () => '0'.repeat(40), undefined);
+  const files = composeExportFiles(blueprint, undefined, () => '0'.repeat(40), undefined);
   const content = (path: string) => files.find((f) => f.path === path)?.content ?? '';
   const folder = await hand.folder({
     'start.sh': content('start.sh'),
@@ -234,7 +234,7 @@ test('exported servers start again', { tags: ['docker', 'release'] }, async () =
   await survives(hand.name('composed'));
 
   try {
-    await runProgram('sh', [], { input: shellScript(blueprint, render) });
+    await runProgram('sh', [], { input: generateShellScript(blueprint, render) });
     await survives(name);
   } finally {
     const names = blueprint.nodes.map((n) => n.name);

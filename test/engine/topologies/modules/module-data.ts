@@ -1,9 +1,9 @@
 import { afterAll, expect } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { masterOf, observedRole } from '../../../../src/core/model/topology';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { Fixture, node } from '../../../fixtures/fixture';
@@ -61,7 +61,7 @@ export const ownerOf = (t: TopologySnapshot, tag: string): NodeSnapshot =>
     (n) =>
       observedRole(n) === 'master' &&
       (t.shape !== 'cluster' ||
-        ownSlots(n).some(([first, last]) => first <= keySlot(tag) && keySlot(tag) <= last)),
+        claimedSlotsOf(n).some(([first, last]) => first <= keySlot(tag) && keySlot(tag) <= last)),
   );
 
 /** One topology for several tests, with keys of every type of the JSON, Bloom and time series modules. */
@@ -71,7 +71,7 @@ export class ModuleData extends Fixture {
   readonly #written = new Map<string, Contents>();
 
   constructor(
-    private readonly shape: Shape,
+    private readonly shape: TopologyShape,
     private readonly changes: Partial<Spec>,
   ) {
     super();
@@ -134,7 +134,7 @@ export class ModuleData extends Fixture {
           .toEqual(written);
     }
     const all = TAGS.map((tag) => `${tag}raw`).sort();
-    for (const at of masters(t).filter((n) => t.shape !== 'cluster' || ownSlots(n).length > 0)) {
+    for (const at of masters(t).filter((n) => t.shape !== 'cluster' || claimedSlotsOf(n).length > 0)) {
       const names = (await this.run(at, 'TS.QUERYINDEX', 'kind=raw')) as string[];
       const ranges = (await this.run(at, 'TS.MRANGE', '-', '+', 'FILTER', 'kind=raw')) as string[][];
       expect([names.sort(), ranges.map(([name]) => name).sort()], at.name).toEqual([all, all]);

@@ -9,8 +9,8 @@ import type { Spec } from '../../../../src/core/model/spec';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { findDataMasters } from '../../../../src/topologies/backup/data-masters';
-import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
-import { resetMaster } from '../../../../src/topologies/backup/restore/module-data';
+import { withLoadedBackupServers } from '../../../../src/topologies/backup/restore/loaded-server';
+import { emptyMasterForRestore } from '../../../../src/topologies/backup/restore/module-data';
 import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
 import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
@@ -132,14 +132,14 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
   await run(master, 'FUNCTION FLUSH');
   const engine = await fixture.engine();
   const to = openRestoreTarget(fixture.monitor, await findDataMasters(fixture.monitor, t.id));
-  await withLoadedServers(
+  await withLoadedBackupServers(
     engine,
     { image: IMAGE, modules: await readLoadedModules(to.masters[0]) },
     backup,
     NEVER_ABORTED,
     async (from) => {
       for (const server of from)
-        await resetMaster({ monitor: fixture.monitor, operation: work() }, to.masters[0], {
+        await emptyMasterForRestore({ monitor: fixture.monitor, operation: work() }, to.masters[0], {
           kind: 'load',
           snapshot: await server.snapshotWithoutKeys(),
           indexes: [],

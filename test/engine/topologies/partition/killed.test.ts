@@ -1,7 +1,7 @@
 // @module-tag docker
 import { once } from 'node:events';
 import { afterAll, expect } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { succeed } from '../../../fixtures/command-line';
 import { expireWork } from '../../../fixtures/expire-work';
@@ -60,7 +60,7 @@ testRows<['containers' | 'host']>(PLACES)(
     await lab.heal(t.id);
     expect(lab.get(t.id).partition).toBeUndefined();
     const backups = lab.monitor.store.backups.filter(({ topology }) => topology.id === t.id);
-    expect(await lab.savedValue(requireExisting(backups.at(-1)).name, t)).toBe(7);
+    expect(await lab.savedValue(requireTopologyExists(backups.at(-1)).name, t)).toBe(7);
     const client = connect(old);
     await expect.poll(() => client.get(KEY).catch(String), { timeout: 20_000 }).toBeNull();
   },

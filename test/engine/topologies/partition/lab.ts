@@ -2,17 +2,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
+import { withLoadedBackupServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import {
   type HealOutcome,
   proposeHeal,
   proposePartition,
 } from '../../../../src/topologies/partition/partition';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { quickFailover, work } from '../../../fixtures/fixture';
@@ -21,7 +21,7 @@ import { replicasOf } from '../../../fixtures/shards';
 /** Its slot belongs to the first master of a cluster. */
 export const KEY = 'b';
 
-export const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
+export const QUICK: Readonly<Record<TopologyShape, Partial<Spec>>> = {
   replication: {},
   sentinel: quickFailover(1500),
   cluster: { nodeTimeoutMs: 2000 },
@@ -29,7 +29,7 @@ export const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
 
 /** A client with one connection to a published port, which it never opens again. */
 export function connect(node: NodeSnapshot, access: RedisOptions = {}): Redis {
-  const redis = new Redis(requireExisting(requireContainer(node).publishedPort), '127.0.0.1', {
+  const redis = new Redis(requireTopologyExists(requireContainer(node).publishedPort), '127.0.0.1', {
     ...access,
     enableReadyCheck: false,
     retryStrategy: () => null,
@@ -75,12 +75,12 @@ export class Writer {
 
 export class PartitionLab extends AppFixture {
   /** Creates a topology that goes with its backups after the test. */
-  async up(shape: Shape, image: string, changes: Partial<Spec> = {}): Promise<TopologySnapshot> {
+  async up(shape: TopologyShape, image: string, changes: Partial<Spec> = {}): Promise<TopologySnapshot> {
     const topology = await this.create(
       await this.spec(shape, image, { ...QUICK[shape], ...changes } as Partial<Spec>),
     );
     onTestFinished(async () => {
-      await removeByLabel(await this.engine(), topology.id);
+      await removeTopologyResources(await this.engine(), topology.id);
       await deleteBackupsOf(this.app, topology);
       expect(await this.leftovers(topology.id)).toEqual([]);
     }, 60_000);
@@ -113,13 +113,13 @@ export class PartitionLab extends AppFixture {
   /** The value of {@link KEY} in a backup, as a server loads it. */
   async savedValue(name: string | undefined, { spec }: TopologySnapshot): Promise<number> {
     const engine = await this.engine();
-    const backup = requireExisting((await listBackups(engine)).saved.find((one) => one.name === name));
-    return withLoadedServers(
+    const backup = requireTopologyExists((await listBackups(engine)).saved.find((one) => one.name === name));
+    return withLoadedBackupServers(
       engine,
-      { image: requireExisting(spec).image, modules: [] },
+      { image: requireTopologyExists(spec).image, modules: [] },
       backup,
       work().signal,
-      async ([server]) => Number(await requireExisting(server).connection.run(['GET', KEY])),
+      async ([server]) => Number(await requireTopologyExists(server).connection.run(['GET', KEY])),
     );
   }
 }

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { afterAll, expect, test } from 'vitest';
-import { writePartitionCopy } from '../../../../src/core/docker/records/partition-copy';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { writePartitionRecordToNodes } from '../../../../src/core/docker/records/partition-copy';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import {
   masterChosenBySentinels,
@@ -57,14 +57,14 @@ async function splitBrain(t: TopologySnapshot): Promise<{ old: NodeSnapshot; hei
   await lab.partition(t.id, old);
   await connect(old).set(KEY, 7);
   if (t.shape === 'cluster')
-    await connect(requireExisting(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await connect(requireTopologyExists(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   const heir = await lab.untilReplaced(t);
   await expect.poll(() => connect(heir).set(KEY, 8).catch(String), { timeout: 10_000 }).toBe('OK');
   await untilNamed(t, heir);
   return { old, heir };
 }
 
-testRows<[Shape, 'containers' | 'host', 'kill' | 'rm']>([
+testRows<[TopologyShape, 'containers' | 'host', 'kill' | 'rm']>([
   ['sentinel', 'host', 'kill'],
   ['cluster', 'containers', 'kill'],
   forRelease(['sentinel', 'containers', 'rm']),
@@ -95,12 +95,12 @@ testRows<['aof' | 'none']>([['aof'], forRelease(['none'])])(
   async (persistence) => {
     const t = await lab.up('sentinel', 'redis:7.0', { replicas: 2, sentinels: 1, quorum: 1, persistence });
     const [old, [heir, other]] = [headOf(t), replicasOf(t)];
-    const sentinel = connect(requireExisting(sentinelNodes(t)[0]));
+    const sentinel = connect(requireTopologyExists(sentinelNodes(t)[0]));
     const replicas = () => sentinel.call('SENTINEL', 'REPLICAS', t.name).then(String);
     await sentinel.call('SENTINEL', 'SET', t.name, 'failover-timeout', '60000');
     await connect(old).pipeline().set('before', 1).wait(2, 10_000).exec();
     // With a wrong password, this replica keeps the sentinel in the last state of its failover.
-    await connect(requireExisting(other)).call(
+    await connect(requireTopologyExists(other)).call(
       'CONFIG',
       'SET',
       'replica-priority',
@@ -111,13 +111,20 @@ testRows<['aof' | 'none']>([['aof'], forRelease(['none'])])(
     await lab.partition(t.id, old);
     await connect(old).set(KEY, 7);
     await expect.poll(replicas, { timeout: 30_000 }).toContain('reconf_inprog');
-    await docker('kill', ...containers(requireExisting(heir)));
+    await docker('kill', ...containers(requireTopologyExists(heir)));
     await expect.poll(replicas, { timeout: 30_000 }).toMatch(/s_down,slave,(disconnected,)?promoted/);
-    await connect(requireExisting(other)).call('CONFIG', 'SET', 'replica-priority', '100', 'masterauth', '');
+    await connect(requireTopologyExists(other)).call(
+      'CONFIG',
+      'SET',
+      'replica-priority',
+      '100',
+      'masterauth',
+      '',
+    );
 
     const { started, backups } = await lab.heal(t.id);
     expect(started).toEqual([heir?.name]);
-    const master = connect(requireExisting(masterChosenBySentinels(await lab.monitor.query(t.id))));
+    const master = connect(requireTopologyExists(masterChosenBySentinels(await lab.monitor.query(t.id))));
     expect(await master.incr('before')).toBe(2);
     expect(await master.wait(2, 30_000)).toBe(2);
     const backup = backups.find(({ node }) => node === old.name)?.backup;
@@ -219,7 +226,7 @@ testRows<[number]>([[0], [40]])(
 
 test('after a prune, a window and a new process still know of the partition, and heal ends it', async () => {
   const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });
-  const replica = requireExisting(replicasOf(t)[0]);
+  const replica = requireTopologyExists(replicasOf(t)[0]);
   await lab.partition(t.id, replica);
   const before = lab.get(t.id).partition;
   await prune(t);
@@ -244,7 +251,7 @@ testRows<['containers' | 'host', string]>([
     const { old, heir } = await splitBrain(t);
     await prune(t);
     const all = t.nodes.map((node) => ({ id: requireContainer(node).id, index: node.index }));
-    await writePartitionCopy(await lab.engine(), all, undefined);
+    await writePartitionRecordToNodes(await lab.engine(), all, undefined);
     expect(await succeed('heal', t.name, '--dry-run')).toContain(`Reconnect ${old.name}`);
     const { backups } = JSON.parse(await succeed('heal', t.name, '--json'));
     expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);

@@ -6,14 +6,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { readPartitionRecord } from '../../../../src/core/docker/records/partition-records';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { hostOf, observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
-import { removeCut } from '../../../../src/topologies/partition/cut';
+import { reconnectCutOffNodes } from '../../../../src/topologies/partition/cut';
 import { proposeHeal } from '../../../../src/topologies/partition/partition';
-import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
+import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { accessAs } from '../../../fixtures/checked-data';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
@@ -29,13 +29,13 @@ const docker = (...args: string[]): Promise<string> => run('docker', args, { tim
 const roleOf = async (node: NodeSnapshot, access?: RedisOptions): Promise<unknown> =>
   ((await connect(node, access).call('ROLE')) as unknown[])[0];
 
-async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): Promise<void> {
+async function splitBrain(shape: TopologyShape, image: string, changes: Partial<Spec>): Promise<void> {
   // A cluster master accepts writes only until the node timeout, and the cut may take a while on a busy machine.
   const t = await lab.up(shape, image, { ...(shape === 'cluster' && { nodeTimeoutMs: 5000 }), ...changes });
   const old = headOf(t);
   const access = await accessAs(lab, t.id, 'admin');
   const writer = new Writer(old, access);
-  const beyond = connect(requireExisting(replicasOf(t)[0]), access);
+  const beyond = connect(requireTopologyExists(replicasOf(t)[0]), access);
   await expect.poll(() => writer.last).toBeGreaterThan(10);
   await lab.partition(t.id, old);
   expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
@@ -64,11 +64,11 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   expect(lab.get(t.id).partition).toBeUndefined();
   expect(backups.map(({ node }) => node)).toEqual([old.name]);
   expect(await lab.savedValue(backups[0]?.backup, t)).toBe(await writer.stop());
-  await waitUntilReady(lab.app, lab.get(t.id), work());
+  await waitUntilTopologyReady(lab.app, lab.get(t.id), work());
   expect(await read()).toBeLessThanOrEqual(atCut + 1);
 }
 
-testRows<[Shape, string, 'containers' | 'host']>([
+testRows<[TopologyShape, string, 'containers' | 'host']>([
   ['sentinel', 'redis:7.0', 'containers'],
   ['sentinel', 'redis:8.8', 'host'],
   ['cluster', 'valkey/valkey:9.1', 'host'],
@@ -81,7 +81,7 @@ testRows<[Shape, string, 'containers' | 'host']>([
   120_000,
 );
 
-testRows<[Shape, Partial<Spec>]>([
+testRows<[TopologyShape, Partial<Spec>]>([
   ['sentinel', { auth: 'password' }],
   forRelease(['sentinel', { auth: 'users', tls: true, clients: 'host' }]),
   forRelease(['cluster', { auth: 'password', tls: true }]),
@@ -95,7 +95,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
   const t = await lab.up('replication', 'redis:7.0');
   const [cut, kept] = replicasOf(t).map((node) => ({ node, client: connect(node) }));
   const master = connect(headOf(t));
-  const { node, client } = requireExisting(cut);
+  const { node, client } = requireTopologyExists(cut);
   await master.set(KEY, 'before');
   await master.wait(2, 5000);
   const { plans } = JSON.parse(await succeed('partition', t.name, node.name, '--dry-run', '--json'));
@@ -128,7 +128,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
 
 test('a master that is cut off hears nothing of a takeover, although its links have not timed out', async () => {
   const t = await lab.up('cluster', 'redis:7.0', { clients: 'containers', nodeTimeoutMs: 30_000 });
-  const [old, heir] = [headOf(t), requireExisting(replicasOf(t)[0])];
+  const [old, heir] = [headOf(t), requireTopologyExists(replicasOf(t)[0])];
   await lab.partition(t.id, old);
   await connect(heir).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   await lab.untilReplaced(t);
@@ -143,7 +143,7 @@ test('healing names the loss of a master that the user has demoted while it was 
   await lab.partition(t.id, old);
   await connect(old).set(KEY, 7);
   const heir = await lab.untilReplaced(t);
-  await connect(old).replicaof(requireExisting(hostOf(heir)), heir.port);
+  await connect(old).replicaof(requireTopologyExists(hostOf(heir)), heir.port);
   const { backups, losses } = await lab.heal(t.id);
   expect(losses.map(({ lostData }) => lostData)).toMatchObject([
     { node: old.id, backup: backups[0]?.backup },
@@ -153,8 +153,8 @@ test('healing names the loss of a master that the user has demoted while it was 
 
 test('nodes that are cut off together reach each other, and follow the new master after healing', async () => {
   const t = await lab.up('sentinel', 'redis:7.0');
-  const [old, companion] = [headOf(t), requireExisting(replicasOf(t)[0])];
-  await lab.partition(t.id, old, companion, requireExisting(sentinelNodes(t)[0]));
+  const [old, companion] = [headOf(t), requireTopologyExists(replicasOf(t)[0])];
+  await lab.partition(t.id, old, companion, requireTopologyExists(sentinelNodes(t)[0]));
   const client = connect(old);
   await client.set(KEY, 7);
   expect(await client.wait(2, 1000)).toBe(1);
@@ -168,7 +168,7 @@ test('nodes that are cut off together reach each other, and follow the new maste
 }, 120_000);
 
 // Around the timeouts of QUICK, either side may win.
-testRows<[Shape, number]>([
+testRows<[TopologyShape, number]>([
   ['cluster', 0],
   ['cluster', 1800],
   ['sentinel', 600],
@@ -199,7 +199,7 @@ testRows<[Shape, number]>([
 
 test('a restart ends the cut of a node, and a frozen node keeps the partition from being healed', async () => {
   const t = await lab.up('replication', 'redis:7.0');
-  const [first, second] = [requireExisting(replicasOf(t)[0]), requireExisting(replicasOf(t)[1])];
+  const [first, second] = [requireTopologyExists(replicasOf(t)[0]), requireTopologyExists(replicasOf(t)[1])];
   await lab.partition(t.id, first, second);
   await docker('restart', requireContainer(first).id);
   await lab.see(t.id, 'one node less', 10_000, ({ partition }) => String(partition?.nodes) === second.id);
@@ -209,7 +209,7 @@ test('a restart ends the cut of a node, and a frozen node keeps the partition fr
   await docker('unpause', requireContainer(second).id);
   await docker('restart', requireContainer(second).id);
   await lab.see(t.id, 'no partition', 10_000, ({ partition }) => !partition);
-  await waitUntilReady(lab.app, lab.get(t.id), work());
+  await waitUntilTopologyReady(lab.app, lab.get(t.id), work());
   await lab.partition(t.id, headOf(t));
   expect(lab.get(t.id).partition?.nodes).toEqual([headOf(t).id]);
 }, 120_000);
@@ -223,7 +223,7 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
     await lab.see(t.id, 'the master', 20_000, (now) => now.nodes.every(observedRole));
   };
   const linked = (): Promise<number> => connect(master).wait(2, 3000);
-  await expect(lab.partition(t.id, requireExisting(replicasOf(t)[0]))).rejects.toThrow(
+  await expect(lab.partition(t.id, requireTopologyExists(replicasOf(t)[0]))).rejects.toThrow(
     'only its master can be cut off',
   );
   await lab.partition(t.id, master);
@@ -238,7 +238,7 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
 test('the test library cuts off a replica and heals that', { tags: ['core'] }, async () => {
   await using topology = await startTopologyInProcess({ replicas: 1 });
   const [master] = await topology.status();
-  const client = new Redis(requireExisting(master?.port), '127.0.0.1');
+  const client = new Redis(requireTopologyExists(master?.port), '127.0.0.1');
   onTestFinished(() => client.disconnect());
   await topology.partition('replica');
   await client.set(KEY, 1);
@@ -262,18 +262,18 @@ test('the test library, which keeps no backup, heals a master at stake only if t
 
 test('healing goes on if a replica copies its master during its backup, which only an unfinished heal allows', async () => {
   const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });
-  const [master, node] = [headOf(t), requireExisting(replicasOf(t)[0])];
+  const [master, node] = [headOf(t), requireTopologyExists(replicasOf(t)[0])];
   await lab.partition(t.id, node);
   const client = connect(node);
   await client.replicaof('NO', 'ONE');
   await client.set(KEY, 7);
   // It cannot copy while it sends a password.
   await client.config('SET', 'masterauth', 'none');
-  await client.replicaof(requireExisting(hostOf(master)), master.port);
-  await removeCut(
+  await client.replicaof(requireTopologyExists(hostOf(master)), master.port);
+  await reconnectCutOffNodes(
     lab.monitor,
     t.id,
-    requireExisting(await readPartitionRecord(await lab.engine(), t)),
+    requireTopologyExists(await readPartitionRecord(await lab.engine(), t)),
     work(),
   );
   const cli = `redis-cli -p ${node.port}`;

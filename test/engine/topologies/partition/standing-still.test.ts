@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, assert, expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { Cancelled, requireTopologyExists } from '../../../../src/core/model/failure';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
 import { removePartition } from '../../../../src/topologies/partition/cut';
-import { runHeal } from '../../../../src/topologies/partition/run-heal';
-import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
+import { runPartitionHeal } from '../../../../src/topologies/partition/run-heal';
+import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { expireWork } from '../../../fixtures/expire-work';
 import { work } from '../../../fixtures/fixture';
 import { headOf, replicasOf } from '../../../fixtures/shards';
@@ -31,7 +31,7 @@ const STILL_MS = 10_000;
 async function expectKept(t: TopologySnapshot, writer: Writer): Promise<void> {
   const now = await lab.monitor.query(t.id, { relist: true });
   expect(now.partition).toBeUndefined();
-  await waitUntilReady(lab.app, now, work());
+  await waitUntilTopologyReady(lab.app, now, work());
   const last = await writer.stop();
   const shard = [headOf(t), ...replicasOf(t)].map(({ id }) => id);
   const master = await lab.masterAmong(t.id, shard);
@@ -46,7 +46,7 @@ async function expectKept(t: TopologySnapshot, writer: Writer): Promise<void> {
   expect(await client.wait(shard.length - 1, 20_000)).toBe(shard.length - 1);
 }
 
-testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 'SIGKILL']>([
+testRows<[TopologyShape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 'SIGKILL']>([
   ['sentinel', 'containers', 'after', 'a replica of', 'SIGCONT'],
   ['sentinel', 'host', 'before', 'Reconnecting', 'SIGKILL'],
   ['cluster', 'containers', 'after', 'Reconnecting', 'SIGCONT'],
@@ -64,14 +64,14 @@ testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 
     const writer = new Writer(headOf(t));
     await lab.partition(t.id, headOf(t));
     if (shape === 'cluster')
-      await connect(requireExisting(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+      await connect(requireTopologyExists(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
     if (when === 'after') await lab.untilReplaced(t);
     const other = await stage.startOther('frozen-heal', step, t.name);
     onTestFinished(() => void other.kill('SIGKILL'));
     const exit = once(other, 'exit');
-    expect(String(await Promise.race([once(requireExisting(other.stdout ?? undefined), 'data'), exit]))).toBe(
-      'stopping\n',
-    );
+    expect(
+      String(await Promise.race([once(requireTopologyExists(other.stdout ?? undefined), 'data'), exit])),
+    ).toBe('stopping\n');
     await sleep(STILL_MS);
     other.kill(signal);
     expect(await exit).toEqual(signal === 'SIGCONT' ? [0, null] : [null, signal]);
@@ -94,7 +94,7 @@ test('no write is lost if healing stalls before it resumes writes, and the senti
   const writer = new Writer(headOf(t));
   await lab.partition(t.id, headOf(t));
   let next: 'goes on' | 'stands still' | 'has stood still' = 'goes on';
-  await runHeal(
+  await runPartitionHeal(
     {
       monitor: lab.monitor,
       operation: {
@@ -102,7 +102,7 @@ test('no write is lost if healing stalls before it resumes writes, and the senti
         step(what) {
           if (next === 'goes on' && render(what).includes('Reconnecting')) next = 'stands still';
         },
-        async proveLock() {
+        async assertLockHeld() {
           if (next !== 'stands still') return;
           next = 'has stood still';
           // The pause holds back the sentinels' pings.
@@ -154,15 +154,15 @@ test('a canceled heal resumes writes; after a killed one, they wait for a heal e
 
 test('a master stays paused while a frozen sentinel may still doubt it', { tags: ['release'] }, async () => {
   const t = await lab.up('sentinel', 'redis:7.0', { downAfterMs: 120_000 });
-  const { id } = requireContainer(requireExisting(sentinelNodes(t)[0]));
+  const { id } = requireContainer(requireTopologyExists(sentinelNodes(t)[0]));
   const send = (signal: string): Promise<string> =>
     run('docker', ['kill', '-s', signal, id], { timeoutMs: 60_000 });
   const writer = new Writer(headOf(t));
   await lab.partition(t.id, headOf(t));
   await send('STOP');
   const refusal = await lab.heal(t.id).catch((error: unknown) => error);
-  assert(refusal instanceof LossRefused);
-  expect(render(requireExisting(refusal.next))).toContain(`Writes on ${headOf(t).name} stay paused`);
+  assert(refusal instanceof LossNotAcceptedFailure);
+  expect(render(requireTopologyExists(refusal.next))).toContain(`Writes on ${headOf(t).name} stay paused`);
   const waiting = writer.last;
   await send('CONT');
   await sleep(200);

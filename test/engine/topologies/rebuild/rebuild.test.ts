@@ -5,22 +5,22 @@ import { listTopologyContainers } from '../../../../src/core/docker/containers/l
 import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { readNetworkAddresses, removeNetwork } from '../../../../src/core/docker/networks/networks';
 import { createVolume, removeVolume } from '../../../../src/core/docker/volumes/volumes';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
+import { defaultSpec, type Spec, type TopologyShape } from '../../../../src/core/model/spec';
 import { keyCountOf, observedRole } from '../../../../src/core/model/topology';
-import { LABEL, writeTopologyLabels } from '../../../../src/core/stored/labels';
+import { buildTopologyLabels, LABEL } from '../../../../src/core/stored/labels';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { createSecrets } from '../../../../src/topologies/create/new-secrets';
-import { nodeSpecs } from '../../../../src/topologies/create/plan-topology';
+import { nodeSpecsOf } from '../../../../src/topologies/create/plan-topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { proposeNodeAction } from '../../../../src/topologies/node-actions/propose-node-action';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { NODE_CERTIFICATE } from '../../../../src/topologies/server-config/tls';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
+import { NODE_CERTIFICATE_PATH } from '../../../../src/topologies/server-config/tls';
 import { killNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { bringUp } from '../../../../src/topologies/up/bring-up';
+import { bringUpTopology } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { describeRows, forRelease, testRows } from '../../../fixtures/variants';
@@ -31,13 +31,17 @@ const fixture = new AppFixture();
 const KEYS = 60;
 
 /** @param earlier gives its volumes only the labels that versions up to 1.2.0 wrote */
-async function create(shape: Shape, changes: Partial<Spec> = {}, earlier = false): Promise<TopologySnapshot> {
+async function create(
+  shape: TopologyShape,
+  changes: Partial<Spec> = {},
+  earlier = false,
+): Promise<TopologySnapshot> {
   const spec = await fixture.spec(shape, 'redis:8.8', changes);
   const [id, engine] = [randomUUID(), await fixture.engine()];
-  onTestFinished(() => removeByLabel(engine, id));
-  const labels = writeTopologyLabels({ topology: id, name: spec.name });
+  onTestFinished(() => removeTopologyResources(engine, id));
+  const labels = buildTopologyLabels({ topology: id, name: spec.name });
   fixture.monitor.beginCreating(id, {});
-  for (const { container } of earlier ? nodeSpecs(spec) : [])
+  for (const { container } of earlier ? nodeSpecsOf(spec) : [])
     await createVolume(engine, { name: `${container}-${id.slice(0, 8)}`, labels });
   await fixture.monitor.relist();
   await createTopology(fixture.monitor, spec, createSecrets(spec), work(), { id });
@@ -100,7 +104,7 @@ async function kill({ id }: NodeSnapshot): Promise<void> {
 
 /** As `up NAME` does, which knows nothing but the name. Its shape and image are not those of the topology. */
 const up = ({ name }: TopologySnapshot) =>
-  bringUp(fixture.app, defaultSpec('replication', name, 'redis:7.0'), work());
+  bringUpTopology(fixture.app, defaultSpec('replication', name, 'redis:7.0'), work());
 
 /** How a process that has never seen the topology lists it. */
 async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
@@ -113,7 +117,7 @@ async function seenAfresh(id: string): Promise<TopologySnapshot | undefined> {
   }
 }
 
-const SHAPES: [string, Shape, Partial<Spec>][] = [
+const SHAPES: [string, TopologyShape, Partial<Spec>][] = [
   forRelease([
     'replication with a password',
     'replication',
@@ -150,7 +154,7 @@ describeRows<[string, boolean]>([['this version', false], forRelease(['an earlie
         const certificate = await readContainerFile(
           await fixture.engine(),
           container?.id ?? '',
-          `/data/${NODE_CERTIFICATE}`,
+          `/data/${NODE_CERTIFICATE_PATH}`,
         );
         expect(new X509Certificate(certificate ?? '').checkIP(container?.ip ?? '')).toBe(container?.ip);
       }
@@ -256,7 +260,7 @@ describe('if the holder of a shared network is removed while the nodes run', { t
     tags: ['release'],
   }, async () => {
     const t = await withoutHolder({ persistence: 'none' });
-    await expect(up(t)).rejects.toThrow(LossRefused);
+    await expect(up(t)).rejects.toThrow(LossNotAcceptedFailure);
     expect(fixture.get(t.id).nodes.map(({ container }) => container?.state)).toEqual(
       t.nodes.map(() => 'running'),
     );
@@ -269,7 +273,7 @@ test('a rebuild that was canceled halfway is finished by the next', async () => 
   await pruneContainers(t.id);
   await pruneNetwork(t);
   const canceled = work((step, cancel) => step === `Recreating ${t.nodes[1]?.name}` && cancel());
-  await expect(bringUp(fixture.app, t.spec as Spec, canceled)).rejects.toThrow(/cancel/i);
+  await expect(bringUpTopology(fixture.app, t.spec as Spec, canceled)).rejects.toThrow(/cancel/i);
   expect(fixture.get(t.id).missing?.nodes).toHaveLength(2);
   await up(t);
   await fixture.expectHealthy(t.id);

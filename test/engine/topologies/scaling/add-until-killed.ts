@@ -1,8 +1,8 @@
 import { homedir } from 'node:os';
-import { resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../src/core/docker/endpoint';
 import { render } from '../../../../src/core/model/text';
 import { createMonitor } from '../../../../src/features';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { testLog } from '../../../lab/test-log';
 
 /**
@@ -12,12 +12,12 @@ import { testLog } from '../../../lab/test-log';
 async function main(): Promise<void> {
   const id = process.argv[2] ?? '';
   const monitor = createMonitor({
-    endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
+    endpoint: () => resolveEngineEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
   await monitor.refresh();
   const step = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
-  const plan = await prepareAddition(monitor, id, { kind: 'shard', replicas: 1 });
+  const plan = await prepareNodeAddition(monitor, id, { kind: 'shard', replicas: 1 });
   await addNodes({ monitor, operation: { signal: new AbortController().signal, step } }, plan);
 }
 

@@ -1,12 +1,15 @@
 import { afterAll, expect, test } from 'vitest';
-import { ownSlots, selfPeer } from '../../../../src/core/model/cluster-facts';
-import { describeShape } from '../../../../src/core/model/health/describe';
+import { claimedSlotsOf, myselfEntryOf } from '../../../../src/core/model/cluster-facts';
+import { describeShapeCompactly } from '../../../../src/core/model/health/describe';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { render } from '../../../../src/core/model/text';
 import { masterOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
-import { type AdditionRequest, additionObstacle } from '../../../../src/topologies/scaling/plan-addition';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
+import {
+  describeAdditionObstacle,
+  type NodeAdditionRequest,
+} from '../../../../src/topologies/scaling/plan-addition';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';
@@ -14,10 +17,10 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-const add = async (id: string, request: AdditionRequest) => {
+const add = async (id: string, request: NodeAdditionRequest) => {
   await addNodes(
     { monitor: fixture.monitor, operation: work() },
-    await prepareAddition(fixture.monitor, id, request),
+    await prepareNodeAddition(fixture.monitor, id, request),
   );
   return fixture.get(id);
 };
@@ -25,7 +28,7 @@ const add = async (id: string, request: AdditionRequest) => {
 /** It is what is said, it is well, and every check of Verify passes. */
 async function demand(id: string, shape: string): Promise<void> {
   const t = await fixture.see(id, 'healthy', 15_000, (s) => topologyHealth(s).level === 'ok' && s);
-  expect(render(describeShape(t))).toBe(shape);
+  expect(render(describeShapeCompactly(t))).toBe(shape);
   expect(t.joining ?? []).toEqual([]);
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
@@ -42,7 +45,7 @@ onServers('redis:8.0', (image) => {
     const grown = await add(t.id, { kind: 'shard', replicas: 1 });
     expect(grown.nodes.length).toBe(8);
     const fresh = node(grown, (n) => n.index === 6);
-    expect([observedRole(fresh), ownSlots(fresh)]).toEqual(['master', []]);
+    expect([observedRole(fresh), claimedSlotsOf(fresh)]).toEqual(['master', []]);
     expect(await fixture.run(fresh, 'FUNCTION', 'LIST')).toHaveLength(1);
     await demand(t.id, 'cluster 4+4');
     const widened = await add(t.id, { kind: 'replica', of: fresh.id });
@@ -92,7 +95,7 @@ onServers('redis:8.0', (image) => {
     for (const libraries of [0, 1]) {
       for (const replicas of [1, 0]) {
         const before = fixture.get(t.id).nodes;
-        const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas });
+        const plan = await prepareNodeAddition(fixture.monitor, t.id, { kind: 'shard', replicas });
         const remarks = (await addNodes({ monitor: fixture.monitor, operation: work() }, plan)).map(
           (remark) => render(remark),
         );
@@ -134,7 +137,7 @@ test('a new replica follows the chosen master, also one that was created for the
   const { id } = moved;
   // Otherwise the master that it leaves could get it back.
   for (const n of t.nodes) await fixture.run(n, 'CONFIG', 'SET', 'cluster-allow-replica-migration', 'no');
-  await fixture.run(moved, 'CLUSTER', 'REPLICATE', selfPeer(second.master)?.id ?? '');
+  await fixture.run(moved, 'CLUSTER', 'REPLICATE', myselfEntryOf(second.master)?.id ?? '');
   await fixture.see(t.id, 'it follows the other master', 30_000, (now) => {
     const { answer } = node(now, (n) => n.id === id);
     const facts = answer.kind === 'data' ? answer.replication : undefined;
@@ -142,7 +145,7 @@ test('a new replica follows the chosen master, also one that was created for the
   });
   await fixture.run(moved, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
   const request = { kind: 'replica', of: id } as const;
-  await fixture.see(t.id, 'all know it as master', 30_000, (now) => !additionObstacle(now, request));
+  await fixture.see(t.id, 'all know it as master', 30_000, (now) => !describeAdditionObstacle(now, request));
   const grown = await add(t.id, request);
   const fresh = node(grown, (n) => n.index === t.nodes.length);
   expect(masterOf(fresh, grown)?.id).toBe(id);

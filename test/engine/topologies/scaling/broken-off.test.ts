@@ -12,9 +12,9 @@ import { createMonitor } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import {
   addNodes,
-  finishAddition,
-  prepareAddition,
-  removeAddition,
+  finishInterruptedAddition,
+  prepareNodeAddition,
+  removeUnfinishedAddition,
 } from '../../../../src/topologies/scaling/add-nodes';
 import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
@@ -45,7 +45,7 @@ test('cluster: a canceled addition leaves no containers, and the other nodes for
   const t = await fixture.create(await fixture.spec('cluster', 'redis:8.0'));
   for (const at of ['Starting', 'synchronizes', 'Checking']) {
     const cancelled = work((step, cancel) => step.includes(at) && cancel());
-    const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 });
+    const plan = await prepareNodeAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 });
     await expect(addNodes({ monitor: fixture.monitor, operation: cancelled }, plan)).rejects.toBeInstanceOf(
       Cancelled,
     );
@@ -69,7 +69,7 @@ test('an addition that fails because the master has died keeps the copy of its d
   );
   const old = node(t, (n) => observedRole(n) === 'master');
   await fixture.run(old, 'SET', 'k', 'v');
-  const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of: old.id });
+  const plan = await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', of: old.id });
   const dying = work((step) => {
     if (step.includes('Checking')) execFileSync('docker', ['kill', requireContainer(old).id]);
   });
@@ -79,7 +79,10 @@ test('an addition that fails because the master has died keeps the copy of its d
   const [added] = fixture.get(t.id).joining ?? [];
   expect(added?.container.state).toBe('running');
   await expect(
-    removeAddition({ monitor: fixture.monitor, topology: t, operation: work() }, added?.addition ?? ''),
+    removeUnfinishedAddition(
+      { monitor: fixture.monitor, topology: t, operation: work() },
+      added?.addition ?? '',
+    ),
   ).rejects.toThrow('only copy');
   await removeTopology(fixture.monitor, t.id, work());
 });
@@ -91,13 +94,13 @@ test('removing an addition as unfinished is refused if another window has comple
   const of = node(t, (n) => observedRole(n) === 'master').id;
   await addNodes(
     { monitor: fixture.monitor, operation: work() },
-    await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of }),
+    await prepareNodeAddition(fixture.monitor, t.id, { kind: 'replica', of }),
   );
   const rows = await listTopologyContainers(await fixture.engine());
   const [addition] = rows.flatMap(({ labels }) => (labels?.topology === t.id ? (labels.addition ?? []) : []));
   const other = await later();
   await expect(
-    removeAddition({ monitor: other, topology: t, operation: work() }, addition ?? ''),
+    removeUnfinishedAddition({ monitor: other, topology: t, operation: work() }, addition ?? ''),
   ).rejects.toThrow('in the meantime');
   other.dispose();
   expect(fixture.get(t.id).nodes).toHaveLength(3);
@@ -117,7 +120,7 @@ test('an addition that a dead window has left can be finished or removed by anot
   });
   expect(seen?.nodes.length).toBe(6);
   const [first] = seen?.joining ?? [];
-  await finishAddition({ monitor, operation: work() }, first?.id ?? '');
+  await finishInterruptedAddition({ monitor, operation: work() }, first?.id ?? '');
   expect(monitor.store.get(t.id)?.nodes.length).toBe(8);
   expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
   await passes(monitor, t.id);
@@ -127,7 +130,7 @@ test('an addition that a dead window has left can be finished or removed by anot
   const half = monitor.store.get(t.id);
   const [left] = half?.joining ?? [];
   if (!half || !left) throw new Error('nothing was left');
-  await removeAddition({ monitor, topology: half, operation: work() }, left.addition);
+  await removeUnfinishedAddition({ monitor, topology: half, operation: work() }, left.addition);
   await monitor.refresh();
   expect(monitor.store.get(t.id)?.joining ?? []).toEqual([]);
   await passes(monitor, t.id);
@@ -139,9 +142,11 @@ test('an addition that a dead window has left can be finished or removed by anot
   const [created, lacking] = incomplete?.joining ?? [];
   if (!incomplete || !created || !lacking) throw new Error('nothing was left');
   await removeContainer(await fixture.engine(), lacking.container.id);
-  const error = await finishAddition({ monitor, operation: work() }, created.id).catch((e: unknown) => e);
+  const error = await finishInterruptedAddition({ monitor, operation: work() }, created.id).catch(
+    (e: unknown) => e,
+  );
   expect(error).toBeInstanceOf(Failure);
-  await removeAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
+  await removeUnfinishedAddition({ monitor, topology: incomplete, operation: work() }, created.addition);
   expect(await fixture.leftovers(t.id)).toHaveLength(8 + 8 + 1);
   monitor.dispose();
   await removeTopology(fixture.monitor, t.id, work());
@@ -191,7 +196,7 @@ test('cluster: a removal that is cancelled after draining goes on when it is ask
   await fixture.see(t.id, 'all slots are served', 10_000, (s) => topologyHealth(s).level === 'ok');
   const again = planNodeRemoval(fixture.get(t.id), gone.id);
   if (again.kind !== 'ways') throw new Error(render(again.why));
-  expect(again.plans[0]?.moves).toEqual([]);
+  expect(again.plans[0]?.slotMoves).toEqual([]);
   await removeNode(
     { monitor: fixture.monitor, operation: work() },
     migrations,

@@ -1,4 +1,4 @@
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { observedRole } from '../../../../src/core/model/topology';
@@ -47,7 +47,7 @@ async function lostKeys(
   const lost: string[] = [];
   const numbers = Array.from({ length: count }, (_, i) => i);
   for (const master of now.nodes.filter((n) => observedRole(n) === 'master')) {
-    const slots = ownSlots(master);
+    const slots = claimedSlotsOf(master);
     const mine = numbers.filter((i) => {
       const slot = keySlot(writer.key(i));
       return slots.some(([first, last]) => slot >= first && slot <= last);

@@ -1,14 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
+import { Cancelled, requireTopologyExists } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import { parseInfo } from '../../../../src/core/model/parse/info';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { shardNodesOf, topologyStructure } from '../../../../src/core/model/topology';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
-import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
+import { applyRequestForFields } from '../../../../src/topologies/apply/requested-changes';
 import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
-import { waitUntilReady } from '../../../../src/topologies/up/bring-up';
+import { waitUntilTopologyReady } from '../../../../src/topologies/up/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { work } from '../../../fixtures/fixture';
 import { fill } from '../../../fixtures/slot-data';
@@ -22,9 +22,9 @@ const shardsOf = (id: string): NodeSnapshot[][] =>
   topologyStructure(lab.get(id)).shards.map((shard) => [...shardNodesOf(shard)]);
 
 const removeLastShard = (id: string, way: RemovalStrategy, operation: OperationContext = work()) =>
-  requireExisting(proposeNodeRemovals(app, lab.get(id), shardsOf(id).at(-1)?.[0]?.name ?? '', way)[0]).run(
-    operation,
-  );
+  requireTopologyExists(
+    proposeNodeRemovals(app, lab.get(id), shardsOf(id).at(-1)?.[0]?.name ?? '', way)[0],
+  ).run(operation);
 
 /** How many full synchronizations the masters that stay have served during an action. */
 async function fullSyncsDuring(id: string, act: () => Promise<unknown>): Promise<number> {
@@ -49,7 +49,7 @@ onEveryServer('redis:8.0', (image) => {
     const { id } = topology;
     await fill(lab.monitor, topology, 1);
     expect.soft(await fullSyncsDuring(id, () => removeLastShard(id, 'together')), 'together').toBe(0);
-    const shrink = await proposeApply(app, lab.get(id), changeRequest({ masters: 4 }), work());
+    const shrink = await proposeApply(app, lab.get(id), applyRequestForFields({ masters: 4 }), work());
     expect.soft(await fullSyncsDuring(id, () => shrink.run(work())), 'apply').toBe(0);
     expect.soft(await fullSyncsDuring(id, () => removeLastShard(id, 'repoint')), 'repoint').toBe(1);
     expect(new Set(await settingsOf(lab.get(id).nodes))).toEqual(new Set(['yes']));
@@ -62,8 +62,8 @@ onEveryServer('redis:8.0', (image) => {
     const topology = await lab.create(await lab.spec('cluster', image, { masters: 4, nodeTimeoutMs: 2000 }));
     const { id } = topology;
     await fill(lab.monitor, topology, 1);
-    const shard = requireExisting(shardsOf(id).at(-1));
-    const [master, replica] = [requireExisting(shard[0]), requireExisting(shard[1])];
+    const shard = requireTopologyExists(shardsOf(id).at(-1));
+    const [master, replica] = [requireTopologyExists(shard[0]), requireTopologyExists(shard[1])];
     await lab.run(replica, 'CONFIG', 'SET', SETTING, 'no');
     const canceling = new AbortController();
     onTestFinished(app.migrations.onChange(() => canceling.abort()));
@@ -80,8 +80,10 @@ onEveryServer('redis:8.0', (image) => {
         (one) => one.master?.id === replica.id && one.replicas[0]?.id === master.id,
       ),
     );
-    await waitUntilReady(app, lab.get(id), work());
-    await requireExisting(proposeNodeRemovals(app, lab.get(id), replica.name, 'together')[0]).run(work());
+    await waitUntilTopologyReady(app, lab.get(id), work());
+    await requireTopologyExists(proposeNodeRemovals(app, lab.get(id), replica.name, 'together')[0]).run(
+      work(),
+    );
     expect(await harm(lab, id, 1)).toEqual(UNHARMED);
   });
 });

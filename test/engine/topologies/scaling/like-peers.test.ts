@@ -7,8 +7,8 @@ import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
-import type { AdditionRequest } from '../../../../src/topologies/scaling/plan-addition';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
+import type { NodeAdditionRequest } from '../../../../src/topologies/scaling/plan-addition';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -17,8 +17,8 @@ import { forRelease, testRows } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-async function add(id: string, request: AdditionRequest): Promise<NodeSnapshot> {
-  const plan = await prepareAddition(fixture.monitor, id, request);
+async function add(id: string, request: NodeAdditionRequest): Promise<NodeSnapshot> {
+  const plan = await prepareNodeAddition(fixture.monitor, id, request);
   const remarks = await addNodes({ monitor: fixture.monitor, operation: work() }, plan);
   expect(remarks.map((remark) => render(remark))).toEqual([]);
   return node(fixture.get(id), ({ name }) => name === plan.newNodes[0]?.name);
@@ -133,7 +133,7 @@ test('a replica is kept if its master dies while it is being removed', async () 
   const proveLock = async () => killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await expect(
     removeNode(
-      { monitor: fixture.monitor, operation: { ...work(), proveLock } },
+      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld: proveLock } },
       new MigrationRegistry(),
       t.id,
       replica.id,

@@ -1,17 +1,20 @@
 import { afterAll, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { describeShape } from '../../../../src/core/model/health/describe';
+import { describeShapeCompactly } from '../../../../src/core/model/health/describe';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
-import { planMoves, resolveMigrationRequest } from '../../../../src/topologies/slots/plans/plan-migration';
+import {
+  planSlotMoves,
+  resolveMigrationRequest,
+} from '../../../../src/topologies/slots/plans/plan-migration';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -30,11 +33,11 @@ const remove = (id: string, gone: NodeSnapshot, way: RemovalStrategy) =>
 /** It is what is said, it is well, every check of Verify passes, and nobody knows who went. */
 async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]): Promise<void> {
   const t = await fixture.see(id, 'healthy', 15_000, (s) => topologyHealth(s).level === 'ok' && s);
-  expect(render(describeShape(t))).toBe(shape);
+  expect(render(describeShapeCompactly(t))).toBe(shape);
   const checks = await verifyTopology({ monitor: fixture.monitor, operation: work() }, id);
   expect(checks.filter((c) => c.outcome !== 'passed')).toEqual([]);
   const said = JSON.stringify(t.nodes.map((n) => n.answer));
-  for (const { ip, port } of gone.map(nodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
+  for (const { ip, port } of gone.map(toNodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
   const left = (await fixture.leftovers(id)).join('\n');
   for (const n of gone) {
     expect(left).not.toContain(requireContainer(n).name);
@@ -53,10 +56,10 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     const kept = await whileWriting(fixture, t.id, async () => {
       await addNodes(
         { monitor: fixture.monitor, operation: work() },
-        await prepareAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 }),
+        await prepareNodeAddition(fixture.monitor, t.id, { kind: 'shard', replicas: 1 }),
       );
       const grown = await fixture.monitor.query(t.id);
-      const plan = planMoves(grown, resolveMigrationRequest(grown, { how: 'rebalance' }));
+      const plan = planSlotMoves(grown, resolveMigrationRequest(grown, { how: 'rebalance' }));
       if (plan.kind !== 'move') throw new Error('slots to move');
       const spread = await moveSlots(
         { monitor: fixture.monitor, operation: work() },
@@ -139,7 +142,7 @@ test('a removal is reported as done even if another node dies before the final c
   const operation = {
     ...recorded,
     // The last thing that is awaited before the container is removed.
-    async proveLock() {
+    async assertLockHeld() {
       if (recorded.steps.at(-1)?.startsWith('The other nodes forget'))
         await killNodes(fixture.monitor, [victim.id], work());
     },
@@ -159,7 +162,7 @@ test('if a sentinel refuses the new quorum after a removal, the error gives the 
   const recorded = work();
   const operation = {
     ...recorded,
-    async proveLock() {
+    async assertLockHeld() {
       if (recorded.steps.at(-1)?.endsWith('rediscovers the other nodes'))
         await fixture.run(refusing, 'ACL', 'SETUSER', 'default', '-sentinel|set');
     },

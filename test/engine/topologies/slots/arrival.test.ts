@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { formatFailure } from '../../../../src/core/model/failure';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
@@ -10,7 +10,7 @@ import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { node, work } from '../../../fixtures/fixture';
 import { fill, tags } from '../../../fixtures/slot-data';
@@ -40,7 +40,7 @@ async function filled(image: Server, changes: Partial<Spec> = { replicasPerMaste
     );
   const moved = async () => {
     const now = await fixture.monitor.query(t.id);
-    return countSlots(ownSlots(node(now, ({ id }) => id === to.id))) - countSlots(ownSlots(to));
+    return countSlots(claimedSlotsOf(node(now, ({ id }) => id === to.id))) - countSlots(claimedSlotsOf(to));
   };
   return { t, from, to, slots, move, moved };
 }
@@ -111,7 +111,7 @@ async function keepDeleting(...nodes: readonly NodeSnapshot[]): Promise<AsyncDis
   let isOver = false;
   const deleteOnce = (): Promise<unknown> =>
     Promise.all(
-      nodes.map((one) => fixture.run(one, 'DEL', `{${tags()[ownSlots(one)[0]?.[1] ?? 0]}}:absent`)),
+      nodes.map((one) => fixture.run(one, 'DEL', `{${tags()[claimedSlotsOf(one)[0]?.[1] ?? 0]}}:absent`)),
     );
   await deleteOnce();
   const deleting = (async () => {
@@ -146,7 +146,7 @@ test('a target that begins to reject keys that move one by one loses none, and t
   const { t, to, move } = await filled('redis:8.0');
   around(/SETSLOT 100 MIGRATING/, async () => void (await needReplicas(to, 1)));
   expect(await move().catch(formatFailure)).toMatch(/NOREPLICAS.*slots are still open/);
-  const finish = () => finishMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+  const finish = () => finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
   await expect(finish()).rejects.toThrow(`${to.name} rejects writes`);
   await needReplicas(to, 0);
   await finish();
@@ -217,7 +217,7 @@ test('an undo returns the keys of a target that has forgotten that it was import
     'MIGRATING',
     `${await fixture.run(to, 'CLUSTER', 'MYID')}`,
   );
-  await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+  await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
   expect(await fixture.run(from, 'GET', key)).toBe('v');
 });
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { eachSlot } from '../../../../src/core/model/slot-ranges';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import { render } from '../../../../src/core/model/text';
@@ -87,7 +87,7 @@ testRows(ATOMIC_ROWS)(
     for (let ms = 0; ms < 150; ms += 10) {
       const [from, to] = ownedBy(t.id, c.id, more) > 2000 ? [c, b] : [b, c];
       // Not all of them if the servers have refused a move, and it was cancelled while it went on key by key.
-      const own = new Set(eachSlot(ownSlots(node(fixture.get(t.id), ({ id }) => id === from.id))));
+      const own = new Set(eachSlot(claimedSlotsOf(node(fixture.get(t.id), ({ id }) => id === from.id))));
       const left = more.filter((slot) => own.has(slot));
       const again = moveSlots(
         { monitor: fixture.monitor, operation: work() },

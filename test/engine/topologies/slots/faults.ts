@@ -1,7 +1,7 @@
 import { onTestFinished, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { MigrationNodes } from '../../../../src/topologies/slots/migration-node';
+import { MigrationNodePool } from '../../../../src/topologies/slots/migration-node';
 import type { Fixture } from '../../../fixtures/fixture';
 
 /** Sends DEBUG commands in one batch, from inside a node's container. */
@@ -11,11 +11,11 @@ export async function debug(
   at: NodeSnapshot,
   ...commands: string[][]
 ): Promise<void> {
-  const nodes = new MigrationNodes(fixture.monitor, t);
+  const nodes = new MigrationNodePool(fixture.monitor, t);
   try {
-    const { localConnection, control } = nodes.of(at.id);
+    const { localConnection, controlConnection } = nodes.of(at.id);
     const batch = commands.map((words) => ['DEBUG', ...words]);
-    for (const reply of await (localConnection ?? control).batch(batch, 30_000))
+    for (const reply of await (localConnection ?? controlConnection).batch(batch, 30_000))
       if (reply instanceof Error) throw reply;
   } finally {
     nodes.close();

@@ -1,6 +1,6 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { ownSlots } from '../../../../src/core/model/cluster-facts';
+import { claimedSlotsOf } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -48,7 +48,7 @@ async function addShard(t: TopologySnapshot): Promise<NodeSnapshot> {
 }
 
 async function expectRefused(t: TopologySnapshot, ...command: string[]): Promise<void> {
-  const layout = async () => (await now(t)).nodes.map((one) => [one.name, ownSlots(one)]);
+  const layout = async () => (await now(t)).nodes.map((one) => [one.name, claimedSlotsOf(one)]);
   const before = await layout();
   const { code, stdout, stderr } = await cli(...command);
   expect(stdout + stderr).toMatch(/conflicts with the library.*FUNCTION LOAD REPLACE/s);
@@ -151,9 +151,9 @@ onEveryServer('redis:8.0', (image) => {
       loading ??= load(from, 'late');
       await loading;
     };
-    const moves = [{ from: from.id, to: to.id, slots: ownSlots(from) }];
+    const moves = [{ from: from.id, to: to.id, slots: claimedSlotsOf(from) }];
     await moveSlots(
-      { monitor: fixture.monitor, operation: { ...work(), proveLock } },
+      { monitor: fixture.monitor, operation: { ...work(), assertLockHeld: proveLock } },
       new MigrationRegistry(),
       t.id,
       moves,

@@ -7,7 +7,7 @@ import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { masterOf, requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { WritesAtRisk } from '../../../../src/topologies/slots/handover-guard';
+import { WritesAtRiskFailure } from '../../../../src/topologies/slots/handover-guard';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { docker } from '../../../fixtures/docker-command';
 import { fillSlot } from '../../../fixtures/fill-slot';
@@ -134,7 +134,7 @@ test('a source that resumed writes too soon while we stood still ourselves fails
     await send();
     await reaches(from, EXPORTS, 'lost writes');
   });
-  await expect(move()).rejects.toThrow(WritesAtRisk);
+  await expect(move()).rejects.toThrow(WritesAtRiskFailure);
 });
 
 test('a write during an atomic migration does not end up in another database', async () => {

@@ -2,13 +2,13 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { formatFailure } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { readMemory } from '../../../../src/topologies/nodes/read-memory';
+import { readServerMemory } from '../../../../src/topologies/nodes/read-memory';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
-import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { tags } from '../../../fixtures/slot-data';
@@ -42,7 +42,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     const counts = () =>
       Promise.all([from, to].map((at) => fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)));
     const leaveRoom = async (bytes: number, at = to) => {
-      const { used } = await readMemory(await fixture.monitor.connectionTo(at.id));
+      const { used } = await readServerMemory(await fixture.monitor.connectionTo(at.id));
       await fixture.run(
         at,
         'CONFIG',
@@ -91,7 +91,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
           from.id,
           'together',
         ),
-      ).rejects.toThrow(LossRefused);
+      ).rejects.toThrow(LossNotAcceptedFailure);
       expect(await counts()).toEqual([KEYS, 0]);
     });
 
@@ -104,7 +104,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
           ['SELECT', '0'],
         ]);
       await write('x'.repeat(4 * MB));
-      await expect(move('atomic', work(), slot + 1)).rejects.toThrow(LossRefused);
+      await expect(move('atomic', work(), slot + 1)).rejects.toThrow(LossNotAcceptedFailure);
       await write('small');
       expect(await move('atomic', work(), slot + 1)).toMatchObject({ keysMoved: 1, remarks: [] });
     });
@@ -122,7 +122,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
       await leaveRoom(100 * MB);
       // Valkey evicts only the target's own keys for an import, and then aborts it.
       await fixture.run(to, 'EVAL', FILL, '1', `{${tags()[8000]}}`, '500');
-      const outcome = await move('atomic', { ...work(), proveLock: () => leaveRoom(3 * MB) }).catch(
+      const outcome = await move('atomic', { ...work(), assertLockHeld: () => leaveRoom(3 * MB) }).catch(
         formatFailure,
       );
       expect(outcome).toMatch(new RegExp(`${to.name} evicted [\\d,]+ keys`));
@@ -154,11 +154,11 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
         '0',
         '5000',
       );
-      await expect(finishMigration(fixture.monitor, new MigrationRegistry(), id, work())).rejects.toThrow(
-        LossRefused,
+      await expect(finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work())).rejects.toThrow(
+        LossNotAcceptedFailure,
       );
       expect(await counts()).toEqual([KEYS - 1, 1]);
-      await undoMigration(fixture.monitor, new MigrationRegistry(), id, work());
+      await undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
       expect(await counts()).toEqual([KEYS, 0]);
     });
   },

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
+import { TOPOLOGY_LAB_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { NodeConnection } from '../../../../src/core/redis/connection';
@@ -40,7 +40,7 @@ async function hangUp({ id }: NodeSnapshot): Promise<void> {
   const other = new NodeConnection({ ...routes, clientName: 'other' });
   const own = String(await other.run(['CLIENT', 'LIST'], 30_000))
     .split('\n')
-    .filter((line) => line.includes(` name=${OWN_CLIENT_NAME} `));
+    .filter((line) => line.includes(` name=${TOPOLOGY_LAB_CLIENT_NAME} `));
   const kills = own.map((line) => ['CLIENT', 'KILL', 'ID', /^id=(\d+)/.exec(line)?.[1] ?? '']);
   await other.batch(kills, 30_000).finally(() => other.close());
 }

@@ -6,10 +6,13 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
+import { finishOpenSlotMoves, undoOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
-import { FAST_PACE, MAX_SLOTS_PER_BATCH } from '../../../../src/topologies/slots/plans/migration-method';
-import { unfinishedSlots } from '../../../../src/topologies/slots/plans/open-migration';
+import {
+  FAST_MIGRATION_PACE,
+  MAX_SLOTS_PER_BATCH,
+} from '../../../../src/topologies/slots/plans/migration-method';
+import { findUnfinishedSlots } from '../../../../src/topologies/slots/plans/open-migration';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { Repairer } from '../../../fixtures/repairer';
@@ -26,7 +29,7 @@ afterAll(() => {
 
 const KEYS = 4;
 /** Keys of the slots that are open at a time. */
-const UNDER_WAY = FAST_PACE.concurrentBatches * MAX_SLOTS_PER_BATCH * KEYS;
+const UNDER_WAY = FAST_MIGRATION_PACE.concurrentBatches * MAX_SLOTS_PER_BATCH * KEYS;
 
 /**
  * Finishes a migration whose target was replaced and is back. Valkey 8 lets the target stay master for slots that its
@@ -34,7 +37,7 @@ const UNDER_WAY = FAST_PACE.concurrentBatches * MAX_SLOTS_PER_BATCH * KEYS;
  */
 async function finishOrRepair(id: string, image: string): Promise<void> {
   try {
-    const finish = () => finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
+    const finish = () => finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
     const { outcome, remarks } = await finish();
     expect(outcome).toBe('done');
     // If the old target takes long to connect as a replica, the result asks for a second attempt.
@@ -65,12 +68,12 @@ onEveryServer('redis:8.0', (image) => {
     await fill(fixture.monitor, t, KEYS);
     const [from, to] = [master(t, 0), master(t, 1)];
     for (const [close, owners] of [
-      [finishMigration, [to, to, to, to, to]],
-      [undoMigration, [from, from, from, to, from]],
+      [finishOpenSlotMoves, [to, to, to, to, to]],
+      [undoOpenSlotMoves, [from, from, from, to, from]],
     ] as const) {
       const slots = firstSlots(master(fixture.get(t.id), 0), 5);
       await leave(fixture.monitor, t.id, slots, from, to);
-      const open = unfinishedSlots(fixture.get(t.id)).map((u) => u.slot);
+      const open = findUnfinishedSlots(fixture.get(t.id)).map((u) => u.slot);
       expect(open).toEqual(expect.arrayContaining([slots[0], slots[1], slots[2], slots[4]]));
       const result = await close(fixture.monitor, new MigrationRegistry(), t.id, work());
       expect(result.outcome).toBe('done');
@@ -99,7 +102,7 @@ onEveryServer('redis:8.0', (image) => {
     const way = [to.container?.ip ?? '', String(to.port), key, '0', '5000', 'COPY'];
     await fixture.run(from, 'MIGRATE', ...way);
     await fixture.run(from, 'SET', key, 'changed');
-    const undone = undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
+    const undone = undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work());
     await expect(undone).rejects.toThrow('different values');
     expect(await fixture.run(from, 'GET', key)).toBe('changed');
     await removeTopology(fixture.monitor, t.id, work());
@@ -203,7 +206,7 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   await fixture.run(to, 'CLIENT', 'KILL', 'TYPE', 'replica');
   const { id } = t;
   const replica = node(t, (n) => n.shard === to.shard && n.id !== to.id);
-  const undo = () => undoMigration(fixture.monitor, new MigrationRegistry(), id, work());
+  const undo = () => undoOpenSlotMoves(fixture.monitor, new MigrationRegistry(), id, work());
 
   const { remarks, slotsMoved } = await undo();
   expect(remarks.map((remark) => render(remark))).toEqual([
@@ -230,7 +233,7 @@ test('a slot is finished on a target that only starts to respond while the other
   await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', source);
   await fixture.run(to, 'CLIENT', 'PAUSE', '6000', 'ALL');
 
-  expect(await finishMigration(fixture.monitor, new MigrationRegistry(), t.id, work())).toMatchObject({
+  expect(await finishOpenSlotMoves(fixture.monitor, new MigrationRegistry(), t.id, work())).toMatchObject({
     slotsMoved: 1,
   });
   expect(withOpenSlots(fixture.get(t.id))).toEqual([]);

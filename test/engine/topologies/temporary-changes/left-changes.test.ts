@@ -13,13 +13,13 @@ import {
 } from '../../../../src/core/docker/volumes/volumes';
 import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
 import { ignoreErrors, isFailure } from '../../../../src/core/model/failure';
-import type { ChangeNote } from '../../../../src/core/model/observed/change-note';
+import type { TemporaryChangeNote } from '../../../../src/core/model/observed/change-note';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { LABEL } from '../../../../src/core/stored/labels';
-import { createLoaderUser, lockoutCommands } from '../../../../src/topologies/lockout/lockout';
+import { beginLockoutCommands, createRestoreLoaderUser } from '../../../../src/topologies/lockout/lockout';
 import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { cli, start, succeed } from '../../../fixtures/command-line';
 import { node } from '../../../fixtures/fixture';
@@ -34,7 +34,7 @@ const run = (at: NodeSnapshot, line: string): Promise<unknown> => fixture.run(at
 const setting = async (at: NodeSnapshot, name: string): Promise<unknown> =>
   ((await run(at, `CONFIG GET ${name}`)) as string[])[1];
 
-const notesOf = async ({ id }: TopologySnapshot): Promise<ChangeNote[]> =>
+const notesOf = async ({ id }: TopologySnapshot): Promise<TemporaryChangeNote[]> =>
   (await readChangeNotes(await fixture.engine())).filter(({ topology }) => topology === id);
 
 async function status({ name }: TopologySnapshot): Promise<string> {
@@ -161,16 +161,18 @@ describe('a node that was killed by a process that was killed too', () => {
 
 test('the lockout and the compression that a killed restore of release 2.0.0 has left are undone', async () => {
   const { t, server } = await single();
-  const { user, passwordHash } = createLoaderUser();
+  const { user, passwordHash } = createRestoreLoaderUser();
   const users = new Map([['default', ['on', 'nopass', '~*', '+@all']]]);
-  const commands = lockoutCommands(users, { name: user, passwordHash, like: 'default' }, ['-@write']);
+  const commands = beginLockoutCommands(users, { name: user, passwordHash, permissionsFrom: 'default' }, [
+    '-@write',
+  ]);
   for (const command of commands.flat()) await fixture.run(server, ...command);
   await run(server, 'CONFIG SET rdbcompression no');
   const lockout = { loader: user, nodes: [{ id: server.id, compression: 'yes' }] };
   const record = { source: 'b', creator: `${t.id}-work-1`, at: 1, lockout, topology: t.id };
   await createVolume(await fixture.engine(), {
     name: `redis-topology-lab-restore-${t.id}`,
-    labels: { [LABEL.topology]: t.id, [LABEL.restoring]: JSON.stringify(record) },
+    labels: { [LABEL.topology]: t.id, [LABEL.restoreRecord]: JSON.stringify(record) },
   });
   expect(await status(t)).toContain('They can read and write again.');
   expect([await run(server, 'SET a 1'), await setting(server, 'rdbcompression')]).toEqual(['OK', 'yes']);

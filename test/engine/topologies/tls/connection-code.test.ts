@@ -1,5 +1,5 @@
 import { CA_FILE_VARIABLE, PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -9,7 +9,7 @@ import { AWKWARD, runCopiedCode } from '../connection-code/copied-code';
 const clients = clientFixture();
 const { fixture, scratch } = clients;
 
-testRows<[Shape, string]>([
+testRows<[TopologyShape, string]>([
   ['replication', 'valkey/valkey:8.1'],
   forRelease(['sentinel', 'redis:7.0']),
   forRelease(['cluster', 'redis:8.0']),

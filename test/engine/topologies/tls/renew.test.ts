@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { afterAll, expect, test } from 'vitest';
-import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile, writeContainerFiles } from '../../../../src/core/docker/files/files';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { tlsFiles } from '../../../../src/topologies/server-config/tls';
-import { loadAuthority } from '../../../../src/topologies/tls/authority';
+import { loadCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { Fixture } from '../../../fixtures/fixture';
 import { Repairer } from '../../../fixtures/repairer';
 
@@ -26,8 +26,8 @@ async function spoil({ container, name }: NodeSnapshot): Promise<void> {
   const [certificate, key] = [await kept('ca.crt'), await kept('ca.key')];
   const longAgo = Date.now() - 3652 * DAY_MS + 20 * DAY_MS;
   const whom = { container: container?.name ?? '', name, address: '10.9.9.9', index: -1 };
-  const files = tlsFiles(whom, loadAuthority(certificate, key, longAgo));
-  await putFiles(
+  const files = tlsFiles(whom, loadCertificateAuthority(certificate, key, longAgo));
+  await writeContainerFiles(
     engine,
     container?.id ?? '',
     '/data',

@@ -9,11 +9,11 @@ import { observedRole, requireContainer } from '../../../../src/core/model/topol
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
 import { FAILOVER_TIMEOUT_MS, Fixture, node, work } from '../../../fixtures/fixture';
@@ -84,7 +84,7 @@ onServers('valkey/valkey:9.1', (image) => {
     );
     await addNodes(
       { monitor: fixture.monitor, operation: work() },
-      await prepareAddition(fixture.monitor, t.id, {
+      await prepareNodeAddition(fixture.monitor, t.id, {
         kind: 'replica',
         of: node(fixture.get(t.id), (n) => n.index === 1).id,
       }),
@@ -117,7 +117,7 @@ onServers('valkey/valkey:9.1', (image) => {
     await runFailover(fixture.monitor, t.id, node(t, (n) => n.index === 2).id, work());
     await addNodes(
       { monitor: fixture.monitor, operation: work() },
-      await prepareAddition(fixture.monitor, t.id, { kind: 'sentinels', count: 3, quorum: 2 }),
+      await prepareNodeAddition(fixture.monitor, t.id, { kind: 'sentinels', count: 3, quorum: 2 }),
     );
     const watched = await demand(t.id);
     expect(watched.shape).toBe('sentinel');
@@ -144,7 +144,7 @@ onServers('valkey/valkey:9.1', (image) => {
 /** Who gets in through a node's published port, and what is to be seen of its keys. */
 async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> {
   const ca = await trustedBy(t.id);
-  const stranger = createAuthority({ id: 'another', name: 'other' }, Date.now());
+  const stranger = createCertificateAuthority({ id: 'another', name: 'other' }, Date.now());
   const wrong = scratch.file('wrong.crt', stranger.certificate);
   expect(await cli(door, '--tls', '--cacert', ca, 'PING')).toBe('PONG\n');
   expect(await cli(door, 'PING')).not.toContain('PONG');

@@ -1,42 +1,46 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { DEFAULT_TRAFFIC, SAMPLE_KEY_PREFIX, SENDER_KEY } from '../../../../src/core/model/sample-traffic';
+import { myselfEntryOf } from '../../../../src/core/model/cluster-facts';
+import {
+  DEFAULT_TRAFFIC,
+  SAMPLE_KEY_PREFIX,
+  TRAFFIC_SENDER_ID_KEY,
+} from '../../../../src/core/model/sample-traffic';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, ServerFacts } from '../../../../src/core/model/snapshot';
-import type { Shape, Spec } from '../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../src/core/model/spec';
 import { masterOf, observedRole, requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
-import { createBackup, discardBackup } from '../../../../src/topologies/backup/create-backup';
+import { createHeadlessApplication } from '../../../../src/features';
+import { createBackup, tryDeleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore-backup';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
-import { readMemory } from '../../../../src/topologies/nodes/read-memory';
+import { readServerMemory } from '../../../../src/topologies/nodes/read-memory';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
-import { endAllTraffic } from '../../../../src/topologies/traffic/running-traffic';
+import { stopAllTrafficAndRemoveKeys } from '../../../../src/topologies/traffic/running-traffic';
 import { HOT_KEY } from '../../../../src/topologies/traffic/sample-data';
 import {
   proposeTraffic,
   type RunningTraffic,
-  removeTraffic,
+  stopTrafficAndRemoveKeys,
 } from '../../../../src/topologies/traffic/traffic';
 import { ByHand } from '../../../fixtures/by-hand';
 import { cli, type Started, start, succeed } from '../../../fixtures/command-line';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = createEngineApplication(fixture.monitor, 'test', '0');
+const app = createHeadlessApplication(fixture.monitor, 'test', '0');
 const WAIT = { timeout: 60_000 };
 let id: string;
 
-afterEach(endAllTraffic);
+afterEach(stopAllTrafficAndRemoveKeys);
 afterAll(async () => {
   await fixture.dispose();
   await app.close();
 });
 
-function useTopology(shape: Shape, image: string, changes: Partial<Spec> = {}): void {
+function useTopology(shape: TopologyShape, image: string, changes: Partial<Spec> = {}): void {
   beforeAll(async () => {
     ({ id } = await fixture.create(await fixture.spec(shape, image, changes)));
     fixture.monitor.setViewing('test', id);
@@ -114,7 +118,7 @@ describe('replication', () => {
     await expect.poll(shownTraffic, WAIT).toEqual(DEFAULT_TRAFFIC);
     await expect.poll(() => Math.abs(total('opsPerSecond') - 200), WAIT).toBeLessThan(20);
     expect(total('connectedClients')).toBe(0);
-    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
     expect(await running.ended).toMatchObject({ reason: 'stopped' });
     expect((await keys()).sort()).toEqual(own);
   });
@@ -143,7 +147,7 @@ describe('replication', () => {
   }, async () => {
     const sender = await startElsewhere('--rate', '2000');
     sender.child.kill('SIGSTOP');
-    await removeTraffic(app, topology());
+    await stopTrafficAndRemoveKeys(app, topology());
     sender.child.kill('SIGCONT');
     expect(await resultOf(sender)).toMatchObject({ reason: 'keysRemoved' });
     expect(await keys()).toEqual([]);
@@ -159,12 +163,14 @@ describe('replication', () => {
   test('a restore stops the traffic of another process, admits no new one, and finds no difference', async () => {
     const sender = await startElsewhere();
     const backup = await createBackup({ monitor: fixture.monitor, operation: work() }, id, 'with traffic');
-    onTestFinished(async () => discardBackup(fixture.monitor, await fixture.engine(), backup));
+    onTestFinished(async () => tryDeleteBackup(fixture.monitor, await fixture.engine(), backup));
     const proveLock = vi.fn(async () => {
       await expect(begin()).rejects.toThrow('during a restore');
-      await expect(removeTraffic(app, topology())).rejects.toThrow('during a restore');
+      await expect(stopTrafficAndRemoveKeys(app, topology())).rejects.toThrow('during a restore');
     });
-    expect(await restoreBackup(fixture.monitor, backup, id, { ...work(), proveLock })).toEqual({
+    expect(
+      await restoreBackup(fixture.monitor, backup, id, { ...work(), assertLockHeld: proveLock }),
+    ).toEqual({
       keys: 1000,
       expired: 0,
     });
@@ -175,7 +181,7 @@ describe('replication', () => {
   test('traffic leaves a cache that fills up before any key is evicted, and does not start again', {
     tags: ['release'],
   }, async () => {
-    const memory = async () => readMemory(await fixture.monitor.connectionTo(master().id));
+    const memory = async () => readServerMemory(await fixture.monitor.connectionTo(master().id));
     const limit = 16 * 2 ** 20;
     await fixture.run(
       master(),
@@ -277,7 +283,7 @@ describe('cluster', () => {
       const { answer } = hotMaster();
       return answer.kind === 'data' && answer.server.opsPerSecond > total('opsPerSecond') / 2;
     });
-    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
     expect(await keys()).toEqual([]);
   });
 
@@ -300,12 +306,12 @@ describe('cluster', () => {
 
   test('keys are written and removed in a slot that is being migrated', { tags: ['release'] }, async () => {
     const [from, to] = [hotMaster(), otherMaster()];
-    await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', selfPeer(from)?.id ?? '');
-    await fixture.run(from, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', selfPeer(to)?.id ?? '');
+    await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', myselfEntryOf(from)?.id ?? '');
+    await fixture.run(from, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', myselfEntryOf(to)?.id ?? '');
     const imported = () => fixture.run(to, 'CLUSTER', 'GETKEYSINSLOT', String(slot), '10');
     await begin();
     expect(await imported()).toContain(HOT_KEY);
-    expect(await removeTraffic(app, topology())).toBe(1000);
+    expect(await stopTrafficAndRemoveKeys(app, topology())).toBe(1000);
     expect(await imported()).toEqual([]);
   });
 
@@ -313,13 +319,15 @@ describe('cluster', () => {
     tags: ['release'],
   }, async () => {
     const sender = await startElsewhere();
-    const senderShard = slotOwners(topology()).owner[keySlot(SENDER_KEY)];
+    const senderShard = slotOwners(topology()).owner[keySlot(TRAFFIC_SENDER_ID_KEY)];
     const refusing = node(topology(), (one) => isMaster(one) && one.id !== senderShard);
     await fixture.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '9');
-    await expect(removeTraffic(app, topology())).rejects.toThrow(/could not be removed: NOREPLICAS/);
+    await expect(stopTrafficAndRemoveKeys(app, topology())).rejects.toThrow(
+      /could not be removed: NOREPLICAS/,
+    );
     expect(await resultOf(sender)).toMatchObject({ reason: 'stopped' });
     await fixture.run(refusing, 'CONFIG', 'SET', 'min-replicas-to-write', '0');
-    await removeTraffic(app, topology());
+    await stopTrafficAndRemoveKeys(app, topology());
     expect(await keys()).toEqual([]);
   });
 });

@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { createEngineApplication } from '../../../../src/features';
+import { createHeadlessApplication } from '../../../../src/features';
 import { waitForServer } from '../../../../src/topologies/create/configure-replication';
 import { type NodeActionName, runNodeAction } from '../../../../src/topologies/node-actions/node-actions';
-import { nodeHandles } from '../../../../src/topologies/nodes/node-handle';
-import { confirmStarted } from '../../../../src/topologies/verify/node-states';
+import { createNodeHandles } from '../../../../src/topologies/nodes/node-handle';
+import { confirmNodesStarted } from '../../../../src/topologies/verify/node-states';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
@@ -17,7 +17,7 @@ import { master } from '../../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 
 const { fixture, create } = topologiesPerTest();
-const app = createEngineApplication(new Fixture().monitor, 'the test', '1.0.0');
+const app = createHeadlessApplication(new Fixture().monitor, 'the test', '1.0.0');
 afterAll(() => app.close());
 
 async function onReplica(
@@ -54,10 +54,10 @@ test('a server that is killed after its start is not explained by its log', asyn
   const t = await create('replication', 'redis:8.0', { replicas: 0 });
   const only = headOf(t);
   execFileSync('docker', ['kill', requireContainer(only).id]);
-  const [handle] = await nodeHandles(fixture.monitor, t);
+  const [handle] = await createNodeHandles(fixture.monitor, t);
   const killed = { why: 'it was killed (exit code 137)', next: undefined };
-  await expect(confirmStarted(fixture.monitor, [only.id], work())).rejects.toMatchObject(killed);
-  await expect(waitForServer(requireExisting(handle), work().signal)).rejects.toMatchObject(killed);
+  await expect(confirmNodesStarted(fixture.monitor, [only.id], work())).rejects.toMatchObject(killed);
+  await expect(waitForServer(requireTopologyExists(handle), work().signal)).rejects.toMatchObject(killed);
 });
 
 test('actions on a healthy node have no remarks, and a stop says if the server died instead of saving', async () => {

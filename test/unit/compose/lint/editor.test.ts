@@ -2,8 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { ProjectLint } from '../../../../src/compose/lint/lint-project';
 import { silentLog } from '../../../../src/core/model/log';
 import { render, text } from '../../../../src/core/model/text';
-import { RunningProject } from '../../../../src/ui/compose/running-project';
-import { changedLineNear, type TextPosition, textChanges } from '../../../../src/ui/compose/text-changes';
+import { RunningComposeProject } from '../../../../src/ui/compose/running-project';
+import {
+  changedLineNear,
+  computeTextChanges,
+  type TextPosition,
+} from '../../../../src/ui/compose/text-changes';
 import { nextStart } from '../project';
 import { Folder } from './folder';
 import { compose, linterOf, SENTINEL, server } from './project';
@@ -11,7 +15,7 @@ import { compose, linterOf, SENTINEL, server } from './project';
 describe('the edits of a fix', () => {
   test('replace only the words that differ, counted without a byte order mark', () => {
     const [before, after] = ['\uFEFFa 127.0.0.1 b\r\nc\r\n', '\uFEFFa master b\r\nc\r\nd\r\n'];
-    expect(textChanges({ before, after })).toEqual([
+    expect(computeTextChanges({ before, after })).toEqual([
       { start: { line: 0, character: 2 }, end: { line: 0, character: 11 }, text: 'master' },
       { start: { line: 2, character: 0 }, end: { line: 2, character: 0 }, text: 'd\n' },
     ]);
@@ -23,7 +27,7 @@ describe('the edits of a fix', () => {
       for (const after of TEXTS) {
         const offset = ({ line, character }: TextPosition): number =>
           before.split('\n', line).reduce((sum, { length }) => sum + length + 1, character);
-        const edited = textChanges({ before, after }).reduceRight(
+        const edited = computeTextChanges({ before, after }).reduceRight(
           (content, { start, end, text }) =>
             content.slice(0, offset(start)) + text + content.slice(offset(end)),
           before,
@@ -45,7 +49,7 @@ describe('a fix from the files, for a project that runs', () => {
     const next = nextStart({ 'compose.yaml': saved }, nodes);
     const fix = linterOf(typed).planFix('all').fix;
     if (!fix) throw new Error('there is no fix');
-    return new RunningProject('t', { next, findings: [] }).allowsFix(fix);
+    return new RunningComposeProject('t', { next, findings: [] }).allowsFix(fix);
   };
 
   test('is offered if the patch has it too, also on unsaved text', () => {
@@ -62,7 +66,7 @@ describe('a fix from the files, for a project that runs', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const changed = { ...next, obstacle: text('changed') };
     const fix = linterOf(LOST).planFix('all').fix;
-    expect(fix && new RunningProject('t', { next: changed, findings: [] }).allowsFix(fix)).toBe(false);
+    expect(fix && new RunningComposeProject('t', { next: changed, findings: [] }).allowsFix(fix)).toBe(false);
   });
 
   test('is withheld if the servers have another master than the files', () => {
@@ -77,7 +81,7 @@ describe('a fix from the files, for a project that runs', () => {
   test('says why it is withheld', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const fix = linterOf(LOST).planFix('all').fix;
-    const why = fix && new RunningProject('t', { next, findings: [] }).objectionTo(fix);
+    const why = fix && new RunningComposeProject('t', { next, findings: [] }).whyFixIsRefused(fix);
     expect(why && render(why)).toMatch(/not fixed.*containers.*data of its own/);
   });
 
@@ -106,7 +110,7 @@ describe('a fix from the files, for a project that runs', () => {
     const fix = linterOf(files, { ignore: ['hostname-lookup'] }).planFix('all').fix;
     expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
     expect(fix?.diff).toContain('replicaof master');
-    expect(fix && new RunningProject('t', { next, findings: [] }).allowsFix(fix)).toBe(true);
+    expect(fix && new RunningComposeProject('t', { next, findings: [] }).allowsFix(fix)).toBe(true);
   });
 
   test('is explained by the patch’s edits', () => {
@@ -127,7 +131,7 @@ describe('the comment that accepts a problem', () => {
     const lint = new ProjectLint(choice, { log: silentLog });
     const [problem] = lint.result.problems;
     if (!problem) throw new Error('there is no problem');
-    return lint.filesIgnoring(problem)?.[0]?.after;
+    return lint.filesWithProblemIgnored(problem)?.[0]?.after;
   };
 
   test('stands above each service that has it, and not in the command that they share', () => {

@@ -1,6 +1,6 @@
 // A Compose project in /p that exists only as text.
 import { posix } from 'node:path';
-import { Linter } from '../../../../src/compose/lint/linter';
+import { ComposeLinter } from '../../../../src/compose/lint/linter';
 import type { LintRule } from '../../../../src/compose/rules';
 import { render } from '../../../../src/core/model/text';
 
@@ -11,7 +11,10 @@ interface Options {
   variables?: Record<string, string>;
 }
 
-export function linterOf(files: Files | string, { ignore = [], variables = {} }: Options = {}): Linter {
+export function linterOf(
+  files: Files | string,
+  { ignore = [], variables = {} }: Options = {},
+): ComposeLinter {
   const all: Files = typeof files === 'string' ? { 'compose.yaml': files } : files;
   const paths = Object.keys(all).map((name) => posix.resolve('/p', name));
   const machine = {
@@ -23,7 +26,7 @@ export function linterOf(files: Files | string, { ignore = [], variables = {} }:
       paths.includes(path) ? 'file' : paths.some((one) => one.startsWith(`${path}/`)) ? 'folder' : 'absent',
     namesIn: (folder: string) =>
       paths.filter((one) => posix.dirname(one) === folder).map((one) => posix.basename(one)),
-    isOpenToAll: () => false,
+    isWritableByImageUser: () => false,
     isExecutable: (file: string) => !file.includes('plain'),
     filesNamed: (name: string) => paths.filter((path) => posix.basename(path) === name),
     mayWrite: (file: string) => file.startsWith('/p/'),
@@ -40,7 +43,7 @@ export function linterOf(files: Files | string, { ignore = [], variables = {} }:
     envFiles: [],
   };
   const hostInterfaces = [{ address: '192.168.1.5', subnet: '192.168.1.5/24' }];
-  return new Linter(labels, machine, { ignore, hostInterfaces });
+  return new ComposeLinter(labels, machine, { ignore, hostInterfaces });
 }
 
 /** Each problem as `severity rule services`. */

@@ -16,7 +16,7 @@ async function call(input: object, isTrusted = true): Promise<LintJson> {
   return JSON.parse(
     await lintTool.invoke(app, input, {
       operation: { signal: NEVER_ABORTED, step() {} },
-      decide: async () => 'leave',
+      resolveKeyConflict: async () => 'leave',
     }),
   );
 }

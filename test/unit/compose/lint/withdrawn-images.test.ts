@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findServersAtStake } from '../../../../src/compose/servers-at-stake';
+import { findServersToBackUp } from '../../../../src/compose/servers-at-stake';
 import { render } from '../../../../src/core/model/text';
 import { compose, type Files, fixed, found, linterOf } from './project';
 
@@ -72,7 +72,7 @@ test.each<[string, Files, string]>([
   const quickFix = warning && linter.planFix(warning).fix;
   expect(quickFix?.result.problems).toEqual([]);
   expect(quickFix && render(quickFix.title)).toBe('Change “bitnami/redis:7.4” to “bitnamilegacy/redis:7.4”');
-  const atStake = quickFix && findServersAtStake(linter.setup, linter.setupAfter(quickFix));
+  const atStake = quickFix && findServersToBackUp(linter.setup, linter.setupAfter(quickFix));
   expect(atStake?.map(({ service }) => service)).toEqual(['a', 'b']);
 });
 

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import type { ActivityEvent } from '../../../../src/core/activity/activity-event';
 import {
   ActivityLog,
-  eventsSince,
+  drillEventsSince,
   MAX_ACTIVITY_ENTRIES,
-  MAX_DRILLS,
-  MAX_ENTRY_AGE_MS,
+  MAX_ACTIVITY_ENTRY_AGE_MS,
+  MAX_RETAINED_DRILLS,
 } from '../../../../src/core/activity/activity-log';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { intersectSlots, mergeSlotRanges, subtractSlots } from '../../../../src/core/model/slot-ranges';
@@ -20,7 +20,7 @@ const note = (n: number, change: Partial<ActivityEvent> = {}): ActivityEvent => 
   severity: 'info',
   what: text('number {0}', n),
   nodes: ['t/n0'],
-  about: `about ${n}`,
+  subject: `about ${n}`,
   state: 's',
   ...change,
 });
@@ -43,44 +43,47 @@ describe('what is kept', () => {
     const activity = new ActivityLog();
     activity.add(note(1));
     activity.add(note(2));
-    activity.add(note(3, { at: MAX_ENTRY_AGE_MS + 1500 }));
+    activity.add(note(3, { at: MAX_ACTIVITY_ENTRY_AGE_MS + 1500 }));
     expect(said(activity)).toEqual(['number 2', 'number 3']);
   });
 
   test('drills stay up to their own limit, however many other entries come after them', () => {
     const activity = new ActivityLog();
     const drilled = (n: number) => note(n, { drill: { at: n } as DrillReport });
-    for (let n = 0; n <= MAX_DRILLS; n++) activity.add(drilled(n));
-    activity.add(note(MAX_DRILLS + 1));
-    activity.add(note(0, { at: MAX_ENTRY_AGE_MS * 7 }));
+    for (let n = 0; n <= MAX_RETAINED_DRILLS; n++) activity.add(drilled(n));
+    activity.add(note(MAX_RETAINED_DRILLS + 1));
+    activity.add(note(0, { at: MAX_ACTIVITY_ENTRY_AGE_MS * 7 }));
     const kept = activity.latest(MAX_ACTIVITY_ENTRIES);
     expect(kept.map((entry) => entry.drill?.at)).toEqual([
-      ...Array.from({ length: MAX_DRILLS }, (_, i) => i + 1),
+      ...Array.from({ length: MAX_RETAINED_DRILLS }, (_, i) => i + 1),
       undefined,
     ]);
-    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) activity.add(note(n, { at: MAX_ENTRY_AGE_MS * 7 + n }));
+    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++)
+      activity.add(note(n, { at: MAX_ACTIVITY_ENTRY_AGE_MS * 7 + n }));
     expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
-    expect(activity.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
+    expect(activity.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(
+      MAX_RETAINED_DRILLS,
+    );
   });
 
   test('one failover keeps at most 150 steps', { tags: ['long'] }, () => {
     const activity = new ActivityLog();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
-    for (let n = 0; n < 5000; n++) activity.add(note(n, { at: n, part }));
+    for (let n = 0; n < 5000; n++) activity.add(note(n, { at: n, failoverRole: part }));
     expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(1);
     expect(activity.latest(1)[0]?.steps?.length).toBeLessThanOrEqual(150);
   });
 });
 
 describe('putting together', () => {
-  const cause = (n: number, node = 't/n0') => note(n, { part: { role: 'cause', shard: 0, node } });
-  const begin = (n: number, old = 't/n0') => note(n, { part: { role: 'begin', shard: 0, old } });
+  const cause = (n: number, node = 't/n0') => note(n, { failoverRole: { role: 'cause', shard: 0, node } });
+  const begin = (n: number, old = 't/n0') => note(n, { failoverRole: { role: 'begin', shard: 0, old } });
 
   test('a cause goes into its failover; the cause of another shard or node does not', () => {
     const activity = new ActivityLog();
     activity.add(cause(1));
     activity.add(cause(2, 't/n5'));
-    activity.add(note(3, { part: { role: 'cause', shard: 1, node: 't/n0' } }));
+    activity.add(note(3, { failoverRole: { role: 'cause', shard: 1, node: 't/n0' } }));
     const { revision } = activity;
     const [absorbed] = activity.latest(10);
     activity.add(begin(4));
@@ -91,7 +94,7 @@ describe('putting together', () => {
   test('a failure from which the node has recovered is not the cause of a later failover', () => {
     const activity = new ActivityLog();
     activity.add(cause(1));
-    activity.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
+    activity.add(note(2, { failoverRole: { role: 'recovery', shard: 0, node: 't/n0' } }));
     activity.add(begin(3));
     expect(activity.latest(10).at(-1)?.steps?.length).toBe(1);
     expect(activity.latest(Number.POSITIVE_INFINITY).length).toBe(3);
@@ -100,7 +103,7 @@ describe('putting together', () => {
   test('a second failover of the same shard is a separate entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
-    activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
     activity.add(cause(3, 't/n1'));
     activity.add(begin(4, 't/n1'));
     expect(said(activity)).toEqual([
@@ -112,15 +115,17 @@ describe('putting together', () => {
   test('the result of the operation that led a failover becomes the headline of its entry', () => {
     const activity = new ActivityLog();
     activity.add(begin(1));
-    activity.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
-    activity.add(note(3, { what: text('writers waited {0}', '12 ms'), part: { role: 'result', shard: 0 } }));
+    activity.add(note(2, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
+    activity.add(
+      note(3, { what: text('writers waited {0}', '12 ms'), failoverRole: { role: 'result', shard: 0 } }),
+    );
     expect(said(activity)).toEqual(['writers waited 12 ms']);
     expect(activity.latest(1)[0]?.steps?.length).toBe(2);
     // What a node tells a moment later is still of this one; another result is not.
-    activity.add(note(4, { part: { role: 'follows', shard: 0, node: 't/n2' } }));
+    activity.add(note(4, { failoverRole: { role: 'follows', shard: 0, node: 't/n2' } }));
     expect(said(activity)).toEqual(['writers waited 12 ms']);
     expect(activity.latest(1)[0]?.steps?.length).toBe(3);
-    activity.add(note(5, { part: { role: 'result', shard: 0 } }));
+    activity.add(note(5, { failoverRole: { role: 'result', shard: 0 } }));
     expect(said(activity)).toEqual(['writers waited 12 ms', 'number 5']);
   });
 });
@@ -234,18 +239,18 @@ test.each([true, false])(
       activity.add(
         note(second, {
           kind: 'sentinel',
-          about: 'seen n0',
+          subject: 'seen n0',
           what: text('{0} is down', 'n0'),
           reportedBy: by,
-          part,
+          failoverRole: part,
         }),
       );
     down(5, 's1');
     if (failsOver)
-      activity.add(note(6, { part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
+      activity.add(note(6, { failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0' } }));
     down(14, 's2');
     down(14.5, 's3');
-    const lines = eventsSince(activity.latest(10), 0).map(
+    const lines = drillEventsSince(activity.latest(10), 0).map(
       ({ afterMs, what }) => `${afterMs} ${render(what)}`,
     );
     expect(lines.filter((line) => line.endsWith('down'))).toEqual([

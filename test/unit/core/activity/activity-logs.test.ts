@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/activity-log';
+import { MAX_ACTIVITY_ENTRY_AGE_MS } from '../../../../src/core/activity/activity-log';
 import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
-import { Debouncer } from '../../../../src/core/activity/debouncer';
+import { TopologyQueryDebouncer } from '../../../../src/core/activity/debouncer';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { Store } from '../../../../src/core/monitor/store';
-import { parseToPage } from '../../../../src/protocol';
+import { TopologyStore } from '../../../../src/core/monitor/store';
+import { parseMessageToPage } from '../../../../src/protocol';
 import { ActivityStorage } from '../../../../src/ui/dashboard/activity-storage';
-import { PageFeed } from '../../../../src/ui/dashboard/page-feed';
+import { DashboardMessageFeed } from '../../../../src/ui/dashboard/page-feed';
 import { NO_RECORDS } from '../../../fixtures/offline/no-records';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { sentinelDrill } from '../../../page/snapshots/drill';
@@ -22,7 +22,7 @@ afterEach(() => void vi.useRealTimers());
 const nodes = [observed(0, master()), observed(1, replica(0))];
 
 function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnapshot['origin'] = 'created') {
-  const store = new Store();
+  const store = new TopologyStore();
   const listeners = new Set<(event: EngineEvent) => void>();
   const activityLogs = new ActivityLogs({
     store,
@@ -37,7 +37,7 @@ function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnap
       return () => listeners.delete(listener);
     },
   });
-  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies([{ ...topology('replication', nodes, state), origin }]);
   const happen = (action: string, change: Partial<EngineEvent> = {}) => {
     const event = {
@@ -59,7 +59,7 @@ test('events, answers and operations of ours go into one activity, and those who
   const told = vi.fn();
   activityLogs.onChange(told);
   happen('pause');
-  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  store.updateNodes('t', [observed(1, replica(0, 'down'))]);
   activityLogs.addEvent('t', { severity: 'info', what: text('done'), nodes: [] });
   expect(said()).toEqual(['n0 paused', 'n1: the connection to n0 is down', 'done']);
   expect(told).toHaveBeenCalledTimes(3);
@@ -84,8 +84,10 @@ test('an operation is one entry from start to end, with the engine’s events me
 test('a node that the engine is stopping is not also reported as not responding', () => {
   const { store, happen, said } = setUp();
   happen('kill');
-  store.setNodes('t', [observed(0, { kind: 'unreachable', since: 1, cause: 'closed', reason: 'timeout' })]);
-  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  store.updateNodes('t', [
+    observed(0, { kind: 'unreachable', since: 1, cause: 'closed', reason: 'timeout' }),
+  ]);
+  store.updateNodes('t', [observed(1, replica(0, 'down'))]);
   happen('die', { exitCode: 0 });
   happen('stop');
   expect(said()).toEqual(['n0 stopped']);
@@ -94,9 +96,9 @@ test('a node that the engine is stopping is not also reported as not responding'
 test('a node that was disconnected from its network is not also reported as not responding', () => {
   const { store, happen, said } = setUp();
   happen('network disconnect');
-  store.setNodes('t', [cutOff(observed(0, master()))]);
+  store.updateNodes('t', [cutOff(observed(0, master()))]);
   happen('network connect');
-  store.setNodes('t', [observed(0, master())]);
+  store.updateNodes('t', [observed(0, master())]);
   expect(said()).toEqual(['n0 was disconnected from its network', 'n0 was reconnected to its network']);
 });
 
@@ -131,11 +133,11 @@ test('nothing is recorded for a topology that is being created, or for an unknow
 
 test('what nodes said while a topology was made is not compared with what they say afterwards', () => {
   const { store, said } = setUp('creating');
-  store.setNodes('t', [observed(0, replica(1)), observed(1, master())]);
+  store.updateNodes('t', [observed(0, replica(1)), observed(1, master())]);
   store.setTopologies([topology('replication', store.get('t')?.nodes ?? [])]);
   vi.advanceTimersByTime(1000);
   const answers = [observed(0, master()), observed(1, replica(0))];
-  store.setNodes(
+  store.updateNodes(
     't',
     answers.map((n) => ({ ...n, answer: { ...n.answer, at: Date.now() } })) as typeof answers,
   );
@@ -154,7 +156,7 @@ test('after dispose, no listener is left and no event is recorded', () => {
   const { store, activityLogs, happen, listeners, said } = setUp();
   activityLogs.dispose();
   happen('pause');
-  store.setNodes('t', [observed(1, replica(0, 'down'))]);
+  store.updateNodes('t', [observed(1, replica(0, 'down'))]);
   expect(listeners.size).toBe(0);
   expect(said()).toEqual([]);
 });
@@ -164,18 +166,18 @@ test('a topology that is gone is forgotten a day after its last entry', () => {
   happen('pause');
   store.setTopologies([]);
   expect(activityLogs.topologyIds).toEqual(['t']);
-  vi.setSystemTime(Date.now() + MAX_ENTRY_AGE_MS + 1);
+  vi.setSystemTime(Date.now() + MAX_ACTIVITY_ENTRY_AGE_MS + 1);
   store.setTopologies([]);
   expect(activityLogs.topologyIds).toEqual([]);
 });
 
 test('a page gets the activity whole, then what changed, as the protocol has it', () => {
   const { store, activityLogs, happen } = setUp();
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
+  const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const next = () =>
     feed
-      .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
-      .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
+      .nextMessages({ topology: store.get('t'), areContainersListed: true, engine: store.engine, now: 1 })
+      .map((m) => parseMessageToPage(JSON.parse(JSON.stringify(m))));
   happen('pause');
   const [hydration, ...rest] = next();
   expect(hydration?.kind === 'hydrate' && hydration.activity.map((e) => render(e.what))).toEqual([
@@ -190,7 +192,7 @@ test('a page gets the activity whole, then what changed, as the protocol has it'
 
 test('malformed histories and activityLogs are refused', () => {
   const good = { kind: 'hydrate', snapshot: { nodes: [] }, translations: {}, history: {}, activity: [] };
-  expect(parseToPage(good)).toBeDefined();
+  expect(parseMessageToPage(good)).toBeDefined();
   for (const bad of [
     { ...good, activity: [{}] },
     { ...good, activity: 'x' },
@@ -199,7 +201,7 @@ test('malformed histories and activityLogs are refused', () => {
     { kind: 'activity', changed: [{}], removed: [] },
     { kind: 'activity', changed: [], removed: [1] },
   ])
-    expect(parseToPage(bad), JSON.stringify(bad)).toBeUndefined();
+    expect(parseMessageToPage(bad), JSON.stringify(bad)).toBeUndefined();
 });
 
 function memento(stored: Record<string, unknown> = {}) {
@@ -242,17 +244,17 @@ test('the report of a drill outlives a day and a reload, and a page is given it 
   const drill = sentinelDrill;
   first.activityLogs.addEvent('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
   await storage.flush();
-  vi.setSystemTime(Date.now() + 7 * MAX_ENTRY_AGE_MS);
+  vi.setSystemTime(Date.now() + 7 * MAX_ACTIVITY_ENTRY_AGE_MS);
 
   const { store, activityLogs } = setUp();
   new ActivityStorage(kept as never, activityLogs, store, silentLog);
   store.setTopologies(store.topologies);
   for (let i = 0; i < 300; i++)
     activityLogs.addEvent('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
+  const feed = new DashboardMessageFeed(() => ({}), { ...NO_RECORDS, activity: activityLogs });
   const [hydration] = feed
-    .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
-    .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
+    .nextMessages({ topology: store.get('t'), areContainersListed: true, engine: store.engine, now: 1 })
+    .map((m) => parseMessageToPage(JSON.parse(JSON.stringify(m))));
   const entries = hydration?.kind === 'hydrate' ? hydration.activity : [];
   expect(entries).toHaveLength(201);
   expect(entries[0]?.drill).toEqual(JSON.parse(JSON.stringify(drill)));
@@ -264,11 +266,13 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
   const kept = memento({
     'timeline:t': [entry, { id: 'b' }, null],
     'timeline:recent': [entry],
-    'timeline:gone': [{ ...entry, at: Date.now() - MAX_ENTRY_AGE_MS - 1 }],
+    'timeline:gone': [{ ...entry, at: Date.now() - MAX_ACTIVITY_ENTRY_AGE_MS - 1 }],
     'timeline:on another engine': [
-      { ...entry, at: Date.now() - 29 * MAX_ENTRY_AGE_MS, drill: sentinelDrill },
+      { ...entry, at: Date.now() - 29 * MAX_ACTIVITY_ENTRY_AGE_MS, drill: sentinelDrill },
     ],
-    'timeline:gone for long': [{ ...entry, at: Date.now() - 31 * MAX_ENTRY_AGE_MS, drill: sentinelDrill }],
+    'timeline:gone for long': [
+      { ...entry, at: Date.now() - 31 * MAX_ACTIVITY_ENTRY_AGE_MS, drill: sentinelDrill },
+    ],
     other: 'stays',
   });
   const log = { ...silentLog, warn: vi.fn() };
@@ -286,7 +290,7 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
 
 test('requests in quick succession are debounced into one, and one that comes meanwhile is not lost', () => {
   const asked: number[] = [];
-  const nudges = new Debouncer(() => asked.push(Date.now() - 1_000_000_000));
+  const nudges = new TopologyQueryDebouncer(() => asked.push(Date.now() - 1_000_000_000));
   for (let i = 0; i < 5; i++) nudges.schedule('t', Date.now());
   vi.advanceTimersByTime(10);
   nudges.schedule('t', Date.now());

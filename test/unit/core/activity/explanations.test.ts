@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { ActivityEvent, ExplainSources } from '../../../../src/core/activity/activity-event';
-import { ChangeDetector } from '../../../../src/core/activity/change-detector';
-import { explainChoice, explainVotes } from '../../../../src/core/activity/sentinel-elections';
+import type { ActivityEvent, EventExplanationSources } from '../../../../src/core/activity/activity-event';
+import { NodeChangeDetector } from '../../../../src/core/activity/change-detector';
+import {
+  createReplicaChoiceExplainer,
+  createVoteCountExplainer,
+} from '../../../../src/core/activity/sentinel-elections';
 import type { NodeAnswer, SentinelReplica } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
@@ -9,7 +12,7 @@ import { master, observed, replica, sentinel, topology } from '../../../fixtures
 const witness = (
   logs: Readonly<Record<string, readonly string[] | undefined>>,
   at = 1500,
-): ExplainSources => ({
+): EventExplanationSources => ({
   readLog: async (id) => logs[id]?.map((message) => ({ level: 'notice', at, message })),
   readSetting: async () => undefined,
   latestSnapshot: () => undefined,
@@ -25,7 +28,7 @@ const counting = (answer: NodeAnswer, full: number, receivedBytes = 0): NodeAnsw
 
 /** What is told if a master's counter rises between two rounds in which its replica's link is up. */
 async function resynchronized(log: readonly string[] | undefined, at?: number): Promise<string[]> {
-  const detector = new ChangeDetector();
+  const detector = new NodeChangeDetector();
   const [, events = []] = [0, 1].map((round) => {
     const nodes = [
       observed(0, counting(master(), round)),
@@ -100,12 +103,12 @@ describe('a resynchronization', () => {
 
 const BARE = {
   at: 1500,
-  isExact: true,
+  isTimeExact: true,
   kind: 'sentinel',
   severity: 'info',
   what: text('bare'),
   nodes: [],
-  about: '',
+  subject: '',
   state: '',
 } as const;
 
@@ -125,7 +128,7 @@ describe('the choice of a replica', () => {
     const says = { ...sentinel({ replicas: [listed(1, {}), listed(2, rival)] }), at: answeredAt, tookMs: 0 };
     const chosen = observed(1, replica(0));
     const snapshot = topology('sentinel', [chosen, observed(2, replica(0)), observed(3, says)]);
-    return linesOf(await explainChoice(snapshot, 't/n3', chosen)(BARE, witness({})));
+    return linesOf(await createReplicaChoiceExplainer(snapshot, 't/n3', chosen)(BARE, witness({})));
   }
 
   test.each([
@@ -156,7 +159,7 @@ test('a leader’s vote count has only its own votes of this epoch, and a reques
   const began = ['+new-epoch 2', '+try-failover master t 10.0.0.2 6379', '+vote-for-leader me 2'];
   const told = async (...log: string[]): Promise<string[]> =>
     linesOf(
-      await explainVotes(leader)(
+      await createVoteCountExplainer(leader)(
         { ...BARE, logMatcher: { node: '', line, since: 0 } },
         witness({ 't/n3': log }),
       ),

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { ActivityEvent, EngineAction } from '../../../../src/core/activity/activity-event';
+import type { ActivityEvent, ContainerAction } from '../../../../src/core/activity/activity-event';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { render, type Text, text } from '../../../../src/core/model/text';
-import { sortEntries } from '../../../../webview-ui/state/events';
+import { sortActivityNewestFirst } from '../../../../webview-ui/state/events';
 
 const id = (n: number) => `t/n${n}`;
 const words = (entry: { what: Text }) => render(entry.what);
@@ -31,7 +31,7 @@ function tell(
 
 const operation = (
   at: number,
-  gathers: readonly EngineAction[],
+  gathers: readonly ContainerAction[],
   nodes: readonly number[],
 ): ActivityEvent => ({
   at,
@@ -39,7 +39,7 @@ const operation = (
   severity: 'info',
   what: text('Stopping'),
   nodes: nodes.map(id),
-  about: 'operation 1',
+  subject: 'operation 1',
   state: IN_PROGRESS_STATE,
   stepActions: gathers,
 });
@@ -59,9 +59,9 @@ const failoverBegins = (at: number, shard: number): ActivityEvent => ({
   severity: 'info',
   what: text('begins'),
   nodes: [],
-  about: 'try',
+  subject: 'try',
   state: 's',
-  part: { role: 'begin', shard, old: id(shard) },
+  failoverRole: { role: 'begin', shard, old: id(shard) },
 });
 
 describe('what happens to several nodes together', () => {
@@ -146,7 +146,7 @@ describe('an operation', () => {
     activity.add(ended(900_000, begun));
     expect(newest(activity)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
     expect(activity.latest(200).map(words)).not.toContain('Stopping');
-    expect(sortEntries(activity.latest(200))[0]).toBe(newest(activity));
+    expect(sortActivityNewestFirst(activity.latest(200))[0]).toBe(newest(activity));
   });
 
   test('keeps its step when that step is also listed as the cause of a failover', () => {
@@ -168,9 +168,9 @@ test('what nodes report soon after a start is a step of that operation; a later 
     severity: 'good',
     what: text('n1 is connected to n0 again'),
     nodes: [id(1)],
-    about,
+    subject: about,
     state: 'again',
-    happening: 'settling',
+    groupingAction: 'settling',
   });
   const start = operation(1000, ['start'], [0]);
   activity.add(start);

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/activity-log';
+import { MAX_ACTIVITY_ENTRY_AGE_MS } from '../../../../src/core/activity/activity-log';
 import { ActivityLogs } from '../../../../src/core/activity/activity-logs';
 import { silentLog } from '../../../../src/core/model/log';
 import type { DataLoss } from '../../../../src/core/model/losses/data-loss';
 import type { InterruptedDrill } from '../../../../src/core/model/observed/interrupted-drill';
 import { render, text } from '../../../../src/core/model/text';
-import { Store } from '../../../../src/core/monitor/store';
-import { isSharedEntry } from '../../../../src/core/stored/activity';
-import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
+import { TopologyStore } from '../../../../src/core/monitor/store';
+import { isSharedActivityEntry } from '../../../../src/core/stored/activity';
+import { packRecordsForLabel, unpackRecordsFromLabel } from '../../../../src/core/stored/records';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { sentinelDrill } from '../../../page/snapshots/drill';
 
@@ -19,7 +19,7 @@ afterEach(() => void vi.useRealTimers());
 const nodes = [observed(0, replica(1)), observed(1, master())];
 
 function startProcess() {
-  const store = new Store();
+  const store = new TopologyStore();
   const activityLogs = new ActivityLogs({
     store,
     log: silentLog,
@@ -36,15 +36,19 @@ function startProcess() {
     activityLogs,
     said: () => losses().map(({ loss, what }) => `${loss}: ${render(what)}`),
     dismiss: () =>
-      activityLogs.dismiss(
+      activityLogs.dismissLosses(
         't',
         losses().map(({ id }) => id),
       ),
     poll() {
-      store.setNodes('t', nodes);
+      store.updateNodes('t', nodes);
       return activityLogs.whenIdle();
     },
-    stored: () => unpackRecords(packRecords(activityLogs.sharedEntries('t')) ?? '', isSharedEntry) ?? [],
+    stored: () =>
+      unpackRecordsFromLabel(
+        packRecordsForLabel(activityLogs.sharedEntries('t')) ?? '',
+        isSharedActivityEntry,
+      ) ?? [],
   };
 }
 
@@ -77,7 +81,7 @@ test('a dismissed loss stays dismissed when a process finds it again days later,
   const first = startProcess();
   await first.activityLogs.addLoss('t', discarded({ bytes: 2000 }));
   first.dismiss();
-  vi.advanceTimersByTime(3 * MAX_ENTRY_AGE_MS);
+  vi.advanceTimersByTime(3 * MAX_ACTIVITY_ENTRY_AGE_MS);
   first.activityLogs.addEvent('t', { severity: 'info', what: text('later'), nodes: [] });
   const second = startProcess();
   await second.activityLogs.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));

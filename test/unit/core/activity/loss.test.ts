@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import type { FailoverPart } from '../../../../src/core/activity/activity-event';
+import type { FailoverEventRole } from '../../../../src/core/activity/activity-event';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
-import { lossEntry } from '../../../../src/core/activity/loss-entry';
+import { lossToActivityEntry } from '../../../../src/core/activity/loss-entry';
 import { text } from '../../../../src/core/model/text';
-import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
-import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
+import { isSharedActivityEntry, toSharedActivityEntry } from '../../../../src/core/stored/activity';
+import { packRecordsForLabel, unpackRecordsFromLabel } from '../../../../src/core/stored/records';
 
 const stored = (activity: ActivityLog) =>
-  unpackRecords(packRecords(activity.sharedEntries()) ?? '', isSharedEntry) ?? [];
+  unpackRecordsFromLabel(packRecordsForLabel(activity.sharedEntries()) ?? '', isSharedActivityEntry) ?? [];
 
 const marks = (activity: ActivityLog) => activity.latest(10).map(({ loss }) => loss);
 
@@ -22,10 +22,10 @@ test('a loss that one window has recorded is new in the next, and once dismissed
     keys: 5,
     isEverywhere: true,
   } as const;
-  first.merge([toSharedEntry(lossEntry(loss, 'replication'))]);
+  first.merge([toSharedActivityEntry(lossToActivityEntry(loss, 'replication'))]);
   second.merge(stored(first));
   expect(marks(second)).toEqual(['new']);
-  second.dismiss(second.latest(1).map(({ id }) => id));
+  second.dismissLosses(second.latest(1).map(({ id }) => id));
   second.merge(stored(first));
   first.merge(stored(second));
   expect([marks(first), marks(second)]).toEqual([['seen'], ['seen']]);
@@ -33,16 +33,16 @@ test('a loss that one window has recorded is new in the next, and once dismissed
 
 test('a failover counts as requested only if nobody had suspected the master', () => {
   const activity = new ActivityLog();
-  const add = (at: number, part: FailoverPart): void =>
+  const add = (at: number, part: FailoverEventRole): void =>
     activity.add({
       at,
       kind: 'sentinel',
       severity: 'info',
       what: text('step'),
       nodes: [],
-      about: `${at}`,
+      subject: `${at}`,
       state: '',
-      part,
+      failoverRole: part,
     });
   expect(activity.wasFailoverRequested('t/n0')).toBe(false);
   add(1000, { role: 'begin', shard: 0, old: 't/n0' });

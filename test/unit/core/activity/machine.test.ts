@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
-import { ChangeDetector } from '../../../../src/core/activity/change-detector';
+import { NodeChangeDetector } from '../../../../src/core/activity/change-detector';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
@@ -13,7 +13,7 @@ const healthy = [master(100, [[1, 100]]), replica(0), replica(0)];
 
 /** A topology whose master and first replica are on machine b. Gives what its activity says after each look. */
 function watch() {
-  const detector = new ChangeDetector();
+  const detector = new NodeChangeDetector();
   const activity = new ActivityLog();
   return (at: number, answers: readonly NodeAnswer[], away = '') => {
     const nodes = NODES.map((n) => {

@@ -6,7 +6,7 @@ import { render, text } from '../../../../src/core/model/text';
 
 const event = (at: number, about: string, more: Partial<ActivityEvent>): ActivityEvent => ({
   at,
-  about,
+  subject: about,
   kind: 'operation',
   severity: 'good',
   state: 'told',
@@ -21,7 +21,7 @@ const moved = (at: number, from: string, first: number): ActivityEvent =>
     state: 'moved',
     nodes: [`t/${from}`, 't/c'],
     movedSlots: [[first, first + 9]],
-    part: { role: 'step', shard: 2 },
+    failoverRole: { role: 'step', shard: 2 },
   });
 
 /** A migration of one second, of which polling sees the second half only afterwards. */
@@ -45,7 +45,7 @@ function entriesOf(...events: ActivityEvent[]) {
 test('each migration is one entry with its own slots, also right after a failover or another migration', () => {
   const promotion = event(0, 'role c', {
     kind: 'role',
-    part: { role: 'promotion', shard: 2, node: 't/c', old: 't/d' },
+    failoverRole: { role: 'promotion', shard: 2, node: 't/c', old: 't/d' },
   });
   const entries = entriesOf(promotion, ...migration(1000, 0), ...migration(4000, 10));
   expect(entries.map(({ steps = [] }) => steps.map(({ what }) => render(what).replace(/ \(.*/, '')))).toEqual(

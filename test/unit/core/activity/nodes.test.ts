@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
-import { ChangeDetector } from '../../../../src/core/activity/change-detector';
+import { NodeChangeDetector } from '../../../../src/core/activity/change-detector';
 import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
 /** Shows a activity one round of answers after the other, a second apart; gives what it says then. */
-function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
-  const sightings = new ChangeDetector();
+function watch(shape: TopologyShape = 'replication', shards: readonly number[] = []) {
+  const sightings = new NodeChangeDetector();
   const activity = new ActivityLog();
   const nodes = new Map<number, NodeSnapshot>();
   let now = 0;
@@ -297,7 +297,7 @@ test.each([
   ['arrived in the same millisecond', 5000, 0],
   ['was still on its way', 5020, 30],
 ])('roles from the time of creation are ignored if the answer %s', (_, at, tookMs) => {
-  const detector = new ChangeDetector(5000);
+  const detector = new NodeChangeDetector(5000);
   const see = (answer: NodeAnswer, times: object) => {
     const node = observed(1, { ...answer, ...times });
     return detector.onAnswer(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { watchSentinel } from '../../../../src/core/redis/sentinel-events';
+import { watchSentinelEvents } from '../../../../src/core/redis/sentinel-events';
 
 let server: Server;
 let port: number;
@@ -42,7 +42,7 @@ const say = (channel: string, payload: string) => {
 test('the watch passes on published events, reconnects after a break, and closes its connection when disposed', async () => {
   const onMessage = vi.fn();
   const onTrouble = vi.fn();
-  const watch = watchSentinel(target(), { onMessage, onError: onTrouble });
+  const watch = watchSentinelEvents(target(), { onMessage, onError: onTrouble });
   await vi.waitFor(() => expect(asked.join()).toMatch(/psubscribe/i));
   expect(asked.join()).not.toMatch(/hello|\r\n\*\r\n/);
   say('+sdown', 'master m 10.0.0.2 6379');
@@ -65,7 +65,7 @@ test('if nothing listens, the watch reports the error and retries with growing p
   const times: number[] = [];
   const onTrouble = vi.fn(() => times.push(performance.now()));
   const nowhere = { ...target(), published: { host: '127.0.0.1', port: 1 } };
-  const watch = watchSentinel(nowhere, { onMessage: vi.fn(), onError: onTrouble });
+  const watch = watchSentinelEvents(nowhere, { onMessage: vi.fn(), onError: onTrouble });
   await vi.waitFor(() => expect(times.length).toBe(3), 5000);
   watch.dispose();
   const [first = 0, second = 0, third = 0] = times;
@@ -78,7 +78,7 @@ test('if nothing listens, the watch reports the error and retries with growing p
 test('a watch that is disposed while it connects leaves no socket open and reports no error', async () => {
   const onTrouble = vi.fn();
   const connected = once(server, 'connection');
-  watchSentinel(target(), { onMessage: vi.fn(), onError: onTrouble }).dispose();
+  watchSentinelEvents(target(), { onMessage: vi.fn(), onError: onTrouble }).dispose();
   await connected;
   await vi.waitFor(() => expect(sockets.size).toBe(0), 5000);
   expect(onTrouble).not.toHaveBeenCalled();

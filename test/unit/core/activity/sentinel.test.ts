@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
-import { mainSteps } from '../../../../src/core/activity/main-steps';
+import { mainFailoverSteps } from '../../../../src/core/activity/main-steps';
 import {
   parseSentinelMessage,
   parseSwitchMaster,
@@ -63,7 +63,7 @@ describe.each(RECORDINGS)('the recording of $image', (recording) => {
   });
 
   test('has five main steps after its cause', () => {
-    expect(killed && gist(mainSteps(killed).map(({ what }) => render(what))).slice(1)).toEqual([
+    expect(killed && gist(mainFailoverSteps(killed).map(({ what }) => render(what))).slice(1)).toEqual([
       `All sentinels: ${old} is down (SDOWN: no reply for 1 s)`,
       `enough sentinels agree that ${old} is down (ODOWN: 2, with a quorum of 2)`,
       'S: leads the failover',

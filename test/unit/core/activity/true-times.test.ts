@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { ActivityEvent, FailoverPart } from '../../../../src/core/activity/activity-event';
+import type { ActivityEvent, FailoverEventRole } from '../../../../src/core/activity/activity-event';
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { engineActivityEvent } from '../../../../src/core/activity/engine-events';
 import { EventTimestamper } from '../../../../src/core/activity/event-timestamper';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
-import { resolvedTroubles } from '../../../../src/core/activity/troubles';
+import { resolvedIncidents } from '../../../../src/core/activity/troubles';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
@@ -16,7 +16,7 @@ const event = (
   more: Partial<ActivityEvent> = {},
 ): ActivityEvent => ({
   at,
-  about,
+  subject: about,
   state,
   kind: 'role',
   severity: 'info',
@@ -25,15 +25,18 @@ const event = (
   ...more,
 });
 
-const part = (role: 'suspicion' | 'recovery' | 'follows', node: string): { part: FailoverPart } => ({
-  part: { role, shard: 0, node },
+const part = (
+  role: 'suspicion' | 'recovery' | 'follows',
+  node: string,
+): { failoverRole: FailoverEventRole } => ({
+  failoverRole: { role, shard: 0, node },
 });
 
 const promotion = (at: number, node: string, old: string): ActivityEvent =>
-  event(at, `role ${node}`, 'master', { part: { role: 'promotion', shard: 0, node, old } });
+  event(at, `role ${node}`, 'master', { failoverRole: { role: 'promotion', shard: 0, node, old } });
 
 const begin = (at: number, isPlanned: boolean): ActivityEvent =>
-  event(at, 'try', `${at}`, { part: { role: 'begin', shard: 0, old: 't/n0', isPlanned } });
+  event(at, 'try', `${at}`, { failoverRole: { role: 'begin', shard: 0, old: 't/n0', isPlanned } });
 
 function engine(at: number, action: string, name: string): ActivityEvent {
   const told = engineActivityEvent({ action, at }, { id: `t/${name}`, name, shard: 0 }, undefined);
@@ -96,10 +99,13 @@ test('an election without a result is marked as aborted when its master fails ag
 
 test('a promotion that the command line polls only after a pause still belongs to its failover’s entry', () => {
   const late = event(1100, 'role t/n1', 'master', {
-    isExact: true,
-    part: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', afterPause: true },
+    isTimeExact: true,
+    failoverRole: { role: 'promotion', shard: 0, node: 't/n1', old: 't/n0', isAfterPollGap: true },
   });
-  const result = event(12_000, 'result', 'told', { kind: 'operation', part: { role: 'result', shard: 0 } });
+  const result = event(12_000, 'result', 'told', {
+    kind: 'operation',
+    failoverRole: { role: 'result', shard: 0 },
+  });
   const window = activityOf(promotion(1100, 't/n1', 't/n0'));
   window.merge(activityOf(begin(1000, true), result, late).sharedEntries());
   expect(said(window)).toEqual(['result told']);
@@ -109,14 +115,14 @@ test('what nodes report about the next failure is no step of an earlier start', 
   const activity = activityOf(
     event(1000, 'operation', 'told', { kind: 'operation', stepActions: ['start'] }),
     engine(2000, 'pause', 'n0'),
-    event(4000, 'cluster', 'fail', { happening: 'settling' }),
+    event(4000, 'cluster', 'fail', { groupingAction: 'settling' }),
   );
   expect(said(activity)).toEqual(['operation told', 'n0 paused', 'cluster fail']);
 });
 
 test('what happens again is not merged with its first time', () => {
   const cluster = (at: number, state: string) =>
-    event(at, 'cluster', state, { part: { role: 'step', shard: 0 } });
+    event(at, 'cluster', state, { failoverRole: { role: 'step', shard: 0 } });
   const states = ['fail', 'ok', 'fail', 'ok'];
   const activity = activityOf(begin(0, false), ...states.map((state, i) => cluster(1000 + i * 500, state)));
   expect(activity.latest(1).flatMap(read).slice(2)).toEqual(
@@ -134,7 +140,7 @@ test('once the topology is healthy, what a process that has exited left open is 
       event(4000, 'seen n1', 'up'),
     ).sharedEntries(),
   );
-  for (const at of [9000, 12_000]) window.closeOpenTroubles(resolvedTroubles(healthy, at));
+  for (const at of [9000, 12_000]) window.closeOpenIncidents(resolvedIncidents(healthy, at));
   expect(said(window)[0]).toBe('Failover of n0 aborted');
   expect(said(window).slice(5)).toEqual(['n0 responds again', 'n1 is connected to n0 again']);
 });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient, pingEngine } from '../../../../src/core/docker/connect-engine';
 import { forceRemoveOnPodman } from '../../../../src/core/docker/connection/podman';
 
 /** A connected engine that offers this version of the API, and the paths that it is asked for. */
@@ -14,7 +14,7 @@ async function offering(version: string | undefined) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const host = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const engine = connectEngine({ id: host, name: 'stub', host, source: 'setting' });
+  const engine = createEngineClient({ id: host, name: 'stub', host, source: 'setting' });
   onTestFinished(() => {
     engine.dispose();
     server.close();

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
-  builtInSocket,
+  builtInEngineSocket,
   startBuiltInEngine,
   stopBuiltInEngine,
 } from '../../../../src/core/docker/built-in-engine';
@@ -24,7 +24,7 @@ test('an engine is ended although it has closed the connection over which it was
     asked.push(`${method} ${url}`);
     response.writeHead(method === 'DELETE' ? 204 : 200).end();
   });
-  await new Promise<void>((resolve) => server.listen(builtInSocket(folder), resolve));
+  await new Promise<void>((resolve) => server.listen(builtInEngineSocket(folder), resolve));
   try {
     expect(await startBuiltInEngine([], folder)).toBe(false);
     // As after 5 s without a request; who has stood still meanwhile has not heard of it.

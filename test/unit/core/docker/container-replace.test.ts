@@ -48,7 +48,7 @@ describe('a container in the place of another', () => {
   it('loses a mounted file, gets a volume, and its command names the new place', () => {
     const { HostConfig, Cmd } = cloneCreateOptions(old, {
       replaceArguments: new Map([['/etc/s.conf', '/data/sentinel.conf']]),
-      unmount: '/etc/s.conf',
+      mountToRemove: '/etc/s.conf',
       volume: { name: 'new', target: '/data' },
     });
     expect(Cmd).toEqual(['redis-sentinel', '/data/sentinel.conf']);
@@ -60,7 +60,7 @@ describe('a container in the place of another', () => {
     'loses the mount %s',
     (bind) => {
       const mounted = { ...old, HostConfig: { Binds: [bind, 'D:/data:/data', 'named:/other'] } };
-      expect(cloneCreateOptions(mounted, { unmount: '/etc/s.conf' }).HostConfig).toMatchObject({
+      expect(cloneCreateOptions(mounted, { mountToRemove: '/etc/s.conf' }).HostConfig).toMatchObject({
         Binds: ['D:/data:/data', 'named:/other'],
         Mounts: [],
       });

@@ -5,9 +5,13 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { builtInFolder, builtInSocket } from '../../../../src/core/docker/built-in-engine';
+import { builtInEngineFolder, builtInEngineSocket } from '../../../../src/core/docker/built-in-engine';
 import { listDockerContexts } from '../../../../src/core/docker/contexts';
-import { type EndpointInput, isSameEndpoint, resolveEndpoint } from '../../../../src/core/docker/endpoint';
+import {
+  type EngineEndpointInput,
+  isSameEngineEndpoint,
+  resolveEngineEndpoint,
+} from '../../../../src/core/docker/endpoint';
 
 let home: string;
 const servers: Server[] = [];
@@ -44,8 +48,8 @@ async function listen(path: string): Promise<void> {
   await new Promise<void>((done) => server.listen(path, done));
 }
 
-const resolve = (input: Partial<EndpointInput> = {}) =>
-  resolveEndpoint({
+const resolve = (input: Partial<EngineEndpointInput> = {}) =>
+  resolveEngineEndpoint({
     env: { XDG_RUNTIME_DIR: home },
     home,
     defaultSocket: join(home, 'docker.sock'),
@@ -59,9 +63,9 @@ test('a Swarm is looked for among all contexts, whichever of its machines the se
   const standard = `unix://${join(home, 'docker.sock')}`;
   expect(found.members?.map(({ host }) => host)).toEqual(['ssh://two', standard, 'ssh://one']);
 
-  expect(isSameEndpoint(found, await resolve({ setting: 'swarm:two' }))).toBe(true);
+  expect(isSameEngineEndpoint(found, await resolve({ setting: 'swarm:two' }))).toBe(true);
   writeContext('three', { Host: 'ssh://three' });
-  expect(isSameEndpoint(found, await resolve({ setting: 'swarm:two' }))).toBe(false);
+  expect(isSameEngineEndpoint(found, await resolve({ setting: 'swarm:two' }))).toBe(false);
 });
 
 test('the setting comes before DOCKER_HOST, DOCKER_CONTEXT, the current context, the default', async () => {
@@ -112,7 +116,7 @@ test('a well-known socket is found when the default one is missing', async () =>
 
 test('the built-in engine is the last to be found, and the setting names it without its address', async () => {
   const env = { XDG_DATA_HOME: join(home, 'data') };
-  const host = `unix://${builtInSocket(builtInFolder(env, home))}`;
+  const host = `unix://${builtInEngineSocket(builtInEngineFolder(env, home))}`;
   const builtIn = { name: 'Built-in engine', host, source: 'built-in' };
   expect(await resolve({ setting: 'built-in', env })).toMatchObject(builtIn);
   expect(await resolve({ env })).toMatchObject({ source: 'default' });

@@ -4,18 +4,18 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient, pingEngine } from '../../../../src/core/docker/connect-engine';
 import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
-import { listHeldPorts } from '../../../../src/core/docker/containers/port-holders';
+import { listPortsInUse } from '../../../../src/core/docker/containers/port-holders';
 import type { Engine } from '../../../../src/core/docker/engine';
 import {
-  connectionProblemOf,
-  engineFailure,
-  isConflict,
-  isNotFound,
+  engineConnectionProblemOf,
+  isConflictError,
+  isNotFoundError,
+  toEngineFailure,
 } from '../../../../src/core/docker/engine-errors';
-import { watchEvents } from '../../../../src/core/docker/events';
+import { watchEngineEvents } from '../../../../src/core/docker/events';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
 import { removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
@@ -43,7 +43,7 @@ beforeEach(async () => {
     if (!answer.open) response.end();
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
-  engine = connectEngine({
+  engine = createEngineClient({
     id: 'fake',
     name: 'fake',
     host: `unix://${join(folder, 's')}`,
@@ -78,9 +78,9 @@ test.each([
   ['CERT_HAS_EXPIRED', 'unreachable'],
 ])('%s is %s', (code, trouble) => {
   const error = Object.assign(new Error(`connect ${code} /run/d.sock`), { code, address: '/run/d.sock' });
-  expect(connectionProblemOf(error)).toBe(trouble);
-  const failure = engineFailure({ name: 'here' }, what, error);
-  expect(connectionProblemOf(failure)).toBe(trouble);
+  expect(engineConnectionProblemOf(error)).toBe(trouble);
+  const failure = toEngineFailure({ name: 'here' }, what, error);
+  expect(engineConnectionProblemOf(failure)).toBe(trouble);
   expect(failure.remedies).toContain('chooseContext');
   expect(failure.next && render(failure.next)).toContain(
     trouble === 'noPermission' ? '/run/d.sock' : '"here"',
@@ -97,15 +97,15 @@ test('a list is asked for again if Podman fails it because a container was remov
   server.once('request', () => {
     answer = { status: 200, body: '[]' };
   });
-  expect(await listHeldPorts(engine)).toEqual([]);
+  expect(await listPortsInUse(engine)).toEqual([]);
 });
 
 test('a failure quotes the engine’s message without its wrapping, and keeps the HTTP status', async () => {
   answer = { status: 404, body: '{"message":"No such container: abc"}' };
   const failure = await failureOf(startContainer(engine, 'abc'));
   expect(failure.message).toBe('Container abc could not be started: No such container: abc');
-  expect(isNotFound(failure)).toBe(true);
-  expect(connectionProblemOf(failure)).toBeUndefined();
+  expect(isNotFoundError(failure)).toBe(true);
+  expect(engineConnectionProblemOf(failure)).toBeUndefined();
   await removeContainer(engine, 'abc');
 
   answer = {
@@ -113,7 +113,7 @@ test('a failure quotes the engine’s message without its wrapping, and keeps th
     body: '{"message":"Conflict. The container name \\"/a\\" is already in use by container \\"x\\""}',
   };
   const conflict = await failureOf(startContainer(engine, 'abc'));
-  expect(isConflict(conflict)).toBe(true);
+  expect(isConflictError(conflict)).toBe(true);
   expect(conflict.next && render(conflict.next)).toContain('Choose another name');
 
   answer = { status: 304, body: '' };
@@ -138,7 +138,7 @@ test.each([
   ['manifest for redis:nope not found: manifest unknown: manifest unknown', 'chooseImage'],
   ['could not find an available, non-overlapping IPv4 address pool among the defaults', 'retry'],
 ])('%s has advice of its own', (message, remedy) => {
-  const failure = engineFailure(
+  const failure = toEngineFailure(
     { name: 'here' },
     what,
     new Error(`(HTTP code 500) server error - ${message} `),
@@ -149,14 +149,14 @@ test.each([
 });
 
 test('a socket that does not exist is an engine that does not run', async () => {
-  const nobody = connectEngine({
+  const nobody = createEngineClient({
     id: 'n',
     name: 'n',
     host: 'unix:///nowhere/docker.sock',
     source: 'setting',
   });
   const failure = await failureOf(pingEngine(nobody));
-  expect(connectionProblemOf(failure)).toBe('notRunning');
+  expect(engineConnectionProblemOf(failure)).toBe('notRunning');
   nobody.dispose();
 });
 
@@ -174,7 +174,7 @@ test('DOCKER_HOST and its companions do not leak into an engine', async () => {
   vi.stubEnv('DOCKER_TLS_VERIFY', '1');
   try {
     answer = { status: 200, body: '{"Version":"1","ApiVersion":"2","Os":"linux"}' };
-    const again = connectEngine(engine.endpoint);
+    const again = createEngineClient(engine.endpoint);
     expect(await pingEngine(again)).toEqual({ version: '1', apiVersion: '2', os: 'linux' });
     expect(process.env.DOCKER_HOST).toBe('tcp://127.0.0.1:9');
     again.dispose();
@@ -269,7 +269,7 @@ test.each([
     'Windows has reserved',
   ],
 ])('the advice for "%s" is about %s', (message, advice) => {
-  const failure = engineFailure(
+  const failure = toEngineFailure(
     { name: 'here' },
     what,
     new Error(`(HTTP code 500) server error - ${message} `),
@@ -283,7 +283,7 @@ test.each([
   ['darwin', 'from your own account'],
 ])('on %s, the advice for a forbidden engine says %s', (platform, advice) => {
   const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
-  const { next } = engineFailure(engine, what, Object.assign(new Error('denied'), { code: 'EACCES' }));
+  const { next } = toEngineFailure(engine, what, Object.assign(new Error('denied'), { code: 'EACCES' }));
   spy.mockRestore();
   expect(next && render(next)).toContain(advice);
 });
@@ -293,7 +293,7 @@ test('an engine that ends its event stream at once is asked less and less often,
   const times: number[] = [];
   const troubles: unknown[] = [];
   await new Promise<void>((resolve) => {
-    const watch = watchEvents(engine, {
+    const watch = watchEngineEvents(engine, {
       onEvent: () => {},
       onConnected: () => times.push(performance.now()) === 4 && resolve(),
       onError: (error) => troubles.push(error),
@@ -312,7 +312,7 @@ test.each([
   ['create failed: exec: "sh": executable file not found in $PATH', 'another image', true],
   ['create failed: exec: "/bin/sh": stat /bin/sh: no such file or directory', 'another image', true],
 ])('the advice for "OCI runtime %s" says %s', (said, advice, blamesImage) => {
-  const { next, remedies } = engineFailure(engine, what, new Error(`OCI runtime ${said}`));
+  const { next, remedies } = toEngineFailure(engine, what, new Error(`OCI runtime ${said}`));
   expect(next && render(next)).toContain(advice);
   expect(remedies.includes('chooseImage')).toBe(blamesImage);
 });

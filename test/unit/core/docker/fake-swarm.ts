@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import type { EngineEndpoint } from '../../../../src/core/docker/endpoint';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels } from '../../../../src/core/stored/labels';
 
 /** What machines of a Swarm say about it. Each has a container and a volume of its name, of the same topology. The real one takes seconds to notice that a machine is gone. */
 export class FakeSwarm {
@@ -62,7 +62,7 @@ export class FakeSwarm {
   }
 
   connect(first: string, ...others: string[]): Engine {
-    const engine = connectEngine(this.endpoint(first, ...others));
+    const engine = createEngineClient(this.endpoint(first, ...others));
     this.#engines.push(engine);
     return engine;
   }
@@ -75,7 +75,7 @@ export class FakeSwarm {
 
   #answer(name: string, path: string): unknown {
     const [manager] = this.#names;
-    const Labels = writeNodeLabels({
+    const Labels = buildNodeLabels({
       ...{ topology: 'orders', name: 'orders', shape: 'replication', node: name, role: 'replica' },
       ...{ index: this.#names.indexOf(name), shard: 0, port: 6379, nodes: 3, spec: undefined },
     });

@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { hasCreatorEnded, processLabels } from '../../../../src/core/docker/holder-process';
-import { LeaseWatch } from '../../../../src/core/locks/lease-watch';
+import { currentProcessLabels, hasVolumeCreatorExited } from '../../../../src/core/docker/holder-process';
+import { LeaseWatcher } from '../../../../src/core/locks/lease-watch';
 import { LABEL } from '../../../../src/core/stored/labels';
 
-const [scope, pid, started] = processLabels()[LABEL.leaseProcess]?.split(' ') ?? [];
+const [scope, pid, started] = currentProcessLabels()[LABEL.leaseProcess]?.split(' ') ?? [];
 
 const volumeOf = (...maker: unknown[]) => ({
   name: maker.join('-'),
@@ -14,9 +14,9 @@ const volumeOf = (...maker: unknown[]) => ({
 });
 
 function stateOf(...volumes: ReturnType<typeof volumeOf>[]): string {
-  const watch = new LeaseWatch();
+  const watch = new LeaseWatcher();
   watch.observe(volumes, Date.now());
-  return watch.stateOf('lease');
+  return watch.holderStateOf('lease');
 }
 
 describe.runIf(process.platform === 'linux')('the holder of a lease on this machine', () => {
@@ -36,13 +36,13 @@ describe.runIf(process.platform === 'linux')('the holder of a lease on this mach
   });
 
   test('has ended if another process has its id', () => {
-    expect(hasCreatorEnded(volumeOf(scope, pid, started))).toBe(false);
-    expect(hasCreatorEnded(volumeOf(scope, pid, Number(started) - 1))).toBe(true);
+    expect(hasVolumeCreatorExited(volumeOf(scope, pid, started))).toBe(false);
+    expect(hasVolumeCreatorExited(volumeOf(scope, pid, Number(started) - 1))).toBe(true);
   });
 });
 
 test('a label that is missing or unreadable proves nothing', () => {
-  expect(hasCreatorEnded({ labels: {} })).toBe(false);
+  expect(hasVolumeCreatorExited({ labels: {} })).toBe(false);
   for (const id of ['0', '-1', 'self', '9'.repeat(30)])
-    expect(hasCreatorEnded(volumeOf(scope, id, 1))).toBe(false);
+    expect(hasVolumeCreatorExited(volumeOf(scope, id, 1))).toBe(false);
 });

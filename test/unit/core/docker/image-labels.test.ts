@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import {
   listAllContainers,
   listTopologyContainers,
@@ -12,10 +12,10 @@ import {
 import type { Engine } from '../../../../src/core/docker/engine';
 import { readLeasePins } from '../../../../src/core/docker/records/run-pins';
 import {
+  buildNodeLabels,
   LABEL,
   type NodeLabels,
   withoutInheritedLabels,
-  writeNodeLabels,
 } from '../../../../src/core/stored/labels';
 
 const node: NodeLabels = {
@@ -31,7 +31,7 @@ const node: NodeLabels = {
   spec: undefined,
 };
 
-const ofNode = writeNodeLabels(node);
+const ofNode = buildNodeLabels(node);
 
 /** Labels of images, by id. One was made of a node with `docker commit`, or by somebody who knows how these labels look. */
 const images: Record<string, Record<string, string>> = {
@@ -57,7 +57,7 @@ const guard = (id: string, ageMs: number, State: string, Status: string) => ({
 const containers = [
   container('node', 'plain', ofNode),
   container('stray', 'committed', {}),
-  container('remade', 'committed', writeNodeLabels({ ...node, topology: 'other' })),
+  container('remade', 'committed', buildNodeLabels({ ...node, topology: 'other' })),
   container('orphan', 'removed', ofNode),
 ];
 
@@ -87,7 +87,7 @@ beforeAll(async () => {
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
   const host = `unix://${join(folder, 's')}`;
-  engine = connectEngine({ id: 'fake', name: 'fake', host, source: 'setting' });
+  engine = createEngineClient({ id: 'fake', name: 'fake', host, source: 'setting' });
 });
 
 afterAll(async () => {

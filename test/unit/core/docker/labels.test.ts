@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { LABEL, type NodeLabels, readNodeLabels, writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels, LABEL, type NodeLabels, readNodeLabels } from '../../../../src/core/stored/labels';
 
 const node: NodeLabels = {
   topology: 't1',
@@ -21,8 +21,8 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
   'what was written for a %s is read back',
   (shape) => {
     const labels: NodeLabels = { ...node, shape, spec: defaultSpec(shape, 'x', 'y') };
-    expect(readNodeLabels(writeNodeLabels(labels))).toEqual(labels);
-    expect(readNodeLabels(writeNodeLabels({ ...labels, shard: undefined, spec: undefined }))).toEqual({
+    expect(readNodeLabels(buildNodeLabels(labels))).toEqual(labels);
+    expect(readNodeLabels(buildNodeLabels({ ...labels, shard: undefined, spec: undefined }))).toEqual({
       ...labels,
       shard: undefined,
       spec: undefined,
@@ -46,13 +46,13 @@ test.each([
   [LABEL.node, '../orders'],
   [LABEL.node, "a'; reboot; '"],
 ])('the labels of a node with %s=%s are rejected', (key, value) => {
-  expect(readNodeLabels({ ...writeNodeLabels(node), [key]: value })).toBeUndefined();
+  expect(readNodeLabels({ ...buildNodeLabels(node), [key]: value })).toBeUndefined();
 });
 
 test.each(['', 'null', '{', '[]', '{"shape":"cluster"}', JSON.stringify(defaultSpec('sentinel', 'a', 'b'))])(
   'a spec label that is %s is ignored, and the node is still recognized',
   (spec) => {
-    expect(readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: spec })).toEqual({
+    expect(readNodeLabels({ ...buildNodeLabels(node), [LABEL.spec]: spec })).toEqual({
       ...node,
       spec: undefined,
     });
@@ -69,17 +69,17 @@ test.each([
   { extraConfig: ['include /etc/passwd'] },
 ])('a spec label with %j, which validation would have refused, is ignored', (change) => {
   const spec = JSON.stringify({ ...node.spec, ...change });
-  expect(readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: spec })?.spec).toBeUndefined();
+  expect(readNodeLabels({ ...buildNodeLabels(node), [LABEL.spec]: spec })?.spec).toBeUndefined();
 });
 
 test('a node timeout among the extra lines, which version 1.0 accepted without effect, is left out', () => {
   const spec = { ...node.spec, extraConfig: ['cluster-node-timeout 15000', 'hz 20'] };
-  const read = readNodeLabels({ ...writeNodeLabels(node), [LABEL.spec]: JSON.stringify(spec) });
+  const read = readNodeLabels({ ...buildNodeLabels(node), [LABEL.spec]: JSON.stringify(spec) });
   expect(read?.spec?.extraConfig).toEqual(['hz 20']);
 });
 
 test('addition, shard and spec labels inherited from an image are not taken for the node’s own', () => {
-  const ofImage = writeNodeLabels({ ...node, addition: 'a1' });
+  const ofImage = buildNodeLabels({ ...node, addition: 'a1' });
   const sentinel: NodeLabels = {
     ...node,
     topology: 't2',
@@ -87,7 +87,7 @@ test('addition, shard and spec labels inherited from an image are not taken for 
     shard: undefined,
     spec: undefined,
   };
-  expect(readNodeLabels({ ...ofImage, ...writeNodeLabels(sentinel) })).toEqual({
+  expect(readNodeLabels({ ...ofImage, ...buildNodeLabels(sentinel) })).toEqual({
     ...sentinel,
     addition: undefined,
   });
@@ -110,7 +110,7 @@ test('garbage gives undefined or sound labels, never an error', async () => {
   const values = fc.oneof(fc.string(), fc.constantFrom('cluster', 'master', '7000', '1'), fc.json());
   await fc.assert(
     fc.property(fc.dictionary(keys, values), fc.boolean(), (labels, mixed) => {
-      const read = readNodeLabels(mixed ? { ...writeNodeLabels(node), ...labels } : labels);
+      const read = readNodeLabels(mixed ? { ...buildNodeLabels(node), ...labels } : labels);
       if (!read) return;
       expect(read.port).toBeGreaterThan(0);
       expect(Number.isInteger(read.index)).toBe(true);

@@ -16,7 +16,7 @@ import {
   type ProxyAgentParams,
 } from '@vscode/proxy-agent';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { connectEngine, pingEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient, pingEngine } from '../../../../src/core/docker/connect-engine';
 import type { TlsFiles } from '../../../../src/core/docker/contexts';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { execInContainer } from '../../../../src/core/docker/exec/exec';
@@ -118,7 +118,7 @@ const files = (): TlsFiles => ({
 async function inVsCode<T>(given: TlsFiles, act: (engine: Engine) => Promise<T>, proxy?: string): Promise<T> {
   const restore = patchAsVsCode(proxy);
   const host = `tcp://${ADDRESS}:${(server.address() as AddressInfo).port}`;
-  const engine = connectEngine({ id: host, name: 'guarded', host, source: 'setting', tls: given });
+  const engine = createEngineClient({ id: host, name: 'guarded', host, source: 'setting', tls: given });
   try {
     return await act(engine);
   } finally {

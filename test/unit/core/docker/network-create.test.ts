@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { createTopologyNetwork } from '../../../../src/core/docker/networks/networks';
 
@@ -48,7 +48,7 @@ beforeEach(async () => {
     return answer(201, { Id: next });
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
-  engine = connectEngine({
+  engine = createEngineClient({
     id: 'fake',
     name: 'fake',
     host: `unix://${join(folder, 's')}`,

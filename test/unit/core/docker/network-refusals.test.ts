@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
 import { connectNetwork, createTopologyNetwork } from '../../../../src/core/docker/networks/networks';
 
@@ -21,7 +21,7 @@ async function engineThatRefuses(refusal: (request: string) => string | false, N
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const host = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const engine = connectEngine({ id: 'fake', name: 'fake', host, source: 'setting' });
+  const engine = createEngineClient({ id: 'fake', name: 'fake', host, source: 'setting' });
   onTestFinished(() => {
     engine.dispose();
     server.close();

@@ -6,18 +6,18 @@ import { parseContainerRow } from '../../../../src/core/docker/containers/contai
 import { runWithTimeout, TimedOut } from '../../../../src/core/docker/engine';
 import { parseEngineEvent } from '../../../../src/core/docker/events';
 import { tunnelScript } from '../../../../src/core/docker/exec/exec';
-import { subnetAddresses } from '../../../../src/core/model/addresses/subnets';
+import { createSubnetAddressLookup } from '../../../../src/core/model/addresses/subnets';
 import { LABEL } from '../../../../src/core/stored/labels';
 
 test('addresses leave out the network, the gateway and the broadcast', () => {
-  const at = subnetAddresses('172.18.0.0/16', '172.18.0.1');
+  const at = createSubnetAddressLookup('172.18.0.0/16', '172.18.0.1');
   expect([at(0), at(1), at(253), at(254)]).toEqual([
     '172.18.0.2',
     '172.18.0.3',
     '172.18.0.255',
     '172.18.1.0',
   ]);
-  const small = subnetAddresses('10.0.0.8/29', '10.0.0.10');
+  const small = createSubnetAddressLookup('10.0.0.8/29', '10.0.0.10');
   expect([0, 1, 2, 3, 4].map(small)).toEqual([
     '10.0.0.9',
     '10.0.0.11',
@@ -27,9 +27,9 @@ test('addresses leave out the network, the gateway and the broadcast', () => {
   ]);
   expect(() => small(5)).toThrow(RangeError);
   expect(() => small(-1)).toThrow(RangeError);
-  expect(subnetAddresses('192.168.0.0/30', '192.168.0.2')(0)).toBe('192.168.0.1');
+  expect(createSubnetAddressLookup('192.168.0.0/30', '192.168.0.2')(0)).toBe('192.168.0.1');
   for (const bad of ['fd00::/64', '1.2.3/8', '1.2.3.4', '1.2.3.4/33', '1.2.3.400/8']) {
-    expect(() => subnetAddresses(bad, '1.2.3.1')).toThrow(RangeError);
+    expect(() => createSubnetAddressLookup(bad, '1.2.3.1')).toThrow(RangeError);
   }
 });
 

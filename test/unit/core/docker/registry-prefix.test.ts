@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameOnHub, parseRegistryPrefix } from '../../../../src/core/docker/images/registry-prefix';
+import { dockerHubNameOf, parseRegistryPrefix } from '../../../../src/core/docker/images/registry-prefix';
 
 test.each([
   ['mirror.example.com', 'mirror.example.com'],
@@ -18,4 +18,4 @@ test.each([
   ['valkey/valkey:9', 'valkey/valkey:9'],
   ['registry.example.com/redis:8', undefined],
   ['localhost/redis:8', undefined],
-])('%s is %s on Docker Hub', (image, name) => expect(nameOnHub(image)).toBe(name));
+])('%s is %s on Docker Hub', (image, name) => expect(dockerHubNameOf(image)).toBe(name));

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, Server } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { assertOnlyListener, isHostPortFree } from '../../../../src/core/docker/networks/ports';
+import { assertPortFreeOnLocalhost, isHostPortFree } from '../../../../src/core/docker/networks/ports';
 
 test('a port that Windows reserves is taken, but a privileged one is left to the engine', async () => {
   const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
@@ -24,8 +24,8 @@ test('a port on which another program answers for localhost over IPv6 is taken, 
   const { other, port } = await listening('::1');
   expect(await isHostPortFree(port)).toBe(false);
   for (const host of ['127.0.0.1', '0.0.0.0'])
-    await expect(assertOnlyListener(host, port)).rejects.toThrow(`port ${port} is not free on ::1`);
-  await expect(assertOnlyListener('192.0.2.1', port)).resolves.toBeUndefined();
+    await expect(assertPortFreeOnLocalhost(host, port)).rejects.toThrow(`port ${port} is not free on ::1`);
+  await expect(assertPortFreeOnLocalhost('192.0.2.1', port)).resolves.toBeUndefined();
   await once(other.close(), 'close');
   expect(await isHostPortFree(port)).toBe(true);
 });

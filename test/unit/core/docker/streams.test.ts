@@ -1,8 +1,13 @@
 import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Demultiplexer } from '../../../../src/core/docker/exec/demux';
-import { beginningOfFile, firstHeader, packFiles, unpackFiles } from '../../../../src/core/docker/files/tar';
+import { StreamDemultiplexer } from '../../../../src/core/docker/exec/demux';
+import {
+  packTarFiles,
+  unpackFirstFileBeginning,
+  unpackFirstTarHeader,
+  unpackTarFiles,
+} from '../../../../src/core/docker/files/tar';
 import { readNdjson } from '../../../../src/core/docker/ndjson';
 
 async function read(...chunks: (string | Buffer)[]): Promise<unknown[]> {
@@ -42,7 +47,7 @@ function frame(kind: number, content: Buffer): Buffer {
 
 function demux(chunks: Buffer[]): Record<string, string> {
   const said: Record<string, Buffer[]> = {};
-  const demultiplexer = new Demultiplexer((source, piece) => {
+  const demultiplexer = new StreamDemultiplexer((source, piece) => {
     said[source] ??= [];
     said[source].push(Buffer.from(piece));
   });
@@ -89,18 +94,18 @@ test('an archive gives back its files, with modes and owners', async () => {
     // These need an extended header.
     { path: 'x'.repeat(101), content: Buffer.from('ü'), mode: 0o644, uid: 0o10000000, gid: 0 },
   ];
-  const archive = await packFiles(files, [{ path: 'sub', mode: 0o755, uid: 1, gid: 2 }]);
+  const archive = await packTarFiles(files, [{ path: 'sub', mode: 0o755, uid: 1, gid: 2 }]);
   expect(archive.length % 512).toBe(0);
-  expect(await unpackFiles(archive)).toEqual(files);
+  expect(await unpackTarFiles(archive)).toEqual(files);
   for (const length of [1300, 1600, 2560])
-    await expect(unpackFiles(archive.subarray(0, length))).rejects.toThrow('truncated');
+    await expect(unpackTarFiles(archive.subarray(0, length))).rejects.toThrow('truncated');
   // The folder comes first.
-  expect(await firstHeader(archive.subarray(0, 512))).toMatchObject({
+  expect(await unpackFirstTarHeader(archive.subarray(0, 512))).toMatchObject({
     name: 'sub/',
     type: 'directory',
     uid: 1,
     gid: 2,
   });
-  await expect(firstHeader(archive.subarray(0, 511))).rejects.toThrow('truncated');
-  expect(String(await beginningOfFile(archive.subarray(0, 1027)))).toBe('por');
+  await expect(unpackFirstTarHeader(archive.subarray(0, 511))).rejects.toThrow('truncated');
+  expect(String(await unpackFirstFileBeginning(archive.subarray(0, 1027)))).toBe('por');
 });

@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { GET_REQUEST, SwarmMachine } from '../../../../src/core/docker/swarm/swarm-machines';
-import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
+import { MODEM_GET_REQUEST, SwarmMachine } from '../../../../src/core/docker/swarm/swarm-machines';
+import { removeTopologyResources } from '../../../../src/topologies/removal/remove-topology';
 import { findExternalHosts } from '../../../../src/topologies/tls/authority';
 import { FakeSwarm } from './fake-swarm';
 
@@ -77,7 +77,7 @@ test('if the chosen machine is away, a manager that lists it leads to its Swarm'
 test('a machine’s error is cleared only by the reply to a request that was sent after the error', async () => {
   const machine = new SwarmMachine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
   await ping(machine.engine);
-  const call = { ...GET_REQUEST, path: '/version' };
+  const call = { ...MODEM_GET_REQUEST, path: '/version' };
   const askedBefore = machine.send(call);
   const doubt = new Error('nothing on two responds');
   machine.lastError = doubt;
@@ -93,7 +93,7 @@ test('a read without a time limit ends when its machine is doubted and silent', 
   const machine = new SwarmMachine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
   await ping(machine.engine);
   swarm.silent.add('two');
-  const askedBefore = machine.send({ ...GET_REQUEST, path: '/images/redis/json' });
+  const askedBefore = machine.send({ ...MODEM_GET_REQUEST, path: '/images/redis/json' });
   machine.lastError = new Error('nothing on two responds');
   await expect(askedBefore).rejects.toThrow('no reply within 1 s');
 });
@@ -104,14 +104,14 @@ test('a doubted machine is away only if it does not reply, and is back as soon a
 }, async () => {
   const engine = swarm.connect('one', 'two');
   await ping(engine);
-  engine.suspectMachine('two');
+  engine.markMachineUnresponsive('two');
   expect(await containers(engine)).toEqual(['one', 'two']);
   expect(engine.machines).toEqual(['one', 'two']);
 
   swarm.silent.add('two');
   const began = performance.now();
   const askedBefore = containers(engine);
-  engine.suspectMachine('two');
+  engine.markMachineUnresponsive('two');
   expect(await askedBefore).toEqual(['one', 'two (away)']);
   // The time limit for a list is ten seconds.
   expect(performance.now() - began).toBeLessThan(8000);
@@ -127,9 +127,9 @@ test('removing a topology while a machine is down removes the rest and fails; a 
   await ping(engine);
   await containers(engine);
   await swarm.stop('one');
-  await expect(removeByLabel(engine, 'orders')).rejects.toThrow('one');
+  await expect(removeTopologyResources(engine, 'orders')).rejects.toThrow('one');
   expect(swarm.removed).toEqual(['/containers/two', '/volumes/two']);
   await swarm.start('one');
-  await removeByLabel(engine, 'orders');
+  await removeTopologyResources(engine, 'orders');
   expect(swarm.removed.slice(2)).toEqual(['/containers/one', '/volumes/one']);
 });

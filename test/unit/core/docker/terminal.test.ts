@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { openTerminal } from '../../../../src/core/docker/exec/terminal';
+import { openContainerTerminal } from '../../../../src/core/docker/exec/terminal';
 
 /** Ends the output of a program of which the engine says this many times that it is still running. */
 async function endAfter(lateAnswers: number) {
@@ -15,7 +15,7 @@ async function endAfter(lateAnswers: number) {
   const engine = { docker: { getContainer: () => ({ exec: async () => exec }) } } as unknown as Engine;
   const ended = Promise.withResolvers<{ code: number | undefined; error: unknown }>();
   const onEnd = (code: number | undefined, error: unknown) => ended.resolve({ code, error });
-  await openTerminal(engine, 'id', ['redis-cli'], { onData: () => {}, onEnd });
+  await openContainerTerminal(engine, 'id', ['redis-cli'], { onData: () => {}, onEnd });
   stream.end();
   return ended.promise;
 }

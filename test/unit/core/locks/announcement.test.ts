@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { readAnnouncement } from '../../../../src/core/locks/announcement';
+import { parseOperationAnnouncement } from '../../../../src/core/locks/announcement';
 import { text } from '../../../../src/core/model/text';
 
 const doing = text('Restarting {0}', 'n0');
 const announcement = { topology: 't', origin: 'o', doing, effects: { stops: ['t/n0'], slots: [[0, 9]] } };
 const read = (change: object) =>
-  readAnnouncement(JSON.stringify({ announcement: { ...announcement, ...change } }));
+  parseOperationAnnouncement(JSON.stringify({ announcement: { ...announcement, ...change } }));
 
 test('the leases of earlier versions announce nothing', () => {
-  expect(readAnnouncement('work')).toBeUndefined();
-  expect(readAnnouncement(JSON.stringify({ doing, since: 1, place: 'there' }))).toBeUndefined();
+  expect(parseOperationAnnouncement('work')).toBeUndefined();
+  expect(parseOperationAnnouncement(JSON.stringify({ doing, since: 1, place: 'there' }))).toBeUndefined();
 });
 
 test('an announcement is read without the effects that are unknown or malformed', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LeaseWatch } from '../../../../src/core/locks/lease-watch';
+import { LeaseWatcher } from '../../../../src/core/locks/lease-watch';
 import { LABEL } from '../../../../src/core/stored/labels';
 
 const NOW = 1_000_000_000;
@@ -8,11 +8,11 @@ const NOW = 1_000_000_000;
 function statesAfter(
   ...looks: readonly (readonly [at: number, name?: string, createdAt?: number])[]
 ): string[] {
-  const watch = new LeaseWatch();
+  const watch = new LeaseWatcher();
   return looks.map(([at, name, createdAt]) => {
     const time = createdAt === undefined ? {} : { createdAt: NOW + createdAt };
     watch.observe(name ? [{ name, labels: { [LABEL.lease]: 'lease' }, ...time }] : [], NOW + at);
-    return watch.stateOf('lease');
+    return watch.holderStateOf('lease');
   });
 }
 

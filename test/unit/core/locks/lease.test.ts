@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { engineFailure } from '../../../../src/core/docker/engine-errors';
+import { toEngineFailure } from '../../../../src/core/docker/engine-errors';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../../src/core/locks/lease';
 import { Failure } from '../../../../src/core/model/failure';
 import type { Text } from '../../../../src/core/model/text';
@@ -42,7 +42,7 @@ function engineWith(volumes: Volumes, delay: () => number): Engine {
     getVolume: (name: string) => ({ remove: () => request(() => void volumes.delete(name)) }),
   };
   const name = 'simulated';
-  const failure = async (what: Text, error: unknown) => engineFailure({ name }, what, error);
+  const failure = async (what: Text, error: unknown) => toEngineFailure({ name }, what, error);
   return { name, docker, toFailure: failure } as unknown as Engine;
 }
 
@@ -62,7 +62,7 @@ test('a second process is told who holds the lease, which can be taken again onc
   expect(volumes.size).toBe(0);
   const third = takeLease(engine, 'a', 'third');
   await vi.advanceTimersByTimeAsync(100);
-  await (await third).prove();
+  await (await third).assertHeld();
 });
 
 test('a prune does not take the lease from a holder that renews it, unless another has come meanwhile', async () => {
@@ -71,7 +71,7 @@ test('a prune does not take the lease from a holder that renews it, unless anoth
   const first = takeLease(engine, 'a', 'first');
   const proof = async (): Promise<unknown> => {
     await vi.advanceTimersByTimeAsync(6000);
-    return (await first).prove().catch((error: unknown) => error);
+    return (await first).assertHeld().catch((error: unknown) => error);
   };
   await vi.advanceTimersByTimeAsync(100);
   volumes.clear();
@@ -119,7 +119,7 @@ test.each([
     await vi.advanceTimersByTimeAsync(1000);
     expect(onTaken).toHaveBeenCalled();
     actWith(holders);
-    const proof = (await first).prove().catch((error: unknown) => error);
+    const proof = (await first).assertHeld().catch((error: unknown) => error);
     await vi.advanceTimersByTimeAsync(2000);
     expect(await proof).toMatchObject({ name: 'LeaseLost' });
   },
@@ -152,7 +152,7 @@ async function live(
       lease = await takeLease(engine, 'a', name);
       outcome.held++;
       for (let step = random(20); step >= 0; step--) {
-        await lease.prove();
+        await lease.assertHeld();
         // What cannot be undone.
         if (isBusy.by) throw new Error(`${name} works while ${isBusy.by} does`);
         isBusy.by = name;

@@ -1,6 +1,6 @@
 // ACL LIST as Valkey 9.2 gives it (tests/unit/acl-role.tcl). No package has that version yet.
 import { expect, test } from 'vitest';
-import { aclCommands, parseAclList } from '../../../../src/core/model/config/server-settings';
+import { aclCommandsToMatch, parseAclList } from '../../../../src/core/model/config/server-settings';
 import { render } from '../../../../src/core/model/text';
 import {
   describeAccessLosses,
@@ -21,7 +21,9 @@ const server = (...lines: string[]): FailoverParticipant => ({
 test('a role is created before its users and deleted after them, apart from a user of the same name', () => {
   const wanted = server(READER, 'role reader ~* -@all +@read');
   const present = server('role old ~* +@all', 'user former on role=old');
-  expect(aclCommands(wanted, present).map(([name, command]) => `${name}: ${command.join(' ')}`)).toEqual([
+  expect(
+    aclCommandsToMatch(wanted, present).map(([name, command]) => `${name}: ${command.join(' ')}`),
+  ).toEqual([
     'role reader: ACL SETROLE reader clearselectors resetkeys resetchannels alldbs -@all ~* -@all +@read',
     'user reader: ACL SETUSER reader reset on #ab role=reader -@all',
     'user former: ACL DELUSER former',

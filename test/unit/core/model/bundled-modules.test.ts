@@ -7,8 +7,8 @@ import {
   addModulesScript,
   bundledModuleLines,
   handlesDuplicateModules,
+  loadModuleLinesOf,
   moduleCleanupEntryPoint,
-  moduleConf,
   modulePathsIn,
   parseScriptedStart,
   withoutBundledModules,
@@ -51,11 +51,11 @@ test('the modules that a command loads are turned into loadmodule lines of a con
 --loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000 \${SEARCH_ARGS} \\
 --loadmodule /opt/lib/json.so --loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so  \${GEARS_ARGS} \\
 --port 1`;
-  expect(moduleConf(script)).toBe(`loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000
+  expect(loadModuleLinesOf(script)).toBe(`loadmodule /opt/lib/search.so MAXSEARCHRESULTS 10000
 loadmodule /opt/lib/json.so
 loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so
 `);
-  expect(moduleConf('redis-server')).toBe('');
+  expect(loadModuleLinesOf('redis-server')).toBe('');
 });
 
 test('some entry points avoid duplicates by themselves: ours, and that of newer Valkey images', () => {

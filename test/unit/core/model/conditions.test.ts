@@ -2,21 +2,21 @@ import { expect, test } from 'vitest';
 import type { Application } from '../../../../src/core/application';
 import {
   conditionLeftByRepair,
-  refusalOf,
-  warningOf,
-  warningTextOf,
+  findActionRefusal,
+  findActionWarning,
+  findActionWarningText,
 } from '../../../../src/core/model/conditions';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { MissingNode, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { proposeDrill } from '../../../../src/drills/drill/drill';
-import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
+import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
-import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
-import { blueprintOf } from '../../../../src/topologies/export/blueprint';
+import { applyRequestForFields } from '../../../../src/topologies/apply/requested-changes';
+import { buildExportBlueprint } from '../../../../src/topologies/export/blueprint';
 import { currentSpecOf, intendedSpec } from '../../../../src/topologies/export/current-spec';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { proposeAddition, proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
@@ -52,7 +52,7 @@ test.each<[string, () => unknown]>([
   ['reshard', () => proposeReshard(app, pruned, { how: 'rebalance' })],
   ['addition', () => proposeAddition(app, pruned, { kind: 'replica' })],
   ['removal', () => proposeNodeRemovals(app, pruned, 'n1', undefined)],
-  ['apply', () => proposeApply(app, pruned, changeRequest({}), { signal: NEVER_ABORTED, step() {} })],
+  ['apply', () => proposeApply(app, pruned, applyRequestForFields({}), { signal: NEVER_ABORTED, step() {} })],
 ])('every entry point gets the same refusal: %s', async (_, propose) => {
   await expect(async () => propose()).rejects.toMatchObject({
     message: 't has no containers; only its volumes are left',
@@ -62,17 +62,17 @@ test.each<[string, () => unknown]>([
 
 test('a change that has stopped the only node can be applied again', () => {
   const single = topology('replication', [stopped(0)]);
-  expect(refusalOf(single, 'apply')?.message).toBe('The topology t is stopped');
+  expect(findActionRefusal(single, 'apply')?.message).toBe('The topology t is stopped');
   const unfinishedChange = {} as TopologySnapshot['unfinishedChange'];
-  expect(refusalOf({ ...single, unfinishedChange }, 'apply')).toBeUndefined();
+  expect(findActionRefusal({ ...single, unfinishedChange }, 'apply')).toBeUndefined();
 });
 
 test('an unfinished topology is waited for only if its nodes are connected', () => {
   const apart = topology('replication', [observed(0, master()), observed(1, master())], 'incomplete');
-  expect(refusalOf(apart, 'wait')?.remedies).toEqual(['finishTopology']);
+  expect(findActionRefusal(apart, 'wait')?.remedies).toEqual(['finishTopology']);
   const connected = { ...apart, nodes: [observed(0, master()), observed(1, replica(0))] };
-  expect(refusalOf(connected, 'wait')).toBeUndefined();
-  const warning = warningTextOf(connected, 'backUp');
+  expect(findActionRefusal(connected, 'wait')).toBeUndefined();
+  const warning = findActionWarningText(connected, 'backUp');
   expect(warning && render(warning)).toContain('its creation was not finished');
 });
 
@@ -85,9 +85,9 @@ test('a removed container counts for an export, but not for the nodes that a cha
 test('nodes that were never connected are exported with the roles that they were created for', () => {
   const nodes = [0, 1, 2].map((number) => observed(number, master()));
   const server = parseServerVersion('Redis server v=8.0.2');
-  const blueprint = blueprintOf(
+  const blueprint = buildExportBlueprint(
     { ...topology('replication', nodes, 'incomplete'), spec },
-    { server: requireExisting(server), password: false },
+    { server: requireTopologyExists(server), password: false },
   );
   expect(blueprint.nodes.map(({ role, master }) => [role, master])).toEqual([
     ['master', undefined],
@@ -105,17 +105,17 @@ test.each([
     const node = observed(1, { kind: 'pending' });
     const exited: NodeSnapshot = { ...node, container: { ...node.container, state: 'exited', status } };
     const t = topology('replication', [observed(0, master()), exited]);
-    const { what, remedies } = requireExisting(conditionLeftByRepair(t));
-    expect([warningOf(t, 'repair'), render(what), remedies]).toEqual([undefined, said, [remedy]]);
+    const { what, remedies } = requireTopologyExists(conditionLeftByRepair(t));
+    expect([findActionWarning(t, 'repair'), render(what), remedies]).toEqual([undefined, said, [remedy]]);
   },
 );
 
 test('sample traffic cannot tick the step that asks the learner for a key', () => {
   const at = (done: number): TopologySnapshot =>
-    withManualMode({
+    withExerciseManualMode({
       ...topology('replication', [observed(0, master()), observed(1, replica(0))]),
       exercise: { shape: 'replication', done },
     });
-  expect(refusalOf(at(2), 'sendTraffic')?.message).toContain('asks you to write keys yourself');
-  expect(refusalOf(at(3), 'sendTraffic')).toBeUndefined();
+  expect(findActionRefusal(at(2), 'sendTraffic')?.message).toContain('asks you to write keys yourself');
+  expect(findActionRefusal(at(3), 'sendTraffic')).toBeUndefined();
 });

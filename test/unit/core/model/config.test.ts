@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseConfigNumber, requirepassIn } from '../../../../src/core/model/config/directives';
 import { applyConfigChange } from '../../../../src/core/model/config/edit';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { findRuntimeChanges } from '../../../../src/diagnosis/reports/config-section';
+import { findRuntimeConfigChanges } from '../../../../src/diagnosis/reports/config-section';
 import { changedExtraDirectives } from '../../../../src/topologies/apply/settings';
 
 test('another spelling of a directive is no change, and another value is one change', () => {
@@ -18,7 +18,7 @@ test('a setting that a file has under its old name was not changed at run time',
     ['slave-priority', '5'],
     ['replica-priority', '5'],
   ]);
-  expect(findRuntimeChanges('slave-priority 5\n', running)).toEqual([]);
+  expect(findRuntimeConfigChanges('slave-priority 5\n', running)).toEqual([]);
 });
 
 test('a change finds the name that Valkey writes, and keeps comments, empty lines and every byte', () => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { formatDuration } from '../../../../src/core/model/format';
 import { render, text } from '../../../../src/core/model/text';
-import { describeWrites } from '../../../../src/core/model/write-count';
+import { describeWriteCount } from '../../../../src/core/model/write-count';
 
 const chinese: Record<string, string> = JSON.parse(readFileSync('l10n/bundle.l10n.zh-cn.json', 'utf8'));
 
@@ -44,6 +44,6 @@ test.each([
   [{ least: 480, most: 520 }, 'n1 丢弃了已确认的约 500 次写入'],
   [{ least: 500, most: 500 }, 'n1 丢弃了已确认的 500 次写入'],
 ])('Chinese has a space before a number, but not between its own characters: %j', (writes, expected) => {
-  const words = text('{0} discarded {1} that it had acknowledged', 'n1', describeWrites(writes));
+  const words = text('{0} discarded {1} that it had acknowledged', 'n1', describeWriteCount(writes));
   expect(render(words, (template) => chinese[template] ?? template)).toBe(expected);
 });

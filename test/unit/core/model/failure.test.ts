@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Cancelled, Failure, onFailure } from '../../../../src/core/model/failure';
+import { Cancelled, catchFailure, Failure } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
 
-const messageOf = (error: Error) => Promise.reject(error).catch(onFailure(({ message }) => message));
+const messageOf = (error: Error) => Promise.reject(error).catch(catchFailure(({ message }) => message));
 
 test('onFailure handles a failure', async () => {
   expect(await messageOf(new Failure(text('It broke')))).toBe('It broke');

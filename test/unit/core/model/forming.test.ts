@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { parseClusterNodes, respondingPeerIds } from '../../../../src/core/model/parse/cluster-nodes';
 import { type ClusterSpec, defaultSpec } from '../../../../src/core/model/spec';
 import {
-  commandsAfterForming,
-  formingConfigLines,
+  clusterFormationConfigLines,
+  commandsAfterClusterFormation,
   mastersStartAsReplicas,
   type NodesConfLine,
   newClusterLines,
@@ -17,8 +17,8 @@ const spec = (change: Partial<ClusterSpec> = {}): ClusterSpec => ({
 
 describe('while a cluster is formed', () => {
   test('replicas begin no elections, and may afterwards', () => {
-    expect(formingConfigLines(spec())).toContain('cluster-replica-no-failover yes');
-    expect(commandsAfterForming(spec())).toContainEqual([
+    expect(clusterFormationConfigLines(spec())).toContain('cluster-replica-no-failover yes');
+    expect(commandsAfterClusterFormation(spec())).toContainEqual([
       'CONFIG',
       'SET',
       'cluster-replica-no-failover',
@@ -34,13 +34,13 @@ describe('while a cluster is formed', () => {
     ['cluster-replica-no-failover if-empty', 'if-empty'],
     ['# cluster-replica-no-failover yes', 'no'],
   ])('the user’s line “%s” is kept afterwards: cluster-replica-no-failover is set to %s', (line, wanted) => {
-    const commands = commandsAfterForming(spec({ extraConfig: ['maxclients 100', line] }));
+    const commands = commandsAfterClusterFormation(spec({ extraConfig: ['maxclients 100', line] }));
     expect(commands).toContainEqual(['CONFIG', 'SET', 'cluster-replica-no-failover', wanted]);
   });
 
   test('nodes hear of each other within 150 ms in a small cluster, and are not kept busy in a large one', () => {
-    expect(formingConfigLines(spec())).toContain('cluster-node-timeout 300');
-    expect(formingConfigLines(spec({ masters: 50 }))).toContain('cluster-node-timeout 13000');
+    expect(clusterFormationConfigLines(spec())).toContain('cluster-node-timeout 300');
+    expect(clusterFormationConfigLines(spec({ masters: 50 }))).toContain('cluster-node-timeout 13000');
   });
 });
 

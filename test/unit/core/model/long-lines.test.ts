@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { MASK, maskSecrets } from '../../../../src/core/model/mask';
-import { parseLog } from '../../../../src/core/model/parse/parse-log';
+import { maskSecrets, SECRET_MASK } from '../../../../src/core/model/mask';
+import { parseServerLog } from '../../../../src/core/model/parse/parse-log';
 import * as causes from '../../../../src/diagnosis/logs/log-causes';
 import { findStartupError } from '../../../../src/topologies/nodes/load-failure';
 
@@ -18,12 +18,14 @@ const filled = (piece: string, length: number): string => piece.repeat(length / 
 test.each(PIECES)('a secret is masked after 300 KB of %j', (piece) => {
   const masked = maskSecrets(`:@${filled(piece, LENGTH)}x x x requirepass hunter2`);
   expect(masked.slice(-30)).not.toContain('hunter2');
-  expect(masked.slice(-30)).toContain(MASK);
+  expect(masked.slice(-30)).toContain(SECRET_MASK);
 });
 
 test('a long quoted text keeps everything but its secret', () => {
   const words = filled('ab ', LENGTH);
-  expect(maskSecrets(`sh -c "${words}--pass hunter2"`) === `sh -c "${words}--pass ${MASK}"`).toBe(true);
+  expect(maskSecrets(`sh -c "${words}--pass hunter2"`) === `sh -c "${words}--pass ${SECRET_MASK}"`).toBe(
+    true,
+  );
 });
 
 /** The beginnings of messages that patterns look for, which they could then try again and again. */
@@ -46,12 +48,12 @@ test.each(BEGINNINGS)('a log of long lines of %j still shows why the server exit
   const line = (length: number): string => `1:M 03 Mar 2025 10:00:00.000 * >>> ${filled(piece, length)}`;
   const fatal = 'Wrong RDB checksum. Aborting now.';
   const lines = [...Array(50).fill(line(3900)), line(LENGTH), `1:M 03 Mar 2025 10:00:00.000 # ${fatal}`];
-  const log = parseLog(lines.join('\n'));
+  const log = parseServerLog(lines.join('\n'));
   expect(causes.findLastFatalLine(log)).toBe(fatal);
   expect(findStartupError(lines.join('\n'))).toBe(fatal);
   expect([causes.findLinkErrorLine(log), causes.findConfigSaveErrorLine(log)]).toEqual([
     undefined,
     undefined,
   ]);
-  expect([...causes.findUnresolvedNames(log), ...causes.findBufferOverflows(log, 0)]).toEqual([]);
+  expect([...causes.findUnresolvedHostnames(log), ...causes.findReplicaBufferOverflows(log, 0)]).toEqual([]);
 });

@@ -1,28 +1,28 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { failureLines } from '../../../../src/cli/core/advice';
-import { Output } from '../../../../src/cli/core/output';
+import { CliOutput } from '../../../../src/cli/core/output';
 import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { renderMarkdown } from '../../../../src/core/document';
 import { errorMessage, Failure } from '../../../../src/core/model/failure';
-import { type Log, maskedLog, silentLog } from '../../../../src/core/model/log';
-import { MASK, maskCommand, maskSecrets } from '../../../../src/core/model/mask';
+import { type Log, silentLog, withSecretsMasked } from '../../../../src/core/model/log';
+import { maskCommand, maskSecrets, SECRET_MASK } from '../../../../src/core/model/mask';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { specProblems } from '../../../../src/core/model/validate-spec';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { LABEL, readNodeLabels, writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels, LABEL, readNodeLabels } from '../../../../src/core/stored/labels';
 import type { InspectedContainer } from '../../../../src/diagnosis/evidence/mounts';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { formatRepairCommand } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
-import type { NodeDetails } from '../../../../src/diagnosis/reports/node-report';
-import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
+import { renderDiagnosisMarkdown } from '../../../../src/diagnosis/reports/diagnostics-report';
+import type { NodeReportDetails } from '../../../../src/diagnosis/reports/node-report';
+import { nodeReportDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
 import { failureSentence } from '../../../../src/ui/core/localize';
-import { engineLogSource, NodeLogs } from '../../../../src/ui/topologies/node-logs';
+import { engineLogSource, NodeLogChannels } from '../../../../src/ui/topologies/node-logs';
 import { answering, changed, replication, replicaWith, withEvidence } from '../../../fixtures/offline/broken';
 import { outputChannels } from '../../../fixtures/offline/fake-vscode';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
@@ -116,9 +116,9 @@ const container = {
 } as unknown as InspectedContainer;
 
 /** The document that Inspect shows. */
-const inspected = (found: Partial<InspectedContainer>, more: Partial<NodeDetails> = {}) =>
+const inspected = (found: Partial<InspectedContainer>, more: Partial<NodeReportDetails> = {}) =>
   renderMarkdown(
-    nodeDocument(node, topology, {
+    nodeReportDocument(node, topology, {
       at: 0,
       container: { kind: 'known', value: { ...container, ...found } },
       server: { kind: 'unknown', why: text('not asked') },
@@ -134,7 +134,7 @@ const findings = (said: string) => {
     n1: (n) =>
       withEvidence({ linkError: said })(answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 }))(n)),
   });
-  return { t, found: evaluateNow(t, 1) };
+  return { t, found: evaluateRulesWithoutDelay(t, 1) };
 };
 
 /** A line's words as a shell would hand them on. */
@@ -150,7 +150,7 @@ const withLine = (line: string) => ({
   extraConfig: [line],
 });
 
-const commandLine = new Output({ json: false, verbose: true });
+const commandLine = new CliOutput({ json: false, verbose: true });
 
 /** Every way on which words that others wrote leave us. */
 const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>> = {
@@ -169,7 +169,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'Copy Diagnostics': (said) => {
     const { t, found } = findings('');
     const evidence = [{ node: 'n1', words: said }];
-    return diagnosticsReport(
+    return renderDiagnosisMarkdown(
       t,
       found.map((f) => ({ ...f, evidence })),
       at,
@@ -179,7 +179,13 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'the activity': (said) => JSON.stringify(sentinelActivityEvent(topology, node, '+unheard-of', said, 0)),
   'the log': (said) => {
     const write = vi.fn();
-    const log: Log = maskedLog({ trace: write, debug: write, info: write, warn: write, error: write });
+    const log: Log = withSecretsMasked({
+      trace: write,
+      debug: write,
+      info: write,
+      warn: write,
+      error: write,
+    });
     for (const level of ['trace', 'debug', 'info', 'warn', 'error'] as const) log[level](said);
     expect(write).toHaveBeenCalledTimes(5);
     return write.mock.calls.join('\n');
@@ -197,7 +203,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
     const exited = { ...node, container: { ...requireContainer(node), state: 'exited' as const } };
     const monitor = offlineMonitor({ connect: async () => engine, relist: async () => {} });
     monitor.store.setTopologies([{ ...topology, nodes: [exited] }]);
-    new NodeLogs(engineLogSource(monitor), silentLog).show(node.id);
+    new NodeLogChannels(engineLogSource(monitor), silentLog).show(node.id);
     const shown = () => outputChannels.at(-1)?.text ?? '';
     await vi.waitFor(() => expect(shown()).toContain('container exited'), { interval: 1 });
     return shown();
@@ -226,7 +232,7 @@ describe.each(Object.entries(WAYS))('%s', (_, way) => {
   test.each(FORMS)('%s', async (said) => {
     const told = await way(said);
     expect(told).not.toContain('s3cret');
-    expect(told).toContain(MASK);
+    expect(told).toContain(SECRET_MASK);
   });
 });
 
@@ -235,7 +241,7 @@ test.each(FORMS)(
   (said) => {
     const spec = withLine('hz 20');
     const node = { topology: 't', name: 'orders', shape: 'cluster', node: 'n', role: 'master' } as const;
-    const labels = writeNodeLabels({ ...node, index: 0, shard: 0, port: 7000, nodes: 6, spec });
+    const labels = buildNodeLabels({ ...node, index: 0, shard: 0, port: 7000, nodes: 6, spec });
     const old = { ...labels, [LABEL.spec]: JSON.stringify({ ...spec, extraConfig: [said, 'hz 20'] }) };
     expect(readNodeLabels(old)?.spec).toEqual(spec);
   },

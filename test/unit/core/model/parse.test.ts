@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import {
-  configSignature,
   parseClusterNodes,
   parseClusterView,
+  slotOwnershipSignature,
 } from '../../../../src/core/model/parse/cluster-nodes';
 import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../../../src/core/model/parse/info';
 import { flatReplyToMap, parseSentinelView } from '../../../../src/core/model/parse/sentinel';
@@ -53,9 +53,9 @@ describe('CLUSTER NODES', () => {
     );
     expect(view).toMatchObject({ state: 'ok', slotsAssigned: 16384, currentEpoch: 7 });
     const reordered = parseClusterNodes(reply.split('\n').reverse().join('\n'));
-    expect(configSignature(reordered)).toBe(configSignature(parseClusterNodes(reply)));
+    expect(slotOwnershipSignature(reordered)).toBe(slotOwnershipSignature(parseClusterNodes(reply)));
     const moved = parseClusterNodes(reply.replace('0-5459', '0-5458'));
-    expect(configSignature(moved)).not.toBe(configSignature(parseClusterNodes(reply)));
+    expect(slotOwnershipSignature(moved)).not.toBe(slotOwnershipSignature(parseClusterNodes(reply)));
   });
 });
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../../../src/core/model/parse/info';
 import { quoteConfigArg } from '../../../../src/core/model/quoting';
-import { readConfiguration } from '../../../../src/core/startup/configuration';
+import { parseServerConfiguration } from '../../../../src/core/startup/configuration';
 
 const forAll = <T>(values: fc.Arbitrary<T>, check: (value: T) => void) =>
   fc.assert(
@@ -103,7 +103,7 @@ test('a configuration reads the same in any case and spacing, and the last of re
       [clusterEnabled, yes],
       [sentinel, monitor, 'MyMaster', given.host, given.port, 2],
     ];
-    expect(readConfiguration(lines.map((line) => line.join(gap)).join(end))).toMatchObject({
+    expect(parseServerConfiguration(lines.map((line) => line.join(gap)).join(end))).toMatchObject({
       port: given.port,
       follows: { ip: given.host, port: given.port },
       login: { password: given.password },

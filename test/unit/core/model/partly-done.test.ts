@@ -5,9 +5,9 @@ import {
   type Failure,
   formatFailure,
   NOTHING_CHANGED,
-  nothingChanged,
+  withNothingChanged,
 } from '../../../../src/core/model/failure';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import { type Text, text } from '../../../../src/core/model/text';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 import { templateCalls } from '../../project/manifest/templates';
@@ -20,7 +20,7 @@ test.each<[string, Text, Text | undefined, string]>([
   [
     'before advice',
     LOSS,
-    nothingChanged(text('Stop b.')),
+    withNothingChanged(text('Stop b.')),
     'b would lose its keys. Stop b.\nAlready restarted: a.',
   ],
   [
@@ -33,14 +33,14 @@ test.each<[string, Text, Text | undefined, string]>([
 ])(
   'a later refusal lists what was already done, and never says that nothing was changed (claim: %s)',
   (_, what, next, sentence) => {
-    const error = addChangesToFailure(new LossRefused(what, { ...(next && { next }) }), DONE);
-    expect(error).toBeInstanceOf(LossRefused);
+    const error = addChangesToFailure(new LossNotAcceptedFailure(what, { ...(next && { next }) }), DONE);
+    expect(error).toBeInstanceOf(LossNotAcceptedFailure);
     expect(formatFailure(error as Failure)).toBe(sentence);
   },
 );
 
 test('a first refusal and a cancellation stay as they are', () => {
-  const first = addChangesToFailure(new LossRefused(LOSS, { next: NOTHING_CHANGED }), []);
+  const first = addChangesToFailure(new LossNotAcceptedFailure(LOSS, { next: NOTHING_CHANGED }), []);
   expect(formatFailure(first as Failure)).toBe('b would lose its keys. Nothing was changed.');
   expect(addChangesToFailure(new Cancelled(), DONE)).toEqual(new Cancelled());
 });

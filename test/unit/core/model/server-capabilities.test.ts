@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
-  lacks,
   type ServerCapability,
-  supports,
+  serverLacks,
+  serverSupports,
 } from '../../../../src/core/model/images/server-capabilities';
-import { parseServerVersion, versionInTag } from '../../../../src/core/model/images/server-version';
+import { parseServerVersion, versionInImageTag } from '../../../../src/core/model/images/server-version';
 import { parseInfo, parseServerFacts } from '../../../../src/core/model/parse/info';
 
 /** A version just below the boundary, and the version at it. */
@@ -89,8 +89,8 @@ describe.each(Object.keys(BOUNDARIES) as ServerCapability[])('%s', (capability) 
     ['valkey', valkey],
   ] as const)('in %s: %j', (product, boundary) => {
     for (const [version, isSupported] of Object.entries(expectedSupport(boundary))) {
-      expect(supports({ product, version }, capability), version).toBe(isSupported);
-      expect(lacks({ product, version }, capability), version).toBe(!isSupported);
+      expect(serverSupports({ product, version }, capability), version).toBe(isSupported);
+      expect(serverLacks({ product, version }, capability), version).toBe(!isSupported);
     }
   });
 });
@@ -99,23 +99,23 @@ test.each([undefined, '', '?', 'unstable'])(
   'the version %j neither supports nor lacks a capability',
   (version) => {
     const server = version === undefined ? undefined : ({ product: 'redis', version } as const);
-    expect(supports(server, 'acl')).toBe(false);
-    expect(lacks(server, 'acl')).toBe(false);
+    expect(serverSupports(server, 'acl')).toBe(false);
+    expect(serverLacks(server, 'acl')).toBe(false);
   },
 );
 
 test('a missing minor number counts as 0', () => {
-  expect(supports({ product: 'redis', version: '7' }, 'slotRanges')).toBe(true);
-  expect(lacks({ product: 'redis', version: '7' }, 'clientSetInfo')).toBe(true);
+  expect(serverSupports({ product: 'redis', version: '7' }, 'slotRanges')).toBe(true);
+  expect(serverLacks({ product: 'redis', version: '7' }, 'clientSetInfo')).toBe(true);
 });
 
 test('Valkey is judged by valkey_version, not by the redis_version that it reports too', () => {
   const server = parseServerFacts(parseInfo('redis_version:7.2.4\r\nvalkey_version:9.0.0\r\n'));
-  expect(supports(server, 'atomicSlotMigration')).toBe(true);
+  expect(serverSupports(server, 'atomicSlotMigration')).toBe(true);
 });
 
 test('the version may come from --version or from the tag of an image', () => {
-  expect(supports(parseServerVersion('Redis server v=8.2.1 sha=00000000:0'), 'slotStats')).toBe(true);
-  expect(lacks(versionInTag('redis:8.0-alpine'), 'slotStats')).toBe(true);
-  expect(supports(versionInTag('redis:latest'), 'slotStats')).toBe(true);
+  expect(serverSupports(parseServerVersion('Redis server v=8.2.1 sha=00000000:0'), 'slotStats')).toBe(true);
+  expect(serverLacks(versionInImageTag('redis:8.0-alpine'), 'slotStats')).toBe(true);
+  expect(serverSupports(versionInImageTag('redis:latest'), 'slotStats')).toBe(true);
 });

@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { slotRangesWhere } from '../../../../src/core/model/slot-ranges';
 import { findKeyInSlots, keySlot } from '../../../../src/core/model/slots/key-slot';
-import { allotSlots } from '../../../../src/topologies/server-config/cluster-config';
+import { splitSlotsEvenly } from '../../../../src/topologies/server-config/cluster-config';
 
 describe('allotSlots', () => {
   test('three masters get what redis-cli gives them', () => {
-    expect(allotSlots(3)).toEqual([
+    expect(splitSlotsEvenly(3)).toEqual([
       [0, 5460],
       [5461, 10922],
       [10923, 16383],
@@ -15,7 +15,7 @@ describe('allotSlots', () => {
   test('every number of masters covers all slots, without overlap, as evenly as can be', async () => {
     await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1000 }), (masters) => {
-        const ranges = allotSlots(masters);
+        const ranges = splitSlotsEvenly(masters);
         expect(ranges[0]?.[0]).toBe(0);
         expect(ranges.at(-1)?.[1]).toBe(16383);
         for (const [i, [first]] of ranges.slice(1).entries())
@@ -41,7 +41,7 @@ describe('keySlot', () => {
     ['键', 16043],
   ])('%s → %d', (key, slot) => expect(keySlot(key)).toBe(slot));
   test('keyInSlots finds a key in any range', () => {
-    for (const range of allotSlots(16)) {
+    for (const range of splitSlotsEvenly(16)) {
       const slot = keySlot(findKeyInSlots('probe:', range));
       expect(slot >= range[0] && slot <= range[1]).toBe(true);
     }

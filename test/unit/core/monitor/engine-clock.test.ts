@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
-import { writeNodeLabels } from '../../../../src/core/stored/labels';
+import { buildNodeLabels } from '../../../../src/core/stored/labels';
 import { createMonitor } from '../../../../src/features';
 
 const MINUTE_MS = 60_000;
@@ -17,7 +17,7 @@ async function statesOn(aheadMs: number, ageMs: number): Promise<Record<string, 
   const folder = mkdtempSync(join(tmpdir(), 'clock-'));
   const now = () => Date.now() + aheadMs;
   const labels = (topology: string) =>
-    writeNodeLabels({
+    buildNodeLabels({
       ...{ topology, name: topology, shape: 'replication', node: 'n', role: 'master', index: 0 },
       ...{ shard: 0, port: 6379, nodes: 3, spec: undefined },
     });

@@ -2,7 +2,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import { text } from '../../../../src/core/model/text';
 import { TopologyLister } from '../../../../src/core/monitor/listing/listing';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -11,12 +11,12 @@ beforeEach(() => {
 
 /** The ms from events until the listing that they cause, while this window creates the topology "new" and removes "old". */
 function delayAfter(events: { action: string; topology?: string }[], isLookedAt: boolean): number {
-  const store = new Store();
+  const store = new TopologyStore();
   store.runningOperations.begin('old', text('Removing {0}', 'old'), { removesAll: true });
   const listing = new TopologyLister({ store, log: silentLog, viewers: { hasAny: isLookedAt } } as never);
   const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
   const start = Date.now();
-  listing.marks.creating.add('new');
+  listing.completionTracker.creatingTopologyIds.add('new');
   for (const event of events)
     listing.onEngineEvent({ containerId: 'c1', containerName: 'node-1', at: start, ...event });
   vi.runAllTimers();

@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { directRoutes, type ServerTarget } from '../../../../src/core/redis/dial';
+import { directRoutesTo, type ServerTarget } from '../../../../src/core/redis/dial';
 import { RouteProofs } from '../../../../src/core/redis/route-proofs';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
@@ -16,13 +16,13 @@ const at = (host: string): ServerTarget => ({
 const stream = () => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 
 test('a container’s address is dialled only from within its network', { tags: ['linux'] }, () => {
-  expect(directRoutes(at('127.9.9.9')).map(({ route }) => route)).toEqual(['address', 'published']);
-  expect(directRoutes(at('203.0.113.9')).map(({ route }) => route)).toEqual(['published']);
+  expect(directRoutesTo(at('127.9.9.9')).map(({ route }) => route)).toEqual(['address', 'published']);
+  expect(directRoutesTo(at('203.0.113.9')).map(({ route }) => route)).toEqual(['published']);
 });
 
 test('a route is proven for as long as a connection over it stands, and a moment longer', async () => {
   const proofs = new RouteProofs();
-  const isProven = () => directRoutes({ ...at('203.0.113.9'), proofs })[0]?.isProven;
+  const isProven = () => directRoutesTo({ ...at('203.0.113.9'), routeProofs: proofs })[0]?.isProven;
   expect(isProven()).toBe(false);
   proofs.markProven('k 127.0.0.1:7000');
   const connection = stream();
@@ -40,9 +40,9 @@ test('a route is proven for as long as a connection over it stands, and a moment
 test('a failed route is not retried for a second, and concurrent connections wait for one search', async () => {
   const proofs = new RouteProofs();
   proofs.markFailed('r');
-  expect(proofs.isDue('r')).toBe(false);
+  expect(proofs.isDueForCheck('r')).toBe(false);
   vi.advanceTimersByTime(1000);
-  expect(proofs.isDue('r')).toBe(true);
+  expect(proofs.isDueForCheck('r')).toBe(true);
   const search = proofs.runSearch('s', () => Promise.reject(new Error('none')));
   const waiting = proofs.pendingSearch('s');
   await expect(search).rejects.toThrow('none');

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
-import { SavedAddresses } from '../../../../src/ui/diagnosis/saved-addresses';
+import { SavedAddressMonitor } from '../../../../src/ui/diagnosis/saved-addresses';
 import { freePort } from '../../../lab/free-port';
 
 /** Saves an address with a password in one window, and opens the next. */
@@ -25,7 +25,10 @@ async function twoWindows() {
       delete: async (key: string) => unlocked().delete(key),
     },
   } as never;
-  const [first, next] = [new SavedAddresses(storage, silentLog), new SavedAddresses(storage, silentLog)];
+  const [first, next] = [
+    new SavedAddressMonitor(storage, silentLog),
+    new SavedAddressMonitor(storage, silentLog),
+  ];
   onTestFinished(() => {
     for (const monitor of [first, next]) monitor.dispose();
   });

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
-import { findSession, findTopology } from '../../../../src/core/sessions/lookup';
+import { findAndQueryTopology, requireEngineSession } from '../../../../src/core/sessions/lookup';
 import { on, put, sessionsWith as unreachable } from '../../../fixtures/offline/unreachable-sessions';
 
 const made: EngineSessions[] = [];
@@ -23,7 +23,7 @@ test('the current engine comes first and stays; the others are those that are as
   expect([sessions.all[0], sessions.all[2]]).toEqual([current, b]);
   expect(sessions.all).not.toContain(a);
   sessions.setAdditionalEngines([]);
-  expect(sessions.hasSeveral).toBe(false);
+  expect(sessions.hasSeveralEngines).toBe(false);
 });
 
 test('a callback is attached to each engine, also one added later, and is disposed when the engine is removed', () => {
@@ -77,12 +77,12 @@ test('an engine that is reached by two ways shows its topologies once', () => {
 
 test('an engine is named as the user named it, and one that is not shown is refused with those that are', () => {
   const sessions = sessionsWith('a');
-  expect(findSession(sessions, 'a')).toBe(sessions.all[1]);
-  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
-  expect(findSession(sessions, 'default')).toBe(sessions.main);
-  expect(() => findSession(sessions, 'z')).toThrow('known: default, a');
+  expect(requireEngineSession(sessions, 'a')).toBe(sessions.all[1]);
+  sessions.main.monitor.store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
+  expect(requireEngineSession(sessions, 'default')).toBe(sessions.main);
+  expect(() => requireEngineSession(sessions, 'z')).toThrow('known: default, a');
 });
 
 test('looking for a topology while no engine is reachable fails with the engine’s error', async () => {
-  await expect(findTopology(sessionsWith('a'), 't1')).rejects.toThrow('no engine current');
+  await expect(findAndQueryTopology(sessionsWith('a'), 't1')).rejects.toThrow('no engine current');
 });

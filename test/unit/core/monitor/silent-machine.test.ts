@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { ConnectionPool, type NodeConnection } from '../../../../src/core/redis/connection';
-import { LookupStalls } from '../../../../src/core/redis/lookup-stalls';
+import { DnsStallDetector } from '../../../../src/core/redis/lookup-stalls';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { createMonitor } from '../../../../src/features';
 import { FakeSwarm } from '../docker/fake-swarm';
@@ -24,7 +24,10 @@ beforeEach(async () => {
       if (mute.has(key.split(':')[0] ?? '')) throw new NoReply('no reply within 1500 ms');
       return [INFO];
     };
-    return { batch, lookupStalls: new LookupStalls({ key: '', name: '' }) } as unknown as NodeConnection;
+    return {
+      batch,
+      dnsStallDetector: new DnsStallDetector({ key: '', name: '' }),
+    } as unknown as NodeConnection;
   });
   swarm = new FakeSwarm('one', 'two');
   await swarm.start('one');

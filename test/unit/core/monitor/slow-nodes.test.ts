@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { isSlow } from '../../../../src/core/model/answers/slow-nodes';
+import { isNodeSlow } from '../../../../src/core/model/answers/slow-nodes';
 import {
-  displayOutage,
   displayStateOf,
+  outageToDisplay,
   toDisplaySnapshot,
 } from '../../../../src/core/model/health/shown-state';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
@@ -35,7 +35,7 @@ function shown(snapshot: TopologySnapshot): string {
 test('an unanswered master is slow for five seconds, which is neither an outage nor healthy', () => {
   const slow = pair(silentFor(4900));
   expect(shown(slow)).toBe('pending: n0: slow to reply');
-  expect(displayOutage(toDisplaySnapshot(slow))).toBeUndefined();
+  expect(outageToDisplay(toDisplaySnapshot(slow))).toBeUndefined();
   expect(topologyHealth(slow).level).toBe('error');
   expect(shown(pair(silentFor(5000)))).toMatch(/^error: No master is responding/);
 });
@@ -63,7 +63,7 @@ test('with sentinels, a silent master is slow until their timeout passes or one 
     const node = observed(0, silentFor(ms));
     const says = sentinel({ downAfterMs: 20_000, masterRunId: 'r', flags: ['master', ...flags] });
     const others = [observed(1, replica(0)), observed(2, says, { intended: 'sentinel' })];
-    return isSlow(node, topology('sentinel', [node, ...others]));
+    return isNodeSlow(node, topology('sentinel', [node, ...others]));
   };
   expect([isSlowAfter(19_000), isSlowAfter(20_000), isSlowAfter(2000, 's_down')]).toEqual([
     true,

@@ -2,17 +2,17 @@ import { expect, test } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { topologiesFromLabels } from '../../../../src/core/monitor/listing/topologies-from-labels';
-import { Store, type StoreChange } from '../../../../src/core/monitor/store';
+import { type StoreChange, TopologyStore } from '../../../../src/core/monitor/store';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 test('the store tells just what changed, and never of a topology that is gone', () => {
-  const store = new Store();
+  const store = new TopologyStore();
   const seen: StoreChange[] = [];
   const stop = store.subscribe((c) => seen.push(c));
   store.setTopologies([topology('replication', [observed(0, { kind: 'pending' })])]);
-  store.setNodes('t', [observed(0, master())]);
-  store.setNodes('gone', [observed(0, master())]);
-  store.setNodes('t', []);
+  store.updateNodes('t', [observed(0, master())]);
+  store.updateNodes('gone', [observed(0, master())]);
+  store.updateNodes('t', []);
   expect(seen).toEqual([{ kind: 'list' }, { kind: 'topology', id: 't', nodes: ['t/n0'] }]);
   expect(store.get('t')?.revision).toBe(2);
   expect(store.findNode('t/n0')?.node.answer.kind).toBe('data');
@@ -44,21 +44,21 @@ const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
   createdAt: 0,
 });
 const known = {
-  complete: new Set<string>(),
-  creating: new Set<string>(),
-  joined: new Set<string>(),
-  adding: new Set<string>(),
+  completeTopologyIds: new Set<string>(),
+  creatingTopologyIds: new Set<string>(),
+  joinedContainerIds: new Set<string>(),
+  runningAdditionIds: new Set<string>(),
   isAbandoned: () => false,
   engine: 'e',
-  unseenMachines: [] as string[],
+  unreachableMachines: [] as string[],
   now: 1_000_000,
-  resourceLabels: [],
+  leftoverResourceLabels: [],
 };
 
 test('an answer is kept while the same container runs, and never longer', () => {
   const previous = new Map([['t', topology('replication', [observed(0, master())])]]);
   const answer = (r: ContainerRow) =>
-    topologiesFromLabels([r], { ...known, previous })[0]?.nodes[0]?.answer.kind;
+    topologiesFromLabels([r], { ...known, previousTopologies: previous })[0]?.nodes[0]?.answer.kind;
   expect(answer(row())).toBe('data');
   expect(answer(row({ id: 'another' }))).toBe('pending');
   expect(answer(row({ state: 'exited' }))).toBe('notRunning');
@@ -73,8 +73,12 @@ test('an unfinished topology is creating while a process works on it, then incom
     return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
   });
   const state = (change = {}, rows = two) =>
-    topologiesFromLabels(rows, { ...known, previous: new Map(), isAbandoned: () => true, ...change })[0]
-      ?.state;
+    topologiesFromLabels(rows, {
+      ...known,
+      previousTopologies: new Map(),
+      isAbandoned: () => true,
+      ...change,
+    })[0]?.state;
   expect(state({ isAbandoned: () => false })).toBe('creating');
   expect(state()).toBe('incomplete');
   expect(state({}, two.slice(1))).toBe('partial');
@@ -85,8 +89,12 @@ test('an unfinished topology is creating while a process works on it, then incom
 test('fewer nodes than were created may be on machines that were down when we connected', () => {
   const complete = new Set(['t']);
   const unseen = (rows: ContainerRow[], unseenMachines = ['b']) =>
-    topologiesFromLabels(rows, { ...known, previous: new Map(), complete, unseenMachines })[0]
-      ?.unseenMachines;
+    topologiesFromLabels(rows, {
+      ...known,
+      previousTopologies: new Map(),
+      completeTopologyIds: complete,
+      unreachableMachines: unseenMachines,
+    })[0]?.unseenMachines;
   const named = (node: string, addition?: string) => {
     const one = row({ id: node });
     return { ...one, labels: one.labels && { ...one.labels, node, addition, nodes: addition ? 1 : 3 } };
@@ -105,8 +113,8 @@ test('a network or volume without containers is shown, so that it can be removed
   ];
   const seen = topologiesFromLabels([row()], {
     ...known,
-    previous: new Map(),
-    resourceLabels: remains,
+    previousTopologies: new Map(),
+    leftoverResourceLabels: remains,
     isAbandoned: () => true,
   });
   expect(seen.map((s) => `${s.name} ${s.state} ${s.nodes.length}`)).toEqual([
@@ -115,9 +123,9 @@ test('a network or volume without containers is shown, so that it can be removed
   ]);
   const making = topologiesFromLabels([], {
     ...known,
-    previous: new Map(),
-    resourceLabels: remains,
-    creating: new Set(['u', 't']),
+    previousTopologies: new Map(),
+    leftoverResourceLabels: remains,
+    creatingTopologyIds: new Set(['u', 't']),
   });
   expect(making).toEqual([]);
 });

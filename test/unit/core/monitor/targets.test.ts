@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { serverTarget } from '../../../../src/core/monitor/server-target';
-import { openClient } from '../../../../src/core/redis/open-client';
+import { buildServerTarget } from '../../../../src/core/monitor/server-target';
+import { openRedisClient } from '../../../../src/core/redis/open-client';
 import { observed } from '../../../fixtures/offline/observed';
 
-const engineAt = (host: string) => connectEngine({ id: host, name: host, host, source: 'setting' });
+const engineAt = (host: string) => createEngineClient({ id: host, name: host, host, source: 'setting' });
 
 /** Where a node of an engine is looked for by TCP, published on an address. */
 function tcpOf(engine: Engine, publishedOn: string | undefined) {
   const node = observed(0, { kind: 'pending' }, { container: { publishedOn, publishedPort: 7000 } });
-  const { published, address } = serverTarget(engine, node, async () => undefined);
+  const { published, address } = buildServerTarget(engine, node, async () => undefined);
   engine.dispose();
   return { published, address: address?.host };
 }
@@ -38,7 +38,10 @@ test('six tunnels are opened at once on a machine, and a machine that hangs does
   const open = (machine: string, index: number) => {
     const node = observed(index, { kind: 'pending' }, { container: { machine, publishedOn: '127.0.0.1' } });
     const tunnel = () => new Promise<never>((_, fail) => opening.push({ machine, fail }));
-    return openClient({ ...serverTarget(engine, node, async () => undefined), tunnel }, 1000).catch(String);
+    return openRedisClient(
+      { ...buildServerTarget(engine, node, async () => undefined), openTunnel: tunnel },
+      1000,
+    ).catch(String);
   };
   const machines = () => opening.map(({ machine }) => machine).join('');
   const [first] = [...'aaaaaaaab'].map(open);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { hasDnsQuery } from '../../../../src/core/docker/networks/name-lookups';
 import type { ReplicaFacts } from '../../../../src/core/model/snapshot';
-import { LookupStalls } from '../../../../src/core/redis/lookup-stalls';
+import { DnsStallDetector } from '../../../../src/core/redis/lookup-stalls';
 import { replicaWith } from '../../../fixtures/offline/broken';
 
 const socket = (local: string, remote: string): string => `  12: ${local} ${remote} 07 00000000:00000000\n`;
@@ -17,26 +17,26 @@ test.each<[string, string, boolean]>([
   expect(hasDnsQuery(listing)).toBe(isQuery);
 });
 
-function stallsAfter(facts: Partial<ReplicaFacts> | undefined, isWaiting: boolean): LookupStalls {
-  const stalls = new LookupStalls({ key: 'b', name: 'b', isWaitingForDns: async () => isWaiting });
+function stallsAfter(facts: Partial<ReplicaFacts> | undefined, isWaiting: boolean): DnsStallDetector {
+  const stalls = new DnsStallDetector({ key: 'b', name: 'b', isWaitingForDns: async () => isWaiting });
   const answer = facts && replicaWith(0, facts);
   if (answer?.kind === 'data') stalls.observe(answer.replication);
   return stalls;
 }
 
 test('a server that has not answered yet gets more time only if it is waiting for a DNS server', async () => {
-  expect(await stallsAfter(undefined, true).isStalledByLookup(1500)).toBe(true);
-  expect(await stallsAfter(undefined, false).isStalledByLookup(1500)).toBe(false);
+  expect(await stallsAfter(undefined, true).isStalledByDnsLookup(1500)).toBe(true);
+  expect(await stallsAfter(undefined, false).isStalledByDnsLookup(1500)).toBe(false);
 });
 
 test('a replica that has lost a master with a name gets more time, until that was in vain', async () => {
   const stalls = stallsAfter({ masterHost: 'a', link: 'down' }, false);
-  expect(await stalls.isStalledByLookup(300)).toBe(true);
-  stalls.ruleOut();
-  expect(await stalls.isStalledByLookup(300)).toBe(false);
+  expect(await stalls.isStalledByDnsLookup(300)).toBe(true);
+  stalls.ruleOutDnsStall();
+  expect(await stalls.isStalledByDnsLookup(300)).toBe(false);
 });
 
 test('other replicas keep the short limits of a failover', async () => {
-  expect(await stallsAfter({ masterHost: 'a', link: 'up' }, true).isStalledByLookup(300)).toBe(false);
-  expect(await stallsAfter({ link: 'down' }, true).isStalledByLookup(3000)).toBe(false);
+  expect(await stallsAfter({ masterHost: 'a', link: 'up' }, true).isStalledByDnsLookup(300)).toBe(false);
+  expect(await stallsAfter({ link: 'down' }, true).isStalledByDnsLookup(3000)).toBe(false);
 });

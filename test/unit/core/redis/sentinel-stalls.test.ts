@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { SentinelStalls } from '../../../../src/core/redis/stalls';
+import { SentinelStallDetector } from '../../../../src/core/redis/stalls';
 
-function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStalls {
-  const stalls = new SentinelStalls({ key: 's', name: 's', isSentinel: true, isWaitingForDns });
+function inTilt(isWaitingForDns: () => Promise<boolean>): SentinelStallDetector {
+  const stalls = new SentinelStallDetector({ key: 's', name: 's', isSentinel: true, isWaitingForDns });
   stalls.observe(true);
   return stalls;
 }

@@ -3,15 +3,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { guessFromCommand, guessFromScript } from '../../../../src/core/startup/guess';
-import { readStart } from '../../../../src/core/startup/read-start';
+import { guessServerCommandsInScript, guessServerFromCommand } from '../../../../src/core/startup/guess';
+import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
 import { SCRIPT_LIMITS, StepBudget } from '../../../../src/core/startup/unknown';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
 
 function read(command: readonly string[], files: Record<string, string> = {}) {
   const budget = new StepBudget();
-  const start = readStart(containerWith(command, ENVIRONMENT, { ...FILES, ...files }), budget);
+  const start = analyzeContainerStart(containerWith(command, ENVIRONMENT, { ...FILES, ...files }), budget);
   return { start, steps: budget.steps, why: start.kind === 'script' ? render(start.why) : start.kind };
 }
 
@@ -43,8 +43,8 @@ test('any text is read as a script', async () => {
   await fc.assert(
     fc.property(fc.oneof(textOf(SHELL), damaged), fc.constantFrom('sh', 'bash'), (script, shell) => {
       const container = containerWith([shell, '-c', script]);
-      guessFromCommand(container);
-      guessFromScript(script, container);
+      guessServerFromCommand(container);
+      guessServerCommandsInScript(script, container);
       expect(read([shell, '-c', script]).steps).toBeLessThan(2 * SCRIPT_LIMITS.steps);
     }),
     { numRuns },
@@ -76,7 +76,7 @@ test.each([
 test('an unclosed quote before many variables is a syntax error at once', () => {
   const script = `redis-server "${'${VAR}'.repeat(5000)}`;
   expect(read(['sh', '-c', script])).toMatchObject({ why: expect.stringContaining('syntax error') });
-  expect(guessFromCommand(containerWith(['sh', '-c', script]))?.command).toHaveLength(1);
+  expect(guessServerFromCommand(containerWith(['sh', '-c', script]))?.command).toHaveLength(1);
 });
 
 test.each<[string, string, Record<string, string>?]>([

@@ -1,18 +1,22 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 // What discovery tries in order to connect, where it cannot follow a start.
 import { describe, expect, test } from 'vitest';
-import { guessFromCommand, guessFromScript } from '../../../../src/core/startup/guess';
-import { configFileArgOf, isSentinelCommand, optionLines } from '../../../../src/core/startup/server-command';
+import { guessServerCommandsInScript, guessServerFromCommand } from '../../../../src/core/startup/guess';
+import {
+  configFileArgOf,
+  isSentinelCommand,
+  optionsToConfigLines,
+} from '../../../../src/core/startup/server-command';
 import { containerWith } from './container';
 
 function guessed(command: readonly string[]) {
-  const guess = guessFromCommand(containerWith(command, { PW: 'secret', PORT: '6400', D: '/a b' }));
+  const guess = guessServerFromCommand(containerWith(command, { PW: 'secret', PORT: '6400', D: '/a b' }));
   return (
     guess && {
       sentinel: isSentinelCommand(guess.command),
       several: guess.mayStartSeveral,
       configFile: configFileArgOf(guess.command)?.value,
-      options: optionLines(guess.command),
+      options: optionsToConfigLines(guess.command),
     }
   );
 }
@@ -72,6 +76,8 @@ test('a script has a guess for each command that starts a server', () => {
     '  *) if x; then redis-sentinel "b.conf"; fi ;;',
     'esac',
   ].join('\n');
-  const files = guessFromScript(script, containerWith([])).map((command) => configFileArgOf(command)?.value);
+  const files = guessServerCommandsInScript(script, containerWith([])).map(
+    (command) => configFileArgOf(command)?.value,
+  );
   expect(files).toEqual(['a.conf', 'b.conf']);
 });

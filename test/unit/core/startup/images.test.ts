@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { effectiveSetting } from '../../../../src/compose/read/service-start';
-import { imageNamed, isExportedScript } from '../../../../src/core/startup/images';
+import { findKnownImageByName, isExportedComposeStartScript } from '../../../../src/core/startup/images';
 import { bitnami, linesOf, REDIS, serverOf, startOf, VALKEY } from './service';
 
 test('the entry point of Valkey’s image appends its variable to the arguments', () => {
@@ -39,7 +39,7 @@ test.each([
   ['registry.example.com/redis', undefined],
   ['eqalpha/keydb', undefined],
 ])('the image %s is %s', (reference, name) => {
-  expect(imageNamed(reference)?.names[0]).toBe(name);
+  expect(findKnownImageByName(reference)?.names[0]).toBe(name);
 });
 
 test('an entry point that the user has replaced is read as a script', () => {
@@ -49,7 +49,7 @@ test('an entry point that the user has replaced is read as a script', () => {
 
 test('the script of an exported project is recognized', () => {
   const source = readFileSync('src/topologies/export/compose.ts', 'utf8');
-  expect(isExportedScript(source.slice(source.indexOf('#!/bin/sh')))).toBe(true);
+  expect(isExportedComposeStartScript(source.slice(source.indexOf('#!/bin/sh')))).toBe(true);
 });
 
 test('Redis Stack reads its file, then its own options, then REDIS_ARGS, behind a shell', () => {

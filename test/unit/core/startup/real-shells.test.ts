@@ -2,7 +2,7 @@
 // The reader agrees with every shell that `sh` may be, or says "unknown". LAB_SCRIPTS=10000 runs more scripts, and
 // LAB_SCRIPTS=1@4711 only the one with that seed.
 import { expect, onTestFinished, test } from 'vitest';
-import { type KnownServer, readStart } from '../../../../src/core/startup/read-start';
+import { analyzeContainerStart, type KnownServerStart } from '../../../../src/core/startup/read-start';
 import type { TracedText } from '../../../../src/core/startup/traced';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
@@ -17,7 +17,7 @@ const ASKS = /redis-cli|getent|grep -q port| -a -n |\$\(\(|%r/;
 const patternOf = (chars: TracedText): string =>
   chars.map(({ char, isUnknown }) => (isUnknown ? '[^\\n\\0]*' : char.replace(/[^\w\s]/, '\\$&'))).join('');
 
-function differenceOf(read: KnownServer, real: Started): string | undefined {
+function differenceOf(read: KnownServerStart, real: Started): string | undefined {
   const args = (read.command ?? []).slice(1).map(({ chars }) => patternOf(chars));
   if (!new RegExp(`^${args.join('\0')}$`).test(real.args.join('\0')))
     return `arguments ${JSON.stringify([args, real.args])}`;
@@ -43,7 +43,7 @@ test('of generated start scripts, the reader knows many, and misreads none', {
     const { shell, script, isFile, args, isOdd } = generateScript(seed);
     const command = isFile ? [shell, 'start.sh', ...args] : [shell, '-c', script, 'name', ...args];
     const files = { ...FILES, 'start.sh': script };
-    const read = readStart(containerWith(command, ENVIRONMENT, files));
+    const read = analyzeContainerStart(containerWith(command, ENVIRONMENT, files));
     const count = counts[isOdd ? 'odd' : 'listed'];
     count.all++;
     if (read.kind !== 'server') continue;

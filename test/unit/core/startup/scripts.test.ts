@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { readStart } from '../../../../src/core/startup/read-start';
+import { analyzeContainerStart } from '../../../../src/core/startup/read-start';
 import { containerWith } from './container';
 import { linesOf, REDIS, serverOf, startOf } from './service';
 
@@ -153,7 +153,7 @@ test('no folder, program or file of data is fetched from a container', () => {
     fetched.add(path);
     return { kind: 'unseen' } as const;
   };
-  const start = readStart({ ...containerWith(['sh', '-c', script]), file });
+  const start = analyzeContainerStart({ ...containerWith(['sh', '-c', script]), file });
   expect(start.kind === 'script' && render(start.why)).toContain('a program whose effects');
   expect([...fetched]).toEqual(['/in/a.conf']);
 });

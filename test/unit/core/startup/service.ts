@@ -1,10 +1,10 @@
 // What the one service of a Compose file in /p would start.
 import { posix } from 'node:path';
 import type { ImageDefaults } from '../../../../src/compose/read/container-files';
-import { readProject } from '../../../../src/compose/read/project';
+import { readComposeProject } from '../../../../src/compose/read/project';
 import {
   type ComposeServerStart,
-  readServiceStart,
+  readComposeServiceStart,
   type ServiceStart,
 } from '../../../../src/compose/read/service-start';
 
@@ -41,9 +41,9 @@ export function startOf(definition: object, image = REDIS, files: Record<string,
     read: (file: string): string | undefined => all[posix.relative('/p', file)],
   };
   const labels = { name: 'p', folder: '/p', files: ['/p/compose.yaml'], envFiles: [] };
-  const [service] = readProject(labels, machine).services;
+  const [service] = readComposeProject(labels, machine).services;
   if (!service) throw new Error('the file has no service');
-  return readServiceStart(service, { image, containerId: undefined }, machine);
+  return readComposeServiceStart(service, { image, containerId: undefined }, machine);
 }
 
 export function serverOf(...args: Parameters<typeof startOf>): ComposeServerStart {

@@ -2,7 +2,7 @@
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import type * as Api from '../../../../src/api/types';
 import type * as Library from '../../../../src/cli/library-types';
-import { createProgram } from '../../../../src/cli/program';
+import { createCliProgram } from '../../../../src/cli/program';
 import { LINT_RULES } from '../../../../src/compose/rules';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { readJson, readText } from '../../../fixtures/offline/project-files';
@@ -10,7 +10,12 @@ import type * as Api200 from './api-of-2.0.0';
 import type * as Library200 from './library-of-2.0.0';
 import { type Manifest, surfaceOf } from './surface';
 
-const current = surfaceOf(readJson<Manifest>('package.json'), await createProgram(), ALL_RULES, LINT_RULES);
+const current = surfaceOf(
+  readJson<Manifest>('package.json'),
+  await createCliProgram(),
+  ALL_RULES,
+  LINT_RULES,
+);
 const isRequirement = (line: string): boolean => line.startsWith('requires ');
 
 const released = readText('test/unit/core/stored/surface-of-2.0.0.txt').trim().split('\n');

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
-import { SavedAddresses } from '../../../../src/ui/diagnosis/saved-addresses';
+import { SavedAddressMonitor } from '../../../../src/ui/diagnosis/saved-addresses';
 import of130 from './addresses-of-1.3.0.json';
 import of140 from './addresses-of-1.4.0.json';
 import of150 from './addresses-of-1.5.0.json';
@@ -15,7 +15,7 @@ test.each([
   'addresses that %s saved open with their ids, options and logins, and are removed whole',
   async (_, stored) => {
     const { storage, secrets } = storageOf(stored);
-    const addresses = new SavedAddresses(storage, silentLog);
+    const addresses = new SavedAddressMonitor(storage, silentLog);
     onTestFinished(() => addresses.dispose());
     await addresses.relist();
     expect(addresses.store.topologies.map(({ id }) => id).sort()).toEqual(

@@ -3,8 +3,8 @@ import type { ActivityEvent } from '../../../../src/core/activity/activity-event
 import { ActivityLog } from '../../../../src/core/activity/activity-log';
 import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
 import { render, text } from '../../../../src/core/model/text';
-import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
-import { mergeEntries } from '../../../../src/core/stored/shared-entry';
+import { isSharedActivityEntry, toSharedActivityEntry } from '../../../../src/core/stored/activity';
+import { mergeSharedActivityEntries } from '../../../../src/core/stored/shared-entry';
 
 /** What the engine tells every window, a little later here and there. */
 const stopped = (node: string, at = 1000): ActivityEvent => ({
@@ -13,9 +13,9 @@ const stopped = (node: string, at = 1000): ActivityEvent => ({
   severity: 'warning',
   what: text('{0} stopped', node),
   nodes: [`t/${node}`],
-  about: `container t/${node}`,
+  subject: `container t/${node}`,
   state: 'stopped',
-  happening: 'end',
+  groupingAction: 'end',
 });
 
 const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityEvent => ({
@@ -24,7 +24,7 @@ const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityE
   severity: 'info',
   what: text('{0}', what),
   nodes: ['t/a'],
-  about: 'operation 1',
+  subject: 'operation 1',
   state: 'told',
   ...change,
 });
@@ -65,20 +65,20 @@ test('an event that is a step of another window’s operation replaces our own e
 test('a failover that continues in one window is updated in the other, and never reverts to an older version', () => {
   const [one, other] = two();
   const part = { shard: 0, role: 'begin', old: 't/a' } as const;
-  one.add({ ...stopped('a'), kind: 'sentinel', part });
+  one.add({ ...stopped('a'), kind: 'sentinel', failoverRole: part });
   const early = one.sharedEntries();
   other.merge(early);
   one.add({
     ...stopped('b', 2000),
     kind: 'sentinel',
-    part: { shard: 0, role: 'promotion', node: 't/b', old: 't/a' },
+    failoverRole: { shard: 0, role: 'promotion', node: 't/b', old: 't/a' },
   });
   const late = one.sharedEntries();
   other.merge(late);
   expect(said(other)).toEqual(['a → b: failed over within 1.0 s']);
   expect(other.merge(early)).toBe(false);
-  expect(mergeEntries(early, late)).toEqual(late);
-  expect(mergeEntries(late, early)).toEqual(late);
+  expect(mergeSharedActivityEntries(early, late)).toEqual(late);
+  expect(mergeSharedActivityEntries(late, early)).toEqual(late);
 });
 
 test('a failover that a window sees only after the command line has shared it is there once', () => {
@@ -89,15 +89,15 @@ test('a failover that a window sees only after the command line has shared it is
     severity: 'info',
     what: text('{0} is master', node),
     nodes: [`t/${node}`],
-    about: `role t/${node}`,
+    subject: `role t/${node}`,
     state: 'master',
-    part: { shard: 0, role: 'promotion', node: `t/${node}`, old: `t/${old}` },
+    failoverRole: { shard: 0, role: 'promotion', node: `t/${node}`, old: `t/${old}` },
   });
   commandLine.add(
-    operation('Failing over', { part: { shard: 0, role: 'begin', old: 't/a', isPlanned: true } }),
+    operation('Failing over', { failoverRole: { shard: 0, role: 'begin', old: 't/a', isPlanned: true } }),
   );
   commandLine.add(promoted('b', 'a', 1000));
-  commandLine.add(operation('b is now master', { at: 1100, part: { shard: 0, role: 'result' } }));
+  commandLine.add(operation('b is now master', { at: 1100, failoverRole: { shard: 0, role: 'result' } }));
   editor.merge(commandLine.sharedEntries());
   editor.add(promoted('b', 'a', 1500));
   expect(said(editor)).toEqual(['b is now master']);
@@ -115,7 +115,7 @@ test('two operations are two entries, even if they say the same; so are entries 
   expect(said(other)).toEqual(['Done', 'Done']);
   const [entry] = one.latest(1);
   if (!entry) throw new Error('no entry');
-  other.merge([toSharedEntry({ ...entry, id: 'old', at: 1 })]);
+  other.merge([toSharedActivityEntry({ ...entry, id: 'old', at: 1 })]);
   expect(other.latest(50)[0]?.id).toBe('old');
   expect(other.latest(50).length).toBe(3);
 });
@@ -125,7 +125,7 @@ test('an entry survives storage; anything else is refused', () => {
   activity.add(stopped('a'));
   const [good] = JSON.parse(JSON.stringify(activity.sharedEntries()));
   expect(good).toEqual(activity.sharedEntries()[0]);
-  expect(isSharedEntry(good)).toBe(true);
+  expect(isSharedActivityEntry(good)).toBe(true);
   for (const bad of [
     null,
     'x',
@@ -135,5 +135,5 @@ test('an entry survives storage; anything else is refused', () => {
     { ...good, observed: 'x' },
     { ...good, unique: undefined },
   ])
-    expect(isSharedEntry(bad), JSON.stringify(bad)).toBe(false);
+    expect(isSharedActivityEntry(bad), JSON.stringify(bad)).toBe(false);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import { SavedLogins } from '../../../../src/diagnosis/discovery/saved-logins';
-import { SavedAddresses } from '../../../../src/ui/diagnosis/saved-addresses';
-import { rememberedPrograms } from '../../../../src/ui/drills/choose-program';
+import { SavedAddressMonitor } from '../../../../src/ui/diagnosis/saved-addresses';
+import { readRememberedPrograms } from '../../../../src/ui/drills/choose-program';
 import { storageOf } from './storage';
 import of150 from './workspace-of-1.5.0.json';
 
@@ -11,8 +11,8 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
   // Nobody looks at these namespaces, so kubectl is never started.
   test('namespaces open with their ids, selectors and consent to read Secrets, and stay removed', async () => {
     const { storage } = storageOf(stored);
-    async function openWindow(): Promise<SavedAddresses> {
-      const saved = new SavedAddresses(storage, silentLog);
+    async function openWindow(): Promise<SavedAddressMonitor> {
+      const saved = new SavedAddressMonitor(storage, silentLog);
       onTestFinished(() => saved.dispose());
       await saved.relist();
       return saved;
@@ -24,14 +24,14 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
   });
 
   test('the programs of drills are offered again', () => {
-    expect(rememberedPrograms(storageOf(stored).storage.workspaceState)).toMatchObject(stored.programs);
+    expect(readRememberedPrograms(storageOf(stored).storage.workspaceState)).toMatchObject(stored.programs);
   });
 
   test('logins for containers are found, and deleted once those are long gone', async () => {
     const { storage, secrets } = storageOf(stored);
     const logins = new SavedLogins(storage.secrets, () => Date.UTC(2030, 0));
     for (const { server, login } of stored.logins) expect(await logins.get(server)).toEqual(login);
-    await logins.pruneUnseen(new Set());
+    await logins.pruneLoginsOfRemovedContainers(new Set());
     expect(secrets.size).toBe(0);
   });
 });

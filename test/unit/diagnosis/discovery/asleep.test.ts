@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
 import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
-import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
+import { assignTopologyIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const grouped = (servers: readonly ContainerObservation[]) =>
@@ -89,7 +89,9 @@ it('servers in one container are linked over its loopback address, and get disti
     at(7001, replica('127.0.0.1', 7000, { replicationId: 'x' })),
   ];
   expect(grouped([first, second, at(7002, master('z'))])).toEqual(['c:7000 c:7001', 'c:7002']);
-  const names = [...assignIdsAndNames(groupServers([first, at(7002, master('z'))], []), 'e').values()];
+  const names = [
+    ...assignTopologyIdsAndNames(groupServers([first, at(7002, master('z'))], []), 'e').values(),
+  ];
   expect(new Set(names.map((i) => i.id)).size).toBe(2);
   expect(names.map((i) => i.name).sort()).toEqual(['c (c:7000)', 'c (c:7002)']);
 });

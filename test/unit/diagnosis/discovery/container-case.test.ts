@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Startup } from '../../../../src/core/docker/servers/read-startup';
+import type { ServerStartup } from '../../../../src/core/docker/servers/read-startup';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import { row } from './servers';
 
 /** Of a command that says nothing. */
-const UNKNOWN_STARTUP: Startup = {
+const UNKNOWN_STARTUP: ServerStartup = {
   isServer: false,
   mayStartSeveral: true,
   isSentinel: false,
@@ -21,7 +21,7 @@ const UNKNOWN_STARTUP: Startup = {
   monitors: [],
   follows: undefined,
   likelyReplicaOf: undefined,
-  isScripted: false,
+  isConfiguredByScript: false,
   persistence: undefined,
   clusterFile: undefined,
   snapshotFile: '/data/dump.rdb',
@@ -40,7 +40,7 @@ it('a running container is due for a probe until it has answered, and again when
   expect(one.addReferencedPort(6379)).toBe(false);
   expect(one.addReferencedPort(6380)).toBe(true);
   expect(one.isDueForProbe(0)).toBe(true);
-  one.referencedPorts.clear();
+  one.unprobedReferencedPorts.clear();
   expect(one.addReferencedPort(6380), 'tried once').toBe(false);
 });
 
@@ -70,7 +70,7 @@ it('the port from a stopped container’s file is forgotten once it runs and ans
   one.getOrAddServers([6379]);
   one.update(running);
   expect(one.isDueForProbe(0)).toBe(true);
-  one.markResponding([7000]);
+  one.setRespondingPorts([7000]);
   one.getOrAddServers([7000, 7001]);
   expect([...one.servers.values()].map(({ name }) => name)).toEqual(['c:7000', 'c:7001']);
 });
@@ -88,7 +88,7 @@ it('a port that answered a TLS handshake is used with TLS until the container re
   one.startup = UNKNOWN_STARTUP;
   const [server] = one.getOrAddServers([6379]);
   expect(server?.tls).toBeUndefined();
-  one.markTlsPort(6379);
+  one.recordTlsPort(6379);
   // Nothing tells what it wants of its clients.
   expect(server?.tls).toBe('mutual');
   one.update(exited);

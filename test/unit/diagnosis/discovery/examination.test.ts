@@ -3,18 +3,18 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import type { Engine } from '../../../../src/core/docker/engine';
-import type { Startup } from '../../../../src/core/docker/servers/read-startup';
+import type { ServerStartup } from '../../../../src/core/docker/servers/read-startup';
 import { silentLog } from '../../../../src/core/model/log';
 import { ConnectionPool, NodeConnection } from '../../../../src/core/redis/connection';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import {
   DiscoveryProbes,
-  type ProbeTools,
+  type PortProbeTools,
   probeContainer,
 } from '../../../../src/diagnosis/discovery/discovery-probes';
 import { replyLikeRedis } from './servers';
 
-const startup = { isServer: true, mayStartSeveral: false, port: 6379, expectedPort: 6379 } as Startup;
+const startup = { isServer: true, mayStartSeveral: false, port: 6379, expectedPort: 6379 } as ServerStartup;
 
 test('a server that begins to listen while it is looked at is found at once', async () => {
   let met = 0;
@@ -29,7 +29,7 @@ test('a server that begins to listen while it is looked at is found at once', as
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const connections: NodeConnection[] = [];
-  const tools: ProbeTools = {
+  const tools: PortProbeTools = {
     engine: {} as Engine,
     log: silentLog,
     container: { id: 'c', name: 'c' },
@@ -57,7 +57,7 @@ test('each container is examined again at its own time', async () => {
     log: silentLog,
     now: Date.now,
     loginOf: async () => undefined,
-    identityOf: async () => undefined,
+    tlsIdentityOf: async () => undefined,
     onChange: () => wokenAt.add(Date.now()),
   });
   const failedBefore = (attempts: number) => {
@@ -66,7 +66,7 @@ test('each container is examined again at its own time', async () => {
   };
   // Every examination fails on this engine.
   probes.setEngine({} as Engine);
-  probes.examineDue([failedBefore(0), failedBefore(5), failedBefore(2)]);
+  probes.examineDueContainers([failedBefore(0), failedBefore(5), failedBefore(2)]);
   await vi.advanceTimersByTimeAsync(60_000);
   expect([...wokenAt]).toEqual([0, 500, 2000, 16_000]);
 });

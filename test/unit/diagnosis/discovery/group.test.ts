@@ -64,7 +64,10 @@ describe('replication', () => {
 
   it('finds servers in the host’s network and behind published ports', () => {
     const a = server(row('a', undefined), replica('127.0.0.1', 6400), { port: 6380 });
-    const b = server(row('b', '172.17.0.3', { ports: [{ inside: 6379, outside: 6400 }] }), master('r'));
+    const b = server(
+      row('b', '172.17.0.3', { ports: [{ containerPort: 6379, hostPort: 6400 }] }),
+      master('r'),
+    );
     const c = server(row('c', '172.17.0.4'), replica('192.168.1.7', 6380));
     expect(grouped([a, b, c], ['192.168.1.7'])).toEqual(['a b c']);
   });
@@ -98,7 +101,10 @@ describe('sentinels', () => {
     const b = s('b', { masterName: 'two', otherSentinels: [peer('a')] });
     const [group] = groupServers([m, a, b], []);
     expect(group && inShort([group])).toEqual(['a b m']);
-    expect([group?.monitoredNames.get(a), group?.monitoredNames.get(b)]).toEqual([['one'], ['two']]);
+    expect([group?.masterNamesBySentinel.get(a), group?.masterNamesBySentinel.get(b)]).toEqual([
+      ['one'],
+      ['two'],
+    ]);
   });
 
   it('stand in the topology of every master that they monitor', () => {
@@ -106,7 +112,7 @@ describe('sentinels', () => {
     const a = s('a', { masterName: 'one' }, { masterName: 'two', masterIp: '172.17.0.3' });
     const groups = groupServers([m, n, a], []);
     expect(inShort(groups)).toEqual(['a m', 'a n']);
-    expect(groups.map((g) => g.monitoredNames.get(a))).toEqual([['one'], ['two']]);
+    expect(groups.map((g) => g.masterNamesBySentinel.get(a))).toEqual([['one'], ['two']]);
   });
 
   it('do not bring in an unrelated server that now has the address of a former replica', () => {
@@ -125,8 +131,8 @@ describe('sentinels', () => {
 
   it('take along a locked server in their own container, but not one in another', () => {
     const a = s('a', { masterName: 'one' });
-    const beside = server(a.row, undefined, { id: 'a:6379', isLocked: true });
-    const elsewhere = server(row('n', '172.17.0.3'), undefined, { isLocked: true });
+    const beside = server(a.row, undefined, { id: 'a:6379', rejectsOurLogin: true });
+    const elsewhere = server(row('n', '172.17.0.3'), undefined, { rejectsOurLogin: true });
     expect(grouped([m, a, beside, elsewhere])).toEqual(['a a m', 'n']);
   });
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { topologyCapabilities } from '../../../../src/core/model/capabilities';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { requiresClientCertificates, usesTls } from '../../../../src/core/model/topology';
-import { discoveredCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
+import { cliCommandForDiscoveredNode } from '../../../../src/learn/redis-cli/redis-cli';
 import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -20,7 +20,7 @@ test('connection code, spec and capabilities of a discovered topology follow the
     const snapshot = found(tls);
     expect(usesTls(snapshot)).toBe(tls !== undefined);
     expect(requiresClientCertificates(snapshot)).toBe(tls === 'mutual');
-    expect(connectionInfo(snapshot, 'host', false).tls).toBe(tls !== undefined);
+    expect(buildConnectionInfo(snapshot, 'host', false).tls).toBe(tls !== undefined);
     expect(currentSpecOf(snapshot).tls).toBe(tls === undefined ? undefined : true);
     expect(topologyCapabilities(snapshot).includes('certified')).toBe(tls !== undefined);
   }
@@ -31,7 +31,7 @@ test('the redis-cli command for a TLS node has the certificate file names, and n
   const login = { user: 'ann', password: 's3cret' };
   const tls = { authority: '/ca.crt', own, mutual: true };
   const [node] = found('mutual').nodes;
-  const command = node && discoveredCliCommand(node, true, { login, tls });
+  const command = node && cliCommandForDiscoveredNode(node, true, { login, tls });
   const files = ['--tls', '--cacert', '/ca.crt', '--cert', '/c.crt', '--key', '/c.key'];
   expect(command?.slice(3)).toEqual(['redis-cli', '-p', '6379', '--user', 'ann', ...files, '-c']);
   expect(JSON.stringify(command)).not.toContain('s3cret');

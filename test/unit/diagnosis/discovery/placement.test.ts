@@ -25,7 +25,7 @@ test('a locked cluster node belongs to the only cluster of its project', () => {
   const peers = [2, 3].map((n) => ({ id: `id${n}`, ip: `172.17.0.${n}`, port: 6379 }));
   const servers = [
     ...[2, 3].map((n) => server(service(n), clusterNode(`id${n}`, peers))),
-    server(service(4), undefined, { kind: 'cluster', isLocked: true }),
+    server(service(4), undefined, { kind: 'cluster', rejectsOurLogin: true }),
   ];
   expect(groupServers(servers, []).map(({ members }) => members.length)).toEqual([3]);
 });

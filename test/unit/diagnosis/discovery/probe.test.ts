@@ -1,14 +1,14 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { type ProbeVerdict, probeServer } from '../../../../src/diagnosis/discovery/probe';
+import { type PortProbeVerdict, probeServer } from '../../../../src/diagnosis/discovery/probe';
 import { replyLikeRedis } from './servers';
 
 let server: Server | undefined;
 afterEach(() => new Promise<void>((done) => (server ? server.close(() => done()) : done())));
 
 /** A server that does one thing with whoever connects. @param heard gets all that it is told */
-async function behind(meet: (socket: Socket) => void, heard: string[] = []): Promise<ProbeVerdict> {
+async function behind(meet: (socket: Socket) => void, heard: string[] = []): Promise<PortProbeVerdict> {
   server = createServer((socket) => {
     socket.on('error', () => {}).on('data', (piece) => heard.push(String(piece)));
     meet(socket);
@@ -31,7 +31,7 @@ async function behind(meet: (socket: Socket) => void, heard: string[] = []): Pro
 
 const FULL = '-ERR max number of clients reached\r\n';
 
-test.each<[string, ProbeVerdict, (socket: Socket) => void]>([
+test.each<[string, PortProbeVerdict, (socket: Socket) => void]>([
   ['a server', 'server', replyLikeRedis],
   ['a server that lets nobody in', 'server', (s) => s.on('data', () => s.write('-NOAUTH Who?\r\n'))],
   ['a server that is full', 'server', (s) => s.end(FULL)],

@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { parseListeningPorts } from '../../../../src/core/docker/networks/ports';
-import { readConfiguration } from '../../../../src/core/startup/configuration';
-import { isContainerIgnored, mayBeServer } from '../../../../src/diagnosis/discovery/discovery';
+import { parseServerConfiguration } from '../../../../src/core/startup/configuration';
+import { isContainerIgnored, mayRunServer } from '../../../../src/diagnosis/discovery/discovery';
 import { row } from './servers';
 
 describe('a configuration', () => {
   it('uses the last of repeated lines, and understands quotes and comments', () => {
-    const read = readConfiguration('PORT 1\n# port 2\nport "6400"\nreplicaof "a b" 6379\nport\n');
+    const read = parseServerConfiguration('PORT 1\n# port 2\nport "6400"\nreplicaof "a b" 6379\nport\n');
     expect(read).toMatchObject({ port: undefined, follows: { ip: 'a b', port: 6379 } });
-    expect(readConfiguration('port 1\nport 6400').port).toBe(6400);
-    expect(readConfiguration('port 0').port).toBeUndefined();
-    expect(readConfiguration('cluster-enabled yes\ndir /d').clusterFile).toBe('nodes.conf');
-    expect(readConfiguration('cluster-config-file x').clusterFile).toBeUndefined();
-    expect(readConfiguration('sentinel monitor m  6379 2').monitors).toEqual([]);
-    expect(readConfiguration('sentinel monitor m h 6379 2').monitors).toEqual([
+    expect(parseServerConfiguration('port 1\nport 6400').port).toBe(6400);
+    expect(parseServerConfiguration('port 0').port).toBeUndefined();
+    expect(parseServerConfiguration('cluster-enabled yes\ndir /d').clusterFile).toBe('nodes.conf');
+    expect(parseServerConfiguration('cluster-config-file x').clusterFile).toBeUndefined();
+    expect(parseServerConfiguration('sentinel monitor m  6379 2').monitors).toEqual([]);
+    expect(parseServerConfiguration('sentinel monitor m h 6379 2').monitors).toEqual([
       { name: 'm', ip: 'h', port: 6379 },
     ]);
   });
@@ -30,7 +30,7 @@ describe('a configuration', () => {
     ['masteruser repl\nmasterauth q', undefined],
     ['sentinel sentinel-user s\nsentinel sentinel-pass q', { user: 's', password: 'q' }],
   ])('%s lets in %j', (content, login) => {
-    expect(readConfiguration(content).login).toEqual(login);
+    expect(parseServerConfiguration(content).login).toEqual(login);
   });
 });
 
@@ -56,9 +56,9 @@ describe('a candidate', () => {
   const like = (change: { image?: string; command?: string; port?: number }) => {
     const one = row('c', '172.17.0.2', {
       command: change.command ?? 'app',
-      ports: change.port ? [{ inside: change.port, outside: undefined }] : [],
+      ports: change.port ? [{ containerPort: change.port, hostPort: undefined }] : [],
     });
-    return mayBeServer({ ...one, facts: { ...one.facts, image: change.image ?? 'app' } });
+    return mayRunServer({ ...one, facts: { ...one.facts, image: change.image ?? 'app' } });
   };
 
   it('is recognized by its image, command or port', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import { ConnectionPool } from '../../../../src/core/redis/connection';
-import { Discovery } from '../../../../src/diagnosis/discovery/discovery';
+import { ServerDiscovery } from '../../../../src/diagnosis/discovery/discovery';
 import { SavedLogins } from '../../../../src/diagnosis/discovery/saved-logins';
 import { row } from './servers';
 
@@ -17,13 +17,13 @@ test('a login is deleted a month after its container was last seen', async () =>
   };
   const logins = new SavedLogins(secrets, () => now);
   for (const name of ['here', 'gone']) {
-    logins.useUnsaved(`id-${name}:6379`, { user: 'ann', password: name });
+    logins.useWithoutSaving(`id-${name}:6379`, { user: 'ann', password: name });
     await logins.save(`id-${name}:6379`);
   }
   const passwords = () => [...kept].flatMap(([key, value]) => (key.startsWith('password') ? [value] : []));
 
   now = 31 * DAY_MS;
-  const newWindow = new Discovery({
+  const newWindow = new ServerDiscovery({
     ...{ connections: new ConnectionPool(), secrets, log: silentLog, now: () => now },
     ...{ settings: () => ({ enabled: true, ignore: [] }), onChange: () => {} },
   });
@@ -31,9 +31,9 @@ test('a login is deleted a month after its container was last seen', async () =>
   await expect.poll(passwords).toEqual(['here']);
 
   now = 60 * DAY_MS;
-  await logins.pruneUnseen(new Set());
+  await logins.pruneLoginsOfRemovedContainers(new Set());
   expect(passwords()).toEqual(['here']);
   now = 62 * DAY_MS;
-  await logins.pruneUnseen(new Set());
+  await logins.pruneLoginsOfRemovedContainers(new Set());
   expect([...kept]).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { masterOf } from '../../../../src/core/model/topology';
 import { toDiscoveredTopology } from '../../../../src/diagnosis/discovery/grouping/discovered-topology';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
 import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
-import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
+import { assignTopologyIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
@@ -15,11 +15,11 @@ function topologies(
 ): TopologySnapshot[] {
   const around = {
     engine: 'e',
-    previous,
+    previousSnapshot: previous,
     now: 9,
     answerOf: ({ liveAnswer }: ContainerObservation) => liveAnswer,
   };
-  return [...assignIdsAndNames(groupServers(servers, []), 'e')].map(([group, identity]) =>
+  return [...assignTopologyIdsAndNames(groupServers(servers, []), 'e')].map(([group, identity]) =>
     toDiscoveredTopology(group, identity, around),
   );
 }

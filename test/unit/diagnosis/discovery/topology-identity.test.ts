@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { groupServers, type ServerGroup } from '../../../../src/diagnosis/discovery/grouping/group-servers';
 import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/server-observation';
-import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
+import { assignTopologyIdsAndNames } from '../../../../src/diagnosis/discovery/topology-identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 const identities = (servers: readonly ContainerObservation[]) =>
-  [...assignIdsAndNames(groupServers(servers, []), 'e').values()].sort((a, b) =>
+  [...assignTopologyIdsAndNames(groupServers(servers, []), 'e').values()].sort((a, b) =>
     a.name.localeCompare(b.name),
   );
 const pair = (m: string, r: string, place: number, before?: string) => [
@@ -95,9 +95,15 @@ it('keeps the ids of two topologies whose sentinels take a replica from each oth
       server(row(`${name}-sentinel`, undefined), sentinel(name, view)),
       ...more,
     ];
-    return { members, missing: [], monitoredNames: new Map(), addresses: new Map(), duplicates: new Map() };
+    return {
+      members,
+      missing: [],
+      masterNamesBySentinel: new Map(),
+      addresses: new Map(),
+      memberByDuplicate: new Map(),
+    };
   };
   const idsOf = (...groups: ServerGroup[]) =>
-    groups.map((one) => assignIdsAndNames(groups, 'e').get(one)?.id);
+    groups.map((one) => assignTopologyIdsAndNames(groups, 'e').get(one)?.id);
   expect(idsOf(group('x', shared), group('y'))).toEqual(idsOf(group('x'), group('y', shared)));
 });

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { diagnosedHealth, topologyHealth } from '../../../../src/core/model/health/topology-health';
+import {
+  topologyHealth,
+  topologyHealthWithFindings,
+} from '../../../../src/core/model/health/topology-health';
 import { findCurrentFinding, findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
@@ -31,7 +34,7 @@ test.each<[string, TopologySnapshot]>([
 ])('%s is said once, and is neither an alarm nor the headline', (rule, t) => {
   const found = findingsOf(t);
   expect(found.map((f) => [f.rule, f.severity])).toEqual([[rule, 'info']]);
-  expect(diagnosedHealth(t, found)).toEqual({ ...topologyHealth(t), level: 'ok' });
+  expect(topologyHealthWithFindings(t, found)).toEqual({ ...topologyHealth(t), level: 'ok' });
 });
 
 test('advice becomes an error when it stops a failover', () => {

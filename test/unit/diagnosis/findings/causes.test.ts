@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { describeTopologyInRow } from '../../../../src/core/model/health/describe';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import { repairRemedy } from '../../../../src/core/model/rules/remedy';
 import { type Finding, findingToRepair, repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { RuleId } from '../../../../src/core/model/rules/rule-id';
 import { render, text } from '../../../../src/core/model/text';
-import { arrangeByCause } from '../../../../src/diagnosis/findings/causes';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { arrangeFindingsByCause } from '../../../../src/diagnosis/findings/causes';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { changed, container, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
@@ -18,7 +18,7 @@ const finding = (id: string, explains: string[] = [], change: Partial<Finding> =
 });
 
 const arrange = (findings: Finding[], due = findings.map(({ id }) => id)): Finding[] =>
-  arrangeByCause(findings, new Set(due));
+  arrangeFindingsByCause(findings, new Set(due));
 const outline = (findings: readonly Finding[]): string[] =>
   findings.map(({ id, causedBy }) => (causedBy ? `${causedBy} > ${id}` : id));
 
@@ -62,8 +62,8 @@ test('a symptom is never reported before its cause', () => {
 test('the tree and the health quote an unknown fatal line as text, and count its symptom with it', () => {
   const crashed = withEvidence({ container: { ...container, exitCode: 1 }, fatalLine: '[sealed]' });
   const topology = changed(replication(), { n0: (node) => crashed(stopped(node)) });
-  const found = evaluateNow(topology, 0);
-  expect(render(diagnosedHealth(topology, found).sentence)).toBe('n0 exited: [sealed]');
+  const found = evaluateRulesWithoutDelay(topology, 0);
+  expect(render(topologyHealthWithFindings(topology, found).sentence)).toBe('n0 exited: [sealed]');
   expect(render(describeTopologyInRow(replication(), 'error', found))).toBe('1 finding');
   const row = topologyRow(topology, found);
   expect(row.view.tooltip?.()).toContain('- n0 exited\\: \\[sealed\\]\n  - No master is responding');

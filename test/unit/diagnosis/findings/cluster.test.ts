@@ -8,8 +8,8 @@ import type {
 } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { masterWithoutReplica } from '../../../../src/diagnosis/findings/cluster/cluster-slots';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { masterWithoutReplicaRule } from '../../../../src/diagnosis/findings/cluster/cluster-slots';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import {
   type ClusterChange,
   changed,
@@ -209,22 +209,21 @@ test('what a replica repeats of its master’s open slots is not counted twice',
 });
 
 test('a finding’s remedy has the slots or replicas that its repair needs', () => {
-  const [found] = evaluateNow(cluster({ slots: hole }), 1000);
+  const [found] = evaluateRulesWithoutDelay(cluster({ slots: hole }), 1000);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'coverSlots', slots: [[5001, 5460]] } });
-  const [lost] = evaluateNow(lose(['n0', 'n2'])(cluster()), 1000);
+  const [lost] = evaluateRulesWithoutDelay(lose(['n0', 'n2'])(cluster()), 1000);
   expect(lost?.remedy).toEqual({ kind: 'action', repair: { kind: 'takeOver', replicas: ['t/n1', 't/n3'] } });
 });
 
 const remedyOf = (t: TopologySnapshot, rule: string) =>
-  evaluateNow(t, 1000).find((f) => f.rule === rule)?.remedy;
+  evaluateRulesWithoutDelay(t, 1000).find((f) => f.rule === rule)?.remedy;
 
 test('causes are listed before their effects', () => {
-  expect(evaluateNow(cluster({ slots: hole, state: 'fail' }), 1000).map((f) => f.rule)).toEqual([
-    'unassigned-slots',
-    'refuses-all',
-  ]);
+  expect(evaluateRulesWithoutDelay(cluster({ slots: hole, state: 'fail' }), 1000).map((f) => f.rule)).toEqual(
+    ['unassigned-slots', 'refuses-all'],
+  );
   const away = lose(['n0', 'n1'])(cluster({ state: 'fail' }));
-  expect(evaluateNow(away, 1000).map((f) => f.rule)).toEqual(['owner-away', 'refuses-all']);
+  expect(evaluateRulesWithoutDelay(away, 1000).map((f) => f.rule)).toEqual(['owner-away', 'refuses-all']);
 });
 
 /** n0 was killed, and n1 took its slots over. */
@@ -268,7 +267,7 @@ test('a repair that would be refused is not offered', () => {
 
 test('keys in unassigned slots are reported', () => {
   const t = changed(cluster({ slots: hole }), { n2: withEvidence({ strayKeys: [{ slot: 5002, keys: 4 }] }) });
-  const [found] = evaluateNow(t, 1000);
+  const [found] = evaluateRulesWithoutDelay(t, 1000);
   expect(saidOf(t)).toEqual(['460 slots are unassigned, and some contain keys: 5001–5460']);
   expect(found?.evidence).toContainEqual({ node: 'n2', words: '(keys in slot 5002: 4)' });
 });
@@ -287,6 +286,6 @@ test('a master whose predecessor is a pod that is down waits for that pod, not f
   const pod = { state: 'running' } as NonNullable<NodeSnapshot['pod']>;
   const answer = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
   const down = changed(replaced, { n3: (n) => ({ ...n, pod, answer }) });
-  const [bare] = masterWithoutReplica.find(down);
+  const [bare] = masterWithoutReplicaRule.find(down);
   expect(bare?.remedy.kind === 'advice' && render(bare.remedy.text)).toMatch(/^Get n3 running first/);
 });

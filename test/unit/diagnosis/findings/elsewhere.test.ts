@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { topologyStructure } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { slotRunsOf } from '../../../../webview-ui/slots/owners';
-import type { PageScene } from '../../../../webview-ui/state/scene';
+import type { RenderContext } from '../../../../webview-ui/state/scene';
 import {
   answering,
   changed,
@@ -54,7 +54,9 @@ test.each<[string, TopologySnapshot, string]>([
 
 test('the dashboard shows which slots masters on other engines serve', () => {
   const runs = (t: TopologySnapshot) =>
-    slotRunsOf({ snapshot: t, structure: topologyStructure(t) } as PageScene).map((run) => run.owner?.name);
+    slotRunsOf({ snapshot: t, structure: topologyStructure(t) } as RenderContext).map(
+      (run) => run.owner?.name,
+    );
   expect(runs(oneOfThree())).toEqual(['n0', 'n2', 'n4']);
   expect(runs(fails('a'))).toEqual([undefined, 'n2', 'n4']);
 });

@@ -1,16 +1,16 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { restartEffects, stopEffects } from '../../../../src/core/model/health/effects';
-import { isFindingExplained } from '../../../../src/core/model/health/explained';
-import { displayOutage, displayStateOf } from '../../../../src/core/model/health/shown-state';
+import { nodeRestartEffects, topologyStopEffects } from '../../../../src/core/model/health/effects';
+import { isFindingExplainedByOperations } from '../../../../src/core/model/health/explained';
+import { displayStateOf, outageToDisplay } from '../../../../src/core/model/health/shown-state';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { silentLog } from '../../../../src/core/model/log';
 import type { NodeSnapshot, OperationEffects, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { createEngineApplication, createMonitor } from '../../../../src/features';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { createHeadlessApplication, createMonitor } from '../../../../src/features';
 import { runOperation } from '../../../../src/topologies/run-operation';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { answering, changed, cluster, replication, stopped } from '../../../fixtures/offline/broken';
@@ -29,9 +29,9 @@ const exited =
     answer: { kind: 'notRunning', since: 200 },
   });
 const unlinked = answering(replica(0, 'down'));
-const restart = restartEffects(replication(), ['t/n0']);
+const restart = nodeRestartEffects(replication(), ['t/n0']);
 const shown = (topology: TopologySnapshot, foundAt = 300): string => {
-  const { level, sentence } = displayStateOf(topology, evaluateNow(topology, foundAt)).health;
+  const { level, sentence } = displayStateOf(topology, evaluateRulesWithoutDelay(topology, foundAt)).health;
   return `${level}: ${render(sentence)}`;
 };
 const away = changed(replication(), { n0: exited(0), n1: unlinked, n2: unlinked });
@@ -43,7 +43,7 @@ test('a restart explains its master’s absence to the views, and changes no ver
 });
 
 test('it explains neither a kill of that master, nor another node’s exit, nor an earlier finding', () => {
-  expect(displayOutage(during(restart, changed(away, { n0: exited(137) })))?.lostMaster?.name).toBe('n0');
+  expect(outageToDisplay(during(restart, changed(away, { n0: exited(137) })))?.lostMaster?.name).toBe('n0');
   expect(shown(during(restart, changed(away, { n2: exited(0) })))).toMatch(/^(warning|error): .*n2: stopped/);
   expect(shown(during(restart, away), 50)).toMatch(/^error/);
 });
@@ -51,14 +51,14 @@ test('it explains neither a kill of that master, nor another node’s exit, nor 
 test('an operation explains the hold that it sets on a replica, but not one from before', () => {
   const topology = cluster();
   const hold = (since: number) => ({ rule: 'failover-disabled', nodes: ['t/n3'], since }) as never;
-  for (const effects of [restartEffects(topology, ['t/n0', 't/n3']), { stops: ['t/n3'] }]) {
-    expect(isFindingExplained(hold(300), during(effects, topology))).toBe(true);
-    expect(isFindingExplained(hold(50), during(effects, topology))).toBe(false);
+  for (const effects of [nodeRestartEffects(topology, ['t/n0', 't/n3']), { stops: ['t/n3'] }]) {
+    expect(isFindingExplainedByOperations(hold(300), during(effects, topology))).toBe(true);
+    expect(isFindingExplainedByOperations(hold(50), during(effects, topology))).toBe(false);
   }
 });
 
 test('stopping only the master explains nothing', () => {
-  expect(stopEffects(replication(), ['t/n0'])).toBeUndefined();
+  expect(topologyStopEffects(replication(), ['t/n0'])).toBeUndefined();
 });
 
 test('a move explains only the slots that it moves', () => {
@@ -69,7 +69,7 @@ test('a move explains only the slots that it moves', () => {
 
 test('an operation explains nothing once it has failed or is canceled, and only for a while after a success', async () => {
   vi.useFakeTimers();
-  const app = createEngineApplication(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
+  const app = createHeadlessApplication(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
   onTestFinished(() => {
     app.sessions.dispose();
     vi.useRealTimers();
@@ -81,8 +81,12 @@ test('an operation explains nothing once it has failed or is canceled, and only 
   const run = (act: (cancel: () => void) => Promise<void>): Promise<void> => {
     const control = new AbortController();
     const operation = { signal: control.signal, step: () => {} };
-    return runOperation(app, topology, { doing, effects: restart, exclusive: false }, operation, () =>
-      act(() => control.abort()),
+    return runOperation(
+      app,
+      topology,
+      { progressTitle: doing, effects: restart, exclusive: false },
+      operation,
+      () => act(() => control.abort()),
     );
   };
   await expect(run(offline)).rejects.toThrow('offline');
@@ -99,7 +103,7 @@ test('an operation explains nothing once it has failed or is canceled, and only 
 });
 
 test('a topology’s row stops saying that there is no master with the first answer of a new one', async () => {
-  const store = new Store();
+  const store = new TopologyStore();
   let now = 1000;
   const diagnostics = new Diagnostics({
     store,
@@ -114,7 +118,7 @@ test('a topology’s row stops saying that there is no master with the first ans
   store.setTopologies([changed(away, { n0: stopped })]);
   for (; now < 20_000; now += 4000) await diagnostics.examine('t');
   expect(diagnostics.findingsOf('t').map(({ rule }) => rule)).toContain('no-master');
-  store.setNodes(
+  store.updateNodes(
     't',
     changed(away, { n1: answering(master(100, [[2, 100]])), n2: answering(replica(1)) }).nodes,
   );

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import { failoverConditionLines, healthHeadline } from '../../../../src/cli/topologies/failover-lines';
-import { aclPermits } from '../../../../src/core/model/config/acl-rules';
+import { aclPermitsCommand } from '../../../../src/core/model/config/acl-rules';
 import { outageOf } from '../../../../src/core/model/health/outage';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import type { AclLogEntry } from '../../../../src/core/model/observed/evidence/access';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { failoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
-import { failoverOutlook } from '../../../../src/diagnosis/findings/outlook/failover-outlook';
+import { evaluateFailoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
+import { describeFailoverOutlook } from '../../../../src/diagnosis/findings/outlook/failover-outlook';
 import { findForeignSentinels } from '../../../../src/diagnosis/findings/sentinel/foreign-sentinels';
-import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
+import { renderDiagnosisMarkdown } from '../../../../src/diagnosis/reports/diagnostics-report';
 import {
   answering,
   changed,
@@ -71,7 +71,7 @@ function examined(t: TopologySnapshot): TopologySnapshot {
 
 const working = (): TopologySnapshot => changed(examined(watched()), on(SENTINELS, saying({})));
 
-const conditionsOf = (t: TopologySnapshot) => failoverConditions(t, findingsOf(t));
+const conditionsOf = (t: TopologySnapshot) => evaluateFailoverConditions(t, findingsOf(t));
 
 const doubtsOf = (t: TopologySnapshot): string[] =>
   conditionsOf(t).flatMap(({ id, outcome }) => (outcome === 'confirmed' ? [] : `${id} ${outcome}`));
@@ -143,7 +143,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ],
 ])('no alarm if %s', (_, changes, doubts) => {
   const t = changed(working(), changes);
-  expect([diagnosedHealth(t, findingsOf(t)).level, doubtsOf(t)]).toEqual(['ok', doubts]);
+  expect([topologyHealthWithFindings(t, findingsOf(t)).level, doubtsOf(t)]).toEqual(['ok', doubts]);
 });
 
 const inContainerOfMaster: Change = (node) => ({
@@ -193,7 +193,7 @@ test.each<[string, string, Record<string, Change>]>([
   expect(conditionsOf(t).flatMap(({ findings }) => findings.map((found) => found.split('/')[0]))).toEqual([
     rule,
   ]);
-  expect(diagnosedHealth(t, findingsOf(t)).level).not.toBe('ok');
+  expect(topologyHealthWithFindings(t, findingsOf(t)).level).not.toBe('ok');
 });
 
 const NO_QUORUM = { quorumVerdict: 'NOQUORUM 1 usable Sentinels.' };
@@ -231,7 +231,7 @@ test.each<[string, Record<string, Change>, RegExp]>([
     /\? No: .*n1/,
   ],
 ])('whether a failover would work is answered if %s', (_, changes, answer) => {
-  expect(render(failoverOutlook(conditionsOf(changed(working(), changes))))).toMatch(answer);
+  expect(render(describeFailoverOutlook(conditionsOf(changed(working(), changes))))).toMatch(answer);
 });
 
 const paused: Change = (node) => ({
@@ -271,13 +271,13 @@ test.each([
   '%s: the failover outlook already takes into account that %s are %s, before the others notice',
   (shape, names, _, change, answer) => {
     const t = changed(SHAPES[shape](), on(names.split(' '), change));
-    expect(render(failoverOutlook(failoverConditions(t, [])))).toMatch(answer);
+    expect(render(describeFailoverOutlook(evaluateFailoverConditions(t, [])))).toMatch(answer);
   },
 );
 
 test('two masters promise no failover, also before they are a finding', () => {
   const t = changed(working(), { n2: answering(master()) });
-  expect(render(failoverOutlook(failoverConditions(t, [])))).toMatch(
+  expect(render(describeFailoverOutlook(evaluateFailoverConditions(t, [])))).toMatch(
     /\? Unknown: more than one node is master: n0, n2$/,
   );
 });
@@ -301,7 +301,9 @@ test('replicas in their master’s container raise no alarm, but promise no fail
 });
 
 test('a problem that is not a finding yet confirms nothing', () => {
-  const logins = failoverConditions(working(), [], ['failover-login/t/n0']).find(({ id }) => id === 'logins');
+  const logins = evaluateFailoverConditions(working(), [], ['failover-login/t/n0']).find(
+    ({ id }) => id === 'logins',
+  );
   expect(logins?.outcome).toBe('notChecked');
 });
 
@@ -312,13 +314,13 @@ test('a cluster that was created without replicas is healthy, but promises no fa
     .map((n) => ({ ...n, intended: 'master' as const }));
   const t = { ...whole, nodes };
   const conditions = conditionsOf(t);
-  expect(healthHeadline(diagnosedHealth(t, findingsOf(t)), conditions)).toBe(
+  expect(healthHeadline(topologyHealthWithFindings(t, findingsOf(t)), conditions)).toBe(
     '✔ All 16384 slots are served by 3 masters; automatic failover is not assured',
   );
   expect(failoverConditionLines(conditions).join('\n')).toMatch(
     /violated +Every master has a replica.*\n +n0, n2, n4 would have no replica to elect/,
   );
-  expect(diagnosticsReport(t, [], { now: 0, engine: '', extensionVersion: '', conditions })).toContain(
+  expect(renderDiagnosisMarkdown(t, [], { now: 0, engine: '', extensionVersion: '', conditions })).toContain(
     '| Every master has a replica that can be elected | violated: n0, n2, n4 would have no replica to elect |',
   );
 });
@@ -409,7 +411,7 @@ test.each<[string, string, boolean]>([
   ['&__sentinel__:* +@all', 'publish', true],
   ['&news.* +@all', 'publish', false],
 ])('on Redis 6.2, the ACL rules “%s” permit %s: %s', (rules, command, isPermitted) => {
-  expect(aclPermits(rules.split(' '), command, ['@admin', '@dangerous'], true)).toBe(isPermitted);
+  expect(aclPermitsCommand(rules.split(' '), command, ['@admin', '@dangerous'], true)).toBe(isPermitted);
 });
 
 test('sentinels that do not know the command SENTINEL are told to remove its renaming', () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
 import { outageOf } from '../../../../src/core/model/health/outage';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import type {
   ClusterPeer,
   NodeSnapshot,
@@ -42,8 +42,8 @@ test('when the old master returns, clients are still sent to the master of the s
     n2: answering(replica(1)),
     ...sentinelsSay({ masterIp: '10.0.0.3', masterPort: 6380, replicas: [old] }),
   });
-  expect(connectionInfo(topology, 'host', false).nodes[0]?.port).toBe(6380);
-  const { level, sentence } = diagnosedHealth(topology, findingsOf(topology));
+  expect(buildConnectionInfo(topology, 'host', false).nodes[0]?.port).toBe(6380);
+  const { level, sentence } = topologyHealthWithFindings(topology, findingsOf(topology));
   expect(level).toBe('warning');
   expect(render(sentence)).toMatch(/^n1 is master; .*n0: will become a replica shortly/);
 });

@@ -3,7 +3,7 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { describeGaps, gapsIn } from '../../../../src/diagnosis/findings/inputs';
+import { describeCheckGaps, findCheckGaps } from '../../../../src/diagnosis/findings/inputs';
 import {
   type ClusterChange,
   changed,
@@ -15,7 +15,7 @@ import {
 import { undeclaredReads } from './undeclared-reads';
 
 function notChecked(t: TopologySnapshot) {
-  const line = describeGaps(gapsIn(t, ALL_RULES));
+  const line = describeCheckGaps(findCheckGaps(t, ALL_RULES));
   return line && render(line);
 }
 
@@ -34,7 +34,10 @@ function throughOneNode(change?: ClusterChange): TopologySnapshot {
 }
 
 test('a rule that reads what it does not declare is caught', () => {
-  const rules = ALL_RULES.filter(({ id }) => id === 'no-volume').map((rule) => ({ ...rule, needs: [] }));
+  const rules = ALL_RULES.filter(({ id }) => id === 'no-volume').map((rule) => ({
+    ...rule,
+    requiredInputs: [],
+  }));
   expect(undeclaredReads(watched(), rules)).toEqual(['no-volume reads config', 'no-volume reads container']);
 });
 
@@ -44,7 +47,7 @@ test('a node that refuses CONFIG is named, with the rules that need it', () => {
   expect(notChecked(t)).toBeUndefined();
   const refusing = changed(t, { n1: withEvidence({ deniedCommands: [], config: undefined }) });
   expect(notChecked(refusing)).toBe('Not checked: the settings of n1 (CONFIG GET is not available)');
-  expect(gapsIn(refusing, ALL_RULES)[0]?.rules).toContain('failover-login');
+  expect(findCheckGaps(refusing, ALL_RULES)[0]?.rules).toContain('failover-login');
 });
 
 test('a healthy cluster seen through one node raises no alarm, and claims nothing about its replicas', () => {

@@ -1,11 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../../src/core/model/parse/parse-log';
-import { FATAL_MESSAGES, findKnownMessage } from '../../../../src/diagnosis/logs/known-messages';
+import {
+  MAX_LOG_LINES,
+  MAX_LOG_MESSAGE_LENGTH,
+  parseServerLog,
+} from '../../../../src/core/model/parse/parse-log';
+import {
+  FATAL_ERROR_EXPLANATIONS,
+  findLogMessageExplanation,
+} from '../../../../src/diagnosis/logs/known-messages';
 import {
   findFatalLine,
   findLastFatalLine,
   findLinkErrorLine,
-  findUnresolvedNames,
+  findUnresolvedHostnames,
 } from '../../../../src/diagnosis/logs/log-causes';
 import { pickOne, randomNumbers } from '../../../lab/random';
 
@@ -21,7 +28,7 @@ const rejected = (line: string, reason = 'Bad directive or wrong number of argum
   `>>> '${line}'`,
   reason,
 ];
-const parse = (lines: readonly string[]) => parseLog(lines.join('\n'));
+const parse = (lines: readonly string[]) => parseServerLog(lines.join('\n'));
 
 const START = [
   warning('WARNING Memory overcommit must be enabled!'),
@@ -108,7 +115,7 @@ const EXITS: [cause: string, log: string[]][] = [
 ];
 
 const causeOf = (lines: readonly string[]): string | undefined =>
-  findKnownMessage(findFatalLine(parse(lines)), FATAL_MESSAGES)?.cause.key;
+  findLogMessageExplanation(findFatalLine(parse(lines)), FATAL_ERROR_EXPLANATIONS)?.cause.key;
 
 test.each(EXITS)('the cause of an exit is found in the log: %s', (cause, log) => {
   expect(causeOf(log)).toContain(cause);
@@ -163,12 +170,12 @@ test.each([
     notice(`Connecting to MASTER ${host}:6379`),
     warning('Unable to connect to MASTER: Invalid argument'),
   ];
-  expect([...findUnresolvedNames(parse(log)).keys()]).toEqual(names);
+  expect([...findUnresolvedHostnames(parse(log)).keys()]).toEqual(names);
 });
 
 test('a failed lookup counts until the TILT mode that it caused has been over for a while', () => {
   const at = (time: string, message: string) => `1:X 03 Mar 2025 10:${time} # ${message}`;
-  const namesIn = (log: string[]) => [...findUnresolvedNames(parse(log)).keys()];
+  const namesIn = (log: string[]) => [...findUnresolvedHostnames(parse(log)).keys()];
   const failed = at('00:00.000', "Failed to resolve hostname 'master'");
   const tilted = [
     failed,
@@ -202,7 +209,7 @@ describe.each([1, 2, 3])('random logs with seed %i', (seed) => {
       const message = upTo(12, () => pick(['Error', '#', '*', '-', '"a"', 'C:\\x', '键', '1:M', '==>'])).join(
         ' ',
       );
-      expect(parseLog(pick(FORMATS)(message))).toEqual([
+      expect(parseServerLog(pick(FORMATS)(message))).toEqual([
         { level: 'warning', at: 1_740_996_000_000, message },
       ]);
     }
@@ -225,7 +232,7 @@ describe.each([1, 2, 3])('random logs with seed %i', (seed) => {
       expect(entries.length).toBeLessThanOrEqual(MAX_LOG_LINES);
       expect(
         entries.filter(
-          ({ message }) => message.length > MAX_MESSAGE_LENGTH || /[\p{Cc}\p{Cf}]/u.test(message),
+          ({ message }) => message.length > MAX_LOG_MESSAGE_LENGTH || /[\p{Cc}\p{Cf}]/u.test(message),
         ),
       ).toEqual([]);
       expect([undefined, ...entries.map(({ message }) => message)]).toContain(findFatalLine(entries));
@@ -241,7 +248,7 @@ describe.each([1, 2, 3])('random logs with seed %i', (seed) => {
           `${pick(['requirepass', 'requirpass', 'masterauht', 'sentinel auth-pass', 'user app on'])} ${secret} ${secret}`,
         ),
         [`+ exec redis-server --masterauth\t${secret}`],
-        [pick(FORMATS)(`${'x'.repeat(pick([1, MAX_MESSAGE_LENGTH - 16]))} redis://app:${secret}@master`)],
+        [pick(FORMATS)(`${'x'.repeat(pick([1, MAX_LOG_MESSAGE_LENGTH - 16]))} redis://app:${secret}@master`)],
         [bitnami('DEBUG', `REDIS_PASSWORD=\x1b[1m${secret}`)],
       ]);
       expect(JSON.stringify(parse(log))).not.toContain('Zq');

@@ -6,9 +6,9 @@ import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { assertStable } from '../../../../src/topologies/apply/plan-apply';
+import { assertAllNodesReady } from '../../../../src/topologies/apply/plan-apply';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
-import { additionObstacle } from '../../../../src/topologies/scaling/plan-addition';
+import { describeAdditionObstacle } from '../../../../src/topologies/scaling/plan-addition';
 import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import {
   answering,
@@ -158,7 +158,7 @@ test('nodes on a machine that was down when we connected are not taken for gone'
   expect(saidOf(t)).toEqual([
     'The machine d is not responding, and more nodes of this topology may be on it',
   ]);
-  const obstacle = additionObstacle(
+  const obstacle = describeAdditionObstacle(
     { ...t, spec: defaultSpec('cluster', 't', 'redis:8.0') },
     { kind: 'shard', replicas: 0 },
   );
@@ -194,15 +194,15 @@ test.each([
   ['may be ours, on a machine without a Docker context', 6381, 'unreachable'],
 ] as const)('changes are refused beside an unlisted replica that %s', (_, port, state) => {
   const t = { ...withUnlistedReplica(port), absentMachines: [{ ...contextless[0], state }] };
-  const obstacle = additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
+  const obstacle = describeAdditionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' });
   expect(obstacle && render(obstacle)).toContain('The machine c');
-  expect(() => assertStable(t)).toThrow('while c is not responding');
+  expect(() => assertAllNodesReady(t)).toThrow('while c is not responding');
 });
 
 test('a machine without a Docker context prevents no change beside a replica that is not ours', () => {
   const t = { ...withUnlistedReplica(6379), absentMachines: contextless };
-  expect(additionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' })).toBeUndefined();
-  expect(() => assertStable(t)).not.toThrow();
+  expect(describeAdditionObstacle(t, { kind: 'replica', of: t.nodes[0]?.id ?? '' })).toBeUndefined();
+  expect(() => assertAllNodesReady(t)).not.toThrow();
 });
 
 test('a sentinel on a machine without a Docker context prevents a change', () => {
@@ -211,8 +211,8 @@ test('a sentinel on a machine without a Docker context prevents a change', () =>
     absentMachines: contextless,
     spec: defaultSpec('sentinel', 't', 'redis:8.0'),
   };
-  expect(() => assertStable(whole)).not.toThrow();
-  expect(() => assertStable({ ...whole, nodes: whole.nodes.slice(0, -1) })).toThrow(
+  expect(() => assertAllNodesReady(whole)).not.toThrow();
+  expect(() => assertAllNodesReady({ ...whole, nodes: whole.nodes.slice(0, -1) })).toThrow(
     'while c is not responding',
   );
 });

@@ -3,7 +3,7 @@ import type { ModulesEvidence } from '../../../../src/core/model/observed/eviden
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { modulesTwice } from '../../../../src/diagnosis/findings/containers/containers';
+import { modulesLoadedTwiceRule } from '../../../../src/diagnosis/findings/containers/containers';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
@@ -22,7 +22,9 @@ const restarting = (n: NodeSnapshot): NodeSnapshot => ({
   container: { ...requireContainer(n), state: 'restarting' },
 });
 const repairs = (changes: Parameters<typeof changed>[1]) =>
-  modulesTwice.find(changed(replication(), changes)).map(({ severity, remedy }) => ({ severity, remedy }));
+  modulesLoadedTwiceRule
+    .find(changed(replication(), changes))
+    .map(({ severity, remedy }) => ({ severity, remedy }));
 const by = (repair: Repair) => ({ kind: 'action', repair });
 
 test('running nodes share one warning; an exited node is started, and a restarting one gets the module repair', () => {

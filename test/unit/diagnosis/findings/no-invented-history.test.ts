@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import type {
   ClusterPeer,
   NodeSnapshot,
@@ -142,8 +142,8 @@ test.each([
     expect(findings[0]?.rule).toBe(rule);
     expect(findings.filter(({ remedy }) => remedy.kind === 'action')).toEqual([]);
     expect(adviceOf(t, rule)).toContain('firewall');
-    expect(render(diagnosedHealth(t, findings).sentence)).not.toContain('No master');
-    expect(render(diagnosedHealth(t, []).sentence)).not.toContain('No master');
+    expect(render(topologyHealthWithFindings(t, findings).sentence)).not.toContain('No master');
+    expect(render(topologyHealthWithFindings(t, []).sentence)).not.toContain('No master');
   },
 );
 

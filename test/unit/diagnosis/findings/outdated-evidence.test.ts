@@ -75,7 +75,7 @@ test('the failover outlook blames no command while the evidence of the sentinels
   );
 
   const examination = diagnostics.examine(topology.id);
-  await vi.waitUntil(() => diagnostics.examinedTopology(topology.id)?.nodes[0]?.evidence, {
+  await vi.waitUntil(() => diagnostics.topologyWithEvidence(topology.id)?.nodes[0]?.evidence, {
     timeout: 10_000,
   });
   tick();

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import type { StartupChoices } from '../../../../src/core/model/observed/evidence/startup';
-import { isOwnersChoice, pickStartupChoices } from '../../../../src/core/model/rules/owners-choice';
+import { isAboutDeliberateSetting, pickStartupChoices } from '../../../../src/core/model/rules/owners-choice';
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
-import { choiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
-import { findingsToRepair } from '../../../../src/diagnosis/repair-plans/repair-rounds';
+import { deliberateChoiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
+import { findingsRepairedByDefault } from '../../../../src/diagnosis/repair-plans/repair-rounds';
 import {
   changed,
   cluster,
@@ -64,14 +64,14 @@ test.each<[string, string, TopologySnapshot]>([
 ])('%s is repaired only by name, and is no remaining problem', (_, rule, ours) => {
   const t = discovered(ours);
   const findings = findingsOf(t);
-  const choices = findings.filter(isOwnersChoice);
+  const choices = findings.filter(isAboutDeliberateSetting);
   expect(choices.map((one) => one.rule)).toEqual([rule]);
-  expect(findingsToRepair(findings)).toEqual([]);
+  expect(findingsRepairedByDefault(findings)).toEqual([]);
   expect(findingToRepair(findings, choices[0]?.id ?? '')?.rule).toBe(rule);
   expect(recheckAfterRepair(t, t, findings, []).resolved).toBe(true);
   expect(recheckAfterRepair(t, t, findings, choices).resolved).toBe(false);
   // No file of the user belongs to a topology that was created here.
-  expect(findingsToRepair(findingsOf(ours)).map((one) => one.rule)).toEqual([rule]);
+  expect(findingsRepairedByDefault(findingsOf(ours)).map((one) => one.rule)).toEqual([rule]);
 });
 
 test.each<[string, string, TopologySnapshot]>([
@@ -80,12 +80,12 @@ test.each<[string, string, TopologySnapshot]>([
   ['a replica that the sentinels cannot see', 'chained-replica', chained(watched(), '10.0.0.3 6380')],
   ['a replica whose failover was turned off while it ran', 'failover-disabled', neverFailingOver({})],
 ])('%s is repaired without being named', (_, rule, t) => {
-  expect(findingsToRepair(findingsOf(discovered(t))).map((one) => one.rule)).toContain(rule);
+  expect(findingsRepairedByDefault(findingsOf(discovered(t))).map((one) => one.rule)).toContain(rule);
 });
 
 test('of two writable replicas, only the one that is not started so is repaired', () => {
   const t = changed(writable({ 'replica-read-only': 'no' }), { n2: started({}, WRITABLE) });
-  expect(findingsToRepair(findingsOf(discovered(t))).map(({ remedy }) => remedy.repair)).toEqual([
+  expect(findingsRepairedByDefault(findingsOf(discovered(t))).map(({ remedy }) => remedy.repair)).toEqual([
     { kind: 'makeReadOnly', nodes: ['t/n2'] },
   ]);
 });
@@ -100,7 +100,8 @@ test('the last line counts, under any of its names, unless a file is included', 
 });
 
 test('the editor points to Repair… only on a choice that has that button', () => {
-  const inEditor = (t: TopologySnapshot) => choiceRemarks(findingsOf(t)).map(({ editorKey }) => editorKey);
+  const inEditor = (t: TopologySnapshot) =>
+    deliberateChoiceRemarks(findingsOf(t)).map(({ editorKey }) => editorKey);
   expect(inEditor(discovered(impatient))).toEqual([expect.stringContaining('choose Repair…')]);
   const spec = { ...defaultSpec('sentinel', 't', 'redis:8.8'), downAfterMs: 300, failoverTimeoutMs: 3000 };
   expect(inEditor({ ...impatient, spec })).toEqual(['{0}. This is left as you configured it.']);

@@ -1,13 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { plainTopology } from '../../../../src/api/core/plain-topology';
+import { toPublicTopology } from '../../../../src/api/core/plain-topology';
 import { statusLines } from '../../../../src/cli/diagnosis/status-lines';
 import { describeNode, describeTopologyInRow } from '../../../../src/core/model/health/describe';
 import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
-import { diagnosedHealth, topologyHealth } from '../../../../src/core/model/health/topology-health';
+import {
+  topologyHealth,
+  topologyHealthWithFindings,
+} from '../../../../src/core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { failoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateFailoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
 import type { PageSnapshot } from '../../../../src/protocol';
 import { cluster } from '../../../page/snapshots/cluster';
 import { hexOf, NOW } from '../../../page/snapshots/nodes';
@@ -33,7 +36,7 @@ const unrecorded = (snapshot: PageSnapshot): TopologySnapshot => ({
 
 function told(snapshot: PageSnapshot): string {
   const topology = whole(snapshot);
-  const { level, sentence } = diagnosedHealth(topology, evaluateNow(topology, NOW));
+  const { level, sentence } = topologyHealthWithFindings(topology, evaluateRulesWithoutDelay(topology, NOW));
   return `${level}: ${render(sentence)}`;
 }
 
@@ -55,14 +58,14 @@ describe('a recorded partition', () => {
   test('begins with the nodes that the user has cut off, but with the smaller side in JSON', () => {
     const snapshot = partitioned(replication(), 'cache-6379', 'cache-6380');
     expect(told(snapshot)).toBe('warning: Network partition: cache-6379, cache-6380 cannot reach cache-6381');
-    expect(plainTopology(whole(snapshot), 'engine').partition?.sides[0]?.nodeIds).toEqual([
+    expect(toPublicTopology(whole(snapshot), 'engine').partition?.sides[0]?.nodeIds).toEqual([
       'cache/cache-6381',
     ]);
   });
 
   test('names cluster-require-full-coverage only where a majority is down', () => {
     const why = (snapshot: PageSnapshot) =>
-      evaluateNow(whole(snapshot), NOW)
+      evaluateRulesWithoutDelay(whole(snapshot), NOW)
         .map((one) => render(one.why))
         .join();
     expect(why(majorityCutOff())).toContain('slots of orders-7004, and cluster-require-full-coverage is yes');
@@ -79,7 +82,7 @@ describe('a recorded partition', () => {
   test.each([splitBrain, clusterSplitBrain, cutOffSentinel])(
     'is the only finding, with no repair: %#',
     (make) => {
-      const advice = evaluateNow(whole(make()), NOW).map(({ id, remedy }) => [
+      const advice = evaluateRulesWithoutDelay(whole(make()), NOW).map(({ id, remedy }) => [
         id,
         remedy.kind === 'advice' && render(remedy.text),
       ]);
@@ -101,7 +104,7 @@ describe('a recorded partition', () => {
   test('has in JSON what each side believes', () => {
     const ids = (...ports: number[]): string[] => ports.map((port) => `orders/orders-${port}`);
     const others = ids(7001, 7002, 7003, 7004, 7005);
-    expect(plainTopology(whole(clusterSplitBrain()), 'engine').partition).toEqual({
+    expect(toPublicTopology(whole(clusterSplitBrain()), 'engine').partition).toEqual({
       since: '2026-11-22T12:04:08.000Z',
       sides: [
         { nodeIds: ids(7000), masterIds: ids(7000, 7002, 7004), downIds: others },
@@ -116,7 +119,7 @@ describe('a recorded partition', () => {
       ...cut,
       nodes: cut.nodes.map((node) => ({ ...node, evidence: { at: NOW } })),
     };
-    const conditions = failoverConditions(topology, []);
+    const conditions = evaluateFailoverConditions(topology, []);
     const status = { topology, name: 'sessions', health: topologyHealth(topology), findings: [], conditions };
     expect(statusLines(status, true).slice(-3)).toEqual([
       'Would an automatic failover work? Unknown: the network is partitioned',

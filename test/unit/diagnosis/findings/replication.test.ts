@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { settleTimeMs } from '../../../../src/diagnosis/findings/settling';
+import { requiredSamplingDurationMs } from '../../../../src/diagnosis/findings/settling';
 import {
   answering,
   changed,
@@ -234,7 +234,7 @@ test.each([
 test('a single diagnosis measures again before it takes the current rate for too much for the backlog', () => {
   const busy = changed(replication(), { n0: withEvidence({ counters: { ...counters, currentRate: MB } }) });
   expect(rulesOf(busy)).toEqual(['small-backlog']);
-  expect(settleTimeMs(busy, busy, findingsOf(busy))).toBeGreaterThan(2000);
+  expect(requiredSamplingDurationMs(busy, busy, findingsOf(busy))).toBeGreaterThan(2000);
 });
 
 test('sentences name nodes and addresses', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { ObservedSettings } from '../../../../src/core/model/observed/evidence/settings';
-import { parseLog } from '../../../../src/core/model/parse/parse-log';
+import { parseServerLog } from '../../../../src/core/model/parse/parse-log';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import {
@@ -28,7 +28,7 @@ function adviceOf(t: TopologySnapshot, rule: string): string {
 const ruledOut = (advice: string): string[] => /^Ruled out: (.*?)\./.exec(advice)?.[1]?.split(', ') ?? [];
 
 const logOf = (...messages: string[]) =>
-  parseLog(messages.map((message) => `1:S 01 Jan 2026 10:00:00.000 * ${message}`).join('\n'));
+  parseServerLog(messages.map((message) => `1:S 01 Jan 2026 10:00:00.000 * ${message}`).join('\n'));
 
 const unlinked = answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 }));
 

@@ -5,7 +5,7 @@ import {
 } from '../../../../src/core/model/config/loopback-relay';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { searchVersionIn } from '../../../../src/core/redis/queries/query-evidence';
-import { searchCutOff } from '../../../../src/diagnosis/findings/cluster/modules';
+import { searchCannotReachMastersRule } from '../../../../src/diagnosis/findings/cluster/modules';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 function findings(hostname: string | undefined, searchMisses: number[] | undefined): string[] {
@@ -14,7 +14,7 @@ function findings(hostname: string | undefined, searchMisses: number[] | undefin
   const node = observed(0, master(1, [], cluster), {
     evidence: { at: 1, searchVersion: 80_213, searchMisses },
   });
-  return searchCutOff
+  return searchCannotReachMastersRule
     .find(topology('cluster', [node]))
     .flatMap(({ evidence }) => evidence.map((e) => e.words));
 }

@@ -3,7 +3,7 @@ import type { ServerAuthRules } from '../../../../src/core/model/observed/eviden
 import { parseSentinelFile } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import {
   answering,
   changed,
@@ -157,7 +157,7 @@ test('a quorum above the number of sentinels keeps its repair while one of them 
     peer.runId === 's4' ? { ...peer, flags: ['s_down', 'disconnected'] } : peer,
   );
   const t = changed(watched(), { ...all(says(tooLarge)), n3: says({ ...tooLarge, otherSentinels }) });
-  const found = evaluateNow(t, 1000).map(({ rule, remedy }) => [rule, remedy.kind]);
+  const found = evaluateRulesWithoutDelay(t, 1000).map(({ rule, remedy }) => [rule, remedy.kind]);
   expect(found).toContainEqual(['sentinel-cannot-reach', 'advice']);
   expect(found).toContainEqual(['quorum-too-large', 'action']);
 });
@@ -167,7 +167,7 @@ test('that sentinels cannot log in comes before the failovers that they try beca
     ...letIn({ unnamed: 'password', users: undefined }),
     ...all(says({ flags: ['master', 's_down', 'o_down'] })),
   });
-  expect(evaluateNow(t, 1000).map(({ rule, remedy }) => [rule, remedy.kind])).toEqual([
+  expect(evaluateRulesWithoutDelay(t, 1000).map(({ rule, remedy }) => [rule, remedy.kind])).toEqual([
     ['no-auth-pass', 'action'],
     ['ghost-failover', 'advice'],
     ['sentinel-cannot-reach', 'advice'],
@@ -187,7 +187,7 @@ test.each([
   const t = changed(watched(), {
     n4: answering(answer.kind === 'sentinel' ? { ...answer, tilt: true } : answer),
   });
-  const { remedy } = evaluateNow(t, 1000).find(({ rule }) => rule === 'ghost-failover') ?? {};
+  const { remedy } = evaluateRulesWithoutDelay(t, 1000).find(({ rule }) => rule === 'ghost-failover') ?? {};
   expect(remedy?.kind === 'advice' && render(remedy.text)).toMatch(advice);
 });
 
@@ -215,7 +215,7 @@ test('a setting under a wrong master name is reported with the name that is moni
   const t = changed(watched(), {
     n3: file('sentinel monitor mymaster 10.0.0.2 6379 2\nsentinel down-after-milliseconds master 5000'),
   });
-  const [found] = evaluateNow(t, 1000);
+  const [found] = evaluateRulesWithoutDelay(t, 1000);
   expect(saidOf(t)).toEqual(['n3 has a setting for the master name “master”, but monitors mymaster']);
   expect(found?.evidence).toEqual([{ node: 'n3', words: 'sentinel down-after-milliseconds master …' }]);
 });
@@ -223,7 +223,7 @@ test('a setting under a wrong master name is reported with the name that is moni
 test('the finding names the refused user and the server that refuses it, without the password', () => {
   const strange = 'sentinel monitor t 1 2 2\nsentinel auth-user t old\nsentinel auth-pass t s3cret';
   const t = changed(watched(), { ...letIn(BY_NAME), n3: file(strange), n4: file(strange) });
-  const [lacking, refused] = evaluateNow(t, 1000).filter((f) => f.rule === 'no-auth-pass');
+  const [lacking, refused] = evaluateRulesWithoutDelay(t, 1000).filter((f) => f.rule === 'no-auth-pass');
   expect(lacking?.nodes).toEqual(['t/n5']);
   expect(refused?.nodes).toEqual(['t/n3', 't/n4']);
   expect(refused?.evidence).toEqual([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { settleTimeMs } from '../../../../src/diagnosis/findings/settling';
+import { requiredSamplingDurationMs } from '../../../../src/diagnosis/findings/settling';
 import { cluster, findingsOf } from '../../../fixtures/offline/broken';
 
 test.each([
@@ -9,5 +9,5 @@ test.each([
   const t = cluster({ peer: (peer, by) => ({ ...peer, linkConnected: !(peer.id === 'b' && isCut(by)) }) });
   const findings = findingsOf(t);
   expect(findings.map((finding) => finding.rule)).toEqual([rule]);
-  expect(settleTimeMs(t, t, findings)).toBeGreaterThan(1000);
+  expect(requiredSamplingDurationMs(t, t, findings)).toBeGreaterThan(1000);
 });

@@ -5,7 +5,7 @@ import {
   claimOfSlot,
   clusterMembersIn,
   slotClaims,
-  slotsWhere,
+  slotsWhereClaim,
 } from '../../../../src/diagnosis/cluster-views';
 import { cluster } from '../../../fixtures/offline/broken';
 
@@ -45,6 +45,6 @@ test('slot claims computed by ranges match those computed slot by slot', async (
 
 test('adjacent slot ranges that match a condition are merged into one', () => {
   const claims = slotClaims(cluster());
-  expect(slotsWhere(claims, ({ claimants }) => claimants.length === 1)).toEqual([[0, LAST]]);
-  expect(slotsWhere(claims, ({ claimants }) => claimants.length === 0)).toEqual([]);
+  expect(slotsWhereClaim(claims, ({ claimants }) => claimants.length === 1)).toEqual([[0, LAST]]);
+  expect(slotsWhereClaim(claims, ({ claimants }) => claimants.length === 0)).toEqual([]);
 });

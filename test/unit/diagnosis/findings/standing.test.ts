@@ -1,8 +1,15 @@
 import { expect, test } from 'vitest';
-import { diagnosedHealth, shortDiagnosis } from '../../../../src/core/model/health/topology-health';
+import {
+  shortDiagnosis,
+  topologyHealthWithFindings,
+} from '../../../../src/core/model/health/topology-health';
 import { render } from '../../../../src/core/model/text';
-import { ALL_RULES, evaluateNow, evaluateRules } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
+import {
+  ALL_RULES,
+  evaluateRules,
+  evaluateRulesWithoutDelay,
+} from '../../../../src/diagnosis/findings/evaluate-rules';
+import { renderDiagnosisMarkdown } from '../../../../src/diagnosis/reports/diagnostics-report';
 import {
   answering,
   changed,
@@ -34,11 +41,11 @@ test('a problem that may be transient is reported only once it has lasted, and i
 });
 
 test('an unfinished topology has only that finding, and a fully stopped one has none', () => {
-  expect(evaluateNow({ ...twoMasters(), state: 'incomplete' }, 1)).toMatchObject([
+  expect(evaluateRulesWithoutDelay({ ...twoMasters(), state: 'incomplete' }, 1)).toMatchObject([
     { rule: 'unfinished-creation', remedy: { repair: { kind: 'finishCreation' } } },
   ]);
   const t = replication();
-  expect(evaluateNow({ ...t, nodes: t.nodes.map(stopped) }, 1)).toEqual([]);
+  expect(evaluateRulesWithoutDelay({ ...t, nodes: t.nodes.map(stopped) }, 1)).toEqual([]);
 });
 
 test('a topology with an unfinished change is not healthy', () => {
@@ -50,16 +57,16 @@ test('a topology with an unfinished change is not healthy', () => {
     rebalance: false,
   };
   const t = { ...replication(), unfinishedChange };
-  const findings = evaluateNow(t, 1);
+  const findings = evaluateRulesWithoutDelay(t, 1);
   expect(findings).toMatchObject([{ rule: 'unfinished-change' }]);
-  expect(diagnosedHealth(t, findings).level).toBe('warning');
+  expect(topologyHealthWithFindings(t, findings).level).toBe('warning');
 });
 
 test('the most severe finding comes first, and is the headline of the health', () => {
   const t = changed(twoMasters(), writable);
-  const found = evaluateNow(t, 1);
+  const found = evaluateRulesWithoutDelay(t, 1);
   expect(found.map((f) => f.severity)).toEqual(['error', 'warning']);
-  const { level, sentence } = diagnosedHealth(t, found);
+  const { level, sentence } = topologyHealthWithFindings(t, found);
   expect([level, render(sentence)]).toEqual([
     'error',
     '2 nodes claim to be master: n0, n2 (and 1 other problem)',
@@ -69,28 +76,28 @@ test('the most severe finding comes first, and is the headline of the health', (
 
 test('a node’s problem that no finding covers is added to the health, and a covered one is not repeated', () => {
   const t = changed(replication(), { ...writable, n2: stopped });
-  expect(render(diagnosedHealth(t, evaluateNow(t, 1)).sentence)).toBe(
+  expect(render(topologyHealthWithFindings(t, evaluateRulesWithoutDelay(t, 1)).sentence)).toBe(
     'n1 is a replica but accepts writes; n2: stopped',
   );
   const down = changed(replication(), {
     n1: answering(replicaWith(0, { link: 'down', linkDownSeconds: 9 })),
   });
-  expect(render(diagnosedHealth(down, evaluateNow(down, 1)).sentence)).toBe(
+  expect(render(topologyHealthWithFindings(down, evaluateRulesWithoutDelay(down, 1)).sentence)).toBe(
     'n1 is not connected to its master 10.0.0.2:6379, although the master responds',
   );
 });
 
 test('only findings count as other problems; what only the nodes show is named', () => {
-  const found = evaluateNow(changed(replication(), writable), 1);
+  const found = evaluateRulesWithoutDelay(changed(replication(), writable), 1);
   const unlinked = changed(replication(), {
     ...writable,
     n2: answering(replicaWith(0, { link: 'down', linkDownSeconds: 1 })),
   });
-  expect(render(diagnosedHealth(unlinked, found).sentence)).toBe(
+  expect(render(topologyHealthWithFindings(unlinked, found).sentence)).toBe(
     'n1 is a replica but accepts writes; n2: disconnected from its master',
   );
   const two = [...found, ...found.map((one) => ({ ...one, id: 'another' }))];
-  expect(render(diagnosedHealth(changed(unlinked, { n2: stopped }), two).sentence)).toBe(
+  expect(render(topologyHealthWithFindings(changed(unlinked, { n2: stopped }), two).sentence)).toBe(
     'n1 is a replica but accepts writes (and 1 other problem); n2: stopped',
   );
 });
@@ -105,7 +112,7 @@ test('a diagnostics report has versions, nodes, findings and views, and no secre
   });
   const yes = { answer: 'yes', isTried: true } as const;
   const access = { machine: 'vm', host: yes, container: { ...yes, isTried: false }, remote: yes };
-  const told = diagnosticsReport(t, evaluateNow(t, 1), {
+  const told = renderDiagnosisMarkdown(t, evaluateRulesWithoutDelay(t, 1), {
     now: 0,
     engine: 'Docker 27',
     extensionVersion: '0.1.0',
@@ -118,7 +125,7 @@ test('a diagnostics report has versions, nodes, findings and views, and no secre
   expect(told).toContain('| n0 | master · slots 0–5460 | redis 8.0.2 | 10.0.0.2:6379 |');
   expect(told).toContain('a 10.0.0.2:6379@16379 master - 1 connected 0-5460');
   expect(told).not.toContain('s3cret');
-  expect(diagnosticsReport(watched(), [], { now: 0, engine: '', extensionVersion: '' })).toContain(
+  expect(renderDiagnosisMarkdown(watched(), [], { now: 0, engine: '', extensionVersion: '' })).toContain(
     'n3: t 10.0.0.2:6379 master; quorum 2',
   );
 });

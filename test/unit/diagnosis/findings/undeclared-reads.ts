@@ -70,12 +70,13 @@ export function undeclaredReads(
   rules: readonly FindingRule[] = ALL_RULES,
 ): string[] {
   const found = new Set<string>();
-  for (const { id, needs, uses = [], find } of rules) {
+  for (const { id, requiredInputs, optionalInputs = [], find } of rules) {
     const watch = <T extends object>(facts: T, inputOf: (field: string) => RuleInput | undefined) =>
       new Proxy(facts, {
         get(target, field) {
           const input = inputOf(String(field));
-          if (input && ![...needs, ...uses].includes(input)) found.add(`${id} reads ${input}`);
+          if (input && ![...requiredInputs, ...optionalInputs].includes(input))
+            found.add(`${id} reads ${input}`);
           return Reflect.get(target, field);
         },
       });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { findingLines } from '../../../../src/cli/diagnosis/finding-lines';
 import { nodeTableLines } from '../../../../src/cli/diagnosis/status-lines';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { logCommand, shellCommandFor } from '../../../../src/diagnosis/findings/next-step';
+import { redisCliLineFor, showLogCommandLine } from '../../../../src/diagnosis/findings/next-step';
 import {
   answering,
   changed,
@@ -20,7 +20,8 @@ import {
 import { observed, topology } from '../../../fixtures/offline/observed';
 import { readText } from '../../../fixtures/offline/project-files';
 
-const headlineOf = (t: TopologySnapshot): string => render(diagnosedHealth(t, findingsOf(t)).sentence);
+const headlineOf = (t: TopologySnapshot): string =>
+  render(topologyHealthWithFindings(t, findingsOf(t)).sentence);
 
 function adviceOf(t: TopologySnapshot): string {
   const remedy = findingsOf(t)[0]?.remedy;
@@ -90,10 +91,10 @@ test('the next command names the engine and the login with which we reach the no
   const docker = ['docker', '-H', 'unix:///run/other.sock'];
   const client = { docker, options: ['-p', '6379', '--user', 'ops'], user: 'ops', needsPassword: true };
   const [node = expect.unreachable()] = changed(replication(), { n0: withEvidence({ client }) }).nodes;
-  expect(shellCommandFor(node, 'SLOWLOG', 'GET')).toBe(
+  expect(redisCliLineFor(node, 'SLOWLOG', 'GET')).toBe(
     'docker -H unix:///run/other.sock exec -it n0 redis-cli -p 6379 --user ops --askpass SLOWLOG GET',
   );
-  expect(logCommand(node)).toBe('docker -H unix:///run/other.sock logs --tail 50 n0');
+  expect(showLogCommandLine(node)).toBe('docker -H unix:///run/other.sock logs --tail 50 n0');
 });
 
 test('why a finding matters is printed below it, once for all nodes, in lines that fit', () => {

@@ -2,17 +2,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
-import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
+import { topologyHealthWithFindings } from '../../../../src/core/model/health/topology-health';
 import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import { render } from '../../../../src/core/model/text';
 import { toAddressTopology } from '../../../../src/diagnosis/discovery/grouping/addressed-topology';
-import { ALL_RULES, evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { gapsIn } from '../../../../src/diagnosis/findings/inputs';
-import { failoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
+import { ALL_RULES, evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { findCheckGaps } from '../../../../src/diagnosis/findings/inputs';
+import { evaluateFailoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
 import { withRepairAsCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
 import type { NamespaceListing } from '../../../../src/diagnosis/kubernetes/api-types';
 import { serverCandidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
-import { groupPods } from '../../../../src/diagnosis/kubernetes/group-pods';
+import { groupPodServers } from '../../../../src/diagnosis/kubernetes/group-pods';
 
 export const recording = (name: string) =>
   JSON.parse(readFileSync(join(__dirname, 'recorded', `${name}.json`), 'utf8'));
@@ -24,24 +24,24 @@ export function diagnose(from: string | object, change = (listing: NamespaceList
     const answer = answers[candidate.name];
     return { candidate, answer, lastAnswer: answer.server && answer, usesTls: false };
   });
-  return groupPods(asked, listing).map((group) => {
+  return groupPodServers(asked, listing).map((group) => {
     const found = toAddressTopology(group, { id: 't', name: 't', origin: 'kubernetes', tls: undefined });
     const topology = {
       ...found,
       nodes: found.nodes.map((node) => ({ ...node, evidence: evidence[node.name] })),
     };
-    const findings = evaluateNow(topology, 0).map((finding) =>
+    const findings = evaluateRulesWithoutDelay(topology, 0).map((finding) =>
       withRepairAsCommands(finding, topology, () => []),
     );
     const problems = rootCausesIn(findings).filter(({ severity }) => severity !== 'info');
     return {
-      level: diagnosedHealth(topology, findings).level,
+      level: topologyHealthWithFindings(topology, findings).level,
       nodes: topology.nodes.map((node) => node.name),
       states: Object.fromEntries(
         topology.nodes.map((node) => [node.name, render(nodeHealth(node, topology).sentence)]),
       ),
       said: problems.map(({ what, why }) => `${render(what)}\n${render(why)}`).join('\n'),
-      violated: failoverConditions(topology, findings).flatMap(({ id, outcome }) =>
+      violated: evaluateFailoverConditions(topology, findings).flatMap(({ id, outcome }) =>
         outcome === 'violated' ? id : [],
       ),
       rules: [...new Set(problems.map(({ rule }) => rule))],
@@ -49,7 +49,7 @@ export function diagnose(from: string | object, change = (listing: NamespaceList
         .map(({ remedy }) => (remedy.kind === 'advice' ? render(remedy.text) : 'a repair'))
         .join('\n'),
       commands: problems.flatMap(({ commands = [] }) => commands).join('\n'),
-      notChecked: gapsIn(topology, ALL_RULES)
+      notChecked: findCheckGaps(topology, ALL_RULES)
         .map(({ reason }) => render(reason))
         .join('\n'),
       ipOf: (pod: string) => topology.nodes.find((node) => node.name === pod)?.host,

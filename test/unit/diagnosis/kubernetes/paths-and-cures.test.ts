@@ -1,13 +1,13 @@
 // Changes to the recorded replies of `sidecars`, in which cache-0 is master of cache-1 and cache-2.
 import { expect, test } from 'vitest';
-import { parseLog } from '../../../../src/core/model/parse/parse-log';
-import type { ApiPod, ApiService } from '../../../../src/diagnosis/kubernetes/api-types';
+import { parseServerLog } from '../../../../src/core/model/parse/parse-log';
+import type { KubernetesPod, KubernetesService } from '../../../../src/diagnosis/kubernetes/api-types';
 import { findLastFatalLine } from '../../../../src/diagnosis/logs/log-causes';
 import { diagnose, recording } from './diagnose-recording';
 
 const NAME = 'statefulset.kubernetes.io/pod-name';
 
-function withService(name: string, labels: Record<string, string>, spec: ApiService['spec']) {
+function withService(name: string, labels: Record<string, string>, spec: KubernetesService['spec']) {
   const changed = recording('sidecars');
   changed.listing.services.push({ metadata: { name, labels }, spec: { ports: [{ port: 6379 }], ...spec } });
   return diagnose(changed)[0];
@@ -29,7 +29,7 @@ test.each([
   });
 });
 
-test.each<[string, Record<string, string>, ApiService['spec'], boolean]>([
+test.each<[string, Record<string, string>, KubernetesService['spec'], boolean]>([
   ['store', PRIMARY, selecting('cache-0'), false],
   ['store-read', {}, selecting('cache-1'), false],
   ['announce-1', {}, selecting('cache-1'), true],
@@ -86,8 +86,8 @@ test('the permission that the log names is granted on every data node', () => {
   expect(found?.commands.match(/ACL SETUSER default '\+sync'/g)).toHaveLength(3);
 });
 
-const podOf = (recorded: { listing: { pods: ApiPod[] } }, name: string) =>
-  recorded.listing.pods.find(({ metadata }) => metadata.name === name) as ApiPod;
+const podOf = (recorded: { listing: { pods: KubernetesPod[] } }, name: string) =>
+  recorded.listing.pods.find(({ metadata }) => metadata.name === name) as KubernetesPod;
 
 const about = (recorded: object, pod: string) => diagnose(recorded).find(({ nodes }) => nodes.includes(pod));
 
@@ -221,7 +221,7 @@ test('the name of a pod that was scaled away is no misspelling', () => {
 });
 
 test('a damaged nodes.conf is named, although its message takes two lines', () => {
-  const log = parseLog(`1:C 31 Dec 2026 23:16:00.100 * oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo
+  const log = parseServerLog(`1:C 31 Dec 2026 23:16:00.100 * oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo
 1:C 31 Dec 2026 23:16:00.101 # WARNING: Changing databases number from 16 to 1 since we are in cluster mode
 1:M 31 Dec 2026 23:16:00.102 # Unrecoverable error: corrupted cluster config file "02799db3 10.244.0.138:6379@1
 ".`);
@@ -248,7 +248,7 @@ test('a pod that is being deleted is called so', () => {
     for (const { ip, flags } of changed.answers[`${pod}:26379`].views[0].replicas)
       if (ip.startsWith('cache-2')) flags.push('s_down');
   changed.listing.pods.find(
-    ({ metadata }: ApiPod) => metadata.name === 'cache-2',
+    ({ metadata }: KubernetesPod) => metadata.name === 'cache-2',
   ).metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
   const [found] = diagnose(changed);
   expect(found?.said).toContain('cache-2 is not responding, because its pod is being deleted');

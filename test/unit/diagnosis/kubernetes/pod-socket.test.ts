@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { openPodSocket } from '../../../../src/diagnosis/kubernetes/pod-socket';
-import type { ApiProxy } from '../../../../src/diagnosis/kubernetes/proxy';
+import type { KubectlProxy } from '../../../../src/diagnosis/kubernetes/proxy';
 
 const frame = (opcode: number, payload: Buffer) =>
   Buffer.concat([Buffer.of(0x80 | opcode, payload.length), payload]);
@@ -23,7 +23,7 @@ test('a refused port is reported as such, even if a command is written while the
   const tunnels = new WebSocketServer({ server });
   const accepted = once(tunnels, 'connection');
   await once(server, 'listening');
-  const stream = await openPodSocket({ socketPath: socket } as ApiProxy, '/');
+  const stream = await openPodSocket({ socketPath: socket } as KubectlProxy, '/');
   const [, request] = await accepted;
   stream.on('data', () => queueMicrotask(() => stream.write('PING\r\n')));
 

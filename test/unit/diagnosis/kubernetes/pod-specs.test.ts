@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { sourceCan } from '../../../../src/core/model/sources';
-import type { ApiContainer, ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
+import { sourceHasAbility } from '../../../../src/core/model/sources';
+import type { KubernetesContainer, KubernetesPod } from '../../../../src/diagnosis/kubernetes/api-types';
 import { serverCandidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
 import { findPodPasswords, passwordSecretNamesOf } from '../../../../src/diagnosis/kubernetes/secret-sources';
 import { parseLabelSelector } from '../../../../src/diagnosis/kubernetes/selector';
 
-const pod = (spec: ApiPod['spec']): ApiPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
+const pod = (spec: KubernetesPod['spec']): KubernetesPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
 
-const container = (name: string, image: string, ...ports: number[]): ApiContainer => ({
+const container = (name: string, image: string, ...ports: number[]): KubernetesContainer => ({
   name,
   image,
   ports: ports.map((containerPort) => ({ containerPort })),
@@ -87,7 +87,7 @@ test.each([
 
 test('a source that says nothing about itself is read-only', () => {
   const changing = ['created', 'discovered', 'address', 'kubernetes', 'later'].filter((origin) =>
-    sourceCan({ origin } as never, 'change'),
+    sourceHasAbility({ origin } as never, 'change'),
   );
   expect(changing).toEqual(['created', 'discovered']);
 });

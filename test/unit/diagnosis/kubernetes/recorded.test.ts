@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ApiPod, NamespaceListing } from '../../../../src/diagnosis/kubernetes/api-types';
+import type { KubernetesPod, NamespaceListing } from '../../../../src/diagnosis/kubernetes/api-types';
 import { diagnose, recording } from './diagnose-recording';
 
 test.each(['sidecars', 'rolled'])('%s: six healthy servers raise no alarm', (name) => {
@@ -82,7 +82,7 @@ test('a Service for the master must select the master, and no replica', () => {
 
 test('a label that belongs to a workload is not moved, which would orphan the pod', () => {
   const changed = recording('sidecars');
-  const replica = changed.listing.pods.find(({ metadata }: ApiPod) => metadata.name === 'cache-1');
+  const replica = changed.listing.pods.find(({ metadata }: KubernetesPod) => metadata.name === 'cache-1');
   replica.metadata.ownerReferences[0].name = 'cache-master';
   expect(diagnose(changed, withRoles('replica', 'master', 'replica'))).toMatchObject([
     { rules: ['service-misses-master'], commands: expect.stringMatching(/^kubectl patch service writer /) },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { withRepairAsCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
 import { cluster, replication, replicaWith } from '../../../fixtures/offline/broken';
 
@@ -27,7 +27,9 @@ function withoutMaster(...replicas: NodeAnswer[]) {
     answer: replicas[i - 1] ?? dead,
   }));
   const t: TopologySnapshot = { ...replication(), origin: 'address', nodes };
-  return evaluateNow(t, 0).map((finding) => withRepairAsCommands(finding, t, (id) => ['-h', id]))[0];
+  return evaluateRulesWithoutDelay(t, 0).map((finding) =>
+    withRepairAsCommands(finding, t, (id) => ['-h', id]),
+  )[0];
 }
 
 test('the commands promote the replica that is ahead', () => {
@@ -53,7 +55,7 @@ test('keys of a slot that two masters have are moved by hand, because redis-cli 
     origin: 'address',
   };
   const repair = { kind: 'closeSlots', slots: [7] } as const;
-  const any = requireExisting(withoutMaster(orphan('x', 10), orphan('x', 20)));
+  const any = requireTopologyExists(withoutMaster(orphan('x', 10), orphan('x', 20)));
   const { remedy } = withRepairAsCommands(
     { ...any, commands: [], remedy: { kind: 'action', repair } },
     t,

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence/node-evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { manualCommandsOf } from '../../../../src/diagnosis/repair-plans/manual-steps';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { manualShellCommandsOf } from '../../../../src/diagnosis/repair-plans/manual-steps';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -27,7 +27,7 @@ function commandsFor(nodes: NodeSnapshot[], origin: TopologySnapshot['origin'] =
   const snapshot = { ...topology('replication', nodes), origin };
   const planned = planRepair({ kind: 'repoint', replicas: ['t/n1'], master: 't/n0' }, snapshot, new Map());
   return planned.kind === 'cannot'
-    ? manualCommandsOf(planned, snapshot).flatMap((one) => one.split(' &&\n'))
+    ? manualShellCommandsOf(planned, snapshot).flatMap((one) => one.split(' &&\n'))
     : expect.unreachable();
 }
 
@@ -67,6 +67,6 @@ test.each([
   [undefined, 'docker volume rm v'],
 ])('an interrupted restore with the backup %s has a command', (backup, command) => {
   const unfinishedRestore = { source: 'big', backup, volume: 'v' };
-  const findings = evaluateNow({ ...topology('replication', [first]), unfinishedRestore }, 0);
+  const findings = evaluateRulesWithoutDelay({ ...topology('replication', [first]), unfinishedRestore }, 0);
   expect(findings.find(({ rule }) => rule === 'unfinished-restore')?.commands).toEqual([command]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { checkRepair } from '../../../../src/diagnosis/repair/check-repair';
+import { waitForRepairResult } from '../../../../src/diagnosis/repair/check-repair';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
 const before = topology('replication', [observed(0, master()), observed(1, replica(0))]);
@@ -15,7 +15,7 @@ async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...r
   const diagnose = async () => {
     const [seconds, topology, ...rules] = looks.shift() ?? expect.unreachable('examined too often');
     now = seconds * 1000;
-    return { topology, findings: rules.map(finding), gaps: [] };
+    return { topology, findings: rules.map(finding), uncheckedInputs: [] };
   };
   const monitor = {
     now: () => now,
@@ -24,7 +24,7 @@ async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...r
     store: { topologies: [] },
   };
   const context = { monitor, diagnostics: { diagnose } };
-  const { remaining } = await checkRepair(
+  const { remaining } = await waitForRepairResult(
     context,
     before,
     [finding('unresolved-name')],
@@ -88,10 +88,10 @@ test('a node that was grouped elsewhere in the middle of a repair is asked again
   };
   const diagnose = async () => {
     now += 600_000;
-    return { topology: store.topologies[0] ?? whole, findings: [], gaps: [] };
+    return { topology: store.topologies[0] ?? whole, findings: [], uncheckedInputs: [] };
   };
   const monitor = { now: () => now, queryNodes: askAll, relist: async () => {}, store };
-  const { unchecked } = await checkRepair(
+  const { unchecked } = await waitForRepairResult(
     { monitor, diagnostics: { diagnose } },
     whole,
     [],

@@ -3,7 +3,7 @@ import { repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { ClusterPeer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
-import { findNewRisk } from '../../../../src/diagnosis/repair-plans/repair-rounds';
+import { findUnagreedRisk } from '../../../../src/diagnosis/repair-plans/repair-rounds';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
   answering,
@@ -110,7 +110,7 @@ test('meeting again is no new risk on a network in which addresses cannot be fix
   );
   const planned = planRepair({ kind: 'fixAddress', nodes: ['t/n0'] }, snapshot, new Map(), ['net']);
   expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, costs: [expect.anything()] });
-  expect(planned.kind === 'repair' ? findNewRisk(planned, []) : planned).toBeUndefined();
+  expect(planned.kind === 'repair' ? findUnagreedRisk(planned, []) : planned).toBeUndefined();
 });
 
 test.each([

@@ -5,11 +5,11 @@ import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import type { RepairPlanResult } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
-import type { KeyCounts } from '../../../../src/diagnosis/repair-plans/settle-slots';
+import type { SlotKeyCountsByNode } from '../../../../src/diagnosis/repair-plans/settle-slots';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 type Owners = Record<string, SlotRange[]>;
-const NONE: KeyCounts = new Map();
+const NONE: SlotKeyCountsByNode = new Map();
 /** Cluster ids of the nodes by number. */
 const ID = ['A', 'B', 'C'] as const;
 const WHOLE: Owners = { A: [[0, 5460]], B: [[5461, 10922]], C: [[10923, 16383]] };
@@ -31,7 +31,7 @@ function says(number: 0 | 1 | 2, { owners = WHOLE, open = [], peers = (p) => p }
 }
 
 const cluster = (...nodes: NodeSnapshot[]) => topology('cluster', nodes);
-const keys = (held: Record<string, Record<number, number>>): KeyCounts =>
+const keys = (held: Record<string, Record<number, number>>): SlotKeyCountsByNode =>
   new Map(
     Object.entries(held).map(([n, slots]) => [
       `t/${n}`,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { createsOnlyMasters } from '../../../../src/diagnosis/repair-plans/create-cluster';
+import { commandCreatesOnlyMasters } from '../../../../src/diagnosis/repair-plans/create-cluster';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { cluster, clusterPeer, evidence } from '../../../fixtures/offline/broken';
 import { master } from '../../../fixtures/offline/observed';
@@ -17,7 +17,7 @@ test.each([
   ['redis-cli --cluster create a:1 b:1 c:1 --cluster-replicas 0', false],
   ['redis-server --cluster-enabled yes', false],
 ])('the command %s is checked for whether it creates six masters without replicas', (command, expected) => {
-  expect(createsOnlyMasters(command, 6)).toBe(expected);
+  expect(commandCreatesOnlyMasters(command, 6)).toBe(expected);
 });
 
 test.each([

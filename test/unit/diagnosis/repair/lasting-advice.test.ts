@@ -3,9 +3,9 @@ import type { ContainerEvidence } from '../../../../src/core/model/observed/evid
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { lastingEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
+import { planPermanentEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
 import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { LEFT_OUT, SETUPS } from '../../../engine/diagnosis/repair/lasting/setups';
 import { inContainer, watched } from '../../../fixtures/offline/broken';
 
@@ -37,7 +37,7 @@ function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Ci
     {
       kind: 'command',
       what: text('{0}', 'step'),
-      node: nodeRef(nodes[3] as NodeSnapshot),
+      node: toNodeRef(nodes[3] as NodeSnapshot),
       commands,
       obstacle: 'uncertain',
     },
@@ -50,7 +50,7 @@ function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Ci
         { service: service?.(node), options: '', file: node.name === 'n3' ? file : undefined },
       ] as const,
   );
-  return lastingEdits(planned, { ...watched(), nodes }, new Map(sources))
+  return planPermanentEdits(planned, { ...watched(), nodes }, new Map(sources))
     .map(({ what }) => render(what))
     .join('\n');
 }

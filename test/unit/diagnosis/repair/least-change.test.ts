@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { withSetting } from '../../../../src/core/model/config/edit';
+import { withConfigSetting } from '../../../../src/core/model/config/edit';
 import {
-  chooseLogin,
+  chooseLinkLogin,
   chooseSentinelLogin,
-  type LoginFacts,
+  type LinkLoginFacts,
 } from '../../../../src/diagnosis/repair-plans/choose-login';
 
 test.each([
@@ -20,13 +20,13 @@ test.each([
     'client-output-buffer-limit pubsub 1 1 1\nclient-output-buffer-limit replica 2 2 2\n',
   ],
 ])('a setting is changed %s', (_how, before, name, value, after) => {
-  expect(withSetting(before, { name, value })).toBe(after);
-  expect(withSetting(after, { name, value })).toBe(after);
+  expect(withConfigSetting(before, { name, value })).toBe(after);
+  expect(withConfigSetting(after, { name, value })).toBe(after);
 });
 
 /** Each user's password is its name. Only `sync` cannot write. */
-function choice(users: string[], known: string[], facts: Partial<LoginFacts> = {}): string | undefined {
-  const chosen = chooseLogin({
+function choice(users: string[], known: string[], facts: Partial<LinkLoginFacts> = {}): string | undefined {
+  const chosen = chooseLinkLogin({
     users: users.map((name) => ({ name, hashes: [name], canWrite: name !== 'sync' })),
     passwords: known.map((password) => ({ password, hash: password, source: 'file' })),
     current: {},
@@ -49,7 +49,7 @@ test('an administrator serves only if there is no other user, and is not saved',
   expect(choice(['admin'], ['admin'])).toBe('admin, unsaved');
 });
 
-test.each<[string, string[], string[], Partial<LoginFacts>, string | undefined]>([
+test.each<[string, string[], string[], Partial<LinkLoginFacts>, string | undefined]>([
   ['the only user', ['default'], [], {}, 'default'],
   ['an administrator, if no other password is known', ['default', 'app'], [], {}, 'default'],
   ['another user, whose password is in a file', ['default', 'app'], ['app'], {}, 'app'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isFixedByPatch } from '../../../../src/compose/fixed-by-patch';
+import { isFindingFixedByPatch } from '../../../../src/compose/fixed-by-patch';
 
 test.each([
   ['all of its causes', [true, true], true],
@@ -8,5 +8,5 @@ test.each([
 ])('a finding is left to the patch only if that removes all causes: %s', (_, patched, isLeft) => {
   const problems = patched.map((isPatched) => ({ isPatched, findingIds: ['exited/a'] }));
   const other = { isPatched: true, findingIds: ['exited/b'] };
-  expect(isFixedByPatch({ id: 'exited/a' }, [...problems, other])).toBe(isLeft);
+  expect(isFindingFixedByPatch({ id: 'exited/a' }, [...problems, other])).toBe(isLeft);
 });

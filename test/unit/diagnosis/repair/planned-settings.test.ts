@@ -3,12 +3,12 @@ import { text } from '../../../../src/core/model/text';
 import { plannedSettings } from '../../../../src/diagnosis/repair-plans/planned-settings';
 import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { PASSWORD_PLACEHOLDER } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
-import { REWRITE_COMMAND, type RedisCommand } from '../../../../src/topologies/nodes/commands';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { CONFIG_REWRITE_COMMAND, type RedisCommand } from '../../../../src/topologies/nodes/commands';
 import { observed, replica } from '../../../fixtures/offline/observed';
 
 function settingsOf(...commands: RedisCommand[]) {
-  const node = nodeRef(observed(1, replica(0)));
+  const node = toNodeRef(observed(1, replica(0)));
   return plannedSettings(
     createRepairPlan({ kind: 'rebuild' }, [{ kind: 'command', what: text('n1'), node, commands }]),
   );
@@ -27,7 +27,9 @@ test.each<[RedisCommand, string, string[] | undefined]>([
   [['SENTINEL', 'SET', 'shop', 'failover-timeout', '9'], 'sentinel failover-timeout shop', ['9']],
   [['SENTINEL', 'CONFIG', 'SET', 'announce-ip', ''], 'sentinel announce-ip', undefined],
 ])('%j changes the line %s', (command, name, values) => {
-  expect(settingsOf(command, REWRITE_COMMAND)).toEqual([{ nodeId: 't/n1', name, values, isPassword: false }]);
+  expect(settingsOf(command, CONFIG_REWRITE_COMMAND)).toEqual([
+    { nodeId: 't/n1', name, values, isPassword: false },
+  ]);
 });
 
 test('a password is only marked as one', () => {

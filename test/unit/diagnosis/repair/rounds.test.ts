@@ -5,8 +5,8 @@ import { render, text } from '../../../../src/core/model/text';
 import { createRepairPlan, type RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import {
   findingsFingerprint,
-  findingsToRepair,
-  findNewRisk,
+  findingsRepairedByDefault,
+  findUnagreedRisk,
   mergeRepairs,
   repairMergeKey,
 } from '../../../../src/diagnosis/repair-plans/repair-rounds';
@@ -24,7 +24,7 @@ const cost = text('It costs {0}', 'something');
 const costly = { ...harmless, costs: [cost] };
 
 function risk(later: RepairPlan, ...agreed: RepairPlan[]): string | undefined {
-  const found = findNewRisk(later, agreed);
+  const found = findUnagreedRisk(later, agreed);
   return found && render(found);
 }
 
@@ -70,7 +70,7 @@ test('a symptom is repaired with its cause only if it needs the same repair', ()
     symptom('same', setting('1', 't/b')),
     symptom('other', setting('2', 't/b')),
   ];
-  expect(findingsToRepair(all).map(({ id }) => id)).toEqual(['cause', 'same']);
+  expect(findingsRepairedByDefault(all).map(({ id }) => id)).toEqual(['cause', 'same']);
 });
 
 test('a round has changed something if a repair has become smaller, but not if findings only change places', () => {

@@ -1,6 +1,6 @@
 // Real servers cannot be made to ignore a repair, or to produce a given problem after one.
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { Cancelled, Failure, nothingChanged } from '../../../../src/core/model/failure';
+import { Cancelled, Failure, withNothingChanged } from '../../../../src/core/model/failure';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { type Repair, repairRemedy } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
@@ -12,8 +12,8 @@ import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import * as repairs from '../../../../src/diagnosis/repair/run-repair';
 import { createRepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import type { RepairStep } from '../../../../src/diagnosis/repair-plans/repair-step';
-import { createEngineApplication } from '../../../../src/features';
-import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
+import { createHeadlessApplication } from '../../../../src/features';
+import { toNodeRef } from '../../../../src/topologies/failover/failover-plan';
 import * as operations from '../../../../src/topologies/run-operation';
 import { localize } from '../../../../src/ui/core/localize';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
@@ -42,13 +42,15 @@ async function repair(
   first = 'first',
   say = render,
 ) {
-  const app = createEngineApplication(offlineMonitor(), 'here', '1.4.0');
+  const app = createHeadlessApplication(offlineMonitor(), 'here', '1.4.0');
   onTestFinished(() => app.sessions.dispose());
   let findings = [finding(first)];
   const ran: string[] = [];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
-  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheckAfterRepair(t, t, findings, []));
+  vi.spyOn(checks, 'waitForRepairResult').mockImplementation(async () =>
+    recheckAfterRepair(t, t, findings, []),
+  );
   vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
     aboutOf(wanted) === 'open'
       ? {
@@ -65,7 +67,7 @@ async function repair(
         ? { ...createRepairPlan(wanted, [], [text('n1 discards its data')]), replicasLosingKeys: ['t/n1'] }
         : createRepairPlan(wanted, []),
   );
-  vi.spyOn(repairs, 'runRepair').mockImplementation(async (_context, _id, agreed, { acceptLoss }) => {
+  vi.spyOn(repairs, 'executeRepairPlan').mockImplementation(async (_context, _id, agreed, { acceptLoss }) => {
     const about = aboutOf(agreed.repair);
     if (about === 'failing') throw new Failure(text('n1 rejects it'));
     ran.push(acceptLoss ? `${about}, accepting loss` : about);
@@ -142,7 +144,7 @@ const START: RepairStep = {
   kind: 'start',
   how: 'start',
   what: text('starts'),
-  node: nodeRef(observed(0, master(0, []))),
+  node: toNodeRef(observed(0, master(0, []))),
 };
 
 const PROMOTION: RepairStep = {
@@ -158,22 +160,26 @@ const PROMOTION: RepairStep = {
  * @param second what has become of the second plan when its turn comes: other steps, or an error
  */
 function repairBoth(second: readonly RepairStep[] | Error) {
-  const app = createEngineApplication(offlineMonitor(), 'here', '1.4.0');
+  const app = createHeadlessApplication(offlineMonitor(), 'here', '1.4.0');
   onTestFinished(() => app.sessions.dispose());
   let findings = ['first', 'second'].map(finding);
   const [ran, said]: [string[], string[]] = [[], []];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
-  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheckAfterRepair(t, t, findings, []));
+  vi.spyOn(checks, 'waitForRepairResult').mockImplementation(async () =>
+    recheckAfterRepair(t, t, findings, []),
+  );
   vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
     createRepairPlan(wanted, ran.length > 0 && !(second instanceof Error) ? second : [START]),
   );
-  vi.spyOn(repairs, 'runRepair').mockImplementation(async (_context, _id, { repair: done, steps }) => {
-    if (aboutOf(done) === 'second' && second instanceof Error) throw second;
-    ran.push(`${aboutOf(done)}: ${steps.map(({ kind }) => kind)}`);
-    findings = findings.filter(({ about }) => about !== aboutOf(done));
-    return [text(BACKUP)];
-  });
+  vi.spyOn(repairs, 'executeRepairPlan').mockImplementation(
+    async (_context, _id, { repair: done, steps }) => {
+      if (aboutOf(done) === 'second' && second instanceof Error) throw second;
+      ran.push(`${aboutOf(done)}: ${steps.map(({ kind }) => kind)}`);
+      findings = findings.filter(({ about }) => about !== aboutOf(done));
+      return [text(BACKUP)];
+    },
+  );
   const result = repairTopology(
     app,
     t.id,
@@ -193,7 +199,7 @@ test('a confirmed plan that fails does not hide what the one before it has done'
 });
 
 test('a plan that is refused after another does not say that nothing was changed', async () => {
-  const refusal = new Failure(text('n1 rejects it'), { next: nothingChanged(text('Ask n1.')) });
+  const refusal = new Failure(text('n1 rejects it'), { next: withNothingChanged(text('Ask n1.')) });
   const { remarks } = await repairBoth(refusal).result;
   expect(remarks.map((remark) => render(remark)).at(-1)).toBe(
     'The repair stopped in round 1: n1 rejects it\nAsk n1.',

@@ -3,16 +3,16 @@ import { Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import type { ConfigSource } from '../../../../src/core/startup/container';
+import type { ServerConfigSource } from '../../../../src/core/startup/container';
 import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/recheck';
-import { lastingEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
+import { planPermanentEdits } from '../../../../src/diagnosis/repair-plans/lasting-edits';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import type { RepairPlan } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
-  chooseStrategy,
-  type StrategyChoice,
-  StrategyNeeded,
+  type RepairStrategyChoice,
+  StrategyNeededFailure,
+  selectPlanByStrategy,
 } from '../../../../src/diagnosis/repair-plans/strategy';
 import {
   answering,
@@ -27,8 +27,8 @@ import {
 } from '../../../fixtures/offline/broken';
 import { replica } from '../../../fixtures/offline/observed';
 
-function planOf(repair: Repair, snapshot: TopologySnapshot, strategy?: StrategyChoice): RepairPlan {
-  const plan = chooseStrategy(planRepair(repair, snapshot, new Map()), strategy);
+function planOf(repair: Repair, snapshot: TopologySnapshot, strategy?: RepairStrategyChoice): RepairPlan {
+  const plan = selectPlanByStrategy(planRepair(repair, snapshot, new Map()), strategy);
   if (plan instanceof Failure) throw plan;
   return plan;
 }
@@ -53,7 +53,7 @@ describe('strategies', () => {
 
   test('a quorum is raised by default, but lowered only when asked for by name or position', () => {
     expect(commandsOf(setQuorum(3), watched())).toEqual(['SENTINEL SET t quorum 3']);
-    expect(() => planOf(setQuorum(1), watched())).toThrow(StrategyNeeded);
+    expect(() => planOf(setQuorum(1), watched())).toThrow(StrategyNeededFailure);
     for (const choice of ['lower-quorum', 1])
       expect(commandsOf(setQuorum(1), watched(), choice)).toEqual(['SENTINEL SET t quorum 1']);
   });
@@ -68,7 +68,7 @@ describe('strategies', () => {
   });
 
   test('a master without a sign of life is killed only when asked for', () => {
-    expect(() => planOf(takeOver, silentMaster('timeout', 'down'))).toThrow(StrategyNeeded);
+    expect(() => planOf(takeOver, silentMaster('timeout', 'down'))).toThrow(StrategyNeededFailure);
     expect(commandsOf(takeOver, silentMaster('timeout', 'down'), 'kill-master')).toContain(
       'n0: docker kill n0',
     );
@@ -114,9 +114,13 @@ describe('the line to change', () => {
   const repoint: Repair = { kind: 'repoint', replicas: ['t/n1'], master: 't/n0' };
 
   function editsOf(repair: Repair, options: string, content: string): string[] {
-    const source: ConfigSource = { service: 'copy', options, file: { path: '/conf/redis.conf', content } };
-    return lastingEdits(planOf(repair, snapshot), snapshot, new Map([['t/n1', source]])).map(({ what }) =>
-      render(what),
+    const source: ServerConfigSource = {
+      service: 'copy',
+      options,
+      file: { path: '/conf/redis.conf', content },
+    };
+    return planPermanentEdits(planOf(repair, snapshot), snapshot, new Map([['t/n1', source]])).map(
+      ({ what }) => render(what),
     );
   }
 
@@ -138,6 +142,8 @@ describe('the line to change', () => {
 });
 
 test('the strategies follow a question without a colon', () => {
-  const needed = new StrategyNeeded(text('Finish or undo?'), [{ name: 'finish', label: text('Finish') }]);
+  const needed = new StrategyNeededFailure(text('Finish or undo?'), [
+    { name: 'finish', label: text('Finish') },
+  ]);
   expect(formatFailure(needed)).toBe('Finish or undo? finish (Finish)');
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { distributeSlots } from '../../../../src/diagnosis/repair-plans/slots';
+import { distributeUnownedSlots } from '../../../../src/diagnosis/repair-plans/slots';
 
 /** Numbers that look random and are the same each time. */
 function* numbers(seed: number): Generator<number> {
@@ -14,7 +14,7 @@ it('a gap in a master’s range goes to that master, and the other unassigned sl
   const slots = [...Array(324).keys()]
     .map((i) => 1037 + i)
     .concat([...Array(10_923).keys()].map((i) => 5461 + i));
-  const owners = distributeSlots(slots, [
+  const owners = distributeUnownedSlots(slots, [
     { id: 'A', slotCount: 5137 },
     { id: 'B', slotCount: 0 },
     { id: 'C', slotCount: 0 },
@@ -33,7 +33,7 @@ it('every slot is assigned, and no master that gets slots ends more than one abo
   for (let round = 0; round < 300; round++) {
     const masters = Array.from({ length: 1 + next(6) }, (_, i) => ({ id: `m${i}`, slotCount: next(3000) }));
     const slots = Array.from({ length: next(2000) }, (_, i) => i * 2);
-    const owners = distributeSlots(slots, masters);
+    const owners = distributeUnownedSlots(slots, masters);
     expect(owners.size).toBe(slots.length);
     const after = masters.map((m) => ({
       got: [...owners.values()].filter((id) => id === m.id).length,

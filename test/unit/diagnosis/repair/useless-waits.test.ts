@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { recheckAfterRepair, repairSettleTimeMs } from '../../../../src/diagnosis/findings/repairs/recheck';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
+import {
+  recheckAfterRepair,
+  repairEffectTimeoutMs,
+} from '../../../../src/diagnosis/findings/repairs/recheck';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
-import { plansIn } from '../../../../src/diagnosis/repair-plans/repair-plan';
+import { repairPlansIn } from '../../../../src/diagnosis/repair-plans/repair-plan';
 import { changed, sentinelSays, watched } from '../../../fixtures/offline/broken';
 
 const REPLICAS = [1, 2].map((n) => ({
@@ -27,12 +30,12 @@ function apart(announced: string): TopologySnapshot {
 
 function lackingAfterMonitoringAnew(t: TopologySnapshot): string | undefined {
   const repair = { kind: 'monitorMaster', sentinels: ['t/n3', 't/n4', 't/n5'], masterName: 't' } as const;
-  const until = plansIn(planRepair(repair, t, new Map()))[0]?.steps.at(-1)?.until;
+  const until = repairPlansIn(planRepair(repair, t, new Map()))[0]?.steps.at(-1)?.until;
   return until ? until.describeUnmet(t) : 'no wait';
 }
 
 const timeToSettle = (t: TopologySnapshot): number =>
-  repairSettleTimeMs(recheckAfterRepair(t, t, evaluateNow(t, 1000), []), []);
+  repairEffectTimeoutMs(recheckAfterRepair(t, t, evaluateRulesWithoutDelay(t, 1000), []), []);
 
 test('sentinels that can find each other get time to do so', () => {
   expect(lackingAfterMonitoringAnew(apart(''))).toContain('0 of 2 sentinels');
@@ -42,6 +45,8 @@ test('sentinels that can find each other get time to do so', () => {
 test('sentinels that announce 127.0.0.1 are not waited for, and are reported at once', () => {
   const t = apart('127.0.0.1');
   expect(lackingAfterMonitoringAnew(t)).toBeUndefined();
-  expect(recheckAfterRepair(t, t, evaluateNow(t, 1000), []).remaining[0]?.rule).toBe('sentinel-cannot-reach');
+  expect(recheckAfterRepair(t, t, evaluateRulesWithoutDelay(t, 1000), []).remaining[0]?.rule).toBe(
+    'sentinel-cannot-reach',
+  );
   expect(timeToSettle(t)).toBe(0);
 });

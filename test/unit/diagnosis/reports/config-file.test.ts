@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { MASK } from '../../../../src/core/model/mask';
-import { findRuntimeChanges, maskedConfigLines } from '../../../../src/diagnosis/reports/config-section';
+import { SECRET_MASK } from '../../../../src/core/model/mask';
+import {
+  findRuntimeConfigChanges,
+  maskedConfigLines,
+} from '../../../../src/diagnosis/reports/config-section';
 
 const file = `# comment
 port 7000
@@ -19,7 +22,7 @@ test('comments and empty lines of a file are left out, and its password is maske
     'dir "/data"',
     'save 900 1 300 10',
     'client-output-buffer-limit replica 256mb 64mb 60',
-    `requirepass ${MASK}`,
+    `requirepass ${SECRET_MASK}`,
   ]);
 });
 
@@ -36,19 +39,24 @@ describe('changes since', () => {
   ]);
 
   test('the same value in another notation is no change', () =>
-    expect(findRuntimeChanges(file, same)).toEqual([]));
+    expect(findRuntimeConfigChanges(file, same)).toEqual([]));
 
   test('a value that differs from the file, or from a known default, is reported', () => {
     const running = new Map([...same, ['maxmemory', '100'], ['maxclients', '50']]);
-    expect(findRuntimeChanges(file, running)).toEqual([
+    expect(findRuntimeConfigChanges(file, running)).toEqual([
       { directive: 'maxmemory', inFile: true, expected: '64mb', running: '100' },
       { directive: 'maxclients', inFile: false, expected: '10000', running: '50' },
     ]);
   });
 
   test('a changed password is reported with both values masked', () => {
-    const [change] = findRuntimeChanges(file, new Map([...same, ['requirepass', 'other']]));
-    expect(change).toEqual({ directive: 'requirepass', inFile: true, expected: MASK, running: MASK });
+    const [change] = findRuntimeConfigChanges(file, new Map([...same, ['requirepass', 'other']]));
+    expect(change).toEqual({
+      directive: 'requirepass',
+      inFile: true,
+      expected: SECRET_MASK,
+      running: SECRET_MASK,
+    });
   });
 });
 

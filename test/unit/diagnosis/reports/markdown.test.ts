@@ -1,20 +1,20 @@
 import { marked } from 'marked';
 import { expect, test } from 'vitest';
-import { notePart, renderMarkdown, type SectionPart } from '../../../../src/core/document';
+import { noteReportPart, type ReportPart, renderMarkdown } from '../../../../src/core/document';
 import { render, text } from '../../../../src/core/model/text';
 import { quotedReplyParts } from '../../../../src/diagnosis/reports/topology-reports';
 
-const markdownOf = (parts: readonly SectionPart[], words = 'x'): string =>
+const markdownOf = (parts: readonly ReportPart[], words = 'x'): string =>
   renderMarkdown(
-    { heading: words, lead: [text('{0}', words)], sections: [{ title: text('{0}', words), parts }] },
+    { heading: words, introduction: [text('{0}', words)], sections: [{ title: text('{0}', words), parts }] },
     (t) => render(t),
   );
 
 /** Renders a document that has these words in each of its nine places. */
 function everywhere(words: string): string {
   const said = text('{0}', words);
-  const parts: SectionPart[] = [
-    notePart(said),
+  const parts: ReportPart[] = [
+    noteReportPart(said),
     { kind: 'lines', lines: [words] },
     { kind: 'heading', title: said },
     { kind: 'commands', lines: [words] },

@@ -6,8 +6,8 @@ import { flatReplyToMap, parseSentinelView } from '../../../../src/core/model/pa
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import type { InspectedContainer } from '../../../../src/diagnosis/evidence/mounts';
-import type { NodeDetails, ServerDetails } from '../../../../src/diagnosis/reports/node-report';
-import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
+import type { NodeReportDetails, QueriedServerDetails } from '../../../../src/diagnosis/reports/node-report';
+import { nodeReportDocument } from '../../../../src/diagnosis/reports/node-report';
 import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
 
 const node: NodeSnapshot = {
@@ -63,7 +63,7 @@ const container = {
   },
   Mounts: [{ Name: 'orders-7000', Destination: '/data' }],
 } as unknown as InspectedContainer;
-const data: ServerDetails = {
+const data: QueriedServerDetails = {
   kind: 'data',
   info: parseInfo(
     'redis_version:8.0.2\r\nrole:master\r\nmaster_repl_offset:1000\r\nslave0:ip=172.18.0.3,port=7001,state=online,offset=900,lag=1\r\ndb0:keys=3,expires=1,avg_ttl=0\r\nused_memory:2048\r\nmaxmemory:0',
@@ -75,9 +75,9 @@ const data: ServerDetails = {
   ),
 };
 
-const write = (findings: Partial<NodeDetails>, say = (t: Parameters<typeof render>[0]) => render(t)) =>
+const write = (findings: Partial<NodeReportDetails>, say = (t: Parameters<typeof render>[0]) => render(t)) =>
   renderMarkdown(
-    nodeDocument(node, topology, {
+    nodeReportDocument(node, topology, {
       at: Date.UTC(2026, 10, 22, 15, 4, 5),
       container: { kind: 'known', value: container },
       server: { kind: 'known', value: data },

@@ -1,19 +1,19 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { failureMessage } from '../../../../src/cli/core/advice';
+import { failureMessageForApiCallers } from '../../../../src/cli/core/advice';
 import { parseAcceptedFindings } from '../../../../src/cli/diagnosis/accepted-findings';
 import { renderMarkdown } from '../../../../src/core/document';
 import type { Failure } from '../../../../src/core/model/failure';
 import { printableKey } from '../../../../src/core/model/slots/key-names';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
-import { describeClusterFixes, taggedKeys } from '../../../../src/drills/cluster-check/advice';
+import { describeClusterFixes, exampleKeysWithHashTag } from '../../../../src/drills/cluster-check/advice';
 import { clusterCheckReport } from '../../../../src/drills/cluster-check/cluster-check-report';
 import { clusterFindingId } from '../../../../src/drills/cluster-check/finding';
-import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
+import { ClusterFindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 
 function findingsOf(uses: readonly (readonly string[])[], accepted: readonly string[] = []) {
-  const tally = new FindingTally(accepted);
+  const tally = new ClusterFindingTally(accepted);
   for (const keys of uses)
     tally.add({ rule: 'cross-slot', command: 'SINTER', keys, sender: { name: '', library: '' } });
   return tally.findings;
@@ -59,7 +59,7 @@ test('an id that never changes, such as that of a test run, gets the warning', (
 test('the suggested keys always share a slot', async () => {
   await fc.assert(
     fc.property(anyUses, (uses) =>
-      findingsOf(uses).every((one) => new Set(taggedKeys(one).map(keySlot)).size <= 1),
+      findingsOf(uses).every((one) => new Set(exampleKeysWithHashTag(one).map(keySlot)).size <= 1),
     ),
   );
 });
@@ -95,7 +95,15 @@ test('key names stay text, also in Markdown, and hide nothing that follows them'
   const report = renderMarkdown(
     clusterCheckReport(
       '',
-      { commands: 1, findings, unused: [], unrecorded: [], missed: [], forwarded: 'all', refused: [] },
+      {
+        commands: 1,
+        findings,
+        unusedAcceptedEntries: [],
+        unrecordedNodes: [],
+        nodesRunUnrecorded: [],
+        forwardedShare: 'all',
+        refused: [],
+      },
       '',
     ),
     render,
@@ -113,7 +121,7 @@ test.for([
   try {
     parseAcceptedFindings(content, 'a.json');
   } catch (error) {
-    expect(failureMessage(error as Failure)).toContain(place);
+    expect(failureMessageForApiCallers(error as Failure)).toContain(place);
   }
 });
 
@@ -122,7 +130,7 @@ test('findings that share a key agree on its new name, and name all their keys',
     findingsOf([
       ['jobs:high', 'jobs:low'],
       ['jobs:high', 'working', 'done'],
-    ]).map(taggedKeys),
+    ]).map(exampleKeysWithHashTag),
   ).toEqual([
     ['{app}:jobs:high', '{app}:working', '{app}:done'],
     ['{app}:jobs:high', '{app}:jobs:low'],
@@ -142,8 +150,8 @@ test('accepted findings agree on a new name too, but do not change that of the o
 });
 
 test('a command that can be split leaves the tag of a transaction alone', () => {
-  const [tally, sender] = [new FindingTally([]), { name: '', library: 'ioredis' }];
+  const [tally, sender] = [new ClusterFindingTally([]), { name: '', library: 'ioredis' }];
   tally.add({ rule: 'cross-slot', command: 'MGET', keys: ['cart:1', 'cart:2'], sender });
   tally.add({ rule: 'transaction', command: 'MULTI', keys: ['cart:7', 'order:7'], sender });
-  expect(tally.findings.map(taggedKeys)).toEqual([[], ['cart:{7}', 'order:{7}']]);
+  expect(tally.findings.map(exampleKeysWithHashTag)).toEqual([[], ['cart:{7}', 'order:{7}']]);
 });

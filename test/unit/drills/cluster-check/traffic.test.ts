@@ -8,14 +8,14 @@ import {
   clusterCheckSummary,
 } from '../../../../src/drills/cluster-check/cluster-check-report';
 import {
-  type ClusterCheck,
   type ClusterFinding,
   clusterFindingId,
   clusterFindingLabel,
+  type RecordedClusterCheck,
 } from '../../../../src/drills/cluster-check/finding';
-import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
+import { ClusterFindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 import { ForwardedTraffic } from '../../../../src/drills/cluster-check/forwarded-traffic';
-import { ServerTraffic } from '../../../../src/drills/cluster-check/server-traffic';
+import { ServerTrafficAnalyzer } from '../../../../src/drills/cluster-check/server-traffic';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 
 /** As COMMAND lists them. The modules declare only their first key. */
@@ -35,8 +35,8 @@ function executed(
   library = 'ioredis',
   accepted: readonly string[] = [],
 ) {
-  const tally = new FindingTally(accepted);
-  const traffic = new ServerTraffic((incident) => tally.add(incident), true);
+  const tally = new ClusterFindingTally(accepted);
+  const traffic = new ServerTrafficAnalyzer((incident) => tally.add(incident), true);
   const all = typeof commands === 'string' ? commands.split(', ').map((one) => one.split(' ')) : commands;
   let database = 0;
   for (const words of [['CLIENT', 'SETINFO', 'LIB-NAME', library], ...all]) {
@@ -48,7 +48,7 @@ function executed(
       database,
       name,
       length: words.length,
-      word: (i: number) => words[i] ?? '',
+      argAt: (i: number) => words[i] ?? '',
     };
     traffic.add(command, commandKeysOf(command, POSITIONS) ?? []);
   }
@@ -65,9 +65,16 @@ const adviceOf = (findings: readonly ClusterFinding[]): string =>
     .map((fix) => render(fix))
     .join(' ');
 
-const checkOf = (findings: readonly ClusterFinding[]): ClusterCheck => ({
-  ...{ commands: 9, findings, unused: [], unrecorded: [], missed: [], refused: [] },
-  forwarded: 'all',
+const checkOf = (findings: readonly ClusterFinding[]): RecordedClusterCheck => ({
+  ...{
+    commands: 9,
+    findings,
+    unusedAcceptedEntries: [],
+    unrecordedNodes: [],
+    nodesRunUnrecorded: [],
+    refused: [],
+  },
+  forwardedShare: 'all',
 });
 
 test.for([
@@ -111,9 +118,9 @@ test('commands that ask all masters are refused in a transaction or script, and 
   );
   expect(adviceOf(findings)).toContain('outside MULTI and scripts');
 
-  const tally = new FindingTally([]);
-  const scripted = new ServerTraffic((incident) => tally.add(incident), true);
-  const command = { at: 0, database: 0, length: 1, word: () => '' };
+  const tally = new ClusterFindingTally([]);
+  const scripted = new ServerTrafficAnalyzer((incident) => tally.add(incident), true);
+  const command = { at: 0, database: 0, length: 1, argAt: () => '' };
   scripted.add({ ...command, source: 'h:1', name: 'FCALL' }, ['idx']);
   scripted.add({ ...command, source: 'lua', name: 'FT.AGGREGATE' }, []);
   expect(briefly(tally.findings)).toEqual(['refused all-shards FT.AGGREGATE']);
@@ -177,7 +184,7 @@ const resp = (commands: string): string =>
 
 /** @param chunks from the client if they are strings; a number stands for that many replies */
 function forwarded(chunks: readonly (string | number)[], library = 'ioredis'): string[] {
-  const tally = new FindingTally([]);
+  const tally = new ClusterFindingTally([]);
   const listener = new ForwardedTraffic(POSITIONS, (incident) => tally.add(incident)).createListener();
   const conversation = new ReplyMatcher(listener);
   for (const chunk of [resp(`client setinfo lib-name ${library}`), 1, ...chunks]) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { composeHint } from '../../../../src/cli/drills/compose-hint';
+import { composeOverrideHint } from '../../../../src/cli/drills/compose-hint';
 import { withSpringVariables } from '../../../../src/cli/user-program/spring-variables';
 import { silentLog } from '../../../../src/core/model/log';
 import { render } from '../../../../src/core/model/text';
-import { connectionHint } from '../../../../src/drills/drill/with-programs/connection-hint';
+import { describeWhereToConnect } from '../../../../src/drills/drill/with-programs/connection-hint';
 
 const ONE = {
   REDIS_URL: 'redis://default:secret@127.0.0.1:7000',
@@ -26,14 +26,14 @@ test.each<[string, Record<string, string>, RegExp]>([
     /is host\.docker\.internal:7000/,
   ],
 ])('%s is told where to connect, without the password (%#)', (command, variables, expected) => {
-  const hint = render(connectionHint(command, { ...ONE, ...variables }));
+  const hint = render(describeWhereToConnect(command, { ...ONE, ...variables }));
   expect(hint).toMatch(expected);
   expect(hint).not.toContain('secret');
 });
 
 async function hintFor(options: string, program: string, variables: Record<string, string> = ONE) {
   const words = program.split(' ');
-  const hint = await composeHint([...options.split(' '), ...words], words, variables, silentLog);
+  const hint = await composeOverrideHint([...options.split(' '), ...words], words, variables, silentLog);
   return hint && render(hint);
 }
 

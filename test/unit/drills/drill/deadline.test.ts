@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
-import { latestFaultEnd } from '../../../../src/drills/drill/deadline';
+import { latestFaultEndTime } from '../../../../src/drills/drill/deadline';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
@@ -19,7 +19,7 @@ test.each([
     37_000,
   ],
 ] as const)('a hold has to end %s', (_, deadline, fault, end) => {
-  expect(latestFaultEnd(deadline, { fault }, 2000)).toBe(end);
+  expect(latestFaultEndTime(deadline, { fault }, 2000)).toBe(end);
 });
 
 const BACK: ProgramImpact = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { NoReply } from '../../../../src/core/redis/reply';
-import { type ClientConnections, DrillWriter } from '../../../../src/drills/drill/drill-client';
+import { type DrillClientConnections, DrillWriter } from '../../../../src/drills/drill/drill-client';
 
 const forever = () => new Promise<never>(() => {});
 
@@ -28,7 +28,7 @@ test.concurrent.for([
         }
         written.push(name);
       },
-    } as unknown as ClientConnections;
+    } as unknown as DrillClientConnections;
     const writer = new DrillWriter(
       'key',
       async () => searches.shift()?.() ?? node('new'),

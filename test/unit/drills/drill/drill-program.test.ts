@@ -1,8 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Memento } from 'vscode';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
-import { forgetProgram, rememberedPrograms, rememberProgram } from '../../../../src/ui/drills/choose-program';
-import { drillUserProgram } from '../../../../src/ui/drills/drill-program';
+import {
+  forgetProgram,
+  readRememberedPrograms,
+  rememberProgram,
+} from '../../../../src/ui/drills/choose-program';
+import { runDrillWithUserProgram } from '../../../../src/ui/drills/drill-program';
 import { workspace } from '../../../fixtures/offline/fake-vscode';
 import { topology } from '../../../fixtures/offline/observed';
 
@@ -12,7 +16,7 @@ test('no program is started in Restricted Mode', async () => {
     workspace.isTrusted = true;
   });
   await expect(
-    drillUserProgram({} as CommandContext, topology('sentinel', []), {} as never, false),
+    runDrillWithUserProgram({} as CommandContext, topology('sentinel', []), {} as never, false),
   ).rejects.toMatchObject({
     remedies: ['manageTrust'],
   });
@@ -31,10 +35,10 @@ test('a command is remembered once, the latest first, with the drills that Run A
   await rememberProgram(state, server, { at: 1 });
   await rememberProgram(state, worker, { at: 2 });
   await rememberProgram(state, server, { at: 3 });
-  expect(rememberedPrograms(state)).toEqual([
+  expect(readRememberedPrograms(state)).toEqual([
     { ...server, drills: [{ at: 3 }, { at: 1 }] },
     { ...worker, drills: [{ at: 2 }] },
   ]);
   await forgetProgram(state, server);
-  expect(rememberedPrograms(state)).toMatchObject([worker]);
+  expect(readRememberedPrograms(state)).toMatchObject([worker]);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { eventsSince } from '../../../../src/core/activity/activity-log';
+import { drillEventsSince } from '../../../../src/core/activity/activity-log';
 import { renderMarkdown } from '../../../../src/core/document';
-import type { ClientImpact, DrillReport, Fault } from '../../../../src/core/model/observed/drill-report';
+import type { DrillClientImpact, DrillReport, Fault } from '../../../../src/core/model/observed/drill-report';
 import { render, text } from '../../../../src/core/model/text';
 import { isDrillReport } from '../../../../src/core/stored/activity';
-import { drillDocument } from '../../../../src/drills/drill/drill-reports';
+import { drillReportDocument } from '../../../../src/drills/drill/drill-reports';
 import {
   countPerInterval,
   describeDrillOutcome,
@@ -12,7 +12,7 @@ import {
   drillVerdict,
 } from '../../../../src/drills/drill/drill-result';
 
-const felt = (master: string, changes: Partial<ClientImpact> = {}): ClientImpact => ({
+const felt = (master: string, changes: Partial<DrillClientImpact> = {}): DrillClientImpact => ({
   master,
   waits: [],
   acknowledged: 1234,
@@ -21,7 +21,7 @@ const felt = (master: string, changes: Partial<ClientImpact> = {}): ClientImpact
   writes: { acknowledged: [18, 0], failed: [0, 2] },
   ...changes,
 });
-const result = (...all: ClientImpact[]): DrillReport => ({
+const result = (...all: DrillClientImpact[]): DrillReport => ({
   shape: 'cluster',
   fault: 'kill',
   victim: { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 },
@@ -130,7 +130,7 @@ test('the course of events lists entries and their steps in order of time, from 
     { ...step, offsetMs: 0, what: text('killed') },
     { ...step, offsetMs: 500, what: text('promoted') },
   ];
-  const course = eventsSince(
+  const course = drillEventsSince(
     [entry(90, 'before'), { ...entry(100, 'failover'), steps }, entry(300, 'paused')],
     100,
   );
@@ -145,7 +145,7 @@ test('the report has a row for each wait, and the errors that writes got', () =>
   const waits = [...waited.waits, { fromMs: 12_000, forMs: 300 }];
   const refusals = [{ words: 'connect ECONNREFUSED', times: 34 }];
   const events = [{ afterMs: 5100, what: text('r is master') }];
-  const report = drillDocument('orders', { ...result(felt('a', { waits, refusals })), events });
+  const report = drillReportDocument('orders', { ...result(felt('a', { waits, refusals })), events });
   const written = renderMarkdown(report, (words) => render(words));
   expect(written).toContain(
     '    a                  6.4 s   +0.01 s   1,234                0\n                       300 ms  +12.00 s\n',

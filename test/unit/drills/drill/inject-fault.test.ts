@@ -4,12 +4,16 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { connectEngine } from '../../../../src/core/docker/connect-engine';
+import { createEngineClient } from '../../../../src/core/docker/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import type { DrillRecord } from '../../../../src/core/model/observed/interrupted-drill';
-import { LockLost, NEVER_ABORTED, type OperationContext } from '../../../../src/core/model/operation-context';
+import {
+  LockLostFailure,
+  NEVER_ABORTED,
+  type OperationContext,
+} from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
-import type { Provisioner } from '../../../../src/core/monitor/roles';
+import type { NodeProvisioner } from '../../../../src/core/monitor/roles';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { ConnectionLost, ServerError } from '../../../../src/core/redis/reply';
 import { beginFault, continueFault } from '../../../../src/drills/drill/inject-fault';
@@ -21,7 +25,7 @@ let server: Server;
 let folder: string;
 let engine: Engine;
 let told: string[];
-let monitor: Provisioner;
+let monitor: NodeProvisioner;
 let processLimit: number;
 let lastSnapshot: 'ok' | 'err';
 let losesConnection: boolean;
@@ -41,7 +45,7 @@ beforeEach(async () => {
     response.writeHead(200, { 'Content-Type': 'application/json' }).end('{}');
   });
   await new Promise<void>((done) => server.listen(join(folder, 's'), done));
-  engine = connectEngine({
+  engine = createEngineClient({
     id: 'fake',
     name: 'fake',
     host: `unix://${join(folder, 's')}`,
@@ -88,13 +92,13 @@ test('a node with a bad connection is away for one second in every four, until a
   }
   expect(told).toEqual(['connect', 'disconnect', 'connect']);
   const proveLock = async () => {
-    throw new LockLost(text('x'));
+    throw new LockLostFailure(text('x'));
   };
-  const next = continueFault({ monitor, operation: { ...operation, proveLock } }, flaky, {
+  const next = continueFault({ monitor, operation: { ...operation, assertLockHeld: proveLock } }, flaky, {
     beforeMs,
     lastedMs: 8100,
   });
-  await expect(next).rejects.toThrow(LockLost);
+  await expect(next).rejects.toThrow(LockLostFailure);
   expect(told).toHaveLength(3);
 });
 

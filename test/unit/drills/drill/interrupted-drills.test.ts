@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { text } from '../../../../src/core/model/text';
-import { TopologyBusy } from '../../../../src/core/sessions/topology-locks';
+import { TopologyBusyFailure } from '../../../../src/core/sessions/topology-locks';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { undoInterruptedDrills } from '../../../../src/ui/drills/drill';
 import { notices } from '../../../fixtures/offline/fake-vscode';
@@ -14,7 +14,7 @@ test('while another operation has the topology, a drill is left alone without a 
     [],
   );
   const whileLocked = vi.fn(async () => {
-    throw new TopologyBusy(text('busy'));
+    throw new TopologyBusyFailure(text('busy'));
   });
   const busy = { ...context, locks: { whileLocked } } as unknown as CommandContext;
   notices.length = 0;

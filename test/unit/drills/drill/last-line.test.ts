@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type DrillLimits, drillExpectationsOf } from '../../../../src/cli/drills/drill-expectations';
-import { drillLines } from '../../../../src/cli/drills/drill-lines';
+import { drillReportLines } from '../../../../src/cli/drills/drill-lines';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { text } from '../../../../src/core/model/text';
 import { curedProgram, hungProgram, sentinelDrill } from '../../../page/snapshots/drill';
@@ -31,13 +31,13 @@ test.each<[string, Partial<DrillReport>, DrillLimits, RegExp]>([
   ],
 ])('the last line of a failed drill gives the reason: %s', (_, changes, limits, reason) => {
   const drill = { ...sentinelDrill, ...changes };
-  const last = drillLines(drill, drillExpectationsOf(drill, limits), false).at(-1);
+  const last = drillReportLines(drill, drillExpectationsOf(drill, limits), false).at(-1);
   expect(last?.split('The drill failed. ')).toEqual(['', expect.stringMatching(reason)]);
 });
 
 const linesOf = (changes: Partial<DrillReport>, isVerbose = false): string[] => {
   const drill = { ...sentinelDrill, ...changes };
-  return drillLines(drill, drillExpectationsOf(drill, { maxProgramOutage: 60_000 }), isVerbose);
+  return drillReportLines(drill, drillExpectationsOf(drill, { maxProgramOutage: 60_000 }), isVerbose);
 };
 
 test('a pass ends with the whole verdict, after a line on how to judge slow jobs', () => {
@@ -69,5 +69,5 @@ test('without a limit, the report still names the error that a program gets', ()
   const refusals = [{ node: 'b', code: 'NOSCRIPT', times: 9 }];
   const program = { ...curedProgram, outcome: 'gone', ending: 'refused', node: 'b', refusals } as const;
   const drill = { ...sentinelDrill, programs: [program] };
-  expect(drillLines(drill, drillExpectationsOf(drill, {}), false).join('\n')).toContain('(NOSCRIPT)');
+  expect(drillReportLines(drill, drillExpectationsOf(drill, {}), false).join('\n')).toContain('(NOSCRIPT)');
 });

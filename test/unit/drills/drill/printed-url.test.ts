@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { printedUrlReader } from '../../../../src/drills/drill/with-programs/printed-url';
+import { createPrintedUrlReader } from '../../../../src/drills/drill/with-programs/printed-url';
 
 function urlsIn(...pieces: string[]): string[] {
   const found: string[] = [];
-  const read = printedUrlReader(({ href }) => found.push(href));
+  const read = createPrintedUrlReader(({ href }) => found.push(href));
   for (const piece of pieces) read(piece);
   return found;
 }

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { programImpactLines } from '../../../../src/cli/core/client-report';
-import { plainDrill } from '../../../../src/cli/core/plain-drill';
+import { toPublicDrillResult } from '../../../../src/cli/core/plain-drill';
 import {
   drillExpectationsOf,
-  junitReport,
+  drillJunitReport,
   programRunExpectations,
 } from '../../../../src/cli/drills/drill-expectations';
-import { drillLines } from '../../../../src/cli/drills/drill-lines';
+import { drillReportLines } from '../../../../src/cli/drills/drill-lines';
 import { withFailedChecks } from '../../../../src/cli/drills/drill-verdict';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
@@ -16,15 +16,15 @@ import { compareDrills, findBaselineDrill } from '../../../../src/drills/drill/c
 import { programPhases } from '../../../../src/drills/drill/drill-phases';
 import { describeDrillOutcome } from '../../../../src/drills/drill/drill-result';
 import {
-  describeInterruption,
-  describeLostWrites,
+  describeProgramInterruption,
+  describeProgramLostWrites,
   programsGrade,
   programsHeadline,
 } from '../../../../src/drills/drill/with-programs/program-figures';
-import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
+import { IOREDIS_RECONNECT_CODE } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import {
-  CLUSTER_WATCHDOG,
-  pingWatchdog,
+  NODE_REDIS_CLUSTER_WATCHDOG_CODE,
+  nodeRedisPingWatchdogCode,
 } from '../../../../src/topologies/connection-code/libraries/node-redis-watchdogs';
 import { curedProgram, hungProgram, programs, sentinelDrill } from '../../../page/snapshots/drill';
 
@@ -93,10 +93,9 @@ test('a program only passes if it kept running, answered its requests, and the t
 
 test('figures do not call an open end or an unknown loss exact', () => {
   const drill = drillOf([...programs, { ...curedProgram, lostWrites: undefined }]);
-  expect([describeInterruption(drill), describeLostWrites(drill)].map((one) => render(one))).toEqual([
-    'more than 21 s',
-    'unknown',
-  ]);
+  expect(
+    [describeProgramInterruption(drill), describeProgramLostWrites(drill)].map((one) => render(one)),
+  ).toEqual(['more than 21 s', 'unknown']);
 });
 
 test('the time that a program stays behind after the promotion is a phase of its own', () => {
@@ -146,7 +145,7 @@ describe('in a terminal', () => {
     'the fix for %s and then the verdict come last, and only the verdict may exceed 100 columns',
     (library) => {
       const drill = drillOf([{ ...hungProgram, library }, ...programs], { shape: 'cluster' });
-      const lines = drillLines(drill, checksOf(drill), false);
+      const lines = drillReportLines(drill, checksOf(drill), false);
       expect(lines.slice(0, -1).filter((line) => line.length > 100)).toEqual([]);
       expect(lines.slice(-3).join('\n')).toMatch(/^ {4}.*\n\nThe drill failed\. .*$/);
     },
@@ -154,16 +153,18 @@ describe('in a terminal', () => {
 
   test.each([[[hungProgram]], [[]]])('no failed check reads as if it had passed', (all) => {
     const drill = drillOf(all, { run });
-    expect(drillLines(drill, checksOf(drill), false).join('\n')).not.toMatch(
+    expect(drillReportLines(drill, checksOf(drill), false).join('\n')).not.toMatch(
       /survives|keeps running|Refused commands/,
     );
-    expect(junitReport('shop', drill, checksOf(drill))).toMatch(/ survives".*name="node keeps running"/s);
+    expect(drillJunitReport('shop', drill, checksOf(drill))).toMatch(
+      / survives".*name="node keeps running"/s,
+    );
   });
 });
 
 test('a Markdown file begins with the limits that were exceeded', () => {
   const report = '# shop\n\napp came back.\n';
-  const check = { what: 'app survives', subject: 'app' };
+  const check = { what: 'app survives', failurePrefix: 'app' };
   expect([
     withFailedChecks(report, [{ ...check, failure: undefined }]),
     withFailedChecks(report, [{ ...check, failure: 'interrupted for 7 s' }]),
@@ -171,22 +172,22 @@ test('a Markdown file begins with the limits that were exceeded', () => {
 });
 
 test('in Markdown, the headline is followed by the line to add, and then by the evidence', () => {
-  expect(plainDrill('sessions', drillOf([hungProgram])).report).toMatch(
+  expect(toPublicDrillResult('sessions', drillOf([hungProgram])).report).toMatch(
     /^# sessions\n\nshop hung, was interrupted for 37 s.*failoverDetector: true.*## Your programs.*## Test clients/s,
   );
 });
 
 test.each<[string, Partial<ProgramImpact>, DrillReport['shape'], string]>([
-  ['ioredis', {}, 'sentinel', IOREDIS_REOPEN],
-  ['node-redis', {}, 'cluster', CLUSTER_WATCHDOG],
-  ['node-redis', { via: 'endpoint' }, 'sentinel', pingWatchdog(0)],
+  ['ioredis', {}, 'sentinel', IOREDIS_RECONNECT_CODE],
+  ['node-redis', {}, 'cluster', NODE_REDIS_CLUSTER_WATCHDOG_CODE],
+  ['node-redis', { via: 'endpoint' }, 'sentinel', nodeRedisPingWatchdogCode(0)],
 ])('the code for %s with %j in a %s topology is a block of its own', (library, seen, shape, code) => {
   const all = [{ ...hungProgram, library, ...seen }];
   const block = code.replace(/^/gm, '    ');
   const lines = programImpactLines(all, shape);
   expect(lines.join('\n')).toContain(`.\n${block}`);
   expect(lines.filter((line) => line.length > 100)).toEqual([]);
-  expect(plainDrill('sessions', drillOf(all, { shape })).report).toContain(`.\n\n${block}\n`);
+  expect(toPublicDrillResult('sessions', drillOf(all, { shape })).report).toContain(`.\n\n${block}\n`);
 });
 
 test('writes that may not have been lost do not read as a loss', () => {
@@ -194,13 +195,13 @@ test('writes that may not have been lost do not read as a loss', () => {
   const drill = drillOf([
     { ...hungProgram, lostWrites: 0, possiblyLostWrites: 49, lostCommands: [doubtful] },
   ]);
-  const { report } = plainDrill('sessions', drill);
-  expect(render(describeLostWrites(drill))).toBe('possibly up to 49');
+  const { report } = toPublicDrillResult('sessions', drill);
+  expect(render(describeProgramLostWrites(drill))).toBe('possibly up to 49');
   expect(report).toContain('the old master may have acknowledged and then dropped up to 49 × SET a.');
   expect(report).not.toMatch(/\b0 to \d|master acknowledged and then/);
 
   const lostCommands = [{ command: 'INCR b', certain: 2, possible: 1 }, doubtful];
-  expect(plainDrill('sessions', drillOf([{ ...hungProgram, lostCommands }])).report).toMatch(
+  expect(toPublicDrillResult('sessions', drillOf([{ ...hungProgram, lostCommands }])).report).toMatch(
     /master acknowledged and then dropped 2 to 3 × INCR b\.\s+shop: the old master may have .* up to 49 × SET a\./,
   );
 });

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import { runningDrills, withDrillTracker } from '../../../../src/drills/drill/running-drills';
-import { sampledPositions } from '../../../../src/drills/programs/forwarded/program-positions';
+import { nodeUsageFromSamples } from '../../../../src/drills/programs/forwarded/program-positions';
 import type { ProgramRecord } from '../../../../src/drills/programs/sampled/program-log';
-import { DashboardDrill } from '../../../../src/ui/drills/shown-drill';
+import { DashboardDrillSelector } from '../../../../src/ui/drills/shown-drill';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 test('the start of a program and its drill are shown and canceled as one', async () => {
@@ -32,11 +32,11 @@ test('the start of a program and its drill are shown and canceled as one', async
 });
 
 test('a drill of another process is shown, but the record of one that has ended here is not taken for that', async () => {
-  const store = new Store();
+  const store = new TopologyStore();
   const node = observed(0, master());
   const snapshot = topology('replication', [node]);
   store.setTopologies([snapshot]);
-  const shown = new DashboardDrill(store, snapshot.id);
+  const shown = new DashboardDrillSelector(store, snapshot.id);
   const list = (id: string) =>
     store.setDrills([], [{ id, node: node.id, container: 'c', fault: 'freeze', networks: [], keys: [] }]);
   list('first');
@@ -50,9 +50,10 @@ test('a drill of another process is shown, but the record of one that has ended 
 
 test('a sampled program stays at a silent master until it uses another one instead', () => {
   const nodesOf = (...spans: [node: string, seenAt: number, to: number][]) => {
-    const served = spans.map(([node, seenAt, to]) => ({ node, seenAt, to }));
-    return sampledPositions([{ program: {}, served, connections: new Map() } as unknown as ProgramRecord])[0]
-      ?.nodes;
+    const served = spans.map(([node, seenAt, to]) => ({ node, firstSampledAt: seenAt, to }));
+    return nodeUsageFromSamples([
+      { program: {}, servedSpans: served, connections: new Map() } as unknown as ProgramRecord,
+    ])[0]?.nodes;
   };
   expect(nodesOf(['a', 0, 10], ['b', 0, 50])).toEqual(['a', 'b']);
   expect(nodesOf(['a', 0, 10], ['b', 0, 50], ['c', 40, 50])).toEqual(['b', 'c']);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { scriptCommand } from '../../../../src/drills/drill/runbook';
+import { resolveScriptCommand } from '../../../../src/drills/drill/runbook';
 
 const folder = mkdtempSync(join(tmpdir(), 'my "scripts" $-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -25,12 +25,12 @@ test.each([
   ['windows', '#!/usr/bin/env node\r\nconsole.log("ok")\r\n'],
   ['chinese.sh', Buffer.from('# \xd6\xf7\necho ok\n', 'latin1')],
 ])('%s runs without being executable', async (name, content) => {
-  const [program, ...args] = await scriptCommand(saved(name, content));
+  const [program, ...args] = await resolveScriptCommand(saved(name, content));
   expect(execFileSync(program, args, { encoding: 'utf8' })).toBe('ok\n');
 });
 
 test('a compiled program is started itself', async () => {
-  expect(await scriptCommand('/bin/sh')).toEqual(['/bin/sh']);
+  expect(await resolveScriptCommand('/bin/sh')).toEqual(['/bin/sh']);
 });
 
 test.each([
@@ -44,10 +44,10 @@ test.each([
   ['moved.sh', '#!/no/bash\n', 'needs /no/bash'],
   ['runbook.docx', 'PK\x03\x04\0', 'neither text nor'],
 ])('%s is refused with the cause', async (name, content, cause) => {
-  await expect(scriptCommand(saved(name, content))).rejects.toThrow(cause);
+  await expect(resolveScriptCommand(saved(name, content))).rejects.toThrow(cause);
 });
 
 test('a missing file and a folder are refused with the cause', async () => {
-  await expect(scriptCommand(join(folder, 'missing.sh'))).rejects.toThrow('no such file');
-  await expect(scriptCommand(folder)).rejects.toThrow('folder');
+  await expect(resolveScriptCommand(join(folder, 'missing.sh'))).rejects.toThrow('no such file');
+  await expect(resolveScriptCommand(folder)).rejects.toThrow('folder');
 });

@@ -6,14 +6,14 @@ import type { Memento } from 'vscode';
 import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
 import { type DrillPlan, planDrill } from '../../../../src/drills/drill/plan-drill';
-import { chooseDrill } from '../../../../src/ui/drills/choose-drill';
+import { askForDrillChoice } from '../../../../src/ui/drills/choose-drill';
 import { needsDrillConfirmation } from '../../../../src/ui/drills/drill';
 import {
   chosenVictim,
-  connectionAdvice,
   type DrillChoice,
   defaultDrillChoice,
-  startProblemOf,
+  guessProgramStartProblem,
+  sentinelConnectionAdvice,
 } from '../../../../src/ui/drills/drill-choice';
 import {
   beginShowing,
@@ -55,7 +55,7 @@ function openFolder(files: Readonly<Record<string, string>>): string {
 async function summary(changes: Partial<DrillChoice> = {}): Promise<DrillChoice> {
   const state = stateWith();
   const first = { ...(await defaultDrillChoice(state, shop)), ...changes };
-  return chooseDrill({ topology: shop, state, isEndpointInUse: false, plan }, first);
+  return askForDrillChoice({ topology: shop, state, isEndpointInUse: false, planDrill: plan }, first);
 }
 
 let seen = 0;
@@ -165,12 +165,14 @@ test('a program that exits without the variables for sentinels is led to the row
     ...(await defaultDrillChoice(stateWith(), shop)),
     program: { line: 'npm start', folder: '/shop' },
   };
-  const advice = connectionAdvice('sentinel', choice);
+  const advice = sentinelConnectionAdvice('sentinel', choice);
   expect(advice && render(advice)).toMatch(/REDIS_SENTINELS.*“Connects to”.*“Sentinels”/);
-  expect(connectionAdvice('replication', choice)).toBeUndefined();
-  expect(startProblemOf('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({ field: 'program' });
+  expect(sentinelConnectionAdvice('replication', choice)).toBeUndefined();
+  expect(guessProgramStartProblem('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({
+    field: 'program',
+  });
 
-  const done = summary({ ...choice, startProblem: startProblemOf('sentinel', choice, false) });
+  const done = summary({ ...choice, startProblem: guessProgramStartProblem('sentinel', choice, false) });
   const rows = await next();
   await vi.waitFor(() =>
     expect(rows.items.find(({ label }) => label.includes('Connects to'))?.detail).toContain(

@@ -11,11 +11,11 @@ function encode(line: string): string {
 function expectInChunksOfAnySize(client: string, server: string): void {
   for (let size = 1; size <= client.length; size++) {
     const translator = new CommandTranslator(
-      new ReplyMatcher({ onCommand() {}, onReply() {}, onUnknown() {} }),
+      new ReplyMatcher({ onCommand() {}, onReply() {}, onUnparsableStream() {} }),
       {
         isSentinel: false,
-        portFor: () => undefined,
-        nodeBehind: (port) => (port === 41_000 ? { host: '172.18.0.2', port: 7000 } : undefined),
+        forwarderPortFor: () => undefined,
+        nodeAddressBehind: (port) => (port === 41_000 ? { host: '172.18.0.2', port: 7000 } : undefined),
       },
     );
     let result = '';

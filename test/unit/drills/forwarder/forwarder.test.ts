@@ -6,14 +6,14 @@ import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { dialTcp } from '../../../../src/core/redis/dial';
-import type { ConnectionListener } from '../../../../src/drills/forwarder/exchange';
+import type { ForwardedConnectionListener } from '../../../../src/drills/forwarder/exchange';
 import { ForwardedConnection } from '../../../../src/drills/forwarder/forwarded-connection';
 import { Forwarder } from '../../../../src/drills/forwarder/forwarder';
 
-const listenerOf = (heard: string[]): ConnectionListener => ({
+const listenerOf = (heard: string[]): ForwardedConnectionListener => ({
   onCommand: ({ name }) => heard.push(name),
   onReply: (_, { kind }) => heard.push(kind),
-  onUnknown: () => heard.push('unknown'),
+  onUnparsableStream: () => heard.push('unknown'),
   onClientEnd: () => heard.push('client end'),
   onServerEnd: () => heard.push('server end'),
 });
@@ -27,7 +27,7 @@ async function forwardTo(serve: (socket: Socket) => void, isHidden = false) {
     connect: async () => ({ node: 'a', stream: await dialTcp('127.0.0.1', port) }),
     onConnection: () => listenerOf(heard),
     onError: (error) => heard.push(String(error)),
-    hidesEndOf: () => isHidden,
+    shouldHideServerClose: () => isHidden,
   });
   onTestFinished(async () => {
     await forwarder.close();

@@ -1,15 +1,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
-import { hasKeyForm, keyFormOf } from '../../../../src/drills/programs/work/pattern-trackers';
+import { maskNumbersInKey, matchesMaskedKey } from '../../../../src/drills/programs/work/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 
 test('the quick comparison of keys agrees with their forms', async () => {
   await fc.assert(
     fc.property(key, key, (one, other) => {
-      expect(hasKeyForm(one, keyFormOf(one))).toBe(true);
-      expect(hasKeyForm(one, keyFormOf(other))).toBe(keyFormOf(one) === keyFormOf(other));
+      expect(matchesMaskedKey(one, maskNumbersInKey(one))).toBe(true);
+      expect(matchesMaskedKey(one, maskNumbersInKey(other))).toBe(
+        maskNumbersInKey(one) === maskNumbersInKey(other),
+      );
     }),
     { numRuns: 5000 },
   );

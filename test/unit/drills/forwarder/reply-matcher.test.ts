@@ -17,7 +17,7 @@ function follow(client: string, server: string, sizes: readonly number[] = [Infi
   const conversation = new ReplyMatcher({
     onCommand: (command) => kept.push(command),
     onReply: ({ name, key }, { kind, code }) => heard.push([name, key, kind, code].filter(Boolean).join(' ')),
-    onUnknown: (why) => heard.push(`unknown: ${why}`),
+    onUnparsableStream: (why) => heard.push(`unknown: ${why}`),
   });
   const chunks = (stream: string): Buffer[] => {
     const found: Buffer[] = [];
@@ -160,5 +160,5 @@ test('keeps the name and library of a client, but no password or value', () => {
 test('gives up rather than remember any number of unanswered commands', () => {
   const { heard, conversation } = follow(send('PING').repeat(MAX_UNANSWERED_COMMANDS + 1), '');
   expect(heard).toEqual([`unknown: more than ${MAX_UNANSWERED_COMMANDS} commands wait for a reply`]);
-  expect(conversation.unanswered).toEqual([]);
+  expect(conversation.unansweredCommands).toEqual([]);
 });

@@ -23,9 +23,13 @@ function translated(
   isSentinel: boolean,
   sizes: number[],
 ): string {
-  const conversation = new ReplyMatcher({ onCommand() {}, onReply() {}, onUnknown() {} });
+  const conversation = new ReplyMatcher({ onCommand() {}, onReply() {}, onUnparsableStream() {} });
   const portFor = (port: number) => (port === NODE[1] ? FORWARDER[1] : undefined);
-  const translator = new ReplyTranslator(conversation, { isSentinel, portFor, nodeBehind: () => undefined });
+  const translator = new ReplyTranslator(conversation, {
+    isSentinel,
+    forwarderPortFor: portFor,
+    nodeAddressBehind: () => undefined,
+  });
   conversation.onClientData(Buffer.from(commands.map((line) => encode(line.split(' '))).join('')), 1);
   let [rest, result] = [Buffer.from(server, 'latin1'), ''];
   for (let i = 0; rest.length > 0; i++) {

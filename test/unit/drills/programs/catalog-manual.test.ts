@@ -1,17 +1,17 @@
 // docs/client-libraries.md lists what a report prints for each entry of the catalog. Update it with `-u`.
 import { expect, test } from 'vitest';
-import type { ProgramImpact, WaitedWork } from '../../../../src/core/model/observed/program-impact';
+import type { ProgramImpact, StalledProgramWork } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import {
+  CLIENT_FRAMEWORKS,
   CLIENT_LIBRARIES,
-  FRAMEWORKS,
-  type RecognizedStack,
+  type RecognizedClientStack,
 } from '../../../../src/drills/programs/advice/catalog';
 import { adviceStepsFor } from '../../../../src/drills/programs/advice/program-advice';
-import type { CatalogEntry } from '../../../../src/topologies/connection-code/libraries/client-library';
+import type { ClientCatalogEntry } from '../../../../src/topologies/connection-code/libraries/client-library';
 import {
-  FAILURE_KINDS,
-  type FailureKind,
+  CLIENT_FAILURE_TITLES,
+  type ClientFailureKind,
 } from '../../../../src/topologies/connection-code/libraries/failure-kinds';
 import { isIndirect } from '../../../fixtures/offline/indirect-advice';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
@@ -23,7 +23,7 @@ interface Step {
   readonly line: string | undefined;
 }
 
-const hung = (via: Seen['via'], waited: Omit<WaitedWork, 'on'> = { kind: 'command' }): Seen => ({
+const hung = (via: Seen['via'], waited: Omit<StalledProgramWork, 'on'> = { kind: 'command' }): Seen => ({
   via,
   ending: 'silent',
   waited: [{ ...waited, on: 'oldMaster' }],
@@ -35,7 +35,7 @@ const refused = (via: Seen['via'], code: string): Seen => ({
   refusals: [{ node: 'a', code, times: 9 }],
 });
 
-const EXAMPLES: Record<FailureKind, Seen> = {
+const EXAMPLES: Record<ClientFailureKind, Seen> = {
   silentEndpoint: hung('endpoint'),
   blocking: hung('endpoint', { kind: 'blocking', work: 'BLPOP jobs', blockMs: 3000 }),
   subscription: hung('endpoint', { kind: 'subscription', work: 'SUBSCRIBE news' }),
@@ -83,8 +83,12 @@ const EVIDENT = [
 
 const DOUBT = /^(?:It seems|This is for .* itself|If it takes a ready-made)/;
 
-function cure(entry: CatalogEntry, failure: FailureKind, recognized: RecognizedStack): Step[] {
-  if (entry.tested?.survives?.includes(failure)) return [];
+function cure(
+  entry: ClientCatalogEntry,
+  failure: ClientFailureKind,
+  recognized: RecognizedClientStack,
+): Step[] {
+  if (entry.tested?.survivedFailures?.includes(failure)) return [];
   const program: ProgramImpact = {
     ...{ name: 'api', library: '', user: '', host: '', connections: 1, perSecond: 1, refusals: [] },
     ...{ outcome: 'gone', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0, ...EXAMPLES[failure] },
@@ -101,12 +105,12 @@ function cure(entry: CatalogEntry, failure: FailureKind, recognized: RecognizedS
 
 /** One item for all failures that have the same cure. Each sentence on a piece of code is said only once. Long code follows the items. */
 function itemsOf(
-  entry: CatalogEntry,
-  failures: readonly FailureKind[],
-  recognized: RecognizedStack,
+  entry: ClientCatalogEntry,
+  failures: readonly ClientFailureKind[],
+  recognized: RecognizedClientStack,
 ): string[] {
   const cured = failures
-    .map((failure) => ({ name: FAILURE_KINDS[failure], steps: cure(entry, failure, recognized) }))
+    .map((failure) => ({ name: CLIENT_FAILURE_TITLES[failure], steps: cure(entry, failure, recognized) }))
     .filter(({ steps }) => steps.length > 0);
   const said = new Set<string>();
   const listings: string[] = [];
@@ -126,11 +130,15 @@ function itemsOf(
   return [...items, ...listed(listings)];
 }
 
-function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: RecognizedStack): string {
+function section(
+  entry: ClientCatalogEntry,
+  failures: readonly ClientFailureKind[],
+  recognized: RecognizedClientStack,
+): string {
   const { title, tested } = entry;
   const items = itemsOf(entry, failures, recognized);
   const untested = `This was not tested with ${title}.`;
-  const survives = tested?.survives?.map((failure) => FAILURE_KINDS[failure]).join('; ');
+  const survives = tested?.survivedFailures?.map((failure) => CLIENT_FAILURE_TITLES[failure]).join('; ');
   return [
     `### ${title}${tested ? ` ${tested.version}` : ''}\n`,
     ...(survives ? [`Its defaults prevent these: ${survives}.\n`] : []),
@@ -150,17 +158,23 @@ const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirectOption
 
 const INDIRECT_HEAD = '| Client | Option | Use one of |\n|---|---|---|';
 
-const ALL = Object.keys(FAILURE_KINDS) as FailureKind[];
+const ALL = Object.keys(CLIENT_FAILURE_TITLES) as ClientFailureKind[];
 
 test('the manual lists the catalog', async () => {
-  const frameworks = FRAMEWORKS.map((framework) => {
-    const own = ALL.filter((one) => framework.cures[one] || framework.tested?.cures.includes(one));
+  const frameworks = CLIENT_FRAMEWORKS.map((framework) => {
+    const own = ALL.filter(
+      (one) => framework.settingsByFailure[one] || framework.tested?.fixedFailures.includes(one),
+    );
     const library =
       framework.client ?? CLIENT_LIBRARIES.find(({ title }) => framework.libNamePattern.test(title));
-    return section(framework, own, { framework, library, lookalikes: [] });
+    return section(framework, own, { framework, library, lookalikeFrameworks: [] });
   });
   const clients = CLIENT_LIBRARIES.map((library) =>
-    section(library, library.tested?.cures ?? ALL, { library, framework: undefined, lookalikes: [] }),
+    section(library, library.tested?.fixedFailures ?? ALL, {
+      library,
+      framework: undefined,
+      lookalikeFrameworks: [],
+    }),
   );
   const [introduction] = readText('docs/client-libraries.md').split(INDIRECT_HEAD);
   const indirect = [INDIRECT_HEAD, ...indirectRows].join('\n');
@@ -172,7 +186,7 @@ test('the manual lists the catalog', async () => {
 
 test('each entry that is called tested has a program', () => {
   const tests = sourceFiles('test/engine/drills/programs/catalog').map(readText).join();
-  const untested = [...FRAMEWORKS, ...CLIENT_LIBRARIES].filter(
+  const untested = [...CLIENT_FRAMEWORKS, ...CLIENT_LIBRARIES].filter(
     ({ title, tested }) => tested && !tests.includes(`testEntry('${title}'`),
   );
   expect(untested.map(({ title }) => title)).toEqual([]);

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { programCalls } from '../../../../src/core/model/health/command-rate';
+import { parseProgramCallCounts } from '../../../../src/core/model/health/command-rate';
 import {
-  commandCounts,
   isInternalClient,
   parseClientList,
-  refusalCounts,
+  parseCommandCounts,
+  parseRefusalCounts,
 } from '../../../../src/core/model/parse/client-list';
 import { parseInfo } from '../../../../src/core/model/parse/info';
 
@@ -52,7 +52,7 @@ test('connections between modules are no programs, and their commands are not co
     false,
   ]);
   const stats = ['FT.SEARCH', '_FT.SEARCH', 'timeseries.HELLO'].map((name) => `cmdstat_${name}:calls=7`);
-  expect([...programCalls(stats.join('\r\n'))]).toEqual([['FT.SEARCH', 7]]);
+  expect([...parseProgramCallCounts(stats.join('\r\n'))]).toEqual([['FT.SEARCH', 7]]);
 });
 
 describe('INFO', () => {
@@ -60,13 +60,13 @@ describe('INFO', () => {
     const info = parseInfo(
       '# Commandstats\r\ncmdstat_set:calls=5,usec=53,usec_per_call=53.00,rejected_calls=10,failed_calls=0\r\ncmdstat_client|list:calls=3,usec=9,usec_per_call=3.00,rejected_calls=0,failed_calls=1\r\n',
     );
-    expect([...commandCounts(info)]).toEqual([
+    expect([...parseCommandCounts(info)]).toEqual([
       ['set', { done: 5, refused: 10 }],
       ['client|list', { done: 2, refused: 1 }],
     ]);
   });
   test('errorstats: only the servers’ own error codes are kept, since scripts can use any', () => {
     const info = parseInfo('errorstat_READONLY:count=10\r\nerrorstat_secret-of-a-script:count=2\r\n');
-    expect([...refusalCounts(info)]).toEqual([['READONLY', 10]]);
+    expect([...parseRefusalCounts(info)]).toEqual([['READONLY', 10]]);
   });
 });

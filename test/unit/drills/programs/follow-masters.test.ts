@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
-import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
+import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
-import { MasterTracker } from '../../../../src/drills/programs/forwarding';
+import { MasterChangeTracker } from '../../../../src/drills/programs/forwarding';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const SILENT: NodeAnswer = { kind: 'notRunning', since: 0 };
@@ -17,8 +17,9 @@ function owner(slots: SlotRange, epoch: number): NodeAnswer {
 /** @returns after each round of answers, the nodes that clients should no longer use */
 function outdatedAfter(...rounds: readonly NodeAnswer[][]): string[][] {
   const log = new TrafficLog('n0', new Set());
-  const follower = new MasterTracker(log);
-  for (const node of ['n0', 'n1']) new ConnectionLog(log, { node, host: '', unanswered: () => [] });
+  const follower = new MasterChangeTracker(log);
+  for (const node of ['n0', 'n1'])
+    new ConnectionTrafficRecorder(log, { node, host: '', getUnansweredCommands: () => [] });
   return rounds.map((answers) => {
     follower.update(
       topology(
@@ -27,7 +28,7 @@ function outdatedAfter(...rounds: readonly NodeAnswer[][]): string[][] {
       ),
       0,
     );
-    return [...log.connections].filter((one) => !log.leadsToValidNode(one)).map(({ node }) => node);
+    return [...log.connections].filter((one) => !log.isConnectedToUsableNode(one)).map(({ node }) => node);
   });
 }
 

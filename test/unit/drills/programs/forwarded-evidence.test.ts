@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plainPrograms } from '../../../../src/cli/core/plain-drill';
+import { toPublicProgramResults } from '../../../../src/cli/core/plain-drill';
 import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
@@ -197,7 +197,7 @@ test.each([
   after.goOn('get a', 36_000);
   if (why !== 'writes stay away') {
     after.goOn('incr a', 36_000);
-    after.onUnknown();
+    after.onUnparsableStream();
   }
   expect(verdict()?.verdict).toBe(expected);
 });
@@ -222,7 +222,7 @@ test('a program without a client name is labeled by its command, and recognized 
   client.call('incr _kombu.binding', 36_000);
   connect().goOn('incr _kombu.binding', 37_000);
   const impacts = [verdict() ?? []].flat().map((one) => ({ ...one, lostCommands: [] }));
-  const [plain] = plainPrograms(impacts, 'sentinel');
+  const [plain] = toPublicProgramResults(impacts, 'sentinel');
   expect(plain).toMatchObject({ name: '', label: 'shop' });
   expect(plain?.advice).toMatchObject([{ what: expect.stringMatching(/^shop: .*Celery/) }]);
   for (const field of ['work', 'command']) expect(plain).not.toHaveProperty(field);
@@ -233,7 +233,7 @@ describe('after a planned failover, on the old master', () => {
   function handOver({ log, takeOver }: ReturnType<typeof scene>): void {
     log.beginFault('old', FAULT);
     takeOver();
-    log.noteRoleKnown('old', TAKEOVER);
+    log.noteBecameReplica('old', TAKEOVER);
     log.endFault(TAKEOVER + 1000);
   }
 

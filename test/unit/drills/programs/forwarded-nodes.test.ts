@@ -5,8 +5,8 @@ describe('in a cluster', () => {
   /** The key `b` is on the master that fails, and `a` on `other`. */
   function cluster() {
     const all = scene();
-    all.log.workKinds.assignSlots([[0, 8191]]);
-    all.log.workKinds.assignSlots([[8192, 16_383]]);
+    all.log.commandClassifier.assignSlots([[0, 8191]]);
+    all.log.commandClassifier.assignSlots([[8192, 16_383]]);
     return all;
   }
 
@@ -81,7 +81,7 @@ test('a replaced master serves reads again once it is a replica', () => {
   takeOver();
   reader.call('get a', 36_000);
   expect(programsBehind(log, 37_000)).toHaveLength(1);
-  log.noteRoleKnown('old', 38_000);
+  log.noteBecameReplica('old', 38_000);
   reader.goOn('get a', 38_000);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 7750, node: 'old' });
 });

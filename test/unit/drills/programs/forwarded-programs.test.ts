@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { ForwardedPrograms } from '../../../../src/drills/drill/with-programs/drill-observers';
+import { ForwardedProgramsObserver } from '../../../../src/drills/drill/with-programs/drill-observers';
 import {
   DrillProgramWatcher,
-  type WatchedFault,
+  type ObservedFaultPlan,
 } from '../../../../src/drills/drill/with-programs/drill-programs';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { FAULT, scene, TAKEOVER } from './traffic-scene';
@@ -23,23 +23,23 @@ function drill(node: string) {
     holdMs: HOLD_MS,
     fault: 'kill',
     rescue: { kind: 'failover' },
-  } as WatchedFault;
+  } as ObservedFaultPlan;
   const watch = new DrillProgramWatcher(
-    new ForwardedPrograms(log, 'forwarder', plan, async () => undefined),
+    new ForwardedProgramsObserver(log, 'forwarder', plan, async () => undefined),
     plan,
   );
   const client = connect(node);
   client.repeat('incr visits', FAULT);
   const undo = (heldMs?: number): void => {
     vi.setSystemTime(UNDONE);
-    if (heldMs !== undefined) watch.describePending(FAULT, heldMs);
-    watch.beforeUndoing();
+    if (heldMs !== undefined) watch.describePendingPrograms(FAULT, heldMs);
+    watch.beforeUndoingFault();
   };
   /** Each time that the drill waits for the program, 10 s pass. */
   const verdict = async (at: number) => {
     vi.setSystemTime(at);
     const report = () => void vi.setSystemTime(Date.now() + 10_000);
-    const [impact] = (await watch.waitUntilSettled(FAULT, { signal: NEVER_ABORTED, report }))([]);
+    const [impact] = (await watch.waitForProgramsAndJudge(FAULT, { signal: NEVER_ABORTED, report }))([]);
     return impact && { ...impact, verdict: programVerdict(impact) };
   };
   return { log, connect, takeOver, watch, client, undo, verdict };
@@ -96,6 +96,6 @@ test('the fault waits for regular work that is late, and then expects it back', 
   setImmediate(() => client.call('incr visits', Date.now()));
   await watch.waitUntilWorking(NEVER_ABORTED);
   await watch.beforeFault();
-  expect(log.programs[0]?.workloads.get('write')?.isExpected).toBe(true);
-  expect(log.hasLateWork(FAULT + 20_000)).toBe(false);
+  expect(log.programs[0]?.workloads.get('write')?.mustResumeAfterFault).toBe(true);
+  expect(log.hasOverdueWork(FAULT + 20_000)).toBe(false);
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import {
   endFaultForPrograms,
-  forwardedEvidence,
+  evidenceFromForwardedTraffic,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
-import { excuseHandedOverWork } from '../../../../src/drills/programs/handovers';
+import { excuseWorkTakenOverByPeers } from '../../../../src/drills/programs/handovers';
 import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { AFTER, BEFORE, connect, END, every, FAULT, newTrafficLog, TAKEOVER } from './scenario';
@@ -31,7 +31,7 @@ test.each([
     work('a', AFTER, first);
     work('b', AFTER, second);
     endFaultForPrograms(log, END, true);
-    const programs = excuseHandedOverWork(forwardedEvidence(log, 'forwarder', END));
+    const programs = excuseWorkTakenOverByPeers(evidenceFromForwardedTraffic(log, 'forwarder', END));
     expect(programs.map((one) => programVerdict(judgeProgram(one, { at: FAULT, until: END })))).toEqual([
       verdict,
       'survived',

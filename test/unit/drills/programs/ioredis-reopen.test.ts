@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
+import { IOREDIS_RECONNECT_CODE } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 
 /** A real sentinel answers too fast to announce a failover in the middle of the question. This one never answers. */
 async function statusAfter(interrupt: (redis: Redis) => void, listener: string): Promise<string> {
@@ -35,7 +35,7 @@ const announceFailover = (redis: Redis) =>
 test('the advised listener reopens a client that a failover has closed, but not one that its program has', async () => {
   expect([
     await statusAfter(announceFailover, ''),
-    await statusAfter(announceFailover, IOREDIS_REOPEN),
-    await statusAfter((redis) => redis.disconnect(), IOREDIS_REOPEN),
+    await statusAfter(announceFailover, IOREDIS_RECONNECT_CODE),
+    await statusAfter((redis) => redis.disconnect(), IOREDIS_RECONNECT_CODE),
   ]).toEqual(['end', 'connecting', 'end']);
 });

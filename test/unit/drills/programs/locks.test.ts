@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
-import type { KeyState } from '../../../../src/drills/programs/locks/watched-lock';
+import type { KeyTypeAndTtl } from '../../../../src/drills/programs/locks/watched-lock';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
@@ -32,7 +32,7 @@ function play(before: (at: number) => Round, after: (at: number) => Round, until
 
 function judged(
   { log, verdict }: ReturnType<typeof scene>,
-  observed: KeyState = { type: 'string', expiresInMs: 540_000 },
+  observed: KeyTypeAndTtl = { type: 'string', expiresInMs: 540_000 },
 ) {
   for (const lock of log.locks.watchedLocks) lock.keyState = observed;
   const impact = verdict();

@@ -1,15 +1,15 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
-import type { CommandCount, ListedClient } from '../../../../src/core/model/parse/client-list';
+import type { ClientListEntry, CommandCount } from '../../../../src/core/model/parse/client-list';
 import { type JudgedPeriod, judgeProgram } from '../../../../src/drills/programs/judge';
 import { compareImpactsWorstFirst } from '../../../../src/drills/programs/program-impact';
-import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
-import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import { evidenceFromSamples } from '../../../../src/drills/programs/sampled/sampled-evidence';
 import type { ObservationPeriod } from '../../../../src/drills/programs/sampled/sampled-workloads';
 import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
 
 export const AT = 1_000_000;
 
-export const client = (changes: Partial<ListedClient>): ListedClient => ({
+export const client = (changes: Partial<ClientListEntry>): ClientListEntry => ({
   id: '1 10.0.0.9:1',
   name: 'api',
   library: 'ioredis 6.0.0',
@@ -26,7 +26,7 @@ export const client = (changes: Partial<ListedClient>): ListedClient => ({
 });
 
 export interface Moment {
-  readonly clients: readonly ListedClient[];
+  readonly clients: readonly ClientListEntry[];
   /** By default, a node is a master unless it has a link to one. */
   readonly isMaster?: boolean;
   /** Executed and refused SETs of the node so far. */
@@ -38,8 +38,10 @@ export interface Moment {
 }
 
 /** What the nodes say four times a second, from 2 s before the event to 10 s after it; undefined: no reply. */
-export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | undefined>>): ProgramLog {
-  const log = new ProgramLog(false);
+export function observe(
+  nodes: Readonly<Record<string, (ms: number) => Moment | undefined>>,
+): SampledProgramLog {
+  const log = new SampledProgramLog(false);
   for (let ms = -2000; ms <= 10_000; ms += 250) {
     for (const [node, at] of Object.entries(nodes)) {
       const moment = at(ms);
@@ -50,7 +52,7 @@ export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | 
       const { clients, sets: [done, refused] = [0, 0], code = 'READONLY', others = {}, noScript } = moment;
       log.addSample({
         node,
-        askedAt: AT + ms,
+        requestedAt: AT + ms,
         at: AT + ms,
         isMaster: moment.isMaster ?? !clients.some(({ kind }) => kind === 'master'),
         replicationId: 'same',
@@ -60,7 +62,7 @@ export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | 
           [code, refused],
           ['NOSCRIPT', noScript?.times ?? 0],
         ]),
-        lackingScripts: new Set(noScript?.callers),
+        missingScriptCallers: new Set(noScript?.callers),
       });
     }
   }
@@ -68,7 +70,7 @@ export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | 
 }
 
 export function impactsOf(
-  log: ProgramLog,
+  log: SampledProgramLog,
   shards: Readonly<Record<string, number>> = {},
   {
     dropped = [],
@@ -76,7 +78,7 @@ export function impactsOf(
   }: Partial<ObservationPeriod & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
 ): ProgramImpact[] {
   const period = { at: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
-  return sampledEvidence(log, dropped, period)
+  return evidenceFromSamples(log, dropped, period)
     .map((program) => judgeProgram(program, period))
     .sort(compareImpactsWorstFirst);
 }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { type ListedClient, parseClientList } from '../../../../src/core/model/parse/client-list';
+import { type ClientListEntry, parseClientList } from '../../../../src/core/model/parse/client-list';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
-import type { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import type { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import type { DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
-type Listed = Partial<ListedClient>;
+type Listed = Partial<ClientListEntry>;
 
 const OLD: Listed = { library: '', isLibraryUnknown: true };
 const NODE: Listed = { library: 'ioredis 6.0.0' };
@@ -18,13 +18,18 @@ const working = (name: string, clients: readonly Listed[], ms: number): Moment =
 });
 
 /** Node a is replaced by b without a pause. @param beside the clients of b from the beginning */
-const handOver = (name: string, before: Listed[], after: Listed[], beside: Listed[] = []): ProgramLog =>
+const handOver = (
+  name: string,
+  before: Listed[],
+  after: Listed[],
+  beside: Listed[] = [],
+): SampledProgramLog =>
   observe({
     a: (ms) => (ms <= 1000 ? working(name, before, ms) : undefined),
     b: (ms) => working(name, ms <= 1000 ? beside : [...beside, ...after], ms),
   });
 
-const verdicts = (log: ProgramLog, shards = {}): string[] =>
+const verdicts = (log: SampledProgramLog, shards = {}): string[] =>
   impactsOf(log, shards)
     .map((one) => `${one.library.split(' ')[0] || '?'} ${programVerdict(one)}`)
     .sort();

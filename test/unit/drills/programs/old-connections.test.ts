@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Forwarder } from '../../../../src/drills/forwarder/forwarder';
-import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
+import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   endFaultForPrograms,
-  forwardedEvidence,
+  evidenceFromForwardedTraffic,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import {
   BEFORE,
@@ -36,7 +36,7 @@ describe('a command that is left on the old master, while its work goes on elsew
     const all = frozen();
     all.fresh.play(every(100, [TAKEOVER, UNDONE], 'INCR a'));
     // Its timeout may only be long.
-    expect(forwardedEvidence(all.log, 'forwarder', UNDONE)).toMatchObject([{ isMoving: true }]);
+    expect(evidenceFromForwardedTraffic(all.log, 'forwarder', UNDONE)).toMatchObject([{ isMoving: true }]);
     endFaultForPrograms(all.log, UNDONE, true);
     all.old.answer(':1', UNDONE);
     afterwards(all);
@@ -148,7 +148,7 @@ test('a client that fills the socket buffers of a frozen master, closes and move
       node: log.master,
       stream: createConnection((server.address() as AddressInfo).port, '127.0.0.1'),
     }),
-    onConnection: (connection) => new ConnectionLog(log, connection),
+    onConnection: (connection) => new ConnectionTrafficRecorder(log, connection),
     onError: (error) => expect.unreachable(String(error)),
   });
   onTestFinished(async () => {
@@ -172,7 +172,7 @@ test('a client that fills the socket buffers of a frozen master, closes and move
   accepted[0]?.pause();
   for (let i = 0; i < 300; i++) first.write(resp(`SET a ${'x'.repeat(100_000)}`));
   const [toOld] = log.connections;
-  await expect.poll(() => toOld?.isPaused).toBe(true);
+  await expect.poll(() => toOld?.isReadingPaused).toBe(true);
   first.destroy();
   log.changeMaster('new', TAKEOVER);
   await work([TAKEOVER, UNDONE]);

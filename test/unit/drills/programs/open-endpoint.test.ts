@@ -3,14 +3,14 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo } from '../../../../src/core/model/connection-info';
 import { silentLog } from '../../../../src/core/model/log';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
 import * as access from '../../../../src/topologies/connection-code/program-access';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { openEndpointCommand } from '../../../../src/ui/drills/endpoint';
-import { copyConnectionCode } from '../../../../src/ui/topologies/access';
+import { copyConnectionCodeCommand } from '../../../../src/ui/topologies/access';
 import { choices, env, notices } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
@@ -31,11 +31,11 @@ async function serve(name: string): Promise<number> {
 test('Open Endpoint offers a URL and code for an address that follows the master until the topology is removed', async () => {
   // It would ask the engine.
   const asking = vi
-    .spyOn(access, 'prepareProgramAccess')
-    .mockResolvedValue({ info: connectionInfo(before, 'host', false), variables: {} } as never);
+    .spyOn(access, 'prepareProgramConnectionSettings')
+    .mockResolvedValue({ info: buildConnectionInfo(before, 'host', false), variables: {} } as never);
   onTestFinished(() => asking.mockRestore());
-  const store = new Store();
-  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  const store = new TopologyStore();
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies([before]);
   const ports = new Map<string, number>();
   for (const { id, name } of before.nodes) ports.set(id, await serve(name));
@@ -52,15 +52,15 @@ test('Open Endpoint offers a URL and code for an address that follows the master
   const context: CommandContext = {
     monitor,
     log: silentLog,
-    sessions: { addressSessionOf: () => undefined },
-    forId: () => context,
+    sessions: { watchedAddressSessionOf: () => undefined },
+    forEngineHosting: () => context,
   } as unknown as CommandContext;
   await openEndpointCommand(context, ['t']);
   notices.at(-1)?.press('Copy URL');
   await vi.waitFor(async () => expect(await env.clipboard.readText()).toMatch(/^redis:\/\/127.0.0.1:\d+$/));
   const { port } = new URL(await env.clipboard.readText());
   choices.push('ioredis', 'On this machine');
-  await copyConnectionCode(context, ['t']);
+  await copyConnectionCodeCommand(context, ['t']);
   expect(await env.clipboard.readText()).toMatch(new RegExp(`port: ${port},.*socketTimeout`, 's'));
   const ask = (): Promise<string> => textOf(connect(Number(port), '127.0.0.1'));
   expect(await ask()).toBe('n0');

@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
-import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
-import { connectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
+import { GENERATED_CLIENT_NAME } from '../../../../src/core/model/client-environment';
+import { buildConnectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-run';
+import { withProgramRunState } from '../../../../src/drills/drill/with-programs/program-run';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
 import {
   adviceForPrograms,
   adviceForProgram as allAdviceFor,
 } from '../../../../src/drills/programs/advice/program-advice';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
-import { commandPattern } from '../../../../src/drills/programs/work/pattern-trackers';
-import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
-import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
+import { formatCommandPattern } from '../../../../src/drills/programs/work/pattern-trackers';
+import { CONNECTION_CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
+import { IOREDIS_RECONNECT_CODE } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import {
-  CLUSTER_WATCHDOG,
-  pingWatchdog,
+  NODE_REDIS_CLUSTER_WATCHDOG_CODE,
+  nodeRedisPingWatchdogCode,
 } from '../../../../src/topologies/connection-code/libraries/node-redis-watchdogs';
 import { isIndirect } from '../../../fixtures/offline/indirect-advice';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
@@ -101,7 +101,7 @@ const QUIET = { ending: undefined, silentMs: 0, lostWrites: 0 };
 test('a program that was started for a drill, and sent too little, is told what to change', () => {
   const idle = hanging({ ...QUIET, outcome: 'idle' });
   expect(adviceFor(idle, 'sentinel')).toEqual([]);
-  const [advice] = adviceFor(markStillRunning(idle, { command: 'node' }), 'sentinel');
+  const [advice] = adviceFor(withProgramRunState(idle, { command: 'node' }), 'sentinel');
   expect(advice && render(advice.what)).toContain('Give it work more often');
 });
 
@@ -118,7 +118,7 @@ test.each(['', 'redis-client'])('a Sentinel client with the library “%s” get
   expect(advice && render(advice.what)).toContain('Set a timeout for replies');
 });
 
-const EXPIRY = commandPattern({ name: 'subscribe', key: '__keyevent@0__:expired' });
+const EXPIRY = formatCommandPattern({ name: 'subscribe', key: '__keyevent@0__:expired' });
 
 test.each<[Partial<ProgramImpact>, string]>([
   [
@@ -152,14 +152,16 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
   'connection code has a name and all that a drill would advise, and warns of its timeouts: %s',
   (way) => {
     const shape = way === 'endpoint' ? 'sentinel' : way;
-    const direct = connectionInfo(topology(shape, [observed(0, master())]), 'host', false);
+    const direct = buildConnectionInfo(topology(shape, [observed(0, master())]), 'host', false);
     const info =
       way === 'endpoint' ? connectionThroughEndpoint(direct, { host: '127.0.0.1', port: 4000 }) : direct;
     const pairs = CLIENT_LIBRARIES.flatMap((library) =>
-      CODE_GENERATORS.filter(({ name }) => name.startsWith(`${library.title} (`)).map(({ code }) => ({
-        library,
-        code,
-      })),
+      CONNECTION_CODE_GENERATORS.filter(({ name }) => name.startsWith(`${library.title} (`)).map(
+        ({ code }) => ({
+          library,
+          code,
+        }),
+      ),
     );
     expect(pairs).toHaveLength(8);
     for (const { library, code } of pairs) {
@@ -170,13 +172,15 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
         (defaultTimeoutOption && blocking?.timeout?.(1)) ||
         (way === 'endpoint' ? endpoint?.timeout : library.timeout);
       const lines = (
-        way === 'endpoint' ? Object.values({ ...endpoint, timeout }) : [library.leaveOldMaster[way], timeout]
+        way === 'endpoint'
+          ? Object.values({ ...endpoint, timeout })
+          : [library.leaveOldMasterCode[way], timeout]
       ).filter((line) => line !== undefined);
-      expect(written).toContain(CLIENT_NAME);
+      expect(written).toContain(GENERATED_CLIENT_NAME);
       // Lettuce's two handlers share one condition.
       for (const option of lines.flatMap((line) => line.split(/, |if \(|\) \{|[{}\n]/)))
         expect(written).toContain(option.trim());
-      for (const { keyword, line } of library.supplements ?? [])
+      for (const { keyword, line } of library.additionalCode ?? [])
         if (lines.join().includes(keyword))
           expect(written.replace(/^ +/gm, '')).toContain(line(0).replace(/^ +/gm, ''));
       expect(written.includes('BLPOP'), library.title).toBe(/timeout/i.test(lines.join()));
@@ -190,7 +194,7 @@ test.each<[Partial<ProgramImpact>, unknown[]]>([
     ['socket_timeout=2', expect.stringContaining('pubsub.ping()')],
   ],
   [{ library: 'redis-py', work: ['GET a', 'PSUBSCRIBE n*'] }, ['socket_timeout=2', 'PING']],
-  [{ library: 'ioredis', work: ['SUBSCRIBE news'] }, ['failoverDetector: true', IOREDIS_REOPEN]],
+  [{ library: 'ioredis', work: ['SUBSCRIBE news'] }, ['failoverDetector: true', IOREDIS_RECONNECT_CODE]],
   [
     { library: 'ioredis', work: ['SUBSCRIBE news'], via: 'endpoint' },
     ['socketTimeout: 2000', expect.stringContaining('subscriber.ping()')],
@@ -201,12 +205,12 @@ test.each<[Partial<ProgramImpact>, unknown[]]>([
 });
 
 test.each<[Partial<ProgramImpact>, unknown[]]>([
-  [{}, [CLUSTER_WATCHDOG]],
-  [{ stuckSubscriptions: 'only' }, [CLUSTER_WATCHDOG]],
-  [{ via: 'endpoint' }, [expect.stringContaining('pingInterval'), pingWatchdog(0)]],
+  [{}, [NODE_REDIS_CLUSTER_WATCHDOG_CODE]],
+  [{ stuckSubscriptions: 'only' }, [NODE_REDIS_CLUSTER_WATCHDOG_CODE]],
+  [{ via: 'endpoint' }, [expect.stringContaining('pingInterval'), nodeRedisPingWatchdogCode(0)]],
   [
     { ending: 'refused', refusals: [{ node: 'a', code: 'MOVED', times: 9 }] },
-    [expect.stringContaining('createCluster'), CLUSTER_WATCHDOG],
+    [expect.stringContaining('createCluster'), NODE_REDIS_CLUSTER_WATCHDOG_CODE],
   ],
 ])('node-redis with %j in a cluster gets a watchdog, which is not called an option', (seen, expected) => {
   const advice = adviceFor(hanging({ library: 'node-redis', ...seen }), 'cluster');
@@ -218,7 +222,7 @@ test.each(['endpoint', 'forwarder', undefined] as const)(
   'a program that is gone (via %s) is said to have exited only if it may have',
   (via) => {
     const said = (exitCode: number | undefined): string => {
-      const program = markStillRunning(hanging({ via, ending: 'disconnected' }), {
+      const program = withProgramRunState(hanging({ via, ending: 'disconnected' }), {
         command: 'npm start',
         exitCode,
       });
@@ -234,7 +238,7 @@ test.each(['endpoint', 'forwarder', undefined] as const)(
 
 test('the code for ioredis says where a BullMQ program gets its client', () => {
   const [options, listener] = adviceFor(hanging({ name: 'bull:b3JkZXJz' }), 'sentinel');
-  expect(listener?.code[0]?.line).toBe(IOREDIS_REOPEN);
+  expect(listener?.code[0]?.line).toBe(IOREDIS_RECONNECT_CODE);
   expect(options && render(options.what)).toContain('as “connection”, with maxRetriesPerRequest: null');
 });
 
@@ -262,7 +266,7 @@ test('a timeout is not for a client that waits without a limit', () => {
 });
 
 test.each([
-  ['node-redis 6.4.0', [expect.stringContaining('pingInterval'), pingWatchdog(0)]],
+  ['node-redis 6.4.0', [expect.stringContaining('pingInterval'), nodeRedisPingWatchdogCode(0)]],
   ['', []],
 ])('beside an ioredis client that has moved, the library “%s” gets its own code', (library, lines) => {
   const clients = [
@@ -359,7 +363,7 @@ test('a program that exits after one READONLY gets the code for both', () => {
     refusals,
   });
   const linesAfter = (exitCode?: number) =>
-    linesFor(markStillRunning(refused, { command: 'node', exitCode }));
+    linesFor(withProgramRunState(refused, { command: 'node', exitCode }));
   const [handler, readOnly] = [expect.stringContaining("on('error'"), expect.stringContaining('READONLY')];
   expect(linesAfter(1)).toEqual([handler, readOnly]);
   expect(linesAfter()).toEqual([readOnly]);

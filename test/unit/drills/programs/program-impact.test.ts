@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
-import { isProgramClient, OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
+import { isProgramClient, TOPOLOGY_LAB_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
-import { programName, programRow } from '../../../../src/drills/programs/program-impact';
+import { programDisplayName, programImpactRow } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { client, impactsOf, observe, sent } from './looks';
 
@@ -21,7 +21,7 @@ describe('a program whose master is replaced', () => {
     expect(more).toEqual([]);
     expect(api).toMatchObject({ outcome: 'back', node: 'b', silentMs: 4375, fromMs: -250 });
     expect(
-      programRow(api as ProgramImpact).map((cell) => (typeof cell === 'string' ? cell : render(cell))),
+      programImpactRow(api as ProgramImpact).map((cell) => (typeof cell === 'string' ? cell : render(cell))),
     ).toEqual([
       'api',
       '1 · ioredis 6.0.0 · from 10.0.0.9',
@@ -169,7 +169,7 @@ test('waiting for a job or for messages is work, checking a connection is not', 
 
 test('connections of this extension and of other servers are no programs', () => {
   const others = [
-    client({ name: OWN_CLIENT_NAME }),
+    client({ name: TOPOLOGY_LAB_CLIENT_NAME }),
     client({ kind: 'replica', command: 'replconf' }),
     client({ kind: 'master' }),
     client({ kind: 'monitor' }),
@@ -181,7 +181,7 @@ test('connections of this extension and of other servers are no programs', () =>
 
 test('a worker of BullMQ is named after its queue', () => {
   const words = (name: string) => {
-    const said = programName({ name, library: '', user: '', host: 'h' });
+    const said = programDisplayName({ name, library: '', user: '', host: 'h' });
     return typeof said === 'string' ? said : render(said);
   };
   expect(words('bull:ZW1haWxz')).toBe('BullMQ queue emails');

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import type { ActivityEntry } from '../../../../src/core/model/activity-entry';
 import { silentLog } from '../../../../src/core/model/log';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
-import { ProgramList } from '../../../../src/drills/programs/connected-programs';
+import { ConnectedProgramList } from '../../../../src/drills/programs/connected-programs';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 const DOWN: NodeAnswer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
@@ -15,7 +15,7 @@ function setUp(activity: readonly ActivityEntry[] = []) {
   const run = vi.fn(async () =>
     names.map((name, i) => `id=${i} addr=10.0.0.9:${i} name=${name} age=5 flags=N cmd=get`).join('\n'),
   );
-  const list = new ProgramList(
+  const list = new ConnectedProgramList(
     { connectionTo: async () => ({ run }) as never, log: silentLog, now: () => now },
     () => {},
     () => activity,
@@ -130,7 +130,7 @@ test.each([
 test('a sentinel whose login is rejected is no program, unlike a redis-cli in its container', async () => {
   const clients = ['10.0.0.3:1 name= cmd=auth', '10.0.0.3:2 name= cmd=get', '10.0.0.9:3 name= cmd=ping'];
   const run = async () => clients.map((rest, i) => `id=${i} age=5 flags=N addr=${rest}`).join('\n');
-  const list = new ProgramList(
+  const list = new ConnectedProgramList(
     { connectionTo: async () => ({ run }) as never, log: silentLog, now: () => 0 },
     () => {},
   );

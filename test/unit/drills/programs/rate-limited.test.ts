@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { withRateLimit } from '../../../../src/drills/drill/drill-program';
+import { withRateLimitExcused } from '../../../../src/drills/drill/drill-program';
 import { endsRateLimited } from '../../../../src/drills/drill/with-programs/request-load';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
@@ -25,7 +25,7 @@ const STOPPED: ProgramImpact = {
 };
 
 test('work behind a rate limit is not judged, and gets no advice', () => {
-  const program = withRateLimit(STOPPED, 4000);
+  const program = withRateLimitExcused(STOPPED, 4000);
   expect([programVerdict(program), program.silentMs]).toEqual(['unknown', 4000]);
   expect(render(summarizePrograms([program]))).toContain('SET sess:* was not judged');
   expect(adviceForProgram(program, 'sentinel')).toEqual([]);
@@ -39,7 +39,7 @@ test.for<Partial<ProgramImpact>>([
   { ending: 'silent' },
   { missingWork: ['BLPOP jobs'] },
 ])('a rate limit does not excuse %j', (more) => {
-  expect(programVerdict(withRateLimit({ ...STOPPED, ...more }, 4000))).toBe('failed');
+  expect(programVerdict(withRateLimitExcused({ ...STOPPED, ...more }, 4000))).toBe('failed');
 });
 
 test('only a limit that turns most of the last requests away counts', () => {

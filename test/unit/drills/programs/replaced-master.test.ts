@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ListedClient } from '../../../../src/core/model/parse/client-list';
+import type { ClientListEntry } from '../../../../src/core/model/parse/client-list';
 import { parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
 import { withoutArguments } from '../../../../src/core/model/parse/monitor';
 import { render } from '../../../../src/core/model/text';
@@ -7,22 +7,22 @@ import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { MonitorParser } from '../../../../src/drills/programs/monitor-parser';
 import { programIdentityOf } from '../../../../src/drills/programs/program-identity';
-import { programRow, programVerdict } from '../../../../src/drills/programs/program-impact';
+import { programImpactRow, programVerdict } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
-import { worksSteadily } from '../../../../src/drills/programs/sampled/sampled-evidence';
-import { type DroppedWrites, WriteTally } from '../../../../src/drills/programs/work/dropped-writes';
+import { isProgramServedSteadily } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import { DroppedWriteCounter, type DroppedWrites } from '../../../../src/drills/programs/work/dropped-writes';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
-const working = (ms: number, ...clients: Partial<ListedClient>[]): Moment => ({
+const working = (ms: number, ...clients: Partial<ClientListEntry>[]): Moment => ({
   clients: clients.map((one) => client({ commands: sent(ms), ...one })),
   sets: [sent(ms), 0],
 });
 
 /** `a` is silent from 0 to 5 s, and `b` takes over at 2 s. */
 const failover = (
-  before: Partial<ListedClient>[],
-  thawed: Partial<ListedClient>[],
-  moved: (ms: number) => Partial<ListedClient>[],
+  before: Partial<ClientListEntry>[],
+  thawed: Partial<ClientListEntry>[],
+  moved: (ms: number) => Partial<ClientListEntry>[],
 ) =>
   observe({
     a: (ms) => (ms < 0 ? working(ms, ...before) : ms < 5000 ? undefined : working(ms, ...thawed)),
@@ -157,7 +157,7 @@ describe('a master that continues after it was replaced', () => {
     const all = impactsOf(
       failover([{}], [], () => [{ id: '2' }]),
       {},
-      { lossy: ['a'] },
+      { mastersWithPossibleLoss: ['a'] },
     );
     expect(all.map(programVerdict)).toEqual(['unknown']);
   });
@@ -181,14 +181,14 @@ test('connections without a name never give "all came back"', () => {
 test('a program that has only read its settings does not work steadily yet', () => {
   const isSteady = (until: number): boolean =>
     observe({ a: (ms) => working(Math.min(ms, until), { idleSeconds: ms > until ? 2 : 0 }) }).records.some(
-      worksSteadily,
+      isProgramServedSteadily,
     );
   expect([isSteady(-1500), isSteady(1000)]).toEqual([false, true]);
 });
 
 describe('errors while other commands work', () => {
   const reader = { command: 'get' };
-  const refusing = (ms: number, ...clients: Partial<ListedClient>[]): Moment => ({
+  const refusing = (ms: number, ...clients: Partial<ClientListEntry>[]): Moment => ({
     ...working(ms, ...clients),
     sets: [sent(Math.min(ms, 0)), sent(ms, 0)],
     code: 'OOM',
@@ -231,7 +231,7 @@ describe('errors while other commands work', () => {
 });
 
 test('writes are counted by connection, a script once, and no value is kept', () => {
-  const tally = new WriteTally('a', (name) => ['set', 'incr'].includes(name));
+  const tally = new DroppedWriteCounter('a', (name) => ['set', 'incr'].includes(name));
   const names = ['stays', 'closed', 'reader'].map((name, i) => client({ id: `${i} h:${i}`, name }));
   tally.addClientList(names, 0);
   const commands = [
@@ -292,7 +292,7 @@ test('a program in a report of 1.2.0 opens, and its losses are unknown', () => {
   );
   if (!isProgramImpact(stored)) throw new Error('not recognized');
   expect(
-    programRow(stored)
+    programImpactRow(stored)
       .map((cell) => (typeof cell === 'string' ? cell : render(cell)))
       .slice(3, 6),
   ).toEqual(['900 ms', 'unknown', 'back on b']);
@@ -309,7 +309,7 @@ test('a program that sends seldom is not said to have been served without a brea
   });
   const all = impactsOf(log);
   expect(all).toMatchObject([{ silentMs: 0, pauseMs: expect.closeTo(6000, -3) }]);
-  const [, , , interrupted] = all.flatMap((one) => programRow(one));
+  const [, , , interrupted] = all.flatMap((one) => programImpactRow(one));
   expect(typeof interrupted === 'object' && render(interrupted)).toMatch(/^less than [56]\.\d s$/);
   expect(render(summarizePrograms(all))).toContain('too seldom');
 });

@@ -9,17 +9,17 @@ import {
   parseRequestRate,
   parseRequestUrlOption,
 } from '../../../../src/cli/topologies/arguments/request-options';
-import type { RequestSummary } from '../../../../src/core/model/observed/drill-report';
+import type { HttpRequestSummary } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
 import { formatClusterRunCommand } from '../../../../src/drills/cluster-check/cluster-check-report';
 import { describeRequests } from '../../../../src/drills/drill/with-programs/program-run';
 import {
-  failedUntil,
   RequestLoad,
   type RequestLoadOptions,
+  requestsFailedUntil,
   summarizeRequests,
 } from '../../../../src/drills/drill/with-programs/request-load';
-import { commandLabel, shellCommandLabel } from '../../../../src/drills/programs/child-program';
+import { programLabelOf, programLabelOfShellLine } from '../../../../src/drills/programs/child-program';
 
 const request = (sentAt: number, tookMs: number, error?: string) => ({
   sentAt,
@@ -29,7 +29,7 @@ const request = (sentAt: number, tookMs: number, error?: string) => ({
 
 const GOOD = [6000, 6250, 6500, 6750].map((at) => request(at, 10));
 
-const expectation = (summary: RequestSummary, limitMs: number) =>
+const expectation = (summary: HttpRequestSummary, limitMs: number) =>
   programRunExpectations(
     'node',
     { command: 'node', requests: { url: 'http://localhost:3000/cart', summary } },
@@ -65,9 +65,9 @@ test('a server whose last requests fail does not pass, whatever the limit', () =
 
 test('a URL that answers only once the fault is undone gets no tick', () => {
   const waiting = [request(0, 10), request(1000, 4100), request(2000, 3100), ...GOOD];
-  expect(failedUntil(waiting, 5000)).toBe(true);
-  expect(failedUntil([...waiting.slice(0, 3), request(4000, 10), ...GOOD], 5000)).toBe(false);
-  expect(failedUntil(GOOD, 7000)).toBe(false);
+  expect(requestsFailedUntil(waiting, 5000)).toBe(true);
+  expect(requestsFailedUntil([...waiting.slice(0, 3), request(4000, 10), ...GOOD], 5000)).toBe(false);
+  expect(requestsFailedUntil(GOOD, 7000)).toBe(false);
   const summary = { ...summarizeRequests(waiting), hung: true };
   expect(expectation(summary, Infinity)?.failure).toBe('it answered again only after the fault was undone');
 });
@@ -138,7 +138,7 @@ test.each([
   ['npm.cmd run start:dev secret', 'npm.cmd run start:dev', 'npm.cmd run start:dev …'],
   ['npm test', 'npm test', 'npm test'],
 ])('reports name %s by its executable and script', (line, label, repeated) => {
-  expect([commandLabel(line.split(' ')), shellCommandLabel(line)]).toEqual([label, label]);
+  expect([programLabelOf(line.split(' ')), programLabelOfShellLine(line)]).toEqual([label, label]);
   expect(formatClusterRunCommand([], line.split(' '))).toBe(
     `redis-topology-lab run --shape cluster -- ${repeated}`,
   );
@@ -151,5 +151,5 @@ test.each([
   ['TOKEN=$(echo secret word) node app.js', 'program'],
   ["$env:TOKEN='secret'; node app.js", 'program'],
 ])('the shell line %s is called %s', (line, label) => {
-  expect(shellCommandLabel(line)).toBe(label);
+  expect(programLabelOfShellLine(line)).toBe(label);
 });

@@ -1,20 +1,20 @@
 // Plays one failover to both observers: as bytes to the forwarder's parser, and as samples of two servers.
 
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
-import type { ListedClient } from '../../../../src/core/model/parse/client-list';
+import type { ClientListEntry } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { ReplyMatcher } from '../../../../src/drills/forwarder/reply-matcher';
-import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
+import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
   endFaultForPrograms,
-  forwardedEvidence,
+  evidenceFromForwardedTraffic,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { judgeProgram } from '../../../../src/drills/programs/judge';
-import { programSummary, programVerdict } from '../../../../src/drills/programs/program-impact';
-import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
-import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
+import { programVerdict, summarizeProgramImpact } from '../../../../src/drills/programs/program-impact';
+import { SampledProgramLog } from '../../../../src/drills/programs/sampled/program-log';
+import { evidenceFromSamples } from '../../../../src/drills/programs/sampled/sampled-evidence';
 import type { ExecutedCommand } from '../../../../src/drills/programs/work/node-sample';
 import { client } from './looks';
 
@@ -54,7 +54,11 @@ export const newTrafficLog = () =>
   new TrafficLog('old', new Set(['set', 'incr', 'rpush', 'xadd', 'hset', 'del']), { command: 'shop' });
 
 export function connect(log: TrafficLog, node: string) {
-  const listener = new ConnectionLog(log, { node, host: '127.0.0.1', unanswered: () => talk.unanswered });
+  const listener = new ConnectionTrafficRecorder(log, {
+    node,
+    host: '127.0.0.1',
+    getUnansweredCommands: () => talk.unansweredCommands,
+  });
   const talk: ReplyMatcher = new ReplyMatcher(listener);
   const send = (line: string, at: number) => talk.onClientData(resp(line), at);
   const answer = (reply: string, at: number) => talk.onServerData(Buffer.from(`${reply}\r\n`), at);
@@ -70,11 +74,13 @@ export function connect(log: TrafficLog, node: string) {
 const described = (impact: ProgramImpact) => ({
   ...impact,
   verdict: programVerdict(impact),
-  summary: render(programSummary(impact)),
+  summary: render(summarizeProgramImpact(impact)),
 });
 
 export const judgeLog = (log: TrafficLog, at = FAULT, until = END) =>
-  forwardedEvidence(log, 'forwarder', until).map((one) => described(judgeProgram(one, { at, until })))[0];
+  evidenceFromForwardedTraffic(log, 'forwarder', until).map((one) =>
+    described(judgeProgram(one, { at, until })),
+  )[0];
 
 const between = (all: readonly Exchange[], from: number, to: number): Exchange[] =>
   all.filter(({ at }) => at >= from && at < to).sort((a, b) => a.at - b.at);
@@ -131,7 +137,7 @@ class Server {
     this.#clients.set(connection, { since, at, command, commands: commands + 1 });
   }
 
-  clients(now: number): ListedClient[] {
+  clients(now: number): ClientListEntry[] {
     const secondsSince = (at: number) => Math.floor(now / 1000) - Math.floor(at / 1000);
     return [...this.#clients].map(([id, { since, at, command, commands }]) =>
       client({ id, command, commands, ageSeconds: secondsSince(since), idleSeconds: secondsSince(at) }),
@@ -141,7 +147,7 @@ class Server {
 
 /** The same for a program that connects directly. */
 export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
-  const log = new ProgramLog(true);
+  const log = new SampledProgramLog(true);
   const servers = { old: new Server(), new: new Server() };
   for (let at = START; at <= END; at += 250) {
     if (at <= FAULT || at > TAKEOVER)
@@ -150,20 +156,20 @@ export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
       if (node === 'old' && at > FAULT) log.markUnreachable(node);
       else
         log.addSample({
-          ...{ node, at, askedAt: at, replicationId: 'same', lackingScripts: new Set() },
+          ...{ node, at, requestedAt: at, replicationId: 'same', missingScriptCallers: new Set() },
           isMaster: node === 'old' || at >= TAKEOVER,
           clients: server.clients(at),
           commands: new Map(server.commands),
           refusals: new Map(server.refusals),
-          executed: hasMonitor ? server.executed.splice(0) : undefined,
-          misses: server.misses,
+          monitoredCommands: hasMonitor ? server.executed.splice(0) : undefined,
+          keyspaceMisses: server.misses,
           errors: new Map(server.errors),
         });
     }
     if (at === FAULT) log.trackers.beginFault(at);
   }
   const period = { at: FAULT, until: END, shardOf: () => 0, held: [{ node: 'old', until: UNDONE }] };
-  return sampledEvidence(log, [], period).map((one) => described(judgeProgram(one, period)))[0];
+  return evidenceFromSamples(log, [], period).map((one) => described(judgeProgram(one, period)))[0];
 }
 
 /** The same on servers that refuse MONITOR. */

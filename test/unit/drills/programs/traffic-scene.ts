@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import { isProgramImpact } from '../../../../src/core/stored/program-reports';
 import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/forwarder/exchange';
-import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
-import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
+import { ConnectionTrafficRecorder } from '../../../../src/drills/programs/forwarded/connection-log';
+import { evidenceFromForwardedTraffic } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
 import { hasUnrecoveredWork, judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
@@ -10,14 +10,18 @@ import { programVerdict } from '../../../../src/drills/programs/program-impact';
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
 
 export const programsBehind = (log: TrafficLog, now: number) =>
-  forwardedEvidence(log, 'forwarder', now).filter(hasUnrecoveredWork);
+  evidenceFromForwardedTraffic(log, 'forwarder', now).filter(hasUnrecoveredWork);
 
 /** One program whose connections are forwarded, and whose master `old` is replaced by `new`. */
 export function scene() {
   const log = new TrafficLog('old', new Set(['incr', 'rpush', 'blpop']), { command: 'shop' });
   const connect = (node = log.master, clientName?: string) => {
     const waiting: ForwardedCommand[] = [];
-    const listener = new ConnectionLog(log, { node, host: '127.0.0.1', unanswered: () => waiting });
+    const listener = new ConnectionTrafficRecorder(log, {
+      node,
+      host: '127.0.0.1',
+      getUnansweredCommands: () => waiting,
+    });
     const send = (line: string, sentAt: number): void => {
       const [name = '', key] = line.split(' ');
       const command = {
@@ -53,7 +57,7 @@ export function scene() {
   };
   const verdict = () => {
     log.endFault(END);
-    const [impact] = forwardedEvidence(log, 'forwarder', END).map((one) =>
+    const [impact] = evidenceFromForwardedTraffic(log, 'forwarder', END).map((one) =>
       judgeProgram(one, { at: FAULT, until: END }),
     );
     expect(isProgramImpact(JSON.parse(JSON.stringify(impact)))).toBe(true);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render, text } from '../../../../src/core/model/text';
 import { adviceCodeLines, adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
-import { programTable, programTitle } from '../../../../src/drills/programs/program-impact';
+import { programImpactTable, programSentenceSubject } from '../../../../src/drills/programs/program-impact';
 import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
 type Seen = Partial<ProgramImpact>;
@@ -83,7 +83,7 @@ test.each<[Seen, string]>([
   [{ command: 'java', name: 'api' }, 'api'],
 ])('sentences and the table call %j “%s”', (seen, title) => {
   const one = program(seen);
-  for (const name of [programTitle(one, [one]), programTable([one]).rows[0]?.[0] ?? ''])
+  for (const name of [programSentenceSubject(one, [one]), programImpactTable([one]).rows[0]?.[0] ?? ''])
     expect(render(text('{0}', name))).toBe(title);
 });
 

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import type { ProgramImpact, WaitedWork } from '../../../../src/core/model/observed/program-impact';
+import type { ProgramImpact, StalledProgramWork } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 
 type Way = 'endpoint' | 'sentinel' | 'cluster';
 type Seen = Partial<ProgramImpact>;
 
-const COMMAND: WaitedWork = { work: 'INCR visits', kind: 'command', on: 'oldMaster' };
-const SUBSCRIPTION: WaitedWork = { work: 'SUBSCRIBE news', kind: 'subscription', on: 'oldMaster' };
-const SEARCH: WaitedWork = { work: 'FT.SEARCH books', kind: 'command', on: 'healthyNode', node: 'c' };
-const LOCK: WaitedWork = { work: 'EVAL lock', kind: 'command', on: 'program' };
+const COMMAND: StalledProgramWork = { work: 'INCR visits', kind: 'command', on: 'oldMaster' };
+const SUBSCRIPTION: StalledProgramWork = { work: 'SUBSCRIBE news', kind: 'subscription', on: 'oldMaster' };
+const SEARCH: StalledProgramWork = { work: 'FT.SEARCH books', kind: 'command', on: 'healthyNode', node: 'c' };
+const LOCK: StalledProgramWork = { work: 'EVAL lock', kind: 'command', on: 'program' };
 
 const blocked = (blockMs: number | undefined, work = 'BRPOP jobs'): Seen => ({
   waited: [{ work, kind: 'blocking', on: 'oldMaster', blockMs }],

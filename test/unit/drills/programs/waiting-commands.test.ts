@@ -4,7 +4,7 @@ import { parseBlockingCommands, parseWriteCommands } from '../../../../src/core/
 import { CommandScanner } from '../../../../src/drills/forwarder/command-scanner';
 import { isConsumerClient } from '../../../../src/drills/programs/work/connection-work';
 import type { NodeSample } from '../../../../src/drills/programs/work/node-sample';
-import { WorkClassifier } from '../../../../src/drills/programs/work/work-kinds';
+import { CommandClassifier } from '../../../../src/drills/programs/work/work-kinds';
 
 const REPLY = [
   ['Q.POP', 2, ['write', 'blocking'], 1, 1, 1, []],
@@ -27,9 +27,11 @@ test.each([
   ['WAIT 1 0', false],
   ['SET a b', false],
 ])('a forwarded %s waits for data: %s', (line, waits) => {
-  const kinds = new WorkClassifier(parseWriteCommands(REPLY), parseBlockingCommands(REPLY));
+  const kinds = new CommandClassifier(parseWriteCommands(REPLY), parseBlockingCommands(REPLY));
   const seen: boolean[] = [];
-  new CommandScanner((command) => seen.push(kinds.blocks(command))).push(Buffer.from(`${line}\r\n`));
+  new CommandScanner((command) => seen.push(kinds.isBlockingCommand(command))).push(
+    Buffer.from(`${line}\r\n`),
+  );
   expect(seen).toEqual([waits]);
 });
 

@@ -5,8 +5,8 @@ import { silentLog } from '../../../../src/core/model/log';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { Store } from '../../../../src/core/monitor/store';
-import { watchPrograms } from '../../../../src/drills/programs/programs';
+import { TopologyStore } from '../../../../src/core/monitor/store';
+import { watchProgramsUntilNextFailure } from '../../../../src/drills/programs/programs';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { watchProgramsCommand } from '../../../../src/ui/drills/programs';
 import { statusBarItems } from '../../../fixtures/offline/fake-vscode';
@@ -17,8 +17,8 @@ const before = topology('replication', [observed(0, master()), observed(1, repli
 
 /** A window with one topology, of which this is left as soon as a watch has begun. */
 function windowWith(after: readonly TopologySnapshot[]) {
-  const store = new Store();
-  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  const store = new TopologyStore();
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies([before]);
   const monitor = offlineMonitor({
     store,
@@ -29,25 +29,27 @@ function windowWith(after: readonly TopologySnapshot[]) {
       return before;
     },
   });
-  const sessions = { addressSessionOf: () => undefined };
+  const sessions = { watchedAddressSessionOf: () => undefined };
   const context: CommandContext = {
     monitor,
     log: silentLog,
     sessions,
-    forId: () => context,
+    forEngineHosting: () => context,
   } as unknown as CommandContext;
   return { monitor, context };
 }
 
 test('the cause of an interruption names only the nodes that were no masters before', async () => {
   const { context } = windowWith([topology('replication', [observed(0, master()), observed(1, master())])]);
-  const { cause } = await watchPrograms(context, before, NEVER_ABORTED);
+  const { cause } = await watchProgramsUntilNextFailure(context, before, NEVER_ABORTED);
   expect(render(cause)).toBe('n1 became master');
 });
 
 test('a watch ends when its topology is removed', async () => {
   const { context } = windowWith([]);
-  await expect(watchPrograms(context, before, NEVER_ABORTED)).rejects.toThrow('t was removed');
+  await expect(watchProgramsUntilNextFailure(context, before, NEVER_ABORTED)).rejects.toThrow(
+    't was removed',
+  );
 });
 
 test('a watch can be stopped while the engine is unreachable', async () => {

@@ -8,5 +8,5 @@ test.each([
   const workload = new Workload('blpop', undefined, true);
   workload.noteServed('a', 3000, 3000);
   Workload.beginFault([workload], 3000 + agoMs, 0, () => 0);
-  expect(workload.isExpected).toBe(isExpected);
+  expect(workload.mustResumeAfterFault).toBe(isExpected);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { explainWrongAddress, nodeCompletions } from '../../../../src/learn/console/addresses';
 import { annotateReply, nodeNamesById } from '../../../../src/learn/console/annotate';
@@ -7,7 +7,7 @@ import { maskMonitorLine, StreamTail } from '../../../../src/learn/console/strea
 import { idOf, unmet } from './surroundings';
 
 const cluster = unmet();
-const first = requireExisting(cluster.nodes[0]);
+const first = requireTopologyExists(cluster.nodes[0]);
 
 test.each([
   [`${idOf(1)} 10.0.0.3:7001 slave ${idOf(0)} 0`, ['n1', 'n0']],
@@ -20,7 +20,7 @@ test.each([
   [String.raw`1) "\xff\xfe" "\\xe4" "\xe2\x80\xaeabc"`, []],
 ])('%s is annotated with %j, and stays as it is', (reply, notes) => {
   const parts = annotateReply(reply, new Map(nodeNamesById(cluster)));
-  expect(parts.flatMap(({ node, reading }) => node ?? reading ?? [])).toEqual(notes);
+  expect(parts.flatMap(({ node, decodedText }) => node ?? decodedText ?? [])).toEqual(notes);
   expect(parts.map(({ text }) => text).join('')).toBe(reply);
 });
 
@@ -36,8 +36,11 @@ test.each([
 });
 
 test('full-width dots in an address are named', () => {
-  const wrong = requireExisting(explainWrongAddress(cluster, first, '10。0。0。3', 6379));
-  expect([render(wrong.why), wrong.meant?.name]).toEqual(['the address has full-width characters', 'n1']);
+  const wrong = requireTopologyExists(explainWrongAddress(cluster, first, '10。0。0。3', 6379));
+  expect([render(wrong.why), wrong.intendedNode?.name]).toEqual([
+    'the address has full-width characters',
+    'n1',
+  ]);
 });
 
 test('a stream keeps its latest messages, whole', () => {

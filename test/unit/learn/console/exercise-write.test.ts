@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { ExerciseProgress } from '../../../../src/core/stored/exercise-progress';
 import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
-import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
-import { advanceExercise, isStepReached } from '../../../../src/learn/goals/progress';
+import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
+import { advanceExercise, isStepGoalMet } from '../../../../src/learn/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 /** @param former the history that it had before its promotion */
@@ -22,7 +22,7 @@ function after(...answers: NodeAnswer[]): TopologySnapshot {
     now = topology('replication', [observed(0, answer), observed(1, copy), observed(2, copy)]);
     exercise = advanceExercise(exercise, { ...now, exercise });
   }
-  return withManualMode({ ...now, exercise });
+  return withExerciseManualMode({ ...now, exercise });
 }
 
 const promoted = (keys: number): NodeAnswer => holding(keys, master(), 'old');
@@ -34,7 +34,7 @@ test.each([
   ['became a master by a restart', [holding(1, replica(2)), holding(1, master())]],
 ])('a copied key is no write on a master that %s', (_, answers) => {
   const now = after(...answers);
-  expect(isStepReached('write', now)).toBe(false);
+  expect(isStepGoalMet('write', now)).toBe(false);
   expect(planExerciseStep('write', now)).toMatchObject([{ command: ['SET', 'greeting:2', 'hello'] }]);
 });
 
@@ -43,5 +43,5 @@ test.each([
   ['has copied another', [promoted(1), promoted(2)]],
   ['has deleted the one it copied', [promoted(1), promoted(0), promoted(1)]],
 ])('a key counts that was written on a master that %s', (_, answers) => {
-  expect(isStepReached('write', after(...answers))).toBe(true);
+  expect(isStepGoalMet('write', after(...answers))).toBe(true);
 });

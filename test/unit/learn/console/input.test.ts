@@ -1,21 +1,21 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import type { CallResult, ConsoleCall } from '../../../../src/protocol';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import type { ConsoleCall, PageCallResult } from '../../../../src/protocol';
 import { ConsoleModel } from '../../../../webview-ui/console/model';
 import { LIST, withSentinels } from './surroundings';
 
 vi.mock('../../../../webview-ui/l10n', () => ({ t: (template: string) => template }));
 
 const topology = withSentinels();
-const node = (i: number) => requireExisting(topology.nodes[i]);
+const node = (i: number) => requireTopologyExists(topology.nodes[i]);
 
 /** A console on n0, whose commands run until the test ends them. */
 async function openConsole() {
   const sent: string[] = [];
   const calls: ConsoleCall[] = [];
-  const ends = new Map<string, (result: CallResult) => void>();
-  const ask = async (call: ConsoleCall): Promise<CallResult> => {
+  const ends = new Map<string, (result: PageCallResult) => void>();
+  const ask = async (call: ConsoleCall): Promise<PageCallResult> => {
     calls.push(call);
     if (call.action === 'replay')
       return { ok: true, value: calls.findLast((one) => one.action === 'keep')?.unsent };
@@ -34,7 +34,7 @@ async function openConsole() {
     void model.submit(node(i));
   };
   const end = (line: string, hasWorked: boolean): Promise<void> => {
-    requireExisting(ends.get(line))({ ok: true, value: hasWorked });
+    requireTopologyExists(ends.get(line))({ ok: true, value: hasWorked });
     return settled();
   };
   return { model, sent, calls, type, end };
@@ -62,25 +62,25 @@ test('lines that return while the console is on another node keep their own', as
 
 test('loading the history after a paste does not copy the paste into the input', async () => {
   const { model, calls } = await openConsole();
-  model.takePaste('incr a\nincr b');
+  model.tryReviewPaste('incr a\nincr b');
   await vi.waitFor(() => expect(calls.at(-1)).toMatchObject({ action: 'keep' }));
   model.loadHistory();
   await settled();
-  expect([model.draft, model.paste.unsent]).toEqual(['', 'incr a\nincr b']);
+  expect([model.draft, model.paste.unsentText]).toEqual(['', 'incr a\nincr b']);
 });
 
 test('a proposed command deletes nothing', async () => {
   const { model, sent } = await openConsole();
   model.setDraft('GET a\nGET b');
-  model.propose('ROLE');
-  model.propose('PING');
+  model.proposeLine('ROLE');
+  model.proposeLine('PING');
   void model.submit(node(0));
   expect([sent, model.draft]).toEqual([['n0> PING'], 'GET a\nGET b']);
 });
 
 test('a paste runs only once confirmed, passes an error that the tutorial shows, and pauses at another', async () => {
   const { model, sent, calls, end } = await openConsole();
-  model.takePaste('127.0.0.1:6380> set a 1\n(error) OOM\n127.0.0.1:6381> incr b\n127.0.0.1:6379> get c');
+  model.tryReviewPaste('127.0.0.1:6380> set a 1\n(error) OOM\n127.0.0.1:6381> incr b\n127.0.0.1:6379> get c');
   expect(sent).toEqual([]);
   void model.paste.confirm();
   await end('set a 1', false);
@@ -96,22 +96,22 @@ test('a paste runs only once confirmed, passes an error that the tutorial shows,
 test('a paste with a server that has no node yet cannot be confirmed, and Esc returns its text', async () => {
   const { model, sent } = await openConsole();
   const text = 'redis-cli -p 6380 ping\ndocker exec 8af7e096e16c redis-cli ping';
-  model.takePaste(text);
+  model.tryReviewPaste(text);
   void model.paste.confirm();
   model.interrupt(node(0));
   expect([sent, model.draft]).toEqual([[], text]);
 });
 
 test('a paste cannot be confirmed before the server’s commands are known', async () => {
-  const ask = vi.fn(async () => ({ ok: true, value: LIST }) as CallResult);
+  const ask = vi.fn(async () => ({ ok: true, value: LIST }) as PageCallResult);
   const model = new ConsoleModel(ask, vi.fn(), vi.fn());
   model.setTarget(node(0), topology);
-  model.takePaste('CONTAINER ID IMAGE\n\nget a');
+  model.tryReviewPaste('CONTAINER ID IMAGE\n\nget a');
   expect(model.paste.canRun).toBe(false);
   await settled();
-  expect(model.paste.review?.ticked.map(({ line }) => line)).toEqual(['get a']);
+  expect(model.paste.review?.tickedCommands.map(({ line }) => line)).toEqual(['get a']);
 });
 
 test.each(['GET a', '10.0.0.3', 'ab'.repeat(20), '你好'])('pasting %s only fills the input', async (text) => {
-  expect((await openConsole()).model.takePaste(text)).toBe(false);
+  expect((await openConsole()).model.tryReviewPaste(text)).toBe(false);
 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { joinCommandLine, splitCommandLine } from '../../../../src/learn/console/command-line';
-import { maskLine } from '../../../../src/learn/console/hide-passwords';
-import { formatReply } from '../../../../src/learn/console/print-reply';
-import { type ParsedReply, ReplyReader } from '../../../../src/learn/console/reply-reader';
+import { maskPasswordsInLine } from '../../../../src/learn/console/hide-passwords';
+import { formatReplyLikeRedisCli } from '../../../../src/learn/console/print-reply';
+import { type ParsedReply, TruncatingReplyReader } from '../../../../src/learn/console/reply-reader';
 import { decodeUtf8 } from '../../../../src/learn/console/typed-command';
 
 function read(bytes: string, size: number): ParsedReply {
-  const [reader, all] = [new ReplyReader(), Buffer.from(bytes)];
+  const [reader, all] = [new TruncatingReplyReader(), Buffer.from(bytes)];
   for (let at = 0; at < all.length; at += size) {
     const reply = reader.read(all.subarray(at, at + size));
     expect(reply !== undefined, 'complete with the last byte').toBe(at + size >= all.length);
@@ -17,7 +17,7 @@ function read(bytes: string, size: number): ParsedReply {
 
 test.each([1, 2, 7, 1000])('a reply is read in pieces of %i bytes', (size) => {
   const { reply, isTruncated } = read('*4\r\n+好\r\n*2\r\n*0\r\n$-1\r\n$0\r\n\r\n$4\r\na\r\nb\r\n', size);
-  expect(formatReply(reply, [])).toEqual([
+  expect(formatReplyLikeRedisCli(reply, [])).toEqual([
     '1) 好',
     '2) 1) (empty array)',
     '   2) (nil)',
@@ -29,7 +29,7 @@ test.each([1, 2, 7, 1000])('a reply is read in pieces of %i bytes', (size) => {
 
 test('of a long array, the beginning is kept and the rest is read', () => {
   const { reply, isTruncated } = read(`*50000\r\n${'$1\r\nx\r\n'.repeat(50_000)}`, 4096);
-  expect([isTruncated, formatReply(reply, []).at(-1)]).toEqual([true, '  999) "x"']);
+  expect([isTruncated, formatReplyLikeRedisCli(reply, []).at(-1)]).toEqual([true, '  999) "x"']);
 });
 
 test.each(['get "a', "get 'a\\'", 'get "a"b'])('%s is malformed', (line) => {
@@ -52,7 +52,7 @@ test.each([
   ['config get requirepass port', 'config get requirepass port'],
   ["set  a 'b c'", "set  a 'b c'"],
 ])('%s is shown as %s', (line, shown) => {
-  expect(maskLine(line, new Set(['known'])).line).toBe(shown);
+  expect(maskPasswordsInLine(line, new Set(['known'])).line).toBe(shown);
 });
 
 test.each([
@@ -61,6 +61,6 @@ test.each([
   ['control characters', Buffer.from('\ufeff\x1b\u0085'), String.raw`"\xef\xbb\xbf\x1b\xc2\x85"`],
   ['bytes that are no text', Buffer.from([0xe4, 0xbd, 0xa0, 0xff]), String.raw`"\xe4\xbd\xa0\xff"`],
 ])('a value with %s is printed so that it can be typed again', (_, bytes, printed) => {
-  expect(formatReply({ kind: 'string', bytes }, [])).toEqual([printed]);
+  expect(formatReplyLikeRedisCli({ kind: 'string', bytes }, [])).toEqual([printed]);
   expect(splitCommandLine(printed)).toEqual([Uint8Array.from(bytes)]);
 });

@@ -1,6 +1,6 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import type { CallResult } from '../../../../src/protocol';
+import type { PageCallResult } from '../../../../src/protocol';
 import { ConsoleModel } from '../../../../webview-ui/console/model';
 import { master, observed } from '../../../fixtures/offline/observed';
 
@@ -8,18 +8,18 @@ vi.mock('../../../../webview-ui/l10n', () => ({ t: (template: string) => templat
 
 const node = observed(0, master());
 const LIST = [{ name: 'GET' }];
-const FAILED = { ok: false, message: 'no reply' } as CallResult;
+const FAILED = { ok: false, message: 'no reply' } as PageCallResult;
 
 /** A console whose first call has this result, and whose later calls succeed. */
-function consoleAfter(first: CallResult) {
-  const ask = vi.fn(async () => ({ ok: true, value: LIST }) as CallResult).mockResolvedValueOnce(first);
+function consoleAfter(first: PageCallResult) {
+  const ask = vi.fn(async () => ({ ok: true, value: LIST }) as PageCallResult).mockResolvedValueOnce(first);
   const ignore = (): void => {};
   return { ask, model: new ConsoleModel(ask, ignore, ignore) };
 }
 
 test.each([
   ['failed', FAILED],
-  ['found none', { ok: true, value: [] } as CallResult],
+  ['found none', { ok: true, value: [] } as PageCallResult],
 ])(
   'after a fetch that %s, the commands are fetched again for the next line, not for each redraw',
   async (_, first) => {

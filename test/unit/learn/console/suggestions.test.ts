@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { explainCommandError } from '../../../../src/learn/console/explain-error';
 import { effectCheckFor } from '../../../../src/learn/console/follow-up';
-import { withManualMode } from '../../../../src/learn/exercises/manual-mode';
+import { withExerciseManualMode } from '../../../../src/learn/exercises/manual-mode';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 
@@ -13,11 +13,11 @@ function answering(answers: Readonly<Record<number, NodeAnswer>>): TopologySnaps
 }
 
 function suggested(topology: TopologySnapshot, on: number, line: string, error?: string): string | undefined {
-  const typed = { args: line.split(' '), node: requireExisting(topology.nodes[on]), topology };
+  const typed = { args: line.split(' '), node: requireTopologyExists(topology.nodes[on]), topology };
   const list = typed.node.intended === 'sentinel' ? [] : LIST;
-  const { instead } = requireExisting(
+  const { instead } = requireTopologyExists(
     error
-      ? explainCommandError({ ...typed, line, error, keys: [], commandList: list, dataCommands: LIST })
+      ? explainCommandError({ ...typed, line, error, keys: [], commandList: list, dataNodeCommandList: LIST })
       : effectCheckFor(typed)?.(typed, typed.node).note,
   );
   return instead && `${instead.node}> ${instead.line}`;
@@ -74,7 +74,7 @@ test('a corrected address does not keep a quorum that cannot be reached', () => 
 });
 
 const inExercise = (topology: TopologySnapshot): TopologySnapshot =>
-  withManualMode({
+  withExerciseManualMode({
     ...topology,
     exercise: { shape: topology.shape, done: 0 },
   });

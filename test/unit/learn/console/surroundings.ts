@@ -1,5 +1,5 @@
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import type { ListedCommand } from '../../../../src/learn/console/command-list';
+import type { ServerCommandInfo } from '../../../../src/learn/console/command-list';
 import { master, observed, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const ARITIES = {
@@ -11,7 +11,7 @@ const ARITIES = {
   ...{ FLUSHALL: -1, UNLINK: -2, HDEL: -3, ZREMRANGEBYSCORE: 4, EVAL: -3, FUNCTION: -2 },
 };
 
-export const LIST: readonly ListedCommand[] = Object.entries(ARITIES).map(([name, arity]) => ({
+export const LIST: readonly ServerCommandInfo[] = Object.entries(ARITIES).map(([name, arity]) => ({
   name,
   arity,
   isReadOnly: false,

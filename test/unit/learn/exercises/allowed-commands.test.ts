@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { splitCommandLine } from '../../../../src/learn/console/command-line';
 import { decodeUtf8 } from '../../../../src/learn/console/typed-command';
@@ -8,12 +8,12 @@ import {
   ALLOWED_READ_COMMANDS,
   ALLOWED_WRITE_COMMANDS,
   whyCommandNotAllowed,
-  whyNotSettable,
+  whySettingNotAllowed,
 } from '../../../../src/learn/exercises/runner/allowed-commands';
 
 /** These lines are only judged, never sent. */
 function refusalOf(line: string, isCheck = false): string | undefined {
-  const why = whyCommandNotAllowed(requireExisting(splitCommandLine(line)).map(decodeUtf8), isCheck);
+  const why = whyCommandNotAllowed(requireTopologyExists(splitCommandLine(line)).map(decodeUtf8), isCheck);
   return why && render(why);
 }
 
@@ -128,8 +128,8 @@ test.each([
 test('no setting that names a file, a program or an address is allowed', () => {
   const refused =
     'dir dbfilename appendfilename logfile include loadmodule bind replicaof enable-debug-command';
-  expect(refused.split(' ').filter((name) => !whyNotSettable(name))).toEqual([]);
-  expect(whyNotSettable('Repl-Backlog-Size')).toBeUndefined();
+  expect(refused.split(' ').filter((name) => !whySettingNotAllowed(name))).toEqual([]);
+  expect(whySettingNotAllowed('Repl-Backlog-Size')).toBeUndefined();
 });
 
 test('a mistyped command gets a suggestion', () =>

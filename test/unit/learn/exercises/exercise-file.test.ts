@@ -3,10 +3,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { COURSE } from '../../../../src/learn/exercises/course';
-import { EXERCISE_FORMAT, parseExerciseFile } from '../../../../src/learn/exercises/file/exercise-file';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { findProblemsInFile } from '../../../../src/topologies/topology-file/topology-file';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
+import { EXERCISE_FILE_FORMAT, parseExerciseFile } from '../../../../src/learn/exercises/file/exercise-file';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
+import { findProblemsInJsonFile } from '../../../../src/topologies/topology-file/topology-file';
 import { readText } from '../../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../../lab/chinese-style';
 import { projectDir } from '../../../lab/paths';
@@ -17,7 +17,7 @@ const parse = (content: string) => parseExerciseFile(content, PATH);
 /** Each problem after the text that is underlined for it. */
 function underlined(file: object): string[] {
   const content = JSON.stringify(file);
-  return findProblemsInFile(content, PATH, EXERCISE_FORMAT).map(
+  return findProblemsInJsonFile(content, PATH, EXERCISE_FILE_FORMAT).map(
     ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
   );
 }
@@ -43,7 +43,7 @@ describe.each(readdirSync(join(projectDir, 'media/exercises')))('%s', (file) => 
 
   test('is read as exactly its JSON, and is in the course', () => {
     expect(parse(content)).toStrictEqual(JSON.parse(content));
-    expect(COURSE[file.replace('.redis-exercise.json', '')]).toEqual(JSON.parse(content));
+    expect(BUNDLED_EXERCISES[file.replace('.redis-exercise.json', '')]).toEqual(JSON.parse(content));
   });
 
   test('has every text in Chinese, in our style', () => {
@@ -97,10 +97,14 @@ test.each([
   withStep({ text: 'Type SET <key> <value> on <master>.' }),
   withStep({ actions: undefined, check: { on: 'replica1', role: 'master' } }),
   withTopology({ extraConfig: ['# small', 'MaxMemory 5mb'] }),
-  { ...WIRING_PLANS.cluster, help: false, topology: { shape: 'cluster', image: 'valkey/valkey:9' } },
+  {
+    ...WIRING_EXERCISE_BY_SHAPE.cluster,
+    help: false,
+    topology: { shape: 'cluster', image: 'valkey/valkey:9' },
+  },
 ])('file %# is valid', (file) => expect(underlined(file)).toEqual([]));
 
-const { replication: wiring } = WIRING_PLANS;
+const { replication: wiring } = WIRING_EXERCISE_BY_SHAPE;
 
 test.each<[object, RegExp]>([
   [withFields({ title: undefined }), /^\{ “title” is missing/],

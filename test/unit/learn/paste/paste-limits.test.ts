@@ -1,9 +1,9 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { hasPromptOrProgram } from '../../../../src/learn/paste/line-patterns';
+import { hasPromptOrShellProgram } from '../../../../src/learn/paste/line-patterns';
 import { PASTE_LIMITS } from '../../../../src/learn/paste/lines';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from '../console/surroundings';
 import { plan, reasons } from './pasted';
 
@@ -14,7 +14,7 @@ test.each([
   [String.raw`a$'\t\x41\'\\ $B'b`, "a\tA'\\ $Bb"],
   [`"$'x'"`, "$'x'"],
 ])('a shell passes %s on as %j', (written, value) => {
-  expect(readPaste(`redis-cli SET a ${written}`, LIST).commands[0]?.args).toEqual(['SET', 'a', value]);
+  expect(parsePastedText(`redis-cli SET a ${written}`, LIST).commands[0]?.args).toEqual(['SET', 'a', value]);
 });
 
 test('a line with an escape that may stand for any byte is left out', () => {
@@ -71,9 +71,9 @@ test.each([
   ['redis-cli --cluster create a:1\na', ':11'],
 ])('%j, followed by 150,000 characters of %j, is read', (start, unit) => {
   const text = `${start}${unit.repeat(150_000 / unit.length)}!`;
-  const { commands, leftOut } = readPaste(text, LIST);
-  expect(commands.length + leftOut.length).toBeGreaterThan(0);
-  expect(hasPromptOrProgram(text)).toBe(!start.startsWith('SET'));
+  const { commands, skippedLines } = parsePastedText(text, LIST);
+  expect(commands.length + skippedLines.length).toBeGreaterThan(0);
+  expect(hasPromptOrShellProgram(text)).toBe(!start.startsWith('SET'));
 });
 
 test.each([

@@ -1,6 +1,6 @@
 // Tutorials whose servers all have the same prompt, several files for sentinels, or more servers than there are nodes.
 import { describe, expect, test } from 'vitest';
-import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
+import { pasteLinesToSend } from '../../../../src/learn/paste/paste-steps';
 import { idOf, unmet, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
@@ -99,8 +99,8 @@ test.each([
 ])('a command at the default address is asked about if %s', (_, lines) => {
   const text = [`${AT} ${JOIN}`, ...lines].join('\n');
   expect(rows(text)[1]).toBe('?> get a (the text does not say where this runs: choose the node for #2)');
-  const [alias = ''] = plan(text, withSentinels()).commands[1]?.unmatched ?? [];
-  expect(rows(text, withSentinels(), { chosen: { [alias]: 'n1' } })[1]).toBe('n1> get a');
+  const [alias = ''] = plan(text, withSentinels()).commands[1]?.unmatchedAliases ?? [];
+  expect(rows(text, withSentinels(), { chosenNodeNames: { [alias]: 'n1' } })[1]).toBe('n1> get a');
 });
 
 describe('the files of sentinels', () => {
@@ -130,7 +130,7 @@ describe('the files of sentinels', () => {
   test.each([1, 3])('have one row for each directive if one is printed %i times', (times) => {
     const { commands } = plan(`port 26379\n${monitor}\n${timeout(3000)}\n`.repeat(times), withSentinels());
     expect(commands).toHaveLength(2);
-    expect(pasteStepsOf(commands, {}).map(({ node }) => node.name)).toEqual([
+    expect(pasteLinesToSend(commands, {}).map(({ node }) => node.name)).toEqual([
       'n3',
       'n4',
       'n5',
@@ -218,7 +218,9 @@ test('a text that builds its cluster in two ways builds it once, with the ids of
 
 test('a lone REPLICAOF runs on the selected node, unless that is the master', () => {
   const topology = withSentinels();
-  const chosen = topology.nodes.slice(0, 3).map((current) => rows(`${AT} ${JOIN}`, topology, { current }));
+  const chosen = topology.nodes
+    .slice(0, 3)
+    .map((current) => rows(`${AT} ${JOIN}`, topology, { consoleNode: current }));
   expect(chosen.flat().map((row) => row.slice(0, 2))).toEqual(['n1', 'n1', 'n2']);
 });
 

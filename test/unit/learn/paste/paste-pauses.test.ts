@@ -1,8 +1,8 @@
 // A run stops where the text needs the user, and goes on with the roles that the nodes have then.
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { PasteController } from '../../../../webview-ui/console/paste-controller';
 import { master, observed, replica, sentinel } from '../../../fixtures/offline/observed';
 import { HANDOUT } from '../../../lab/handout';
@@ -31,7 +31,7 @@ function ledBy(leader: number, down?: number): TopologySnapshot {
   );
   return {
     ...idle,
-    nodes: [...data, { ...requireExisting(idle.nodes[3]), answer: sentinel(view as never) }],
+    nodes: [...data, { ...requireTopologyExists(idle.nodes[3]), answer: sentinel(view as never) }],
   };
 }
 
@@ -39,14 +39,14 @@ function paste(text: string, topology: TopologySnapshot) {
   const now = { topology, remembered: {} };
   const sent: string[] = [];
   const pasting = new PasteController({
-    pasteContext: () => ({ ...now, current: requireExisting(now.topology.nodes[0]), list: LIST }),
+    pasteContext: () => ({ ...now, consoleNode: requireTopologyExists(now.topology.nodes[0]), list: LIST }),
     modes: () => ({}),
     send: async ({ node, line }) => {
       sent.push(`${node.name}> ${line}`);
       return 'done';
     },
     cancel: () => {},
-    rememberNames: (names) => Object.assign(now, { remembered: names }),
+    rememberNodeAliases: (names) => Object.assign(now, { remembered: names }),
     onChange: () => {},
   });
   pasting.add(text);
@@ -74,10 +74,10 @@ test.each([
     'stop n0: settling',
     'stop n0: done',
   ]);
-  pasting.proceed();
+  pasting.continueAfterPause();
   expect(await run()).toEqual([`n${promoted}> info replication`, `n${other}> info replication`]);
   expect([due(), due(ledBy(promoted))]).toEqual(['start n0: open', 'start n0: done']);
-  pasting.proceed();
+  pasting.continueAfterPause();
   expect(await run()).toEqual([
     'n0> info replication',
     `n${promoted}> set test2 test2`,
@@ -92,7 +92,7 @@ test('without the failover, the write for the new master is not sent', async () 
   const sent: string[] = [];
   for (let skips = 0; skips < 2; skips++) {
     sent.push(...(await run()));
-    pasting.proceed();
+    pasting.continueAfterPause();
   }
   sent.push(...(await run()));
   expect(sent.join()).not.toContain('set test2');
@@ -111,17 +111,17 @@ test('after a failover, a write for the old master can go to the present one', a
     line: 'SENTINEL FAILOVER mymaster',
     instead: { master: { name: 'n1' } },
   });
-  pasting.useMaster(requireExisting(pasting.reachedPause?.instead));
+  pasting.assignCurrentMaster(requireTopologyExists(pasting.reachedPause?.instead));
   expect(await run()).toEqual(['n1> set a 1', 'n0> get a']);
 });
 
 test('what is left at a pause keeps its pauses and questions when it is pasted again', async () => {
   const { pasting, run } = paste(COURSE, ledBy(0));
   await run();
-  const again = paste(pasting.unsent, ledBy(0));
+  const again = paste(pasting.unsentText, ledBy(0));
   expect([await again.run(), again.due()]).toEqual([[], 'stop n0: open']);
   again.due(ledBy(2, 0));
-  again.pasting.proceed();
+  again.pasting.continueAfterPause();
   const leaveQuestions = () => {
     const asked = again.pasting.review?.commands.filter(({ node }) => !node) ?? [];
     for (const { id } of asked) again.pasting.text.setTicked(id, false);
@@ -129,7 +129,7 @@ test('what is left at a pause keeps its pauses and questions when it is pasted a
   };
   expect([leaveQuestions(), await again.run(), again.due()]).toEqual([2, [], 'start n0: open']);
   again.due(ledBy(2));
-  again.pasting.proceed();
+  again.pasting.continueAfterPause();
   expect(leaveQuestions()).toBe(1);
   expect(await again.run()).toEqual(['n2> set test2 test2', 'n0> keys *', 'n1> keys *']);
 });
@@ -140,7 +140,7 @@ test('a sentinel’s log says which replica the author’s promoted', async () =
   const { pasting, run, due } = paste(text, ledBy(0));
   await run();
   due(ledBy(2, 0));
-  pasting.proceed();
+  pasting.continueAfterPause();
   expect(await run()).toEqual(['n2> set a 1']);
 });
 
@@ -181,7 +181,7 @@ function afterShutdown(text: string): Promise<string[][]> {
       );
       await run();
       due(ledBy(promoted, 0));
-      pasting.proceed();
+      pasting.continueAfterPause();
       return (await run()).filter((line) => !line.startsWith('n3'));
     }),
   );
@@ -209,7 +209,7 @@ test.each([
   'port 6380\nreplicaof 127.0.0.1 6379\nsystemctl stop redis\nsystemctl start redis',
   `${LINK}\n如果关闭主节点，就不能写入`,
   `${LINK}\nsystemctl stop firewalld`,
-])('%j needs no pause', (text) => expect(readPaste(text, LIST).interruptions).toEqual([]));
+])('%j needs no pause', (text) => expect(parsePastedText(text, LIST).lifecycleSteps).toEqual([]));
 
 test('a reply of a replica pauses the run at a master, and REPLICAOF is offered', () => {
   const { pause } = plan(`${LINK}\n127.0.0.1:6381> info\nrole:slave`, withSentinels());
@@ -228,7 +228,7 @@ test('a master’s reply that counts more replicas pauses the run, and skipping 
   const text = '127.0.0.1:6379> info\nrole:master\nconnected_slaves:1\n127.0.0.1:6380> ping';
   const { pasting, run, due } = paste(text, withSentinels());
   expect([await run(), due()]).toEqual([[], 'type n1: open']);
-  pasting.proceed();
+  pasting.continueAfterPause();
   expect(await run()).toEqual(['n1> ping']);
 });
 
@@ -243,6 +243,6 @@ test('what is left at a pause has no command that was only a comment, and no pas
   const text = `${LINK}\ndocker stop n0\n# redis-cli -p 6380 incr n\nUse the server redis://me:s3cret@db now:\nget a`;
   const { pasting, run } = paste(text, ledBy(0));
   await run();
-  expect(pasting.unsent).toContain('get a');
-  expect(pasting.unsent).not.toMatch(/incr n|s3cret/);
+  expect(pasting.unsentText).toContain('get a');
+  expect(pasting.unsentText).not.toMatch(/incr n|s3cret/);
 });

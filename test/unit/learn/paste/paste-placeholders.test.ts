@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { LIST } from '../console/surroundings';
 import { rows } from './pasted';
 
@@ -12,7 +12,9 @@ test('a port in words is a placeholder', () => {
 });
 
 test('a master in several words is pointed out', () => {
-  expect(readPaste('replicaof your first machine 6379', LIST).leftOut).toMatchObject([{ matters: true }]);
+  expect(parsePastedText('replicaof your first machine 6379', LIST).skippedLines).toMatchObject([
+    { matters: true },
+  ]);
 });
 
 test('a variable of the shell that has one value stands for it', () => {

@@ -63,7 +63,7 @@ test('correcting one match leaves every other as it was, or asks about it', asyn
       const before = plan(text, topology).servers;
       const corrected = pick % before.length;
       const chosen = Object.fromEntries(before[corrected]?.aliases.map((alias) => [alias, name]) ?? []);
-      for (const [i, { node }] of plan(text, topology, { chosen }).servers.entries()) {
+      for (const [i, { node }] of plan(text, topology, { chosenNodeNames: chosen }).servers.entries()) {
         const old = before[i]?.node?.name;
         if (i === corrected) expect(node?.name).toBe(name);
         else expect(old === name ? [old, undefined] : [old]).toContain(node?.name);

@@ -19,7 +19,7 @@ const MONITOR = 'sentinel monitor m 127.0.0.1 6379 2';
 
 function warnings(text: string, topology: TopologySnapshot = IDLE, isAllTicked = false): string[] {
   const planned = plan(text, topology);
-  const commands = planned.commands.map((one) => ({ ...one, isTicked: isAllTicked || one.isTicked }));
+  const commands = planned.commands.map((one) => ({ ...one, isChecked: isAllTicked || one.isChecked }));
   return warnOfMissingReplicas({ ...planned, commands }, topology).map((warning) => render(warning));
 }
 

@@ -1,6 +1,6 @@
 // Lines for a shell that stand as code inside a sentence.
 import { expect, test } from 'vitest';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { LIST } from '../console/surroundings';
 import { rows } from './pasted';
 
@@ -11,7 +11,7 @@ const TYPED = '127.0.0.1:6380> replicaof 127.0.0.1 6379';
 const MONITOR = 'sentinel monitor m 127.0.0.1 6379 2';
 
 const warnings = (text: string): string[] =>
-  readPaste(text, LIST).leftOut.flatMap(({ line, matters }) => (matters ? line : []));
+  parsePastedText(text, LIST).skippedLines.flatMap(({ line, matters }) => (matters ? line : []));
 
 test.each([
   [START],

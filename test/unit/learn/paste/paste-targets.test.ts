@@ -1,7 +1,7 @@
 // No pasted command may reach a node or a database that its text did not mean.
 import { describe, expect, test } from 'vitest';
-import { namesToRemember } from '../../../../src/learn/paste/match-servers';
-import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
+import { nodeNamesToRemember } from '../../../../src/learn/paste/match-servers';
+import { pasteLinesToSend } from '../../../../src/learn/paste/paste-steps';
 import { LIST, unmet, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
@@ -36,7 +36,7 @@ describe('a prompt that is opened', () => {
     const { commands, mentionedServers } = plan(text, withSentinels());
     expect(commands).toMatchObject([{ node: undefined, obstacle: { key: 'choose the node for {0}' } }]);
     const chosen = { [mentionedServers[0]?.aliases[0] ?? '']: 'n0' };
-    expect(rows(text, withSentinels(), { chosen })).toEqual(['n0> set a 1']);
+    expect(rows(text, withSentinels(), { chosenNodeNames: chosen })).toEqual(['n0> set a 1']);
   });
 
   test('in a database that only a shell knows does not get them unasked', () => {
@@ -50,7 +50,7 @@ test.each([
   "cat <<'END' | redis-cli -p 6380 -n 5\nSET orders 1\nEND\nget b",
   '$ redis-cli -p 6380 -n 5 << EOF\n> SET orders 1\n> SET other $HOME\n> EOF\nget b',
 ])('the lines of the here-document %j run on its node and in its database', (text) => {
-  const steps = pasteStepsOf(plan(text, withSentinels()).commands, {});
+  const steps = pasteLinesToSend(plan(text, withSentinels()).commands, {});
   expect(steps.map(({ node, line }) => `${node.name}> ${line}`)).toEqual([
     'n1> SELECT 5',
     'n1> SET orders 1',
@@ -90,7 +90,7 @@ test.each([
 describe('two servers never become one node', () => {
   const nodesOf = (text: string, remembered = {}) =>
     plan(text, unmet(), { remembered }).servers.map(({ node }) => node?.name);
-  const rememberedAfter = (text: string) => namesToRemember(plan(text, unmet()).servers);
+  const rememberedAfter = (text: string) => nodeNamesToRemember(plan(text, unmet()).servers);
   const meet = (from: number, ...ports: number[]) =>
     ports.map((port) => `redis-cli -p ${from} cluster meet 127.0.0.1 ${port}`).join('\n');
 
@@ -132,7 +132,7 @@ describe('two servers never become one node', () => {
 
   test('when the user gives one of them the node of another', () => {
     const text = 'redis-cli -p 6380 ping\nredis-cli -p 6381 ping';
-    expect(rows(text, withSentinels(), { chosen: { ':6380': 'n2' } })).toEqual([
+    expect(rows(text, withSentinels(), { chosenNodeNames: { ':6380': 'n2' } })).toEqual([
       'n2> ping',
       '?> ping (choose the node for 6381)',
     ]);

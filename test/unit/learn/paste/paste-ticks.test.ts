@@ -1,23 +1,25 @@
 // A wrong tick costs trust, and a missing one a click.
 import { describe, expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import { aliasLabel } from '../../../../src/learn/paste/aliases';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import { formatServerAlias } from '../../../../src/learn/paste/aliases';
 import { PastedText, serversToAskAbout } from '../../../../webview-ui/console/pasted-text';
 import { LIST, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
 const ticked = (text: string, topology = withSentinels(), list = LIST): string[] =>
-  plan(text, topology, { list }).commands.flatMap(({ isTicked, line }) => (isTicked ? line : []));
+  plan(text, topology, { list }).commands.flatMap(({ isChecked, line }) => (isChecked ? line : []));
 
 function questions(text: PastedText): string[] {
   const topology = withSentinels();
   const review = text.review({
     topology,
-    current: requireExisting(topology.nodes[0]),
+    consoleNode: requireTopologyExists(topology.nodes[0]),
     list: LIST,
     remembered: {},
   });
-  return serversToAskAbout(requireExisting(review)).flatMap(({ aliases }) => aliases.map(aliasLabel));
+  return serversToAskAbout(requireTopologyExists(review)).flatMap(({ aliases }) =>
+    aliases.map(formatServerAlias),
+  );
 }
 
 describe('a word that the server does not list', () => {

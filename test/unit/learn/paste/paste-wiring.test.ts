@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of shells
 // The lines with which tutorials connect their servers.
 import { describe, expect, test } from 'vitest';
-import { requireExisting } from '../../../../src/core/model/failure';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { idOf, LIST, unmet, withSentinels } from '../console/surroundings';
 import { rows } from './pasted';
 
@@ -152,20 +152,20 @@ test.each([
   ['./create-cluster start\n./create-cluster create', './create-cluster create'],
   ['然后执行 slaveof 127.0.0.1 6379 命令\nget a', '然后执行'],
 ])('in %j, a left-out line that connects servers is pointed out', (text, line) => {
-  const lines = readPaste(text, LIST).leftOut.filter(({ matters }) => matters);
+  const lines = parsePastedText(text, LIST).skippedLines.filter(({ matters }) => matters);
   expect(lines.map((one) => one.line)).toEqual([expect.stringContaining(line)]);
 });
 
 test('left-out prose about a line that runs is not pointed out', () => {
   const text = '然后执行 slaveof 127.0.0.1 6379 命令\n127.0.0.1:6380> slaveof 127.0.0.1 6379';
-  expect(readPaste(text, LIST).leftOut).toMatchObject([{ matters: false }]);
+  expect(parsePastedText(text, LIST).skippedLines).toMatchObject([{ matters: false }]);
 });
 
 test('a replica’s file is not offered to the master when a command has taken the only other node', () => {
   const text = '# redis.conf of the replica\nreplicaof db 6379\nOr:\nredis-cli -p 6380 replicaof db 6379';
   const all = withSentinels();
   const two = { ...all, nodes: all.nodes.toSpliced(2, 1) };
-  expect(rows(text, two, { current: requireExisting(two.nodes[0]) })).toEqual([
+  expect(rows(text, two, { consoleNode: requireTopologyExists(two.nodes[0]) })).toEqual([
     'n1> replicaof 10.0.0.2 6379 (the text does not say whether this node gets the line too)',
     'n1> replicaof 10.0.0.2 6379',
   ]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { hasPromptOrProgram } from '../../../../src/learn/paste/line-patterns';
-import { namesToRemember } from '../../../../src/learn/paste/match-servers';
-import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
+import { hasPromptOrShellProgram } from '../../../../src/learn/paste/line-patterns';
+import { nodeNamesToRemember } from '../../../../src/learn/paste/match-servers';
+import { pasteLinesToSend } from '../../../../src/learn/paste/paste-steps';
 import { observed } from '../../../fixtures/offline/observed';
 import { HANDOUT } from '../../../lab/handout';
 import { idOf, LIST, unmet, withSentinels } from '../console/surroundings';
@@ -17,7 +17,7 @@ describe.each([0, 1, 500])('the handout, with our ports higher by %i', (shift) =
       `n2> SLAVEOF ${master}`,
       `n1> SLAVEOF ${master}`,
     ]);
-    const remembered = namesToRemember(plan(HANDOUT.replicas, topology).servers);
+    const remembered = nodeNamesToRemember(plan(HANDOUT.replicas, topology).servers);
     expect(rows(HANDOUT.write, topology, { remembered })).toEqual([
       'n0> set syw gogo',
       'n2> get syw',
@@ -166,7 +166,7 @@ test('a server that could be any node waits for the user’s choice', () => {
     '?> replicaof 10.0.0.3 6380 (choose the node for 8af7e096e16c)',
     '?> ping (choose the node for 10.9.9.8:6379)',
   ]);
-  expect(rows(text, withSentinels(), { chosen: { '8af7e096e16c': 'n2' } })[0]).toBe(
+  expect(rows(text, withSentinels(), { chosenNodeNames: { '8af7e096e16c': 'n2' } })[0]).toBe(
     'n2> replicaof 10.0.0.3 6380',
   );
   expect(rows(`cluster replicate ${'ab'.repeat(20)}`, unmet())[0]).toContain('choose the node for abababab…');
@@ -198,7 +198,7 @@ test('a server without ADDSLOTSRANGE gets the slots one by one', () => {
 
 test('each command runs in the tutorial’s database', () => {
   const text = 'redis-cli -n 2 flushdb\nredis-cli get a\n127.0.0.1:6379> select 1\n127.0.0.1:6379[1]> get a';
-  const steps = pasteStepsOf(plan(text, withSentinels()).commands, { n2: '[5]' });
+  const steps = pasteLinesToSend(plan(text, withSentinels()).commands, { n2: '[5]' });
   expect(steps.map(({ line }) => line)).toEqual([
     'SELECT 2',
     'flushdb',
@@ -211,7 +211,7 @@ test('each command runs in the tutorial’s database', () => {
 
 test.each(['set a > b', 'ACL SETUSER u >pass', 'cluster addslots {0..5}', 'get docker', 'set a $ b'])(
   'typing %s needs no review',
-  (line) => expect(hasPromptOrProgram(line)).toBe(false),
+  (line) => expect(hasPromptOrShellProgram(line)).toBe(false),
 );
 
 test('nothing in a shell loop runs, and what follows the loop does', () => {

@@ -1,23 +1,23 @@
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { INITIAL_PASTE_PROGRESS, type PasteContext } from '../../../../src/learn/paste/paste-context';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
-import { readPaste } from '../../../../src/learn/paste/read-paste';
+import { parsePastedText } from '../../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from '../console/surroundings';
 
 /** The console is on n2. */
 export function plan(text: string, topology: TopologySnapshot, change: Partial<PasteContext> = {}) {
   const setting = {
     topology,
-    current: requireExisting(topology.nodes[2]),
+    consoleNode: requireTopologyExists(topology.nodes[2]),
     list: LIST,
-    chosen: {},
+    chosenNodeNames: {},
     remembered: {},
     progress: INITIAL_PASTE_PROGRESS,
     ...change,
   };
-  return planPaste(readPaste(text, setting.list), setting);
+  return planPaste(parsePastedText(text, setting.list), setting);
 }
 
 /** One for each command and node. */
@@ -32,4 +32,5 @@ export const rows = (
     return names.map((name) => `${name}> ${line}${why ? ` (${render(why)})` : ''}`);
   });
 
-export const reasons = (text: string): string[] => readPaste(text, LIST).leftOut.map(({ why }) => why);
+export const reasons = (text: string): string[] =>
+  parsePastedText(text, LIST).skippedLines.map(({ why }) => why);

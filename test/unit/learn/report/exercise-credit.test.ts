@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { Shape } from '../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
-import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS } from '../../../../src/core/stored/built-in-steps';
 import { type ConsoleEntry, warningNote } from '../../../../src/learn/console/entry';
-import { nodeLayoutsOf } from '../../../../src/learn/goals/layout';
-import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
+import { reportNodeInfosOf } from '../../../../src/learn/goals/layout';
+import { groupCommandsByStep, successfulCommandsOf } from '../../../../src/learn/report/exercise-steps';
 import { withSentinels } from '../console/surroundings';
 
 /** Each line is the open step, the node and the command. One that ends in ! was followed by a warning. */
-function solution(shape: Shape, ...lines: string[]): string[][] {
+function solution(shape: TopologyShape, ...lines: string[]): string[][] {
   const entries = lines.map((one, at): ConsoleEntry => {
     const [, step, node = '', line = '', mark] = /^(\d) (\w+) (.*?)(!?)$/.exec(one) ?? [];
     const note = mark ? warningNote(text('Despite the OK')) : undefined;
@@ -25,8 +25,8 @@ function solution(shape: Shape, ...lines: string[]): string[][] {
       note,
     };
   });
-  return groupCommandsByStep(entries, BUILT_IN_STEPS[shape], nodeLayoutsOf(withSentinels())).map((step) =>
-    solutionOf(step, true).map(({ node, line }) => `${node} ${line}`),
+  return groupCommandsByStep(entries, BUILT_IN_EXERCISE_STEPS[shape], reportNodeInfosOf(withSentinels())).map(
+    (step) => successfulCommandsOf(step, true).map(({ node, line }) => `${node} ${line}`),
   );
 }
 

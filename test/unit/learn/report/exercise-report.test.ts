@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { renderMarkdown } from '../../../../src/core/document';
 import { render } from '../../../../src/core/model/text';
-import { BUILT_IN_STEPS } from '../../../../src/core/stored/built-in-steps';
+import { BUILT_IN_EXERCISE_STEPS } from '../../../../src/core/stored/built-in-steps';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
-import { isLayout, nodeLayoutsOf } from '../../../../src/learn/goals/layout';
+import { isReportNodeInfoList, reportNodeInfosOf } from '../../../../src/learn/goals/layout';
 import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';
 import { groupCommandsByStep } from '../../../../src/learn/report/exercise-steps';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
@@ -24,7 +24,7 @@ function entry(line: string, change: Partial<ConsoleEntry> = {}): ConsoleEntry {
 }
 
 const linesOf = (...entries: ConsoleEntry[]): string[] =>
-  groupCommandsByStep(entries, BUILT_IN_STEPS.replication, []).flatMap(({ commands }) =>
+  groupCommandsByStep(entries, BUILT_IN_EXERCISE_STEPS.replication, []).flatMap(({ commands }) =>
     commands.map(({ line }) => line),
   );
 
@@ -38,7 +38,7 @@ function report(...entries: ConsoleEntry[]): string {
     name: 'learn',
     at: 1,
     attempts: ['t'],
-    layout: nodeLayoutsOf(STOPPED),
+    layout: reportNodeInfosOf(STOPPED),
     progress,
     entries,
     engine: '29',
@@ -59,12 +59,14 @@ describe('a finished exercise', () => {
   });
 
   test('has the version of its servers once they are stopped', () => {
-    expect(report(entry('INFO', { by: 'check', layout: nodeLayoutsOf(RUNNING) }))).toContain('`8.0.2`');
+    expect(report(entry('INFO', { by: 'check', layout: reportNodeInfosOf(RUNNING) }))).toContain('`8.0.2`');
   });
 
   test('has its layout if that was stored without versions', () => {
-    expect(isLayout(nodeLayoutsOf(RUNNING).map(({ version, ...rest }) => rest))).toBe(true);
-    expect(isLayout(nodeLayoutsOf(RUNNING).map((node) => ({ ...node, version: {} })))).toBe(false);
+    expect(isReportNodeInfoList(reportNodeInfosOf(RUNNING).map(({ version, ...rest }) => rest))).toBe(true);
+    expect(isReportNodeInfoList(reportNodeInfosOf(RUNNING).map((node) => ({ ...node, version: {} })))).toBe(
+      false,
+    );
   });
 });
 

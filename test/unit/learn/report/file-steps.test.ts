@@ -4,19 +4,19 @@ import { renderMarkdown } from '../../../../src/core/document';
 import { render, type Text } from '../../../../src/core/model/text';
 import type { ExercisePlan, ExerciseStep } from '../../../../src/core/stored/exercise-plan';
 import type { ExerciseNote } from '../../../../src/core/stored/exercise-progress';
-import { COURSE } from '../../../../src/learn/exercises/course';
-import type { ExerciseWork } from '../../../../src/learn/exercises/exercise-work';
-import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
+import type { ExerciseAttemptWithTranscript } from '../../../../src/learn/exercises/exercise-work';
+import { WIRING_EXERCISE_BY_SHAPE } from '../../../../src/learn/exercises/plan-of';
 import { isSameExercise } from '../../../../src/learn/exercises/results';
 import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';
-import { parseReportData } from '../../../../src/learn/report/report-data';
+import { parseGradingDataFromHtml } from '../../../../src/learn/report/report-data';
 import { typed, workAt } from '../../../fixtures/offline/exercise-work';
 
 const say = (words: Text): string => render(words);
-const markdown = (work: ExerciseWork, name = ''): string =>
+const markdown = (work: ExerciseAttemptWithTranscript, name = ''): string =>
   renderMarkdown(buildExerciseReport([work], 1, name), say);
-const html = (work: ExerciseWork, name = ''): string =>
+const html = (work: ExerciseAttemptWithTranscript, name = ''): string =>
   renderReportHtml(buildExerciseReport([work], 1, name), say, 'en');
 
 const step = (n: number): ExerciseStep => ({
@@ -62,7 +62,7 @@ test('steps that are not done give nothing away, in the data either', () => {
   const page = html(workAt(PLAN, 1, NOTES));
   expect(page).toMatch(/guess 2.*not done.*Title 3/s);
   expect(page).not.toMatch(/truth 2|Because 2|Task 3|Question 3/);
-  expect(parseReportData(page)).toHaveProperty('exercises.0.answers', [
+  expect(parseGradingDataFromHtml(page)).toHaveProperty('exercises.0.answers', [
     { step: 1, choice: 1, isRight: false },
     { step: 2, choice: 1 },
   ]);
@@ -87,11 +87,11 @@ test('the texts of a file and the student’s name stay text', () => {
   expect(marked(markdown(work, words))).not.toMatch(/<(img|a |strong|\/script|!--)/);
   const page = html(work, words);
   expect(page.match(/<(img|\/?script|!--)/g)).toEqual(['<script', '</script']);
-  expect(parseReportData(page)).toMatchObject({ name: words, exercises: [{ exercise: words }] });
+  expect(parseGradingDataFromHtml(page)).toMatchObject({ name: words, exercises: [{ exercise: words }] });
 });
 
 test('a copy of a wiring exercise has its own titles, the usual chapter, and the help', () => {
-  const { replication } = WIRING_PLANS;
+  const { replication } = WIRING_EXERCISE_BY_SHAPE;
   const copy = {
     ...replication,
     title: 'Lab 1',
@@ -109,7 +109,7 @@ test('without notes, the transcript tells of Do It for Me', () => {
   const entries = [{ ...typed(1, 'REPLICAOF a 1', 'OK'), by: 'lab' as const }];
   const page = html(workAt(PLAN, 0, [], { progress, entries }));
   expect(page).toContain('button was used in step 2');
-  expect(parseReportData(page)).toHaveProperty('exercises.0.help', [{ step: 2, help: 'doItForMe' }]);
+  expect(parseGradingDataFromHtml(page)).toHaveProperty('exercises.0.help', [{ step: 2, help: 'doItForMe' }]);
 });
 
 test('an exercise stays the same if its texts are corrected, and no two of the course are the same', () => {
@@ -122,6 +122,6 @@ test('an exercise stays the same if its texts are corrected, and no two of the c
   ).toBe(true);
   expect(isSameExercise(PLAN, { ...PLAN, help: false })).toBe(false);
   expect(isSameExercise(PLAN, { ...PLAN, steps: PLAN.steps.slice(1) })).toBe(false);
-  const plans = Object.values(COURSE);
+  const plans = Object.values(BUNDLED_EXERCISES);
   for (const plan of plans) expect(plans.filter((one) => isSameExercise(one, plan))).toEqual([plan]);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { servePage } from '../../../../src/learn/report/serve-page';
+import { servePageTemporarily } from '../../../../src/learn/report/serve-page';
 
 test('a page is served on the loopback address, at its own path only, and only for a while', async () => {
-  const url = await servePage('<h1>报告</h1>', 2000);
+  const url = await servePageTemporarily('<h1>报告</h1>', 2000);
   expect(new URL(url).hostname).toBe('127.0.0.1');
   const response = await fetch(url);
   expect(response.headers.get('content-type')).toBe('text/html; charset=utf-8');

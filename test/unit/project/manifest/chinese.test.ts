@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Failure, formatFailure } from '../../../../src/core/model/failure';
-import { withNameLists } from '../../../../src/core/model/joined-names';
+import { withLocalizedNameLists } from '../../../../src/core/model/joined-names';
 import { joinTexts, nameList, render, type Translate, text } from '../../../../src/core/model/text';
 import { readJson, readText } from '../../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../../lab/chinese-style';
@@ -89,13 +89,15 @@ describe('punctuation between pieces', () => {
     ['ERR no such key, try again', 'ERR no such key, try again'],
     ['get(a, b)', 'get(a, b)'],
   ])('turns the joined argument “%s” into “%s”, at any depth', (joined, translated) => {
-    const words = withNameLists(text('{0}', text('These nodes are stopped: {0}', joined)));
+    const words = withLocalizedNameLists(text('{0}', text('These nodes are stopped: {0}', joined)));
     expect(render(words)).toBe(`These nodes are stopped: ${joined}`);
     expect(render(words, chinese).split('：')[1]).toBe(translated);
   });
 
   it('stays as it is in what a text quotes', () => {
-    expect(render(withNameLists(text('Delete the backup "{0}"?', 'a, b')), chinese)).toContain('“a, b”');
+    expect(render(withLocalizedNameLists(text('Delete the backup "{0}"?', 'a, b')), chinese)).toContain(
+      '“a, b”',
+    );
   });
 
   it('is Chinese in a failure', () => {

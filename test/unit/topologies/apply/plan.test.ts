@@ -1,25 +1,25 @@
 import { expect, test } from 'vitest';
-import { recordedSpec } from '../../../../src/core/model/observed/applied-record';
+import { specFromAppliedRecord } from '../../../../src/core/model/observed/applied-record';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
+import { defaultSpec, type Spec, type TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { readAppliedRecord } from '../../../../src/core/stored/applied-record';
+import { parseAppliedSpecRecord } from '../../../../src/core/stored/applied-record';
 import {
   type ApplyPlan,
   allApplySteps,
-  CannotChangeInPlace,
+  CannotChangeInPlaceFailure,
 } from '../../../../src/topologies/apply/apply-plan';
 import { describeApplySteps } from '../../../../src/topologies/apply/describe-plan';
-import { findSpecDifferences, goalOf } from '../../../../src/topologies/apply/differences';
-import { planApply, resolveGoal } from '../../../../src/topologies/apply/plan-apply';
-import { wantedSpec } from '../../../../src/topologies/apply/wanted-spec';
+import { applyGoalOf, findSpecDifferences } from '../../../../src/topologies/apply/differences';
+import { planApply, resolveApplyGoal } from '../../../../src/topologies/apply/plan-apply';
+import { specForApplyRequest } from '../../../../src/topologies/apply/wanted-spec';
 import type { TopologyFields } from '../../../../src/topologies/topology-file/topology-fields';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const MB = 2 ** 20;
-const spec = (shape: Shape, fields: object = {}): Spec => ({
+const spec = (shape: TopologyShape, fields: object = {}): Spec => ({
   ...defaultSpec(shape, 't', 'redis:7.0'),
   ...fields,
 });
@@ -37,7 +37,13 @@ const cluster: TopologySnapshot = {
 
 /** Each master has 60 MB of data, and a limit of 100 MB. */
 function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snapshot = cluster): ApplyPlan {
-  const memory = { used: 60 * MB, data: 60 * MB, limit: 100 * MB, policy: 'allkeys-lru', evictedKeys: 0 };
+  const memory = {
+    used: 60 * MB,
+    data: 60 * MB,
+    limit: 100 * MB,
+    evictionPolicy: 'allkeys-lru',
+    evictedKeys: 0,
+  };
   const values = new Map(Object.entries({ maxmemory: String(memory.limit), 'min-replicas-to-write': '0' }));
   return planApply(
     {
@@ -46,15 +52,20 @@ function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snaps
       sentinels: [],
       memory: new Map(Object.entries({ n0: memory, n1: memory })),
     },
-    resolveGoal(snapshot, { fields, omitted: 'keep' }),
-    Object.entries(wanted).map(([name, value]) => ({ name, lines: [], value: String(value), isLive: true })),
+    resolveApplyGoal(snapshot, { fields, omitted: 'keep' }),
+    Object.entries(wanted).map(([name, value]) => ({
+      name,
+      lines: [],
+      value: String(value),
+      canChangeAtRuntime: true,
+    })),
   );
 }
 
 const kinds = (planned: ApplyPlan): string[] => allApplySteps(planned).map(({ kind }) => kind);
 
-const specDifferences = (...[topology, request]: Parameters<typeof goalOf>) =>
-  findSpecDifferences(topology, goalOf(topology, request));
+const specDifferences = (...[topology, request]: Parameters<typeof applyGoalOf>) =>
+  findSpecDifferences(topology, applyGoalOf(topology, request));
 
 test('an omitted image, other ports and reformatted lines are no difference, also while it is stopped', () => {
   const fields = {
@@ -118,7 +129,7 @@ test.each([
   { auth: 'password' },
   { tls: true },
   { extraConfig: ['dbfilename x.rdb'] },
-])('%j needs a new topology', (fields) => expect(() => plan(fields)).toThrow(CannotChangeInPlace));
+])('%j needs a new topology', (fields) => expect(() => plan(fields)).toThrow(CannotChangeInPlaceFailure));
 
 test('resetting a misspelled field is refused', () => {
   expect(() => plan({ maxmemory: null })).toThrow('does not describe a valid topology');
@@ -126,27 +137,27 @@ test('resetting a misspelled field is refused', () => {
 
 test('a majority stays a majority when only the number of sentinels is given', () => {
   const five = { fields: { sentinels: 5 }, omitted: 'keep' } as const;
-  expect(wantedSpec(spec('sentinel'), five)).toMatchObject({ quorum: 3 });
-  expect(wantedSpec(spec('sentinel', { quorum: 1 }), five)).toMatchObject({ quorum: 1 });
+  expect(specForApplyRequest(spec('sentinel'), five)).toMatchObject({ quorum: 3 });
+  expect(specForApplyRequest(spec('sentinel', { quorum: 1 }), five)).toMatchObject({ quorum: 1 });
 });
 
 test('a recorded spec outlasts a later conversion to Sentinel', () => {
   const record = { spec: spec('replication', { image: 'redis:8' }), nodes: ['n0'] };
-  expect(recordedSpec(spec('sentinel', { maxmemoryMb: 9 }), ['n0', 's1'], record)).toEqual(
+  expect(specFromAppliedRecord(spec('sentinel', { maxmemoryMb: 9 }), ['n0', 's1'], record)).toEqual(
     spec('sentinel', { image: 'redis:8' }),
   );
 });
 
 test('an invalid record is ignored', () => {
   const record = { spec: spec('cluster'), nodes: ['n0'] };
-  expect(readAppliedRecord(JSON.stringify(record))).toEqual(record);
+  expect(parseAppliedSpecRecord(JSON.stringify(record))).toEqual(record);
   for (const flaw of [
     { nodes: 1 },
     { unfinished: {} },
     { spec: spec('cluster', { extraConfig: ['dir /'] }) },
   ])
-    expect(readAppliedRecord(JSON.stringify({ ...record, ...flaw }))).toBeUndefined();
-  expect(readAppliedRecord('{')).toBeUndefined();
+    expect(parseAppliedSpecRecord(JSON.stringify({ ...record, ...flaw }))).toBeUndefined();
+  expect(parseAppliedSpecRecord('{')).toBeUndefined();
 });
 
 test('an old master that has just returned counts as a replica', () => {

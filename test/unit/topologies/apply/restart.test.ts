@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { applyConfigChange } from '../../../../src/core/model/config/edit';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { adaptConfigToImage, type ImageTraits } from '../../../../src/topologies/servers/node-config';
-import { trialConf, trialNodesConf } from '../../../../src/topologies/servers/trial-server';
+import {
+  isolateConfForTrial,
+  isolateNodesConfForTrial,
+} from '../../../../src/topologies/servers/trial-server';
 
 const redis = (major: number, minor: number, module: string): ImageTraits => ({
   server: { product: 'redis', major, minor, full: '' },
@@ -54,10 +57,10 @@ test('a temporary server gets the address of no other node', () => {
   ]
     .map((directive) => `${directive} 10.0.0.2 7001\n`)
     .join('');
-  expect(trialConf(conf, 12_000)).not.toMatch(/10\.0\.0\.2|7001/);
+  expect(isolateConfForTrial(conf, 12_000)).not.toMatch(/10\.0\.0\.2|7001/);
   const own = `${'a'.repeat(40)} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-9\n`;
   const other = (place: string): string => `${'b'.repeat(40)} ${place} - 0 0 2 connected 10\n`;
-  expect(trialNodesConf(own + other('10.0.0.2:7001@17001,,tls-port=0 master'))).toBe(
+  expect(isolateNodesConfForTrial(own + other('10.0.0.2:7001@17001,,tls-port=0 master'))).toBe(
     own + other(':0@0,,tls-port=0 master,noaddr'),
   );
 });

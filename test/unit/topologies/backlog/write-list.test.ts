@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { WriteList } from '../../../../src/topologies/backlog/write-list';
+import { ReplicatedWriteCollector } from '../../../../src/topologies/backlog/write-list';
 
 const NOW = 5000;
 
@@ -8,11 +8,11 @@ const POSITIONS = new Map(
 );
 
 function listOf(stream: string, hasExpiredKeys = true) {
-  const list = new WriteList(POSITIONS, hasExpiredKeys, NOW, undefined);
+  const list = new ReplicatedWriteCollector(POSITIONS, hasExpiredKeys, NOW, undefined);
   for (const [i, line] of stream.split(', ').entries()) {
     const words = line.split(' ');
     list.add(
-      { name: (words[0] ?? '').toUpperCase(), length: words.length, word: (at) => words[at] ?? '' },
+      { name: (words[0] ?? '').toUpperCase(), length: words.length, argAt: (at) => words[at] ?? '' },
       i,
     );
   }

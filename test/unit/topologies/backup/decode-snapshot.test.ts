@@ -27,7 +27,9 @@ test.each([
     expect(await decodeSnapshotHeader(read)).toEqual({ bytes: snapshot.subarray(0, 2048) });
   }
   for (const length of [12, 14, 30])
-    expect((await decodeSnapshotHeader(file.subarray(0, length))).unknown).toContain('truncated or damaged');
+    expect((await decodeSnapshotHeader(file.subarray(0, length))).whyUnreadable).toContain(
+      'truncated or damaged',
+    );
 });
 
 test('the checksum of a zstd snapshot is left to the server', async () => {
@@ -38,5 +40,5 @@ test('the checksum of a zstd snapshot is left to the server', async () => {
 
 test('a damaged block of zstd makes the beginning unknown', async () => {
   const file = compressed(snapshotOf(Buffer.from(randomBytes(5000).toString('hex'))));
-  expect((await decodeSnapshotHeader(file.fill(0xff, 20))).unknown).toContain('truncated or damaged');
+  expect((await decodeSnapshotHeader(file.fill(0xff, 20))).whyUnreadable).toContain('truncated or damaged');
 });

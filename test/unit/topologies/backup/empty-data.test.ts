@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { inspectDataFile } from '../../../../src/topologies/backup/data-file';
-import { hasNoKeys } from '../../../../src/topologies/backup/restore/empty-data';
+import { areDataFilesEmpty } from '../../../../src/topologies/backup/restore/empty-data';
 
 const folder = mkdtempSync(join(tmpdir(), 'empty-data-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -22,6 +22,6 @@ test.each([
   'a compressed snapshot %s counts as empty only if it has no key and no command follows',
   async (name, content, isEmpty) => {
     writeFileSync(join(folder, name), content, 'latin1');
-    expect(await hasNoKeys([await inspectDataFile(join(folder, name))])).toBe(isEmpty);
+    expect(await areDataFilesEmpty([await inspectDataFile(join(folder, name))])).toBe(isEmpty);
   },
 );

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { seedOf, withImageForSeed } from '../../../../src/topologies/backup/seed';
+import { seedDataFromFields, withImageForSeed } from '../../../../src/topologies/backup/seed';
 import { specFromFields } from '../../../../src/topologies/topology-file/topology-fields';
 
 const folder = mkdtempSync(join(tmpdir(), 'seed-'));
@@ -20,7 +20,7 @@ function snapshotBy(version: string, isCompressed = false): string {
 
 async function imageFor(fields: object): Promise<string> {
   const all = { shape: 'cluster', ...fields };
-  return (await withImageForSeed(specFromFields(all, 'shop'), seedOf(all))).image;
+  return (await withImageForSeed(specFromFields(all, 'shop'), seedDataFromFields(all))).image;
 }
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Backup } from '../../../../src/core/model/backup';
-import { isOneShardBackup } from '../../../../src/topologies/backup/one-shard';
+import { isSingleShardBackup } from '../../../../src/topologies/backup/one-shard';
 
 const shard = { node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 };
 
@@ -28,5 +28,5 @@ test.each<[string, Partial<Backup>, boolean]>([
     false,
   ],
 ])('the backup of %s is marked as partial only if it may lack shards', (_, changes, isPart) => {
-  expect(isOneShardBackup({ ...ofNode, ...changes })).toBe(isPart);
+  expect(isSingleShardBackup({ ...ofNode, ...changes })).toBe(isPart);
 });

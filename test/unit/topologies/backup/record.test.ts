@@ -13,8 +13,8 @@ import {
   backupVolumeName,
   safetyBackupName,
   suggestedBackupName,
-  totalBytes,
-  totalKeys,
+  totalBackupBytes,
+  totalBackupKeys,
 } from '../../../../src/topologies/backup/backup-layout';
 
 const saved: Backup = {
@@ -34,7 +34,7 @@ const saved: Backup = {
 describe('the record of saved data', () => {
   test('reads back as it was written', () => {
     expect(readBackupLabel(backupRecordLabels(saved))).toEqual(saved);
-    expect([totalKeys(saved), totalBytes(saved), backupVolumeName(saved)]).toEqual([
+    expect([totalBackupKeys(saved), totalBackupBytes(saved), backupVolumeName(saved)]).toEqual([
       7,
       500,
       'orders-saved-01234567',
@@ -63,11 +63,11 @@ describe('the record of saved data', () => {
     ['without a time', { at: undefined }],
   ])('a record %s is ignored', (_, change) => {
     const record = JSON.stringify({ version: 1, ...saved, ...change });
-    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: record })).toBeUndefined();
+    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.backupRecord]: record })).toBeUndefined();
   });
 
   test('is ignored if it is not JSON', () => {
-    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: '{' })).toBeUndefined();
+    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.backupRecord]: '{' })).toBeUndefined();
   });
 });
 

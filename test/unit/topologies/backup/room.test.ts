@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import {
+  countEvictionsBetween,
   describeContainerMemoryShortage,
   describeMemoryShortage,
   describeOutOfMemory,
-  evictedBetween,
-  importOverhead,
   parseServerMemory,
+  slotImportOverheadBytes,
 } from '../../../../src/topologies/nodes/memory-limits';
 
 const MB = 2 ** 20;
@@ -40,7 +40,8 @@ test('the limit of a container counts without maxmemory', () => {
 });
 
 test('evictions are counted across a reset of the statistics', () => {
-  const since = (now: number) => evictedBetween(memory({ evicted_keys: 10 }), memory({ evicted_keys: now }));
+  const since = (now: number) =>
+    countEvictionsBetween(memory({ evicted_keys: 10 }), memory({ evicted_keys: now }));
   expect([10, 15, 3].map(since)).toEqual([0, 5, 3]);
 });
 
@@ -52,5 +53,7 @@ test('a full server is said to reject writes unless it can evict any key', () =>
 
 test('each database that is new to a target needs room of its own', () => {
   const sources = [memory({ db0: '', db1: '', db2: '' }), memory({ db2: '', db3: '' })];
-  expect(importOverhead(memory({ db1: '' }), sources) - importOverhead(memory(), [])).toBe(2 * MB);
+  expect(slotImportOverheadBytes(memory({ db1: '' }), sources) - slotImportOverheadBytes(memory(), [])).toBe(
+    2 * MB,
+  );
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Backup } from '../../../../src/core/model/backup';
-import { exportFolderName } from '../../../../src/topologies/backup/backup-layout';
-import { topRows } from '../../../../src/ui/core/tree/top-rows';
+import { backupExportFolderName } from '../../../../src/topologies/backup/backup-layout';
+import { buildTopLevelRows } from '../../../../src/ui/core/tree/top-rows';
 import { sessionsWith } from '../../../fixtures/offline/unreachable-sessions';
 
 const backup: Backup = {
@@ -18,12 +18,12 @@ const backup: Backup = {
 test('backups stay in the tree without topologies, unless the welcome text has to explain the engine', () => {
   const sessions = sessionsWith();
   const { store } = sessions.main.monitor;
-  const labels = (): string[] => topRows(sessions).map(({ view }) => view.label);
-  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  const labels = (): string[] => buildTopLevelRows(sessions).map(({ view }) => view.label);
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '28' });
   expect(labels()).toEqual([]);
   store.setBackups([backup]);
   expect(labels()).toEqual(['Create Topology…', 'Start Exercise…', 'Backups']);
-  store.setEngine({ kind: 'connecting', name: 'default' });
+  store.setEngineStatus({ kind: 'connecting', name: 'default' });
   expect(labels()).toEqual([]);
   sessions.dispose();
 });
@@ -31,10 +31,10 @@ test('backups stay in the tree without topologies, unless the welcome text has t
 test('the row of a backup of one shard says so, and a click compares it', () => {
   const sessions = sessionsWith();
   const { store } = sessions.main.monitor;
-  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '28' });
   const shards = [{ node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 }];
   store.setBackups([{ ...backup, shape: 'cluster', shards, clusterShards: 3 }]);
-  expect(topRows(sessions).at(-1)?.children[0]?.view).toMatchObject({
+  expect(buildTopLevelRows(sessions).at(-1)?.children[0]?.view).toMatchObject({
     description: 'of one shard of shop · 5 keys',
     click: { command: 'redisTopologyLab.compareBackup' },
   });
@@ -42,16 +42,16 @@ test('the row of a backup of one shard says so, and a click compares it', () => 
 });
 
 test("a backup's name cannot lead its export out of the chosen folder", () => {
-  expect(exportFolderName({ name: 'a/../..\\订单 12:30' })).toBe('a-订单-12-30-backup');
+  expect(backupExportFolderName({ name: 'a/../..\\订单 12:30' })).toBe('a-订单-12-30-backup');
 });
 
 test('a backup that is named after its topology does not repeat the name', () => {
   const sessions = sessionsWith();
   const { store } = sessions.main.monitor;
-  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '28' });
   store.setBackups([backup, { ...backup, id: 'b2', name: 'shop' }]);
   expect(
-    topRows(sessions)
+    buildTopLevelRows(sessions)
       .at(-1)
       ?.children?.map(({ view }) => view.description),
   ).toEqual(['of shop · 0 keys', '0 keys']);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import {
-  printableBytes,
-  printableStart,
-  shortKey,
+  formatKeyName,
+  toPrintablePrefix,
+  toPrintableText,
 } from '../../../../src/topologies/compare-data/printable-bytes';
 
 const bytesOf = (words: string): string => Buffer.from(words).toString('latin1');
@@ -14,11 +14,11 @@ test.each([
   ['bytes that are no UTF-8', '\xff\xc3(\xed\xa0\x80', '\\xff\\xc3(\\xed\\xa0\\x80'],
   ['what looks like an escape', '\\xff', '\\\\xff'],
 ])('%s is shown so that a terminal only prints it', (_, bytes, shown) => {
-  expect(printableBytes(bytes)).toBe(shown);
+  expect(toPrintableText(bytes)).toBe(shown);
 });
 
 test('a long value is cut between two characters', () => {
-  expect([3, 4, 5, 6, 9].map((most) => printableStart(bytesOf('订单号'), most))).toEqual([
+  expect([3, 4, 5, 6, 9].map((most) => toPrintablePrefix(bytesOf('订单号'), most))).toEqual([
     '订…',
     '订…',
     '订…',
@@ -28,5 +28,5 @@ test('a long value is cut between two characters', () => {
 });
 
 test('a key that is empty or ends with a space is quoted', () => {
-  expect(['', 'a ', 'a b'].map(shortKey)).toEqual(['""', '"a "', 'a b']);
+  expect(['', 'a ', 'a b'].map(formatKeyName)).toEqual(['""', '"a "', 'a b']);
 });

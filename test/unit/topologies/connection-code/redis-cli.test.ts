@@ -10,14 +10,14 @@ const sentinel: ConnectionInfo = {
   nodes: [local(6379)],
   sentinels: [local(26379), local(26380)],
   natMap: [{ inside: { host: '172.18.0.2', port: 6379 }, outside: local(6379) }],
-  sentinelMap: [],
+  sentinelNatMap: [],
   user: undefined,
   readOnly: false,
   password: true,
   tls: false,
   onlyOn: undefined,
-  containerMap: [],
-  lacksUsers: false,
+  containerNatMap: [],
+  lacksAclSupport: false,
 };
 
 test('a Sentinel URL has the master name as its fragment, because the path is a database number', () => {

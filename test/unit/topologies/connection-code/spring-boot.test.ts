@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type ConnectionInfo, connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo, type ConnectionInfo } from '../../../../src/core/model/connection-info';
 import { springBootCode } from '../../../../src/topologies/connection-code/spring-boot';
 import { topology } from '../../../fixtures/offline/observed';
 import { HOSTILE } from '../../core/model/quoting/hostile-values';
@@ -11,7 +11,7 @@ const [a, b] = [
 
 const codeFor = (changes: Partial<ConnectionInfo>): string =>
   springBootCode({
-    ...connectionInfo(topology('replication', []), 'host', false),
+    ...buildConnectionInfo(topology('replication', []), 'host', false),
     ...{ nodes: [a, b], sentinels: [b], masterName: 'shop' },
     ...changes,
   });
@@ -25,7 +25,7 @@ const FOLLOWING = ['lettuce.read-from=upstream', 'timeout=2s'];
 
 test.each<[Partial<ConnectionInfo>, string[]]>([
   [{}, ['host=a', 'port=1']],
-  [{ isEndpoint: true, tls: true }, ['host=a', 'port=1', 'ssl.bundle=redis', 'timeout=2s']],
+  [{ isMasterEndpoint: true, tls: true }, ['host=a', 'port=1', 'ssl.bundle=redis', 'timeout=2s']],
   [{ shape: 'cluster' }, ['cluster.nodes=a:1,b:2', 'lettuce.cluster.refresh.period=5s', 'timeout=2s']],
   [{ shape: 'sentinel', password: true }, [...SENTINELS, PASSWORD, ...FOLLOWING]],
   [
@@ -38,7 +38,7 @@ test.each<[Partial<ConnectionInfo>, string[]]>([
 
 test.each<[Partial<ConnectionInfo>, string]>([
   [{ tls: true }, `\nspring.ssl.bundle.pem.redis.truststore.certificate=file:\${REDIS_CA_FILE}\n`],
-  [{ isEndpoint: true }, '# AutoCloseable redisWatchdog('],
+  [{ isMasterEndpoint: true }, '# AutoCloseable redisWatchdog('],
   [{ natMap: [{ inside: a, outside: b }] }, 'no property maps them'],
 ])('only %j adds %j', (changes, words) => {
   expect(codeFor(changes)).toContain(words);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
-import { type ConnectionInfo, connectionInfo } from '../../../../src/core/model/connection-info';
+import { buildConnectionInfo, type ConnectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
-import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
+import { CONNECTION_CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const HERE = 'unix:///var/run/docker.sock';
@@ -29,20 +29,20 @@ test.each([
 ])(
   'a port that %s publishes on %s is reached at %s (reachable only on: %s)',
   (engine, publishedOn, host, onlyOn) => {
-    const info = connectionInfo(cluster(engine, publishedOn), 'host', false);
+    const info = buildConnectionInfo(cluster(engine, publishedOn), 'host', false);
     const outside = { host, port: 6379 };
     expect(info).toMatchObject({ nodes: [outside], natMap: [{ inside: INSIDE, outside }], onlyOn });
   },
 );
 
 test('a client in a container needs no map and no machine’s name, wherever the engine is', () => {
-  const info = connectionInfo(cluster(FAR, '127.0.0.1'), 'containers', false);
+  const info = buildConnectionInfo(cluster(FAR, '127.0.0.1'), 'containers', false);
   expect(info).toMatchObject({ nodes: [INSIDE], natMap: [], onlyOn: undefined });
 });
 
 test('nodes that announce their machine’s own address need a map for clients elsewhere only', () => {
-  expect(connectionInfo(cluster(HERE, '0.0.0.0', '127.0.0.1'), 'host', false).natMap).toEqual([]);
-  const [entry] = connectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false).natMap;
+  expect(buildConnectionInfo(cluster(HERE, '0.0.0.0', '127.0.0.1'), 'host', false).natMap).toEqual([]);
+  const [entry] = buildConnectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false).natMap;
   expect(entry).toEqual({
     inside: { host: '127.0.0.1', port: 6379 },
     outside: { host: 'far.example', port: 6379 },
@@ -54,13 +54,13 @@ function sentinels(engine: string): ConnectionInfo {
     observed(0, master(), { container: { publishedOn: '0.0.0.0' } }),
     observed(1, sentinel(), { intended: 'sentinel', port: 26379, container: { publishedPort: 26379 } }),
   ];
-  return connectionInfo({ ...topology('sentinel', nodes), engine }, 'host', false);
+  return buildConnectionInfo({ ...topology('sentinel', nodes), engine }, 'host', false);
 }
 
 test('code for every client names the engine’s machine where its ports are, and never this one', () => {
-  const ways = [connectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false), sentinels(FAR)];
+  const ways = [buildConnectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false), sentinels(FAR)];
   for (const info of ways)
-    for (const { name, code } of CODE_GENERATORS) {
+    for (const { name, code } of CONNECTION_CODE_GENERATORS) {
       const inMap = new Set(info.natMap.map(({ inside }) => inside.host));
       const written = code(info);
       expect(written, name).toContain('far.example');
@@ -70,7 +70,7 @@ test('code for every client names the engine’s machine where its ports are, an
 });
 
 test('an IPv6 address stands in brackets where a port follows it', () => {
-  const info = connectionInfo(cluster('tcp://[fd00::7]:2376', '0.0.0.0'), 'host', false);
+  const info = buildConnectionInfo(cluster('tcp://[fd00::7]:2376', '0.0.0.0'), 'host', false);
   expect(clientEnvironmentOf(info)).toMatchObject({
     REDIS_URL: 'redis://[fd00::7]:6379',
     REDIS_HOST: 'fd00::7',
@@ -78,7 +78,7 @@ test('an IPv6 address stands in brackets where a port follows it', () => {
 });
 
 test('StackExchange.Redis code uses DnsEndPoint for a host name, and IPEndPoint for an address', () => {
-  const csharp = CODE_GENERATORS.find(({ language }) => language === 'csharp');
+  const csharp = CONNECTION_CODE_GENERATORS.find(({ language }) => language === 'csharp');
   expect(csharp?.code(sentinels(FAR))).toContain('new DnsEndPoint("far.example", 6379)');
   expect(csharp?.code(sentinels(HERE))).toContain('new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)');
 });
@@ -89,8 +89,8 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
     const found = topology(shape, [observed(0, master()), observed(1, replica(0))]);
     const codeFor = (appRights: 'readOnly' | 'readWrite') => {
       const spec = { ...defaultSpec(shape, 't', 'redis:8.0'), auth: 'users', appRights } as Spec;
-      const info = connectionInfo({ ...found, spec }, 'host', true);
-      return CODE_GENERATORS.map(({ code }) => code(info)).join('\n');
+      const info = buildConnectionInfo({ ...found, spec }, 'host', true);
+      return CONNECTION_CODE_GENERATORS.map(({ code }) => code(info)).join('\n');
     };
     const writes = /hello|\bwait\(/;
     expect(codeFor('readWrite')).toMatch(writes);
@@ -99,8 +99,8 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
 );
 
 test('StackExchange.Redis gets the containers’ addresses mapped even if nodes announce 127.0.0.1', () => {
-  const info = connectionInfo(cluster(HERE, '127.0.0.1', '127.0.0.1'), 'host', false);
-  const mapping = CODE_GENERATORS.filter(({ code }) => code(info).includes('10.0.0.2'));
+  const info = buildConnectionInfo(cluster(HERE, '127.0.0.1', '127.0.0.1'), 'host', false);
+  const mapping = CONNECTION_CODE_GENERATORS.filter(({ code }) => code(info).includes('10.0.0.2'));
   expect(mapping.map(({ language }) => language)).toEqual(['csharp']);
   expect(mapping[0]?.code(info)).toContain(
     '["10.0.0.2:6379"] = new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)',
@@ -115,6 +115,6 @@ test.each([
   const answer = master();
   if (answer.kind !== 'data') throw new Error('no data node');
   const node = observed(0, { ...answer, server: { ...answer.server, version } });
-  const info = connectionInfo(topology('replication', [node]), 'host', password !== undefined);
+  const info = buildConnectionInfo(topology('replication', [node]), 'host', password !== undefined);
   expect(clientEnvironmentOf(info, password).REDIS_URL).toBe(url);
 });

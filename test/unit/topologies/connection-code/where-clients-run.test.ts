@@ -3,11 +3,11 @@ import { topologyCapabilities } from '../../../../src/core/model/capabilities';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { readSpec } from '../../../../src/core/stored/spec';
+import { parseStoredSpec } from '../../../../src/core/stored/spec';
 import { summarizeSpec } from '../../../../src/topologies/create/spec-summary';
-import { announceCommands } from '../../../../src/topologies/nodes/announce-endpoints';
+import { announceEndpointCommands } from '../../../../src/topologies/nodes/announce-endpoints';
 import { dataNodeConf } from '../../../../src/topologies/server-config/server-config';
-import { optionRows } from '../../../../src/ui/topologies/wizard/options';
+import { wizardOptionRows } from '../../../../src/ui/topologies/wizard/options';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 const server = parseServerVersion('Redis server v=8.0.2');
@@ -21,7 +21,7 @@ const conf = (of: Spec): string => {
 
 describe('a cluster for clients on this machine', () => {
   test('starts with what Where Do Your Clients Run? would set', () => {
-    const set = announceCommands('host').filter(([, word]) => word === 'SET');
+    const set = announceEndpointCommands('host').filter(([, word]) => word === 'SET');
     expect(set.length).toBe(2);
     for (const [, , name, value] of set) expect(conf(spec('host'))).toContain(`\n${name} ${value}\n`);
   });
@@ -31,8 +31,8 @@ describe('a cluster for clients on this machine', () => {
   });
 
   test('is read back from its label', () => {
-    expect(readSpec(JSON.stringify(spec('host')), 'cluster')).toEqual(spec('host'));
-    expect(readSpec(JSON.stringify({ ...spec(), clients: 'moon' }), 'cluster')).toBeUndefined();
+    expect(parseStoredSpec(JSON.stringify(spec('host')), 'cluster')).toEqual(spec('host'));
+    expect(parseStoredSpec(JSON.stringify({ ...spec(), clients: 'moon' }), 'cluster')).toBeUndefined();
   });
 
   test('can be changed unless the nodes are on several machines', () => {
@@ -49,7 +49,7 @@ describe('a cluster for clients on this machine', () => {
   });
 
   test('is what the wizard says that it will make', () => {
-    const row = (of: Spec) => optionRows(of).find(({ id }) => id === 'clients');
+    const row = (of: Spec) => wizardOptionRows(of).find(({ id }) => id === 'clients');
     expect(render(row(spec('host'))?.value ?? { key: '', args: [] })).toBe('clients on this machine');
     expect(render(row(spec())?.value ?? { key: '', args: [] })).toBe('clients in containers');
     expect(row(defaultSpec('replication', 's', 'redis:8.0'))).toBeUndefined();

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import {
+  assignNodesToMachines,
   firstOnEachMachine,
-  isEncrypted,
-  machineWarnings,
-  placeNodes,
+  isAllTrafficEncrypted,
+  swarmMachineWarnings,
 } from '../../../../src/topologies/create/placement';
-import { nodeSpecs } from '../../../../src/topologies/create/plan-topology';
+import { nodeSpecsOf } from '../../../../src/topologies/create/plan-topology';
 
 const MACHINES = ['a', 'b', 'c'];
 
-const placed = (spec: Spec, machines = MACHINES) => placeNodes(nodeSpecs(spec), machines);
+const placed = (spec: Spec, machines = MACHINES) => assignNodesToMachines(nodeSpecsOf(spec), machines);
 
 const clusterOf = (masters: number, replicasPerMaster: number): Spec => ({
   ...defaultSpec('cluster', 't', 'redis:8'),
@@ -53,13 +53,17 @@ test('a new replica goes where its shard has no node, even if that machine has m
     { role: 'master', shard: 1, machine: 'b' },
     { role: 'replica', shard: 1, machine: 'b' },
   ] as const;
-  const [added] = placeNodes([{ role: 'replica', shard: 0, machine: undefined }], ['a', 'b'], present);
+  const [added] = assignNodesToMachines(
+    [{ role: 'replica', shard: 0, machine: undefined }],
+    ['a', 'b'],
+    present,
+  );
   expect(added?.machine).toBe('b');
 });
 
 test('on a single engine, nodes have no machine, and one of them is the first', () => {
   const nodes = placed(clusterOf(3, 1), []);
-  expect(nodes).toEqual(nodeSpecs(clusterOf(3, 1)));
+  expect(nodes).toEqual(nodeSpecsOf(clusterOf(3, 1)));
   expect(firstOnEachMachine(nodes)).toEqual(nodes.slice(0, 1));
 });
 
@@ -80,13 +84,13 @@ test.each([
     { name: 'a', address: '192.168.0.1', version: '27.0.3' },
     { name: 'b', address, version: '27.3.1' },
   ];
-  expect(machineWarnings(machines, false)).toHaveLength(warnings);
-  expect(machineWarnings(machines, true)).toEqual([]);
+  expect(swarmMachineWarnings(machines, false)).toHaveLength(warnings);
+  expect(swarmMachineWarnings(machines, true)).toEqual([]);
 });
 
 test('an encrypted network protects a topology only if no port is open to other machines', () => {
-  expect(isEncrypted({}, { publishOn: '127.0.0.1' })).toBe(false);
-  expect(isEncrypted({}, { publishOn: '127.0.0.1', encryptNetwork: true })).toBe(true);
-  expect(isEncrypted({}, { publishOn: '0.0.0.0', encryptNetwork: true })).toBe(false);
-  expect(isEncrypted({ tls: true }, { publishOn: '0.0.0.0' })).toBe(true);
+  expect(isAllTrafficEncrypted({}, { publishOn: '127.0.0.1' })).toBe(false);
+  expect(isAllTrafficEncrypted({}, { publishOn: '127.0.0.1', encryptNetwork: true })).toBe(true);
+  expect(isAllTrafficEncrypted({}, { publishOn: '0.0.0.0', encryptNetwork: true })).toBe(false);
+  expect(isAllTrafficEncrypted({ tls: true }, { publishOn: '0.0.0.0' })).toBe(true);
 });

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { requirepassIn } from '../../../../src/core/model/config/directives';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
-import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
-import { nodeSpecs, planTopology } from '../../../../src/topologies/create/plan-topology';
+import { defaultSpec, type TopologyShape } from '../../../../src/core/model/spec';
+import { nodeSpecsOf, planTopology } from '../../../../src/topologies/create/plan-topology';
 import { nodesConfText } from '../../../../src/topologies/server-config/cluster-config';
 import { dataNodeConf } from '../../../../src/topologies/server-config/server-config';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 const addresses = Array.from({ length: 20 }, (_, i) => `172.20.0.${i + 2}`);
-const plan = (shape: Shape, changes: object = {}, secrets = {}) => {
+const plan = (shape: TopologyShape, changes: object = {}, secrets = {}) => {
   let n = 0;
   return planTopology({
     id: 'abcdef0123456789',
@@ -24,7 +24,7 @@ const plan = (shape: Shape, changes: object = {}, secrets = {}) => {
 describe('seats', () => {
   test('the nodes of a cluster are numbered shard by shard', () => {
     expect(
-      nodeSpecs(defaultSpec('cluster', 'orders', 'x')).map((s) => `${s.name} ${s.role} ${s.shard}`),
+      nodeSpecsOf(defaultSpec('cluster', 'orders', 'x')).map((s) => `${s.name} ${s.role} ${s.shard}`),
     ).toEqual([
       'orders-7000 master 0',
       'orders-7001 replica 0',
@@ -36,7 +36,7 @@ describe('seats', () => {
   });
   test('sentinels come last and have ports of their own', () => {
     expect(
-      nodeSpecs(defaultSpec('sentinel', 's', 'x'))
+      nodeSpecsOf(defaultSpec('sentinel', 's', 'x'))
         .slice(2)
         .map((s) => `${s.container} ${s.port} ${s.index}`),
     ).toEqual(['s-6381 6381 2', 's-sentinel-1 26379 3', 's-sentinel-2 26380 4', 's-sentinel-3 26381 5']);

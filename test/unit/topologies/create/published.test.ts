@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { publishedAt } from '../../../../src/core/model/addresses/addresses';
+import { findPublishedAddress } from '../../../../src/core/model/addresses/addresses';
 
 const at = (engine: string, publishedOn: string | undefined) =>
-  publishedAt(engine, { publishedPort: 7000, publishedOn });
+  findPublishedAddress(engine, { publishedPort: 7000, publishedOn });
 
 test('on this machine a port is reached on the loopback, or on the address that it is published on', () => {
   for (const engine of [
@@ -23,5 +23,5 @@ test('a remote engine’s port is reached by the machine’s name, but a loopbac
   }
   expect(at('tcp://[fd00::7]:2376', '0.0.0.0')).toMatchObject({ host: 'fd00::7', address: '[fd00::7]:7000' });
   expect(at('ssh://far', 'fd00::1')).toMatchObject({ host: 'fd00::1', address: '[fd00::1]:7000' });
-  expect(publishedAt('ssh://far', { publishedPort: undefined })).toBeUndefined();
+  expect(findPublishedAddress('ssh://far', { publishedPort: undefined })).toBeUndefined();
 });

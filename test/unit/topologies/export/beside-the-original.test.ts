@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { render } from '../../../../src/core/model/text';
-import { blueprintOf } from '../../../../src/topologies/export/blueprint';
-import { composeFiles } from '../../../../src/topologies/export/compose';
-import { shellScript } from '../../../../src/topologies/export/shell-script';
+import { buildExportBlueprint } from '../../../../src/topologies/export/blueprint';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
+import { generateShellScript } from '../../../../src/topologies/export/shell-script';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
@@ -14,7 +14,7 @@ test('several servers in one container become a service each', () => {
     port: 7000 + i,
     container: { id: 'one', name: 'super', publishedPort: undefined },
   });
-  const made = blueprintOf(
+  const made = buildExportBlueprint(
     topology('replication', [
       observed(0, master(), inOne(0)),
       observed(1, replica(0), inOne(1)),
@@ -27,7 +27,7 @@ test('several servers in one container become a service each', () => {
     ['super-7001', 'super-7000'],
     ['super-7001-2', 'super-7000'],
   ]);
-  const compose = composeFiles(made, undefined, () => '', undefined)[0]?.content ?? '';
+  const compose = composeExportFiles(made, undefined, () => '', undefined)[0]?.content ?? '';
   expect(compose.match(/^ {2}super.*:$/gm)).toEqual(['  super-7000:', '  super-7001:', '  super-7001-2:']);
 });
 
@@ -42,13 +42,13 @@ test('a cluster on other ports listens on them inside as well, and is named afte
     }),
   );
   const ports = new Map([7000, 7001, 7002].map((port) => [port, port + 3]));
-  const made = blueprintOf(topology('cluster', nodes), { ...beside, ports });
+  const made = buildExportBlueprint(topology('cluster', nodes), { ...beside, ports });
   expect(made.nodes.map(({ name, port, publishedPort }) => [name, port, publishedPort])).toEqual([
     ['t-7003', 7003, 7003],
     ['t-7004', 7004, 7004],
     ['t-7005', 7005, 7005],
   ]);
-  const files = composeFiles(made, undefined, () => 'f'.repeat(40), undefined);
+  const files = composeExportFiles(made, undefined, () => 'f'.repeat(40), undefined);
   const content = (path: string) => files.find((file) => file.path === path)?.content;
   expect(content('compose.yaml')).toContain('"127.0.0.1:7004:7004"');
   expect(content('conf/t-7004/redis.conf')).toContain('port 7004\n');
@@ -58,7 +58,10 @@ test('a cluster on other ports listens on them inside as well, and is named afte
 test('a script under another name meets no container and no network of the original', () => {
   const called = (name: string) => ({ container: { name, publishedPort: undefined } });
   const nodes = [observed(0, master(), called('t-6379')), observed(1, replica(0), called('cache'))];
-  const script = shellScript(blueprintOf(topology('replication', nodes), { ...beside, name: 't-2' }), render);
+  const script = generateShellScript(
+    buildExportBlueprint(topology('replication', nodes), { ...beside, name: 't-2' }),
+    render,
+  );
   expect(script.match(/(?<=--name )\S+/g)).toEqual(['t-2-6379', 't-2-cache']);
   expect(script).toMatch(/docker network create --subnet \S+ t-2\n/);
 });
@@ -72,6 +75,6 @@ test.each([
     [200, 16383],
   ];
   const cluster = topology('cluster', [observed(0, master(100, [], view('a', { a: slots })))]);
-  const made = blueprintOf(cluster, { ...beside, server: { ...server, major, minor } });
-  expect(shellScript(made, render)).toContain(`${command}\n`);
+  const made = buildExportBlueprint(cluster, { ...beside, server: { ...server, major, minor } });
+  expect(generateShellScript(made, render)).toContain(`${command}\n`);
 });

@@ -4,15 +4,18 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { blueprintOf } from '../../../../src/topologies/export/blueprint';
-import { composeFiles } from '../../../../src/topologies/export/compose';
+import { buildExportBlueprint } from '../../../../src/topologies/export/blueprint';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 
 test('an exported node starts with its configuration, also if its image has no entry point', () => {
-  const made = blueprintOf(topology('replication', [observed(0, master())]), { server, password: false });
-  const files = composeFiles(made, undefined, () => '', undefined);
+  const made = buildExportBlueprint(topology('replication', [observed(0, master())]), {
+    server,
+    password: false,
+  });
+  const files = composeExportFiles(made, undefined, () => '', undefined);
   const script = files.find(({ path }) => path === 'start.sh')?.content ?? '';
   const folder = mkdtempSync(join(tmpdir(), 'start-'));
   const [data, seed, programs] = ['data', 'seed', 'programs'].map((name) => join(folder, name));

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { type Blueprint, blueprintOf } from '../../../../src/topologies/export/blueprint';
-import { composeFiles } from '../../../../src/topologies/export/compose';
+import { buildExportBlueprint, type ExportBlueprint } from '../../../../src/topologies/export/blueprint';
+import { composeExportFiles } from '../../../../src/topologies/export/compose';
 import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
-import { shellScript } from '../../../../src/topologies/export/shell-script';
+import { generateShellScript } from '../../../../src/topologies/export/shell-script';
 import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
@@ -26,10 +26,10 @@ function cluster(clients: ClusterSpec['clients'], announced: string | undefined)
 }
 
 /** Both forms of an export as text. */
-function exported(snapshot: TopologySnapshot): { made: Blueprint; compose: string; script: string } {
-  const made = blueprintOf(snapshot, { server, password: false });
-  const files = composeFiles(made, undefined, () => 'f'.repeat(40), undefined);
-  return { made, compose: files.map((f) => f.content).join('\n'), script: shellScript(made, render) };
+function exported(snapshot: TopologySnapshot): { made: ExportBlueprint; compose: string; script: string } {
+  const made = buildExportBlueprint(snapshot, { server, password: false });
+  const files = composeExportFiles(made, undefined, () => 'f'.repeat(40), undefined);
+  return { made, compose: files.map((f) => f.content).join('\n'), script: generateShellScript(made, render) };
 }
 
 const count = (whole: string, part: string) => whole.split(part).length - 1;

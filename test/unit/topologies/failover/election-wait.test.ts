@@ -37,7 +37,11 @@ test("Docker's time counts for a server in another time zone", () => {
 });
 
 const scheduled = (ageMs: number): ClusterElection => ({ ageMs, master: undefined, isBeforeRestart: false });
-const won = (ageMs: number): ClusterElection => ({ ...scheduled(ageMs), requestAgeMs: ageMs, isWon: true });
+const won = (ageMs: number): ClusterElection => ({
+  ...scheduled(ageMs),
+  voteRequestAgeMs: ageMs,
+  isWon: true,
+});
 
 test.each([
   ['no election', undefined, [], false, 0],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
-import type { SwitchPlan } from '../../../../src/topologies/failover/failover-plan';
+import type { RoleSwitchPlan } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
@@ -10,7 +10,7 @@ const gone = { kind: 'notRunning', since: 1 } as const;
 const exited = { container: { state: 'exited' } } as const;
 const ofVersion = (answer: NodeAnswer, version: string): NodeAnswer =>
   answer.kind === 'data' ? { ...answer, server: { ...answer.server, version } } : answer;
-const planned = (plan: ReturnType<typeof planFailover>): SwitchPlan => {
+const planned = (plan: ReturnType<typeof planFailover>): RoleSwitchPlan => {
   if (plan.kind !== 'failover') throw new Error(render(plan.why));
   return plan;
 };
@@ -98,7 +98,7 @@ describe('replication', () => {
       observed(3, gone, exited),
     ]);
     const plan = planned(planFailover(t));
-    expect(plan.absent.map((p) => p.name)).toEqual(['n1', 'n3']);
+    expect(plan.unresponsiveNodes.map((p) => p.name)).toEqual(['n1', 'n3']);
     expect(said(plan.consequences)).toHaveLength(4);
     expect(said(plan.consequences)).toContain('n1 is not responding and is left unchanged');
   });

@@ -34,7 +34,7 @@ function actor(
     address: '10.0.0.2',
     port: 1,
     connection: connection as NodeConnection,
-    postMortem: async () => undefined,
+    readExitReason: async () => undefined,
     sendUnderLock: connection.batch,
     ref: { id: name, name, ip: '10.0.0.2', port: 1 },
   };

@@ -4,7 +4,7 @@ import { render } from '../../../../src/core/model/text';
 import {
   describeAccessLosses,
   type FailoverParticipant,
-  followProblem,
+  findReplicationProblem,
 } from '../../../../src/topologies/failover/readiness';
 
 const server = (
@@ -26,13 +26,13 @@ test.each([
   ['tls-replication to no', { 'tls-replication': 'yes' }, {}],
   ['sends a password', { masterauth: 'hash' }, {}],
 ])('the reason why a node could not follow is named: %s', (cause, follower, to) => {
-  const problem = followProblem(server(follower), server(to), { ip: 'cache', port: 6379 });
+  const problem = findReplicationProblem(server(follower), server(to), { ip: 'cache', port: 6379 });
   expect(problem && render(problem)).toContain(cause);
 });
 
 test('nodes that share a network namespace can follow each other on the loopback address', () => {
   const local = server({ bind: '127.0.0.1', 'protected-mode': 'yes' });
-  expect(followProblem(local, local, { ip: '127.0.0.1', port: 6379 })).toBeUndefined();
+  expect(findReplicationProblem(local, local, { ip: '127.0.0.1', port: 6379 })).toBeUndefined();
 });
 
 test.each([

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { UNKNOWN_COPY } from '../../../../src/core/model/copies/copy';
-import { CopyOrder } from '../../../../src/topologies/newest-copy/copy-order';
+import { UNKNOWN_DATA_COPY } from '../../../../src/core/model/copies/copy';
+import { DataCopyComparer } from '../../../../src/topologies/newest-copy/copy-order';
 import {
-  type ComparisonResult,
-  questionKeyOf,
+  type DataComparisonResult,
   type ShardMember,
+  shardQuestionKey,
 } from '../../../../src/topologies/newest-copy/shard';
 import { pickOne, randomNumbers } from '../../../lab/random';
 
@@ -19,7 +19,7 @@ test('of two generated copies, at most one is ahead of the other', () => {
     follows: pick(undefined, other),
     masterUntil: time(),
     copy: {
-      ...UNKNOWN_COPY,
+      ...UNKNOWN_DATA_COPY,
       kind: pick('whole', 'cutShort', 'stale'),
       content: pick('data', 'data', 'unknown', 'empty', 'blank'),
       reaches: positions(),
@@ -36,13 +36,13 @@ test('of two generated copies, at most one is ahead of the other', () => {
   let ordered = 0;
   for (let round = 0; round < 20_000; round++) {
     const [a, b] = [member('a', 'b'), member('b', 'a')];
-    const answers = new Map<string, ComparisonResult>();
+    const answers = new Map<string, DataComparisonResult>();
     for (const about of ['equal', 'commands', 'keys'] as const) {
-      answers.set(questionKeyOf({ about, node: 'a', of: 'b' }), pick(true, false));
-      answers.set(questionKeyOf({ about, node: 'b', of: 'a' }), pick(true, false));
+      answers.set(shardQuestionKey({ about, node: 'a', of: 'b' }), pick(true, false));
+      answers.set(shardQuestionKey({ about, node: 'b', of: 'a' }), pick(true, false));
     }
-    const order = new CopyOrder({ members: [a, b], answers });
-    const ahead = [order.isAhead(a, b), order.isAhead(b, a)].filter(Boolean).length;
+    const order = new DataCopyComparer({ members: [a, b], answers });
+    const ahead = [order.isPreferredOver(a, b), order.isPreferredOver(b, a)].filter(Boolean).length;
     if (ahead > 1) expect.fail(`Each is ahead: ${JSON.stringify([a, b, [...answers]])}`);
     ordered += ahead;
   }

@@ -1,12 +1,12 @@
 // What the model in every-state.test.ts leaves out: nodes that do not respond, open slots, files that a kill has cut short, and writable replicas.
 import { expect, test } from 'vitest';
-import { type DataCopy, UNKNOWN_COPY } from '../../../../src/core/model/copies/copy';
+import { type DataCopy, UNKNOWN_DATA_COPY } from '../../../../src/core/model/copies/copy';
 import { decideShardAction } from '../../../../src/topologies/newest-copy/decide';
 import type { ShardAction } from '../../../../src/topologies/newest-copy/decision';
 import {
-  type ComparisonResult,
-  questionKeyOf,
+  type DataComparisonResult,
   type ShardMember,
+  shardQuestionKey,
 } from '../../../../src/topologies/newest-copy/shard';
 
 const hints = {
@@ -17,7 +17,7 @@ const hints = {
   hasReplicated: false,
 };
 const copy = (content: DataCopy['content'], kind: DataCopy['kind'] = 'whole'): DataCopy => ({
-  ...UNKNOWN_COPY,
+  ...UNKNOWN_DATA_COPY,
   kind,
   content,
   keys: content === 'data' || content === 'unknown' ? 10 : 0,
@@ -32,7 +32,7 @@ const master = (more: Partial<ShardMember> = {}): ShardMember => ({
   ...more,
 });
 const replica = (more: Partial<ShardMember> = {}) => master({ id: 'r', follows: 'm', ...more });
-const silent = { state: 'silent', copy: UNKNOWN_COPY, follows: undefined } as const;
+const silent = { state: 'silent', copy: UNKNOWN_DATA_COPY, follows: undefined } as const;
 const wiped = { state: 'stopped', copy: copy('blank', 'stale') } as const;
 const saves = { afterStop: { keepsData: true, follows: undefined } };
 
@@ -47,7 +47,7 @@ function outcomeIf(
   node: string,
   ...members: ShardMember[]
 ): string[] {
-  const answers = new Map<string, ComparisonResult>();
+  const answers = new Map<string, DataComparisonResult>();
   const shard = {
     shape: 'sentinel',
     members,
@@ -65,7 +65,7 @@ function outcomeIf(
     } as ShardAction);
     if (!('question' in decision))
       return [...decision.losses, ...decision.steps].map((one) => `${one.kind} ${one.node}`);
-    const key = questionKeyOf(decision.question);
+    const key = shardQuestionKey(decision.question);
     answers.set(key, found.includes(`${key}: alike`) ? 'alike' : found.includes(key));
   }
 }

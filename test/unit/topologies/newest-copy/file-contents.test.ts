@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
-import { isEmptySnapshot } from '../../../../src/core/model/rdb/snapshot-fields';
-import { hasLastCommands, snapshotPosition } from '../../../../src/topologies/newest-copy/file-contents';
+import { isEmptyRdb } from '../../../../src/core/model/rdb/snapshot-fields';
+import {
+  aofContainsTailOf,
+  readRdbStreamPosition,
+} from '../../../../src/topologies/newest-copy/file-contents';
 
 const HISTORY = 'a'.repeat(40);
 
@@ -19,12 +22,12 @@ test.each([
   [[0xc2, 0x40, 0x42, 0x0f, 0x00], 1_000_000],
   [[10, ...Buffer.from('5000000000')], 5_000_000_000],
 ])('the position in a snapshot is read however it is encoded (%j)', (encoded, offset) => {
-  expect(snapshotPosition(snapshot(...encoded))).toEqual({ replicationId: HISTORY, offset });
+  expect(readRdbStreamPosition(snapshot(...encoded))).toEqual({ replicationId: HISTORY, offset });
 });
 
 test('a snapshot of a server without replicas has no position', () => {
   expect(
-    snapshotPosition(Buffer.from('REDIS0012\xfa\x09redis-ver\x058.0.0\xfe\x00', 'latin1')),
+    readRdbStreamPosition(Buffer.from('REDIS0012\xfa\x09redis-ver\x058.0.0\xfe\x00', 'latin1')),
   ).toBeUndefined();
 });
 
@@ -37,7 +40,7 @@ test.each([
   'a snapshot with %s after its fields counts as empty only without keys, functions and module data',
   (_, content, isEmpty) => {
     const fields = `\xfa\x05ctime\xc2\xf5\xfe\x00\xfb\xfa\x07repl-id\x28${HISTORY}`;
-    expect(isEmptySnapshot(Buffer.from(`REDIS0012${fields}${content}\xff12345678`, 'latin1'))).toBe(isEmpty);
+    expect(isEmptyRdb(Buffer.from(`REDIS0012${fields}${content}\xff12345678`, 'latin1'))).toBe(isEmpty);
   },
 );
 
@@ -57,13 +60,13 @@ test.each([
 ])(
   'an append-only file that has %s matches only if it contains the last commands of the other',
   (_, file, expected) => {
-    expect(hasLastCommands(file, commands(100, 200))).toBe(expected);
+    expect(aofContainsTailOf(file, commands(100, 200))).toBe(expected);
   },
 );
 
 test('the end of a file tells nothing if it occurs twice, in either file', () => {
   const end = commands(100, 200);
-  expect(hasLastCommands(end + end, end)).toBe(false);
-  expect(hasLastCommands(end, end + commands(1, 2) + end)).toBe(false);
-  expect(hasLastCommands(end, '')).toBe(false);
+  expect(aofContainsTailOf(end + end, end)).toBe(false);
+  expect(aofContainsTailOf(end, end + commands(1, 2) + end)).toBe(false);
+  expect(aofContainsTailOf(end, '')).toBe(false);
 });

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { infoHasReached, judgeRestart } from '../../../../src/topologies/nodes/master-data';
+import {
+  checkDataAfterRestart,
+  infoShowsPositionReached,
+} from '../../../../src/topologies/nodes/master-data';
 
 const info = (fields: Record<string, string | number>) =>
   new Map(Object.entries(fields).map(([name, value]) => [name, String(value)]));
@@ -40,12 +43,12 @@ test.each([
     'missing',
   ],
 ])('the data of a master with snapshots that restarts with %s is judged as %s', (_, after, kind) => {
-  expect(judgeRestart(info(before), info({ ...fresh, ...after }), true).kind).toBe(kind);
+  expect(checkDataAfterRestart(info(before), info({ ...fresh, ...after }), true).kind).toBe(kind);
 });
 
 test('a shorter append-only file is missing data, unless it was rewritten or clients could still write', () => {
   const judge = (after: object, wasPaused: boolean) =>
-    judgeRestart(
+    checkDataAfterRestart(
       info({ ...before, ...aof }),
       info({ ...fresh, ...aof, db0: 'keys=100', aof_current_size: 899, ...after }),
       wasPaused,
@@ -60,6 +63,6 @@ test('a shorter append-only file is missing data, unless it was rewritten or cli
 test('offsets count only within the history in question', () => {
   const position = { replicationId: 'old', offset: 500 };
   const replica = (id: string, offset: number) =>
-    infoHasReached(info({ master_replid: id, slave_repl_offset: offset }), position);
+    infoShowsPositionReached(info({ master_replid: id, slave_repl_offset: offset }), position);
   expect([replica('old', 500), replica('old', 499), replica('other', 900)]).toEqual([true, false, undefined]);
 });

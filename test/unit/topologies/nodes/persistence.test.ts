@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readConfiguration } from '../../../../src/core/startup/configuration';
+import { parseServerConfiguration } from '../../../../src/core/startup/configuration';
 import { persistenceAfterRestart } from '../../../../src/topologies/nodes/persistence';
 
 test.each([
@@ -9,7 +9,7 @@ test.each([
   ['save ""\nsave 900 1', 'rdb'],
   ['appendonly no\ninclude /other.conf', undefined],
 ])('a server configured with %j keeps its data as %s', (file, persistence) => {
-  expect(readConfiguration(file).persistence).toBe(persistence);
+  expect(parseServerConfiguration(file).persistence).toBe(persistence);
 });
 
 test.each([
@@ -25,7 +25,7 @@ test.each([
 ] as const)(
   'append-only file %s, snapshots %s, started with %s: has %s after a restart',
   (appendOnlyFile, snapshots, atStart, expected) => {
-    expect(persistenceAfterRestart({ appendOnlyFile, snapshots }, atStart)).toBe(expected);
+    expect(persistenceAfterRestart({ appendOnlyFile, writesRdb: snapshots }, atStart)).toBe(expected);
   },
 );
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render, type Text, text } from '../../../../src/core/model/text';
-import { NotYet, waitUntil } from '../../../../src/topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../../../src/topologies/nodes/wait';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }));
 afterEach(() => void vi.useRealTimers());
@@ -10,9 +10,9 @@ afterEach(() => void vi.useRealTimers());
 test('a wait is reported once it lasts, then for each new cause, and not after it has ended', async () => {
   const steps: string[] = [];
   const step = (what: Text): void => void steps.push(render(what));
-  let answer: (found: NotYet | true) => void = () => {};
+  let answer: (found: ConditionNotMet | true) => void = () => {};
   const look = () =>
-    new Promise<NotYet | true>((resolve) => {
+    new Promise<ConditionNotMet | true>((resolve) => {
       answer = resolve;
     });
   const options = { signal: NEVER_ABORTED, step, timeoutMs: 60_000, everyMs: 0 };
@@ -22,7 +22,7 @@ test('a wait is reported once it lasts, then for each new cause, and not after i
   // Its first request has not been answered yet.
   vi.advanceTimersByTime(10_000);
   const first = answer;
-  answer(new NotYet('LOADING'));
+  answer(new ConditionNotMet('LOADING'));
   while (answer === first) await sleep(1);
   vi.advanceTimersByTime(10_000);
   answer(true);

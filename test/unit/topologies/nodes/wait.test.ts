@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
-import { NotYet, waitUntil } from '../../../../src/topologies/nodes/wait';
+import { ConditionNotMet, waitUntil } from '../../../../src/topologies/nodes/wait';
 
 test('a wait that is canceled ends at once, not with the next look', async () => {
   const abort = new AbortController();
@@ -9,7 +9,7 @@ test('a wait that is canceled ends at once, not with the next look', async () =>
   const look = async () => {
     looks++;
     setImmediate(() => abort.abort());
-    return new NotYet('nothing there');
+    return new ConditionNotMet('nothing there');
   };
   const options = { signal: abort.signal, timeoutMs: 600_000, everyMs: 300_000 };
   await expect(waitUntil(text('waiting for {0}', 'it'), look, options)).rejects.toThrow(Cancelled);

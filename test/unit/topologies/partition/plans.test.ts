@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseCut } from '../../../../src/core/docker/networks/observed-cut';
+import { parseNetworkCut } from '../../../../src/core/docker/networks/observed-cut';
 import { nodeCapabilities, topologyCapabilities } from '../../../../src/core/model/capabilities';
 import { displayStateOf } from '../../../../src/core/model/health/shown-state';
 import type {
@@ -9,7 +9,7 @@ import type {
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planHeal } from '../../../../src/topologies/partition/plan-heal';
 import { planPartition } from '../../../../src/topologies/partition/plan-partition';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
@@ -51,7 +51,7 @@ describe('what healing a Sentinel topology puts at stake', () => {
     const whole = topology('sentinel', [observed(0, master(200)), observed(1, second), ...sentinels]);
     const partition = { nodes: cut.map((n) => `t/n${n}`), since: 1 };
     return planHeal({ ...whole, partition })
-      .stakes.filter(({ needsBackup }) => needsBackup)
+      .dataAtRisk.filter(({ needsBackup }) => needsBackup)
       .map(({ node, winner }) => `${node.name}>${winner?.name ?? '?'}`);
   }
 
@@ -66,8 +66,8 @@ describe('what healing a Sentinel topology puts at stake', () => {
     const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(), { intended: 'sentinel' }));
     const whole = topology('sentinel', [observed(0, master(200)), observed(1, replica(0)), ...sentinels]);
     const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
-    expect(plan.stakes.filter(({ isDecided }) => isDecided)).toEqual([]);
-    expect(plan.stakes.map(({ node }) => node.name)).toEqual(['n0']);
+    expect(plan.dataAtRisk.filter(({ isDecided }) => isDecided)).toEqual([]);
+    expect(plan.dataAtRisk.map(({ node }) => node.name)).toEqual(['n0']);
   });
 
   test('the master is at stake if the sentinels name a killed node, which the plan then starts', () => {
@@ -75,7 +75,7 @@ describe('what healing a Sentinel topology puts at stake', () => {
     const killed = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
     const whole = topology('sentinel', [observed(0, master(200)), killed, ...sentinels]);
     const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
-    expect(plan.stakes).toMatchObject([
+    expect(plan.dataAtRisk).toMatchObject([
       { node: { name: 'n0' }, winner: killed, needsBackup: true, isDecided: true },
     ]);
     expect(plan.stopped).toEqual([killed]);
@@ -108,8 +108,8 @@ test('a cut is read from the rejecting routes and the listening sockets of a con
     '   0: 5600007F:18EB 00000000:0000 0A 00000000:00000000',
     '   1: 0100007F:18EC 00000000:0000 0A 00000000:00000000',
   ].join('\n');
-  expect(parseCut(tables, 6379)).toEqual({ blocked: ['172.18.0.11'], usesBind: true });
-  expect(parseCut(tables, 6380).usesBind).toBe(false);
+  expect(parseNetworkCut(tables, 6379)).toEqual({ blocked: ['172.18.0.11'], usesBind: true });
+  expect(parseNetworkCut(tables, 6380).usesBind).toBe(false);
 });
 
 describe('the views of a partition', () => {
@@ -119,7 +119,7 @@ describe('the views of a partition', () => {
     partition: { nodes: ['t/n1'], since: 1, isUnfinished: true },
   };
   const headline = (snapshot: TopologySnapshot, diagnosed = snapshot): string =>
-    render(displayStateOf(snapshot, evaluateNow(diagnosed, 1)).health.sentence);
+    render(displayStateOf(snapshot, evaluateRulesWithoutDelay(diagnosed, 1)).health.sentence);
 
   test('offer to heal and to kill, but not to stop', () => {
     const offered = (snapshot: TopologySnapshot): string[] => [

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { withCurrentSizes } from '../../../../src/core/model/sizes';
+import { withCurrentNodeCounts } from '../../../../src/core/model/sizes';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { defaultSpec, nodeCount, type Shape } from '../../../../src/core/model/spec';
+import { defaultSpec, nodeCount, type TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import type { AdditionRequest } from '../../../../src/topologies/scaling/plan-addition';
+import type { NodeAdditionRequest } from '../../../../src/topologies/scaling/plan-addition';
 import { planAddition } from '../../../../src/topologies/scaling/plan-addition';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
@@ -12,16 +12,16 @@ const room = (count: number, first = 7006) => ({
   ports: Array.from({ length: count }, (_, i) => first + i),
   machines: [],
 });
-const withSpec = (snapshot: TopologySnapshot, shape: Shape): TopologySnapshot => ({
+const withSpec = (snapshot: TopologySnapshot, shape: TopologyShape): TopologySnapshot => ({
   ...snapshot,
   spec: defaultSpec(shape, 't', 'redis:8.0'),
 });
-const planned = (snapshot: TopologySnapshot, request: AdditionRequest, count: number) => {
+const planned = (snapshot: TopologySnapshot, request: NodeAdditionRequest, count: number) => {
   const plan = planAddition(snapshot, request, room(count));
   if (plan.kind === 'cannot') throw new Error(render(plan.why));
   return plan;
 };
-const refusal = (snapshot: TopologySnapshot, request: AdditionRequest) => {
+const refusal = (snapshot: TopologySnapshot, request: NodeAdditionRequest) => {
   const plan = planAddition(snapshot, request, room(5));
   return plan.kind === 'cannot' ? render(plan.why) : undefined;
 };
@@ -101,7 +101,7 @@ test.each([
   ['sentinel', ['master', 'replica', 'sentinel'], 3],
   ['cluster', ['master', 'master', 'replica', 'replica'], 4],
 ] as const)('the spec of a %s topology counts what there is: %j', (shape, roles, count) => {
-  const now = withCurrentSizes(defaultSpec(shape, 't', 'x'), roles);
+  const now = withCurrentNodeCounts(defaultSpec(shape, 't', 'x'), roles);
   expect(nodeCount(now)).toBe(count);
   if (now.shape === 'sentinel') expect(now.quorum).toBe(1);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { type NodeHandle, toRemovedNode } from '../../../../src/topologies/nodes/node-handle';
-import { forgetInCluster } from '../../../../src/topologies/scaling/forget-nodes';
+import { makeClusterForgetNodes } from '../../../../src/topologies/scaling/forget-nodes';
 import { observed } from '../../../fixtures/offline/observed';
 
 test('a stopped node is forgotten though the engine does not tell its address', async () => {
@@ -19,6 +19,6 @@ test('a stopped node is forgotten though the engine does not tell its address', 
       return 'OK';
     });
   const node = { name: 'n0', connection: { batch } } as unknown as NodeHandle;
-  await forgetInCluster([node], [toRemovedNode(stopped)], NEVER_ABORTED);
+  await makeClusterForgetNodes([node], [toRemovedNode(stopped)], NEVER_ABORTED);
   expect(told).toEqual(['CLUSTER FORGET b']);
 });

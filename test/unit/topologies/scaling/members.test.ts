@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
+import { defaultSpec, type TopologyShape } from '../../../../src/core/model/spec';
 import {
   currentShapeAndSpec,
   type LabeledNode,
-  nodesWithCompletionMark,
+  nodesHoldingCompletionMarker,
   splitByMembership,
 } from '../../../../src/core/monitor/listing/topologies-from-labels';
 
 const one = (
   index: number,
-  shape: Shape,
+  shape: TopologyShape,
   addition?: string,
   role: 'master' | 'replica' | 'sentinel' = 'replica',
 ): LabeledNode => ({
@@ -53,7 +53,7 @@ test('the newest member decides the shape, and sizes are counted from the member
 });
 
 test('the completion mark is looked for on the first remaining original node, and on each added node', () => {
-  const holders = (rows: readonly LabeledNode[]) => nodesWithCompletionMark(rows).map((r) => r.facts.id);
+  const holders = (rows: readonly LabeledNode[]) => nodesHoldingCompletionMarker(rows).map((r) => r.facts.id);
   expect(holders([...made, ...added])).toEqual(['c0', 'c2', 'c3']);
   expect(holders([one(1, 'replication'), ...added])).toEqual(['c1', 'c2', 'c3']);
   expect(holders(added)).toEqual(['c2', 'c3']);

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { mayHoldLastCopy, planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { mayHaveLastDataCopy, planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const ways = (snapshot: TopologySnapshot, id: string) => {
@@ -113,10 +113,10 @@ describe('cluster', () => {
   test('a master with a replica can be removed in three ways, and the one that moves no slots comes first', () => {
     const plans = ways(cluster, 't/n0');
     expect(plans.map((p) => p.way)).toEqual(['failover', 'repoint', 'together']);
-    expect(plans[0]?.moves).toEqual([]);
+    expect(plans[0]?.slotMoves).toEqual([]);
     expect(plans[1]).toMatchObject({ leavers: [{ name: 'n0' }], repointed: [{ name: 'n3' }] });
     expect(plans[2]?.leavers.map((l) => l.name)).toEqual(['n0', 'n3']);
-    expect(plans[1]?.moves.map((m) => m.to).sort()).toEqual(['t/n1', 't/n2']);
+    expect(plans[1]?.slotMoves.map((m) => m.to).sort()).toEqual(['t/n1', 't/n2']);
     expect(plans[1]?.remarks.map((r) => render(r)).join()).toContain('with fewer than 3');
   });
 
@@ -163,7 +163,8 @@ describe('a node that has not fully joined may have the only copy', () => {
   const at = observed(3, silent).port;
 
   test('in a replication group without a responding master', () => {
-    const left = (answer: NodeAnswer) => mayHoldLastCopy(topology('replication', [observed(0, answer)]), at);
+    const left = (answer: NodeAnswer) =>
+      mayHaveLastDataCopy(topology('replication', [observed(0, answer)]), at);
     expect([left(master()), left(replica(1)), left(silent)]).toEqual([false, true, true]);
   });
 
@@ -172,7 +173,7 @@ describe('a node that has not fully joined may have the only copy', () => {
       const seen = view('a', owners, masterOf);
       const peers = seen?.peers.map((p) => (p.id === 'new' ? { ...p, port: at } : p)) ?? [];
       const answer = master(1, [], seen && { ...seen, peers });
-      return mayHoldLastCopy(topology('cluster', [observed(0, answer), observed(1, silent)]), at);
+      return mayHaveLastDataCopy(topology('cluster', [observed(0, answer), observed(1, silent)]), at);
     };
     const a: SlotRange[] = [[0, 8191]];
     const b: SlotRange[] = [[8192, 16383]];

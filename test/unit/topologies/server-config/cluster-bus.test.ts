@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { withTestedImage } from '../../../../src/cli/core/advice';
+import { commandLineWithTestedImage } from '../../../../src/cli/core/advice';
 import { Failure } from '../../../../src/core/model/failure';
 import { type ServerVersion, serverVersionOf } from '../../../../src/core/model/images/server-version';
 import {
   NEWEST_TESTED_RELEASES,
-  UntestedVersion,
+  UntestedVersionFailure,
   withUntestedVersionAdvice,
 } from '../../../../src/core/model/images/untested-version';
 import { text } from '../../../../src/core/model/text';
-import { withBusSetting } from '../../../../src/topologies/server-config/cluster-bus';
+import { withBusProtectedModeAdapted } from '../../../../src/topologies/server-config/cluster-bus';
 
 const LINE = 'cluster-bus-port-protected-mode no\n';
 const CLUSTER = 'cluster-enabled yes\n';
@@ -33,13 +33,13 @@ test.each([
 ])(
   'the configuration for %s has the bus protection setting only if it needs it: %j',
   (name, given, wanted) => {
-    expect(withBusSetting(given, server(name))).toBe(wanted);
+    expect(withBusProtectedModeAdapted(given, server(name))).toBe(wanted);
   },
 );
 
 test.each(['redis 8.10.2', 'redis 8.12.0'])('a user’s own protection is not turned off for %s', (name) => {
   const conf = `${CLUSTER}cluster-bus-port-protected-mode yes\n`;
-  expect(withBusSetting(conf, server(name))).toBe(conf);
+  expect(withBusProtectedModeAdapted(conf, server(name))).toBe(conf);
 });
 
 const exited = new Failure(text('{0}: its server exited', 'a'));
@@ -53,7 +53,7 @@ test.each([
   ['valkey 9.2.2', 'valkey/valkey:9.1'],
 ])('after %s did not start, the advised image is %s', (name, image) => {
   const failure = withUntestedVersionAdvice(exited, 'any', server(name));
-  expect(failure instanceof UntestedVersion ? failure.testedImage : undefined).toBe(image);
+  expect(failure instanceof UntestedVersionFailure ? failure.testedImage : undefined).toBe(image);
 });
 
 test.each([
@@ -63,8 +63,12 @@ test.each([
   ['up --set image=redis:8', "up --set 'image=redis:8.8'"],
   ['--verbose run -- npm run up', '--verbose run --image redis:8.8 -- npm run up'],
 ])('the command %s is suggested again with a tested image, as %s', (given, wanted) => {
-  const failure = withUntestedVersionAdvice(exited, 'redis:8', server('redis 8.12.0')) as UntestedVersion;
-  expect(withTestedImage(given.split(' '), failure)).toBe(`redis-topology-lab ${wanted}`);
+  const failure = withUntestedVersionAdvice(
+    exited,
+    'redis:8',
+    server('redis 8.12.0'),
+  ) as UntestedVersionFailure;
+  expect(commandLineWithTestedImage(given.split(' '), failure)).toBe(`redis-topology-lab ${wanted}`);
 });
 
 test('the README names the newest tested versions', () => {

@@ -1,25 +1,25 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createRedisJobs } from '../../../../src/topologies/slots/atomic';
-import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
+import { createRedisMigrationJobs } from '../../../../src/topologies/slots/atomic';
+import type { SlotMoveWithKeyCounts } from '../../../../src/topologies/slots/count-keys';
 import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
 
 const TRIM =
   'Main channel - Failed to sync with source node: Error reply to CLUSTER SYNCSLOTS SYNC from the source: -ERR Trim is disabled by module';
 
-const move: CountedMove = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
 
 /** A started task whose status is made up: only the current search module refuses like this, and no package has it. */
 async function failedWith(error: string) {
   const task = { state: 'failed', canceledOn: [] as string[] };
   const node = (id: string) => ({
-    control: {
+    controlConnection: {
       run: async ([, , verb]: string[]) => {
         if (verb === 'CANCEL') task.canceledOn.push(id);
         return verb === 'STATUS' ? [['id', 't1', 'state', task.state, 'last_error', error]] : 't1';
       },
     },
   });
-  const [job] = createRedisJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
+  const [job] = createRedisMigrationJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
   if (!job) throw new Error('no job');
   await job.start([move]);
   return { job, task };

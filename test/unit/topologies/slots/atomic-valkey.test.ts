@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { createValkeyJobs } from '../../../../src/topologies/slots/atomic';
-import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
-import type { MigrationNode, MigrationNodes } from '../../../../src/topologies/slots/migration-node';
+import { createValkeyMigrationJobs } from '../../../../src/topologies/slots/atomic';
+import type { SlotMoveWithKeyCounts } from '../../../../src/topologies/slots/count-keys';
+import type { MigrationNode, MigrationNodePool } from '../../../../src/topologies/slots/migration-node';
 
 /** CLUSTER NODES, when one of them owns the slots. */
 const nodes = (owner: string) =>
@@ -21,7 +21,7 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
     ({
       id,
       clusterId: id.toUpperCase(),
-      control: {
+      controlConnection: {
         batch: async () => [list(), new ServerError('ERR No migrations ongoing')],
         run: async ([, verb]: string[]) => {
           if (verb === 'MIGRATESLOTS') begun = true;
@@ -32,19 +32,19 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
     }) as unknown as MigrationNode;
   const a = site('a', () => job('EXPORT', atSource));
   const b = site('b', () => job('IMPORT', atTarget()));
-  return { of: (id: string) => (id === 'a' ? a : b) } as MigrationNodes;
+  return { of: (id: string) => (id === 'a' ? a : b) } as MigrationNodePool;
 }
 
-const move: CountedMove = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
+const move: SlotMoveWithKeyCounts = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
 
-async function started(nodes: MigrationNodes) {
-  const [job] = createValkeyJobs(nodes, [move]);
+async function started(nodes: MigrationNodePool) {
+  const [job] = createValkeyMigrationJobs(nodes, [move]);
   if (!job) throw new Error('no job');
   await job.start([move]);
   return job;
 }
 
-async function looked(nodes: MigrationNodes) {
+async function looked(nodes: MigrationNodePool) {
   const job = await started(nodes);
   return () => job.readStates();
 }
@@ -64,7 +64,7 @@ test.each([
 
 test('a migration that has ended just before it was to be canceled has moved its slots', async () => {
   const job = await started(between('success', () => 'success'));
-  await job.cancel({ interrupt: async (cancel) => void (await cancel()) });
+  await job.cancel({ interruptWithWritesPaused: async (cancel) => void (await cancel()) });
   expect(await job.readStates()).toEqual([{ state: 'done' }]);
 });
 

@@ -50,5 +50,5 @@ test('large values make calls small at once, down to one key', () => {
   const size = new MigrateCallSizer(20, 1 / 4);
   expect(size.nextKeyCount(100_000)).toBe(2);
   expect(size.nextKeyCount(900_000)).toBe(1);
-  expect(size.bigBytes).toBe(1_000_000);
+  expect(size.bigKeyBytes).toBe(1_000_000);
 });

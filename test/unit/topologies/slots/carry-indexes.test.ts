@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { LossRefused } from '../../../../src/core/model/refuse-loss';
+import { LossNotAcceptedFailure } from '../../../../src/core/model/refuse-loss';
 import { render } from '../../../../src/core/model/text';
 import { copyNonKeyData, planNonKeyDataCopy } from '../../../../src/topologies/slots/copy-non-key-data';
-import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';
+import type { MigrationNodePool } from '../../../../src/topologies/slots/migration-node';
 import { planNonKeyDataPreservation } from '../../../../src/topologies/slots/plans/plan-non-key-data';
 
 const REDIS_8_2 = 'module:name=search,ver=80200,api=1';
@@ -14,13 +14,13 @@ const VALKEY = 'valkey_version:9.1.0\r\nmodule:name=search,ver=131072,api=1';
 function masters(info: string, indexesOf: (id: string) => string[], coordinator = 'no') {
   const of = (id: string) => ({
     name: id,
-    control: {
+    controlConnection: {
       run: async () => `${info}\r\n`,
       batch: async () => [['search.use-coordinator', coordinator]],
       batchBytes: async () => ['OK', indexesOf(id)],
     },
   });
-  return { of } as unknown as MigrationNodes;
+  return { of } as unknown as MigrationNodePool;
 }
 
 const MOVE = [{ from: 'old', to: 'new' }];
@@ -35,7 +35,7 @@ test.each([
 ] as const)('a move that leaves an index behind needs consent: %j, %s', async (info, method) => {
   const nodes = masters(info, onlyOnSource);
   const plan = await planNonKeyDataCopy(nodes, MOVE, method);
-  await expect(copyNonKeyData(nodes, plan, operation)).rejects.toThrow(LossRefused);
+  await expect(copyNonKeyData(nodes, plan, operation)).rejects.toThrow(LossNotAcceptedFailure);
   const remarks = await copyNonKeyData(nodes, plan, { ...operation, acceptLoss: true });
   expect(remarks.map((remark) => render(remark))).toEqual([expect.stringContaining('indexes books of old')]);
   const alike = masters(info, () => ['books']);
@@ -43,8 +43,8 @@ test.each([
 });
 
 test('an atomic migration of Redis 8.4 is expected to bring the indexes', async () => {
-  const { losses, deliveries } = await planNonKeyDataCopy(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
-  expect([losses, deliveries.map(({ indexes }) => indexes)]).toEqual([[], [['books']]]);
+  const { losses, transfers } = await planNonKeyDataCopy(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
+  expect([losses, transfers.map(({ indexes }) => indexes)]).toEqual([[], [['books']]]);
 });
 
 test('no slot moves before the coordinator of valkey-search has spread the indexes', async () => {

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import type { ServerAccess } from '../../../../src/core/monitor/roles';
+import type { RedisServerAccess } from '../../../../src/core/monitor/roles';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { findSearchProblems } from '../../../../src/topologies/nodes/modules';
-import { refreshTimeSeries } from '../../../../src/topologies/nodes/refresh-time-series';
+import { findClusterSearchProblems } from '../../../../src/topologies/nodes/modules';
+import { refreshTimeSeriesClusterMap } from '../../../../src/topologies/nodes/refresh-time-series';
 import { changed, cluster, stopped } from '../../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */
@@ -27,13 +27,13 @@ function servers(
     },
   });
   const log = { ...silentLog, warn: (line: string) => warnings.push(line) };
-  const monitor = { store: { get: () => snapshot }, connectionTo, log } as unknown as ServerAccess;
+  const monitor = { store: { get: () => snapshot }, connectionTo, log } as unknown as RedisServerAccess;
   return { monitor, sent, warnings };
 }
 
 async function refreshed(snapshot: TopologySnapshot, module: string, version: number): Promise<string[]> {
   const { monitor, sent } = servers(snapshot, module, version, () => 'OK');
-  await refreshTimeSeries(monitor, snapshot.id);
+  await refreshTimeSeriesClusterMap(monitor, snapshot.id);
   return sent;
 }
 
@@ -48,7 +48,7 @@ test('before 8.10, the time series module of every running node is told about th
 
 test('a node is told again if it did not know the hostname of a master', async () => {
   const { monitor, sent } = servers(cluster(), 'timeseries', 80_800, () => 'OK', ['?']);
-  await refreshTimeSeries(monitor, 't');
+  await refreshTimeSeriesClusterMap(monitor, 't');
   expect(sent.filter((line) => line.startsWith('t/n0'))).toHaveLength(2);
 });
 
@@ -56,7 +56,7 @@ test('a node that refuses the refresh is named in the log', async () => {
   const { monitor, warnings } = servers(cluster(), 'timeseries', 80_002, (node) => {
     if (node === 't/n2') throw new ServerError('NOPERM');
   });
-  await refreshTimeSeries(monitor, 't');
+  await refreshTimeSeriesClusterMap(monitor, 't');
   expect(warnings).toEqual(['time series on n2 may not know the other masters: NOPERM']);
 });
 
@@ -66,7 +66,7 @@ async function faults(
   indexesOn: (node: string) => string[],
 ): Promise<string[]> {
   const { monitor } = servers(snapshot, 'search', version, indexesOn);
-  return (await findSearchProblems(monitor, snapshot)).map((fault) => render(fault));
+  return (await findClusterSearchProblems(monitor, snapshot)).map((fault) => render(fault));
 }
 
 test('a master that lacks a search index is named', async () => {

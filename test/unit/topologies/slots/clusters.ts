@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import { eachSlot, toSlotRanges } from '../../../../src/core/model/slot-ranges';
 import type { SlotMove } from '../../../../src/core/model/slots/migration-progress';
-import type { MasterSlots, MovePlan } from '../../../../src/topologies/slots/plans/moves';
+import type { MasterSlots, SlotMovePlan } from '../../../../src/topologies/slots/plans/moves';
 
 /** Masters m0, m1 … with these slots. */
 export const masters = (...slots: readonly (readonly SlotRange[])[]): MasterSlots[] =>
@@ -44,7 +44,7 @@ export function carriedOut(
  * The number of slots of each master after the plan. Asserts that all 16384 slots still have exactly one owner and that
  * the plan's own counts are right.
  */
-export function countsAfter(held: readonly MasterSlots[], plan: MovePlan): number[] {
+export function countsAfter(held: readonly MasterSlots[], plan: SlotMovePlan): number[] {
   if (plan.kind === 'cannot') throw new Error(`cannot: ${plan.why.key}`);
   const slots = carriedOut(held, movesIn(plan));
   const all = [...slots.values()].flatMap((set) => [...set]);
@@ -55,4 +55,4 @@ export function countsAfter(held: readonly MasterSlots[], plan: MovePlan): numbe
   return counts;
 }
 
-export const movesIn = (plan: MovePlan): readonly SlotMove[] => (plan.kind === 'move' ? plan.moves : []);
+export const movesIn = (plan: SlotMovePlan): readonly SlotMove[] => (plan.kind === 'move' ? plan.moves : []);

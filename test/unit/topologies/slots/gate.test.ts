@@ -5,8 +5,8 @@ import { isSlotMoveList } from '../../../../src/core/model/slots/migration-progr
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { movesProblem, slotMoveObstacle } from '../../../../src/topologies/slots/plans/moves';
-import { planMoves } from '../../../../src/topologies/slots/plans/plan-migration';
+import { describeSlotMovesProblem, slotMoveObstacle } from '../../../../src/topologies/slots/plans/moves';
+import { planSlotMoves } from '../../../../src/topologies/slots/plans/plan-migration';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };
@@ -54,7 +54,7 @@ describe('slots are moved only where all is in order', () => {
     ],
   ])('%s', (_, snapshot, why) => {
     expect(slotMoveObstacle(snapshot)?.key).toBe(why);
-    expect(planMoves(snapshot, { kind: 'drain', from: 't/n0', includeEmpty: false })).toMatchObject({
+    expect(planSlotMoves(snapshot, { kind: 'drain', from: 't/n0', includeEmpty: false })).toMatchObject({
       kind: 'cannot',
       why: { key: why },
     });
@@ -84,7 +84,7 @@ describe('slots are moved only where all is in order', () => {
 describe('moves that were planned before', () => {
   const move = (slots: SlotRange[], from = 't/n0', to = 't/n1') => [{ from, to, slots }];
 
-  test('fit', () => expect(movesProblem(cluster(), move([[0, 10]]))).toBeUndefined());
+  test('fit', () => expect(describeSlotMovesProblem(cluster(), move([[0, 10]]))).toBeUndefined());
 
   test.each([
     ['none', [], 'There are no slots to move.'],
@@ -104,7 +104,7 @@ describe('moves that were planned before', () => {
       'The selected node is not a responding master.',
     ],
     ['to itself', move([[0, 1]], 't/n0', 't/n0'), 'The selected node is not a responding master.'],
-  ])('%s', (_, moves, why) => expect(movesProblem(cluster(), moves)?.key).toBe(why));
+  ])('%s', (_, moves, why) => expect(describeSlotMovesProblem(cluster(), moves)?.key).toBe(why));
 
   test('are accepted only as a list of moves with valid slot ranges', () => {
     expect(isSlotMoveList(move([[0, 1]]))).toBe(true);

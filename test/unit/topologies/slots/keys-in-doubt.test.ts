@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KeysInDoubt } from '../../../../src/topologies/slots/keys-in-doubt';
+import { UnconfirmedKeys } from '../../../../src/topologies/slots/keys-in-doubt';
 import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
 
 test('concurrent callers take keys in doubt back only once, and keys that are noted meanwhile are not forgotten', async () => {
@@ -11,15 +11,15 @@ test('concurrent callers take keys in doubt back only once, and keys that are no
       return [];
     },
   };
-  const target = { clusterId: 'b', control } as unknown as MigrationNode;
+  const target = { clusterId: 'b', controlConnection: control } as unknown as MigrationNode;
   const source = { address: '10.0.0.2' } as MigrationNode;
   const note = (key: string) => doubts.record(1, target, [Buffer.from(key), Buffer.from('digest')]);
-  const doubts = new KeysInDoubt(async () => {
+  const doubts = new UnconfirmedKeys(async () => {
     if (taken.length === 0) note('late');
   });
 
   note('early');
-  await Promise.all([1, 2, 3].map(() => doubts.settle(1, source, target)));
+  await Promise.all([1, 2, 3].map(() => doubts.retractFromTarget(1, source, target)));
   // A second time, the target might have the only copy.
   expect(taken).toEqual([['early'], ['late']]);
 });

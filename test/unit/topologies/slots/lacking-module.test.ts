@@ -4,15 +4,18 @@ import { assertKeysMovable } from '../../../../src/topologies/slots/target-limit
 
 /** The types that the source reports for its keys. Nodes of one cluster with different modules cannot be created. */
 const refusalOf = (...types: string[]) => {
-  const source = { name: 'a', control: { batchBytes: async () => types } } as unknown as MigrationNode;
+  const source = {
+    name: 'a',
+    controlConnection: { batchBytes: async () => types },
+  } as unknown as MigrationNode;
   const target = { name: 'b' } as MigrationNode;
   const limits = {
     valueBytes: Number.POSITIVE_INFINITY,
-    memoryBytes: Number.POSITIVE_INFINITY,
+    maxMemoryBytes: Number.POSITIVE_INFINITY,
     missingModules: ['ReJSON'],
   };
   const keys = types.map((type) => Buffer.from(`${type} key`));
-  const listed = { keys, big: [], averageBytes: 1 };
+  const listed = { keys, bigKeys: [], averageBytes: 1 };
   return assertKeysMovable({ source, target }, limits, [{ slot: 1, keys: keys.length }], [listed]);
 };
 

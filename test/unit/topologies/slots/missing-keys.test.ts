@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import {
   maxExplainedRemovals,
   missingKeysBySlot,
-  parseRemovalCounters,
+  parseKeyRemovalCounters,
 } from '../../../../src/topologies/slots/key-removals';
 
 const reading = (fields: Record<string, string>) =>
-  parseRemovalCounters(
+  parseKeyRemovalCounters(
     new Map(
       Object.entries({ run_id: 'a', expired_keys: '10', rdb_changes_since_last_save: '50', ...fields }),
     ),

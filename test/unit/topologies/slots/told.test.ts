@@ -6,7 +6,7 @@ import {
   describeMigrationResult,
 } from '../../../../src/core/model/slots/migration-progress';
 import { render, text } from '../../../../src/core/model/text';
-import { parseToPage } from '../../../../src/protocol';
+import { parseMessageToPage } from '../../../../src/protocol';
 import { parsePageCall } from '../../../../src/protocol-calls';
 import { feedOf } from '../../../fixtures/offline/no-records';
 
@@ -118,14 +118,14 @@ describe('what travels between page and host is checked', () => {
   ])('the call %j is refused', (one) => expect(parsePageCall(one)).toBeUndefined());
 
   test('the page accepts messages with forms and progress, and refuses malformed ones', () => {
-    expect(parseToPage({ kind: 'open', form: 'drain', node: 'x' })).toBeDefined();
-    expect(parseToPage({ kind: 'migration', progress })).toBeDefined();
-    expect(parseToPage({ kind: 'migration' })).toBeDefined();
+    expect(parseMessageToPage({ kind: 'open', form: 'drain', node: 'x' })).toBeDefined();
+    expect(parseMessageToPage({ kind: 'migration', progress })).toBeDefined();
+    expect(parseMessageToPage({ kind: 'migration' })).toBeDefined();
     for (const bad of [
       { kind: 'open', form: 'nonsense' },
       { kind: 'open', form: 'drain', node: 1 },
       { kind: 'migration', progress: 1 },
     ])
-      expect(parseToPage(bad), JSON.stringify(bad)).toBeUndefined();
+      expect(parseMessageToPage(bad), JSON.stringify(bad)).toBeUndefined();
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { supports } from '../../../../src/core/model/images/server-capabilities';
+import { serverSupports } from '../../../../src/core/model/images/server-capabilities';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type {
   NodeAnswer,
@@ -10,12 +10,12 @@ import type {
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
-import { finishMigration } from '../../../../src/topologies/slots/close-migration';
-import { chooseMoveMethod } from '../../../../src/topologies/slots/plans/migration-method';
+import { finishOpenSlotMoves } from '../../../../src/topologies/slots/close-migration';
+import { chooseSupportedMigrationMethod } from '../../../../src/topologies/slots/plans/migration-method';
 import {
+  findUnfinishedSlots,
   planSlotClosing,
   replacedImportingMasters,
-  unfinishedSlots,
 } from '../../../../src/topologies/slots/plans/open-migration';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
@@ -48,7 +48,7 @@ function cluster(open: Partial<Record<'a' | 'b' | 'ra' | 'rb', OpenSlot[]>>, own
 }
 
 const closing = (snapshot: ReturnType<typeof cluster>) =>
-  unfinishedSlots(snapshot).map((slot) => planSlotClosing(snapshot, slot));
+  findUnfinishedSlots(snapshot).map((slot) => planSlotClosing(snapshot, slot));
 
 describe('a target that was replaced and comes back', () => {
   const takenOver = { a: OWNERS.a ?? [], b: [], rb: OWNERS.b ?? [] };
@@ -77,7 +77,7 @@ describe('a target that was replaced and comes back', () => {
     const monitor = offlineMonitor({ query });
     const steps: string[] = [];
     const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
-    await expect(finishMigration(monitor, new MigrationRegistry(), 't', operation)).rejects.toThrow(
+    await expect(finishOpenSlotMoves(monitor, new MigrationRegistry(), 't', operation)).rejects.toThrow(
       Cancelled,
     );
     expect(steps).toEqual([`Waiting for ${comeback(OWNERS).nodes[1]?.name} to become a replica`]);
@@ -140,7 +140,7 @@ describe('the method', () => {
 
   test('is atomic from Valkey 9.0 and Redis 8.4 on', () => {
     const can = (product: 'redis' | 'valkey', version: string) =>
-      supports(facts(product, version).server, 'atomicSlotMigration');
+      serverSupports(facts(product, version).server, 'atomicSlotMigration');
     expect([can('redis', '8.2.1'), can('redis', '8.4.0'), can('redis', '10.0.0')]).toEqual([
       false,
       true,
@@ -156,7 +156,7 @@ describe('the method', () => {
   test('is atomic only if every node involved can, and says which cannot', () => {
     const moves = [{ from: 't/n0', to: 't/n1', slots: [[0, 1]] as const }];
     const of = (...answers: NodeAnswer[]) =>
-      chooseMoveMethod(
+      chooseSupportedMigrationMethod(
         topology(
           'cluster',
           answers.map((a, i) => observed(i, a)),

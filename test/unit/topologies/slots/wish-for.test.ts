@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
 import {
-  type NamedMigrationRequest,
+  type MigrationRequestByName,
   resolveMigrationRequest,
 } from '../../../../src/topologies/slots/plans/plan-migration';
 import { cluster } from '../../../fixtures/offline/broken';
@@ -10,7 +10,7 @@ const topology = cluster();
 const [first, second] = topology.nodes;
 if (!first || !second) throw new Error('not two nodes');
 
-function refusal(request: NamedMigrationRequest): string {
+function refusal(request: MigrationRequestByName): string {
   try {
     resolveMigrationRequest(topology, request);
   } catch (error) {
@@ -34,7 +34,7 @@ test('nodes may be named by name or id', () => {
   });
 });
 
-test.each<[NamedMigrationRequest, RegExp]>([
+test.each<[MigrationRequestByName, RegExp]>([
   [{ how: 'move', slots: 1 }, /“to” is missing/],
   [{ how: 'move', to: first.name }, /“slots” is missing/],
   [{ how: 'drain' }, /“from” is missing/],

@@ -19,7 +19,7 @@ test('a note is ignored if it would set another setting, or delete users that ar
 test('the lockout record of release 2.0.0 is a note, and no sign of incomplete data', () => {
   const lockout = { loader: 'redis-topology-lab-restore-1', nodes: [{ id: 't/a', compression: 'yes' }] };
   const record = JSON.stringify({ topology: 't', source: 'b', at: 1, lockout });
-  const volumes = [{ name: 'v', labels: { [LABEL.restoring]: record } }];
+  const volumes = [{ name: 'v', labels: { [LABEL.restoreRecord]: record } }];
   expect(restoreRecordsIn(volumes)).toEqual([]);
   expect(changeNotesIn(volumes)[0]?.changes).toEqual([
     { kind: 'lockout', node: 't/a', loader: lockout.loader, source: 'b' },

@@ -7,7 +7,7 @@ import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
 import { isDueForRemoval } from '../../../../src/topologies/runs/run-cleanup';
 import {
   assertAllNodesRunning,
-  assertUnused,
+  assertNodeUnused,
   setupWithoutSecrets,
 } from '../../../../src/topologies/temporary/reset-topology';
 import { changed, replication, stopped } from '../../../fixtures/offline/broken';
@@ -63,7 +63,7 @@ function refusal(role: 'master' | 'replica', ...commands: string[]): Promise<str
     run: async ([command]: string[]) => (command === 'INFO' ? stats : ''),
     runAll: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
   };
-  return assertUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER_ABORTED).then(
+  return assertNodeUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER_ABORTED).then(
     () => undefined,
     errorMessage,
   );

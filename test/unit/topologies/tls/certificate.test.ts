@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { createAuthority, findExternalHosts, loadAuthority } from '../../../../src/topologies/tls/authority';
+import {
+  createCertificateAuthority,
+  findExternalHosts,
+  loadCertificateAuthority,
+} from '../../../../src/topologies/tls/authority';
 import {
   derBitString,
   derInteger,
@@ -29,7 +33,7 @@ const put = (name: string, content: string) => {
 };
 
 test('a node’s certificate has its names, addresses, key usage and validity, and is signed by its authority', () => {
-  const ca = createAuthority(topology, NOW);
+  const ca = createCertificateAuthority(topology, NOW);
   const { certificate, key } = ca.issue(orders);
   const [own, node] = [new X509Certificate(ca.certificate), new X509Certificate(certificate)];
   expect(own.subject).toBe('CN=orders 12345678 Topology Lab CA');
@@ -49,19 +53,19 @@ test('a node’s certificate has its names, addresses, key usage and validity, a
 test('OpenSSL, which servers and most clients use, accepts it by its strict rules, as server and as client', {
   tags: ['linux'],
 }, () => {
-  const ca = createAuthority(topology, Date.now());
+  const ca = createCertificateAuthority(topology, Date.now());
   const [trusted, node] = [put('ca.crt', ca.certificate), put('node.crt', ca.issue(orders).certificate)];
   for (const purpose of ['sslserver', 'sslclient']) {
     const args = ['verify', '-x509_strict', '-purpose', purpose, '-CAfile', trusted, node];
     expect(String(execFileSync('openssl', args))).toBe(`${node}: OK\n`);
   }
-  const stranger = put('stranger.crt', createAuthority(topology, Date.now()).certificate);
+  const stranger = put('stranger.crt', createCertificateAuthority(topology, Date.now()).certificate);
   expect(() => execFileSync('openssl', ['verify', '-CAfile', stranger, node], { stdio: 'pipe' })).toThrow();
 });
 
 test('an authority that was read back issues as before, and not beyond its own end', () => {
-  const ca = createAuthority(topology, NOW);
-  const later = loadAuthority(ca.certificate, ca.key, NOW + 5 * 365 * 86_400_000);
+  const ca = createCertificateAuthority(topology, NOW);
+  const later = loadCertificateAuthority(ca.certificate, ca.key, NOW + 5 * 365 * 86_400_000);
   const node = new X509Certificate(later.issue(orders).certificate);
   const own = new X509Certificate(ca.certificate);
   expect(node.checkIssued(own) && node.verify(own.publicKey)).toBe(true);
@@ -69,7 +73,7 @@ test('an authority that was read back issues as before, and not beyond its own e
 });
 
 test('names at their longest fit: a common name has at most 64 characters', () => {
-  const ca = createAuthority({ id: topology.id, name: 'n'.repeat(40) }, NOW);
+  const ca = createCertificateAuthority({ id: topology.id, name: 'n'.repeat(40) }, NOW);
   const container = `${'n'.repeat(60)}-sentinel-1`;
   const node = new X509Certificate(ca.issue({ ...orders, container }).certificate);
   for (const name of [new X509Certificate(ca.certificate).subject, node.subject])
@@ -78,19 +82,19 @@ test('names at their longest fit: a common name has at most 64 characters', () =
 });
 
 test('a certificate also has the host names and addresses that clients on other machines use', () => {
-  const laptop = { local: false, portHosts: ['docker.example'] };
-  const here = { local: true, portHosts: ['127.0.0.1'] };
+  const laptop = { local: false, publishedPortHosts: ['docker.example'] };
+  const here = { local: true, publishedPortHosts: ['127.0.0.1'] };
   expect(findExternalHosts(laptop, { publishOn: '0.0.0.0' })).toEqual(['docker.example']);
   expect(findExternalHosts(here, { publishOn: '192.168.7.9' })).toEqual(['192.168.7.9']);
   expect(findExternalHosts(here, { publishOn: '0.0.0.0' })).not.toContain('127.0.0.1');
-  const ca = createAuthority(topology, NOW, ['docker.example', '192.168.7.9', '127.0.0.1', '::1']);
+  const ca = createCertificateAuthority(topology, NOW, ['docker.example', '192.168.7.9', '127.0.0.1', '::1']);
   expect(new X509Certificate(ca.issue(orders).certificate).subjectAltName).toBe(
     'DNS:orders-7000, DNS:localhost, DNS:docker.example, IP Address:172.20.0.2, IP Address:127.0.0.1, IP Address:192.168.7.9',
   );
 });
 
 test('every certificate has another serial number and another key', () => {
-  const ca = createAuthority(topology, NOW);
+  const ca = createCertificateAuthority(topology, NOW);
   const two = [ca.issue(orders), ca.issue(orders)].map(({ certificate }) => new X509Certificate(certificate));
   expect(new Set(two.map((c) => c.serialNumber)).size).toBe(2);
   expect(

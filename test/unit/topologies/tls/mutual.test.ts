@@ -7,12 +7,12 @@ import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
 import { startTls, type TlsIdentity, TlsTrustError } from '../../../../src/core/redis/tls';
-import { answersTls, probeServer } from '../../../../src/diagnosis/discovery/probe';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
+import { answersTlsHandshake, probeServer } from '../../../../src/diagnosis/discovery/probe';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 import { observed, topology } from '../../../fixtures/offline/observed';
 
-const ca = createAuthority({ id: '12345678', name: 'theirs' }, Date.now());
-const stranger = createAuthority({ id: '87654321', name: 'other' }, Date.now());
+const ca = createCertificateAuthority({ id: '12345678', name: 'theirs' }, Date.now());
+const stranger = createCertificateAuthority({ id: '87654321', name: 'other' }, Date.now());
 const issued = (by: typeof ca) => by.issue({ container: 'c', name: 'n', address: '172.17.0.2', index: 0 });
 const { certificate: cert, key } = issued(ca);
 const own = issued(ca);
@@ -105,7 +105,10 @@ test('a server that is not trusted on a direct connection is not tried again thr
     tunnels++;
     return connect(port, '127.0.0.1');
   };
-  const connection = new NodeConnection({ ...target(port, { authority: stranger.certificate }), tunnel });
+  const connection = new NodeConnection({
+    ...target(port, { authority: stranger.certificate }),
+    openTunnel: tunnel,
+  });
   expect(await probeServer(connection, 1000)).toBe('sealed');
   connection.close();
   expect(tunnels).toBe(0);
@@ -128,11 +131,11 @@ test('a plain connection to a TLS server is classified as hung up', async () => 
 
 test('TLS is detected by the handshake alone, without sending a command', async () => {
   const heard: string[] = [];
-  expect(await answersTls(target(await theirs(heard)))).toBe(true);
+  expect(await answersTlsHandshake(target(await theirs(heard)))).toBe(true);
   expect(heard).toEqual([]);
   server?.close();
   const hangsUp = createServer((socket) => socket.once('data', () => socket.end()));
-  expect(await answersTls(target(await listen(hangsUp)))).toBe(false);
+  expect(await answersTlsHandshake(target(await listen(hangsUp)))).toBe(false);
 });
 
 test('a server that never answers the handshake counts as not using TLS, after a single attempt', async () => {
@@ -140,6 +143,6 @@ test('a server that never answers the handshake counts as not using TLS, after a
   const waits = createServer((socket) => socket.once('data', () => greeted++));
   const port = await listen(waits);
   const address = { host: '127.0.0.1', port };
-  expect(await answersTls({ ...target(port), address })).toBe(false);
+  expect(await answersTlsHandshake({ ...target(port), address })).toBe(false);
   expect(greeted).toBe(1);
 });

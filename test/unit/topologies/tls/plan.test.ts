@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import type { CertificateIssuer } from '../../../../src/core/model/secrets';
-import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
-import { readSpec } from '../../../../src/core/stored/spec';
+import { defaultSpec, type TopologyShape } from '../../../../src/core/model/spec';
+import { parseStoredSpec } from '../../../../src/core/stored/spec';
 import { type PlannedNode, planTopology } from '../../../../src/topologies/create/plan-topology';
 import {
   formatTopologyFile,
@@ -17,9 +17,9 @@ const issuer: CertificateIssuer = {
     key: `key of ${container}`,
   }),
 };
-const SHAPES: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
+const SHAPES: readonly TopologyShape[] = ['replication', 'sentinel', 'cluster'];
 
-function plan(shape: Shape, minor = 0, tls = true): readonly PlannedNode[] {
+function plan(shape: TopologyShape, minor = 0, tls = true): readonly PlannedNode[] {
   let n = 0;
   const spec = defaultSpec(shape, 'orders', 'redis:7.0');
   return planTopology({
@@ -65,11 +65,11 @@ describe.each(SHAPES)('%s', (shape) => {
 
   test('the TLS option survives a label and a topology file, and an older label means no TLS', () => {
     const spec = { ...defaultSpec(shape, 'orders', 'redis:8.0'), tls: true as const };
-    expect(readSpec(JSON.stringify(spec), shape)).toEqual(spec);
+    expect(parseStoredSpec(JSON.stringify(spec), shape)).toEqual(spec);
     expect(parseSpecFromFile(formatTopologyFile(spec), 'x.redis-topology.json')).toEqual(spec);
     const before = defaultSpec(shape, 'orders', 'redis:8.0');
-    expect(readSpec(JSON.stringify(before), shape)?.tls).toBeUndefined();
-    expect(readSpec(JSON.stringify({ ...before, tls: 'yes' }), shape)).toBeUndefined();
+    expect(parseStoredSpec(JSON.stringify(before), shape)?.tls).toBeUndefined();
+    expect(parseStoredSpec(JSON.stringify({ ...before, tls: 'yes' }), shape)).toBeUndefined();
     expect(() => parseSpecFromFile(JSON.stringify({ ...before, tls: 'maybe' }), 'x')).toThrow();
   });
 });

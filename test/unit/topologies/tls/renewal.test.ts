@@ -4,12 +4,12 @@ import type { CertificateEvidence } from '../../../../src/core/model/observed/ev
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
+import { evaluateRulesWithoutDelay } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planRepair } from '../../../../src/diagnosis/repair-plans/plan-repair';
 import { formatStepCommands } from '../../../../src/diagnosis/repair-plans/repair-step';
 import {
-  createAuthority,
-  loadAuthority,
+  createCertificateAuthority,
+  loadCertificateAuthority,
   renewAuthorityCertificate,
 } from '../../../../src/topologies/tls/authority';
 import {
@@ -26,10 +26,12 @@ const NOW = Date.UTC(2036, 0, 1);
 const NODE = { container: 'orders-7000', name: 'orders-7000', address: '10.0.0.2', index: 1 };
 
 test('a renewed CA verifies its earlier certificates, and its new ones are valid under the old CA certificate', () => {
-  const old = createAuthority({ id: '12345678', name: 'orders' }, NOW - 3640 * DAY_MS);
+  const old = createCertificateAuthority({ id: '12345678', name: 'orders' }, NOW - 3640 * DAY_MS);
   const earlier = new X509Certificate(old.issue(NODE).certificate);
   const certificate = renewAuthorityCertificate(old.certificate, old.key, NOW);
-  const later = new X509Certificate(loadAuthority(certificate, old.key, NOW).issue(NODE).certificate);
+  const later = new X509Certificate(
+    loadCertificateAuthority(certificate, old.key, NOW).issue(NODE).certificate,
+  );
   for (const own of [old.certificate, certificate].map((pem) => new X509Certificate(pem)))
     for (const issued of [earlier, later]) {
       expect(issued.checkIssued(own)).toBe(true);
@@ -52,7 +54,9 @@ function certified(some: Readonly<Record<string, Partial<CertificateEvidence> & 
 
 test('a certificate is reported from a month before it expires, and as an error once it has expired', () => {
   const told = (days: number) =>
-    evaluateNow(certified({ n0: { days }, n1: { days: 400 } })(watched()), NOW).map((f) => f.severity);
+    evaluateRulesWithoutDelay(certified({ n0: { days }, n1: { days: 400 } })(watched()), NOW).map(
+      (f) => f.severity,
+    );
   expect([31, 29, 0].map(told)).toEqual([[], ['info'], ['error']]);
   // It ends with its authority's.
   const authorityUntil = NOW + 5 * DAY_MS;
@@ -63,7 +67,7 @@ test('a certificate is reported from a month before it expires, and as an error 
 
 test('a certificate for other addresses is a warning, except on a stopped node without an address', () => {
   const moved = certified({ n1: { days: 400, addresses: ['10.9.9.9'] } })(watched());
-  expect(evaluateNow(moved, NOW).map((f) => [f.rule, f.severity])).toEqual([
+  expect(evaluateRulesWithoutDelay(moved, NOW).map((f) => [f.rule, f.severity])).toEqual([
     ['foreign-certificate', 'warning'],
   ]);
   const away = changed(moved, {
@@ -82,7 +86,7 @@ test('an address in an additional network that the certificate lacks is reported
       certificate: { ...certificate, addresses: ['10.0.0.3'] },
     }),
   });
-  const [found] = evaluateNow(joined, NOW);
+  const [found] = evaluateRulesWithoutDelay(joined, NOW);
   expect(found).toMatchObject({ rule: 'foreign-certificate', severity: 'info' });
   expect(render(found?.why ?? { key: '', args: [] })).toContain('172.20.0.9');
 });

@@ -4,9 +4,9 @@ import { Duplex, PassThrough } from 'node:stream';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTls } from '../../../../src/core/redis/tls';
-import { createAuthority } from '../../../../src/topologies/tls/authority';
+import { createCertificateAuthority } from '../../../../src/topologies/tls/authority';
 
-const ca = createAuthority({ id: '12345678', name: 'orders' }, Date.now());
+const ca = createCertificateAuthority({ id: '12345678', name: 'orders' }, Date.now());
 const node = { container: 'orders-7000', name: 'orders-7000', address: '172.20.0.2', index: 0 };
 const { certificate: cert, key } = ca.issue(node);
 const identity = { authority: ca.certificate, name: 'orders-7000' };
@@ -49,7 +49,7 @@ test.each([
 });
 
 test('a server with a certificate of another CA, or of another node, is refused with the reason', async () => {
-  const other = createAuthority({ id: '87654321', name: 'other' }, Date.now()).certificate;
+  const other = createCertificateAuthority({ id: '87654321', name: 'other' }, Date.now()).certificate;
   await expect(startTls(stream(server), { ...identity, authority: other }, 2000)).rejects.toThrow(
     /^TLS: .*certificate/,
   );

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { summarizeSpec } from '../../../../src/topologies/create/spec-summary';
-import { initialDraft, withShape } from '../../../../src/ui/topologies/wizard/draft';
-import { optionRows } from '../../../../src/ui/topologies/wizard/options';
+import { draftWithShape, initialWizardDraft } from '../../../../src/ui/topologies/wizard/draft';
+import { wizardOptionRows } from '../../../../src/ui/topologies/wizard/options';
 
-const plain = initialDraft([]);
+const plain = initialWizardDraft([]);
 const wanted = { ...plain, spec: { ...plain.spec, image: 'redis:8.0', tls: true as const } };
 
 test('the options and the summary say whether servers speak TLS', () => {
-  const shown = ({ spec }: typeof plain) => optionRows(spec).find(({ id }) => id === 'tls');
+  const shown = ({ spec }: typeof plain) => wizardOptionRows(spec).find(({ id }) => id === 'tls');
   expect([plain, wanted].map((draft) => render(shown(draft)?.value ?? { key: '', args: [] }))).toEqual([
     'none',
     'required',
@@ -18,6 +18,6 @@ test('the options and the summary say whether servers speak TLS', () => {
 });
 
 test('changing the shape keeps TLS on, and does not turn it on', () => {
-  expect(withShape(wanted, 'cluster').spec.tls).toBe(true);
-  expect('tls' in withShape(plain, 'cluster').spec).toBe(false);
+  expect(draftWithShape(wanted, 'cluster').spec.tls).toBe(true);
+  expect('tls' in draftWithShape(plain, 'cluster').spec).toBe(false);
 });

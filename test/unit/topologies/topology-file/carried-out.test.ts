@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
-import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
+import { Cancelled, requireTopologyExists } from '../../../../src/core/model/failure';
 import type { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { TopologyLocks } from '../../../../src/core/sessions/topology-locks';
 import { FEATURES } from '../../../../src/features';
@@ -8,13 +8,13 @@ import * as consequences from '../../../../src/topologies/node-actions/node-cons
 import { hashFileUri } from '../../../../src/topologies/topology-file/file-uri-hash';
 import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise';
-import { registerTasks } from '../../../../src/ui/topologies/tasks';
+import { registerTopologyTaskProvider } from '../../../../src/ui/topologies/tasks';
 import type { TopologyTaskDefinition } from '../../../../src/ui/topologies/topology-file-commands';
 import {
-  applyFile,
-  fileOfTask,
-  performTask,
-  upFromFile,
+  applyFileCommand,
+  resolveTaskFileUri,
+  runTopologyFileTask,
+  upFromFileCommand,
 } from '../../../../src/ui/topologies/topology-file-commands';
 import { TopologyCodeLenses } from '../../../../src/ui/topologies/topology-files';
 import {
@@ -35,7 +35,7 @@ let done: string[];
 let remembered: Map<string, unknown>;
 beforeEach(() => {
   // It inspects containers, which these engines do not have. vi.mock would miss modules that an earlier file loaded.
-  vi.spyOn(consequences, 'findConsequences').mockResolvedValue({ warnings: [] } as never);
+  vi.spyOn(consequences, 'findNodeActionConsequences').mockResolvedValue({ warnings: [] } as never);
   done = [];
   remembered = new Map();
   asked.length = 0;
@@ -64,7 +64,7 @@ function engine(name: string, made: readonly { name: string; file?: string }[]) 
   const monitor = offlineMonitor({
     relist: async () => {},
     queryNodes: async () => topologies[0],
-    query: async () => requireExisting(topologies[0]),
+    query: async () => requireTopologyExists(topologies[0]),
     connect: act,
   });
   monitor.store.setTopologies(topologies);
@@ -107,10 +107,10 @@ test('in Restricted Mode a topology file does nothing, and its CodeLens opens th
   workspace.isTrusted = false;
   const context = contextOf(engine('local', [{ name: 'orders' }]));
   const refusal = 'Topology files are not used in Restricted Mode';
-  await expect(upFromFile(context, [file])).rejects.toThrow(refusal);
-  await expect(applyFile(context, [file])).rejects.toThrow(refusal);
+  await expect(upFromFileCommand(context, [file])).rejects.toThrow(refusal);
+  await expect(applyFileCommand(context, [file])).rejects.toThrow(refusal);
   for (const action of ['up', 'down', 'wait-ready'] as const)
-    await expect(performTask(context, task(action), folder, work)).rejects.toThrow(refusal);
+    await expect(runTopologyFileTask(context, task(action), folder, work)).rejects.toThrow(refusal);
   const document = { uri: file, getText: () => filesElsewhere.get(`${file}`) } as unknown as TextDocument;
   const lenses = new TopologyCodeLenses(context.sessions);
   const found = await lenses.provideCodeLenses(document);
@@ -120,7 +120,7 @@ test('in Restricted Mode a topology file does nothing, and its CodeLens opens th
 
 test('the image and the configuration of a file are shown before anything is made from it for the first time', async () => {
   const context = contextOf(engine('local', []));
-  const up = () => performTask(context, task('up'), folder, work);
+  const up = () => runTopologyFileTask(context, task('up'), folder, work);
   await expect(up()).rejects.toBeInstanceOf(Cancelled);
   expect(done).toEqual([]);
   expect(asked[0]?.question).toBe('Create orders from its topology file?');
@@ -179,7 +179,7 @@ test('the image and the configuration of an exercise file are confirmed, and aga
 
 test('a seed beside a file on another machine is not looked for on this one', async () => {
   write({ seed: 'dump.rdb' });
-  const up = performTask(contextOf(engine('local', [])), task('up'), folder, work);
+  const up = runTopologyFileTask(contextOf(engine('local', [])), task('up'), folder, work);
   await expect(up).rejects.toThrow('is not on the machine that runs this extension');
   expect([done, asked]).toEqual([[], []]);
 });
@@ -188,7 +188,7 @@ test.each([{}, { keepData: true }])(
   'down with %j touches what was not made from the file only after a question',
   async (how) => {
     const down = (...made: { name: string; file?: string }[]) =>
-      performTask(contextOf(engine('local', made)), task('down', how), folder, work);
+      runTopologyFileTask(contextOf(engine('local', made)), task('down', how), folder, work);
     // Of the same name: made by hand or by version 1.0.0, then from a file of the same name in another folder.
     for (const other of [undefined, hashFileUri(Uri.joinPath(folder, 'copy/orders.redis-topology.json'))])
       await expect(down({ name: 'orders', ...(other && { file: other }) })).rejects.toBeInstanceOf(Cancelled);
@@ -204,7 +204,7 @@ test('with several engines, a task uses the one that has the topology which was 
     engine('local', [{ name: 'orders' }]),
     engine('far', [{ name: 'orders', file: hashFileUri(file) }]),
   );
-  await expect(performTask(context, task('down'), folder, work)).rejects.toThrow('far went away');
+  await expect(runTopologyFileTask(context, task('down'), folder, work)).rejects.toThrow('far went away');
   expect(asked).toEqual([]);
 });
 
@@ -213,18 +213,18 @@ test.each([
   ['sub/orders.json', '/work/sub/orders.json'],
   ['/work/orders.json', '/work/orders.json'],
 ])('the file %s of a task is %s in the file system of the workspace', (path, found) => {
-  expect(`${fileOfTask(path, folder)}`).toBe(`vscode-vfs://github${found}`);
-  expect(`${fileOfTask(path, Uri.file('/work'))}`).toBe(`file://${found}`);
+  expect(`${resolveTaskFileUri(path, folder)}`).toBe(`vscode-vfs://github${found}`);
+  expect(`${resolveTaskFileUri(path, Uri.file('/work'))}`).toBe(`file://${found}`);
 });
 
 test.each(['C:\\work\\orders.json', 'c:/work/orders.json', '\\\\server\\share\\orders.json'])(
   'an absolute path of Windows, %s, is not looked for in the folder',
-  (path) => expect(fileOfTask(path, Uri.file('/work')).path).toBe(Uri.file(path).path),
+  (path) => expect(resolveTaskFileUri(path, Uri.file('/work')).path).toBe(Uri.file(path).path),
 );
 
 /** What a task's terminal shows until the task fails. */
 async function shownBy(resolved: TopologyTaskDefinition): Promise<string> {
-  registerTasks(contextOf(engine('local', [])));
+  registerTopologyTaskProvider(contextOf(engine('local', [])));
   const made = taskProviders.at(-1)?.resolveTask({ definition: task('up'), scope: { uri: folder } });
   const terminal = (await made?.execution.callback(resolved)) as {
     onDidWrite(listener: (line: string) => void): void;
@@ -240,7 +240,7 @@ async function shownBy(resolved: TopologyTaskDefinition): Promise<string> {
 }
 
 test('a task gets its file with the values of variables', async () => {
-  registerTasks(contextOf(engine('local', [])));
+  registerTopologyTaskProvider(contextOf(engine('local', [])));
   const written = task('up', { file: '$' + '{workspaceFolder}/missing.redis-topology.json' });
   const made = taskProviders.at(-1)?.resolveTask({ definition: written, scope: { uri: folder } });
   expect(made?.definition).toBe(written);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { findProblemsInFile } from '../../../../src/topologies/topology-file/topology-file';
+import { findProblemsInJsonFile } from '../../../../src/topologies/topology-file/topology-file';
 
 const underlined = (content: string): string[] =>
-  findProblemsInFile(content, '/work/shop.redis-topology.json').map(
+  findProblemsInJsonFile(content, '/work/shop.redis-topology.json').map(
     ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
   );
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../../src/core/model/images/official-images';
-import { DEFAULT_APP_RIGHTS, defaultSpec, type Shape } from '../../../../src/core/model/spec';
+import { DEFAULT_APP_RIGHTS, defaultSpec, type TopologyShape } from '../../../../src/core/model/spec';
 import {
   SHAPE_NAMES,
   SHAPE_SCHEMAS,
@@ -20,7 +20,7 @@ const generated = z.toJSONSchema(topologySchema, {
 const fields = Object.entries(generated.properties ?? {}) as [string, Property][];
 const shapesWith = (field: string) => SHAPE_NAMES.filter((shape) => field in SHAPE_SCHEMAS[shape].shape);
 
-function defaultOf(field: string, shape: Shape): unknown {
+function defaultOf(field: string, shape: TopologyShape): unknown {
   // Its description has the rule.
   if (field === 'quorum' || field === 'clients') return undefined;
   const { name: _, shape: __, ...stated } = defaultSpec(shape, '', DEFAULT_IMAGE);

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Failure, formatFailure } from '../../../../src/core/model/failure';
-import { seedOf } from '../../../../src/topologies/backup/seed';
+import { seedDataFromFields } from '../../../../src/topologies/backup/seed';
 import { parseTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 
 const FILE = resolve('/shop/test/redis-topology.json');
@@ -10,7 +10,8 @@ const FILE = resolve('/shop/test/redis-topology.json');
 function read(json: string): readonly string[] | string {
   try {
     return (
-      seedOf(parseTopologyFile(`{ "shape": "cluster", "seed": ${json} }`, FILE).fields, FILE)?.paths ?? []
+      seedDataFromFields(parseTopologyFile(`{ "shape": "cluster", "seed": ${json} }`, FILE).fields, FILE)
+        ?.paths ?? []
     );
   } catch (error) {
     return formatFailure(error as Failure);

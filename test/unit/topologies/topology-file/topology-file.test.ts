@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
-import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
+import { defaultSpec, type TopologyShape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { decodeText } from '../../../../src/core/model/util/decode-text';
 import { specProblems, topologyNameProblem } from '../../../../src/core/model/validate-spec';
@@ -16,7 +16,7 @@ import {
 } from '../../../../src/topologies/topology-file/topology-file-name';
 import { topologySchema } from '../../../../src/topologies/topology-file/topology-schema';
 
-const SHAPES: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
+const SHAPES: readonly TopologyShape[] = ['replication', 'sentinel', 'cluster'];
 
 function refusal(content: string): string {
   try {

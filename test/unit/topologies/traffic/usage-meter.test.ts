@@ -1,21 +1,24 @@
 import { expect, test, vi } from 'vitest';
 import { parseInfo, parseServerFacts } from '../../../../src/core/model/parse/info';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { UsageMeter } from '../../../../src/core/redis/usage-meter';
+import { ClientUsageMeter } from '../../../../src/core/redis/usage-meter';
 
 const LIST = ['redis-topology-lab', 'sentinel-a1-cmd', 'sentinel-b2-cmd', 'sentinel-c3-cmd', 'shop']
   .map((name, i) => `id=${i} addr=127.0.0.1:${5000 + i} name=${name} age=60 flags=N cmd=ping`)
   .join('\n');
 
 function masterWith(list: string | ServerError) {
-  const meter = new UsageMeter('run');
+  const meter = new ClientUsageMeter('run');
   const ask = vi.fn(async () => [list]);
   const poll = (second: number, calls: Record<string, number> = {}, connections = 5) => {
     const info = parseInfo(`role:master\nconnected_clients:${connections}`);
     const stats = Object.entries(calls)
       .map(([name, count]) => `cmdstat_${name}:calls=${count},usec=1`)
       .join('\r\n');
-    return meter.measure({ at: second * 1000, info, server: parseServerFacts(info), stats }, ask);
+    return meter.measure(
+      { at: second * 1000, info, server: parseServerFacts(info), commandStatsReply: stats },
+      ask,
+    );
   };
   return { ask, poll };
 }

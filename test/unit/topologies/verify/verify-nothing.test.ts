@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
-import { checkContainersRunning, checkTopology } from '../../../../src/topologies/verify/verify-topology';
+import {
+  checkContainersRunning,
+  runReadinessChecks,
+} from '../../../../src/topologies/verify/verify-topology';
 
 test('a topology without nodes is not running', () => {
   expect(checkContainersRunning({ nodes: [] }).outcome).toBe('failed');
@@ -9,7 +12,7 @@ test('a topology without nodes is not running', () => {
 test.each(['replication', 'sentinel', 'cluster'] as const)(
   'no check of a %s topology passes without a node to ask',
   async (shape) => {
-    const checks = await checkTopology({ shape, name: 'shop' }, [], 0, NEVER_ABORTED);
+    const checks = await runReadinessChecks({ shape, name: 'shop' }, [], 0, NEVER_ABORTED);
     expect(new Set(checks.map(({ outcome }) => outcome))).toEqual(new Set(['failed']));
   },
 );

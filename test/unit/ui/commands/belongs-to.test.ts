@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { settings } from '../../../../src/ui/core/settings';
-import { belongsToCommand } from '../../../../src/ui/diagnosis/belongs-to';
+import { groupDiscoveredServersCommand } from '../../../../src/ui/diagnosis/belongs-to';
 import { choices } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 import { row } from '../../diagnosis/discovery/servers';
@@ -19,7 +19,7 @@ async function answer(id: string, choice: string) {
     })),
   );
   choices.push(choice);
-  await belongsToCommand(context, [id]);
+  await groupDiscoveredServersCommand(context, [id]);
   return settings.discovery().together;
 }
 

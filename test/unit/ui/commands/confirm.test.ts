@@ -1,12 +1,12 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
-import { refuseLoss } from '../../../../src/core/model/refuse-loss';
+import { assertLossAccepted } from '../../../../src/core/model/refuse-loss';
 import { text } from '../../../../src/core/model/text';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { proposeTopologyRemoval } from '../../../../src/topologies/up/propose-creation';
-import { confirm, confirmAndRun } from '../../../../src/ui/core/dialogs/confirm';
+import { confirmAndRunProposal, confirmInDialog } from '../../../../src/ui/core/dialogs/confirm';
 import { answers, asked } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { contextWith } from './context';
@@ -21,7 +21,7 @@ beforeEach(() => {
 
 test('a failover is confirmed in two sentences, and asking for its commands is no consent', async () => {
   answers.push('Show Details');
-  await expect(confirm(proposeFailover(context, pair), 'Go')).rejects.toBeInstanceOf(Cancelled);
+  await expect(confirmInDialog(proposeFailover(context, pair), 'Go')).rejects.toBeInstanceOf(Cancelled);
   expect(asked[0]?.detail?.split('\n')).toHaveLength(2);
   expect(asked[0]?.detail).not.toContain('REPLICAOF');
   expect(asked[1]?.detail).toContain('REPLICAOF');
@@ -33,7 +33,7 @@ test('what a removal deletes is said without a click', async () => {
     ...proposeNodeRemovals(context, pair, 'n1', 1),
   ]) {
     answers.push('Remove');
-    await confirm(proposal, 'Remove');
+    await confirmInDialog(proposal, 'Remove');
     expect(asked.at(-1)?.detail).toContain('deleted, with the data');
   }
   expect(asked[1]?.detail).toContain('No replica will be left');
@@ -41,10 +41,10 @@ test('what a removal deletes is said without a click', async () => {
 
 test('confirming a plan does not accept a loss', async () => {
   const run = vi.fn(async (operation: OperationContext) =>
-    refuseLoss(operation, [text('Keys go.')], text('Wait.')),
+    assertLossAccepted(operation, [text('Keys go.')], text('Wait.')),
   );
   answers.push('Go', 'Accept the Loss');
-  await confirmAndRun(context, { title: text('Go?'), remarks: [], lines: [], run }, 'Go', 'Going');
+  await confirmAndRunProposal(context, { title: text('Go?'), remarks: [], lines: [], run }, 'Go', 'Going');
   expect(asked[1]?.detail).toContain('Keys go.');
   expect(run.mock.calls.map(([{ acceptLoss }]) => acceptLoss)).toEqual([false, true]);
 });

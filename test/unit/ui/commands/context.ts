@@ -1,7 +1,7 @@
-import { requireExisting } from '../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import { exerciseTrackerOf } from '../../../../src/learn/exercises/exercise-tracker';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
@@ -11,7 +11,7 @@ export function contextWith(
   auth: Spec['auth'] = 'none',
   passwords: Readonly<Record<string, string>> = {},
 ): CommandContext {
-  const store = new Store(exerciseTrackerOf);
+  const store = new TopologyStore(exerciseTrackerOf);
   const spec = { ...defaultSpec('replication', 't', 'redis:8.0'), auth } as Spec;
   store.setTopologies([{ ...topology('replication', [observed(0, master())]), spec }]);
   const monitor = {
@@ -21,23 +21,23 @@ export function contextWith(
     now: () => 1,
     connect: async () => ({}),
     queryNodes: async (id: string) => store.get(id),
-    query: async (id: string) => requireExisting(store.get(id)),
+    query: async (id: string) => requireTopologyExists(store.get(id)),
     credentials: {
       loginOf: async (_: string, user: string) =>
         passwords[user] === undefined ? undefined : { user, password: passwords[user] },
     },
   };
   const diagnostics = {
-    diagnose: async (id: string) => ({ topology: store.get(id), findings: [], gaps: [] }),
+    diagnose: async (id: string) => ({ topology: store.get(id), findings: [], uncheckedInputs: [] }),
   };
   const workspaceState = { update: async () => {} };
   const context = {
     monitor,
     diagnostics,
-    sessions: { addressSessionOf: () => undefined },
+    sessions: { watchedAddressSessionOf: () => undefined },
     workspaceState,
     log: silentLog,
-    forId: () => context,
+    forEngineHosting: () => context,
   } as unknown as CommandContext;
   return context;
 }

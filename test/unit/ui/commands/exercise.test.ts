@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
-import { COURSE } from '../../../../src/learn/exercises/course';
+import { Cancelled, requireTopologyExists } from '../../../../src/core/model/failure';
+import { BUNDLED_EXERCISES } from '../../../../src/learn/exercises/course';
 import { exerciseTrackerOf } from '../../../../src/learn/exercises/exercise-tracker';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
-import { beginExercise } from '../../../../src/ui/learn/exercise';
+import { replaceAndStartExercise } from '../../../../src/ui/learn/exercise';
 import { asked } from '../../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
@@ -17,14 +17,16 @@ function swarmWithExercise(): CommandContext {
 }
 
 test('an exercise that the engine cannot run is refused before the present one is touched', async () => {
-  await expect(beginExercise(swarmWithExercise(), requireExisting(COURSE['split-brain']))).rejects.toThrow(
-    'partitions nodes',
-  );
+  await expect(
+    replaceAndStartExercise(swarmWithExercise(), requireTopologyExists(BUNDLED_EXERCISES['split-brain'])),
+  ).rejects.toThrow('partitions nodes');
   expect(asked).toEqual([]);
 });
 
 test('the present exercise stays unless the learner agrees', async () => {
-  await expect(beginExercise(swarmWithExercise(), requireExisting(COURSE.quorum))).rejects.toThrow(Cancelled);
+  await expect(
+    replaceAndStartExercise(swarmWithExercise(), requireTopologyExists(BUNDLED_EXERCISES.quorum)),
+  ).rejects.toThrow(Cancelled);
   expect(asked).toEqual([
     {
       question: 'Begin “Quorum against majority”?',

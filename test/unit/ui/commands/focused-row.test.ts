@@ -5,9 +5,9 @@ import type { EngineSessions } from '../../../../src/core/sessions/engine-sessio
 import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import {
   createTopologyCommand,
-  createTopologyHere,
-  refresh,
-  refreshEngine,
+  createTopologyOnEngineCommand,
+  refreshAllEnginesCommand,
+  refreshEngineCommand,
 } from '../../../../src/ui/topologies/topologies';
 import { offered } from '../../../fixtures/offline/fake-vscode';
 import { sessionsWith } from '../../../fixtures/offline/unreachable-sessions';
@@ -21,21 +21,21 @@ beforeEach(() => {
   offered.length = 0;
   sessions = sessionsWith('other');
   const shared = { sessions, log: silentLog } as unknown as Parameters<typeof createCommandContext>[1];
-  onRow = createCommandContext(sessions.main, shared).forId(ROW[0]);
+  onRow = createCommandContext(sessions.main, shared).forEngineHosting(ROW[0]);
 });
 afterEach(() => sessions.dispose());
 
 test('the button above the tree asks on which engine to create a topology, the one in a row does not', async () => {
   await expect(createTopologyCommand(onRow, ROW)).rejects.toBeInstanceOf(Cancelled);
   expect(offered.splice(0)).toEqual([['the current engine', 'other']]);
-  await expect(createTopologyHere(onRow, ROW)).rejects.toThrow('no engine other');
+  await expect(createTopologyOnEngineCommand(onRow, ROW)).rejects.toThrow('no engine other');
   expect(offered).toEqual([]);
 });
 
 test('the button above the tree refreshes all engines, the one in a row only its own', async () => {
   const asked = () => sessions.all.map(({ monitor }) => monitor.store.engine.kind !== 'idle');
-  await refreshEngine(onRow, ROW);
+  await refreshEngineCommand(onRow, ROW);
   expect(asked()).toEqual([false, true]);
-  await refresh(onRow, ROW);
+  await refreshAllEnginesCommand(onRow, ROW);
   expect(asked()).toEqual([true, true]);
 });

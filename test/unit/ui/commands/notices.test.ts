@@ -3,8 +3,8 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { text } from '../../../../src/core/model/text';
 import type { CommandContext, CommandHandler } from '../../../../src/ui/core/command-context';
-import { notifyResult } from '../../../../src/ui/core/dialogs/notices';
-import { runCommand } from '../../../../src/ui/core/run-command';
+import { notifyResultUnlessVisible } from '../../../../src/ui/core/dialogs/notices';
+import { runCommandReportingErrors } from '../../../../src/ui/core/run-command';
 import { notices } from '../../../fixtures/offline/fake-vscode';
 
 beforeEach(() => {
@@ -17,11 +17,11 @@ const shown = () => notices.map(({ message }) => message);
 function run(command: CommandHandler, { isVisible = false, activity = [] as object[] } = {}) {
   const context = {
     log: silentLog,
-    forId: () => context,
+    forEngineHosting: () => context,
     isDashboardVisible: (id: string) => isVisible && id === 't',
     activity: { latest: () => activity },
   } as unknown as CommandContext;
-  return runCommand(context, 'redisTopologyLab.addShard', ['t'], command);
+  return runCommandReportingErrors(context, 'redisTopologyLab.addShard', ['t'], command);
 }
 
 test.each([
@@ -32,7 +32,7 @@ test.each([
 ])(
   '%s gives a notification unless the user already sees it as a success in the activity',
   async (_, isVisible, activity, expected) => {
-    await run(async (context) => notifyResult(context, 't', ADDED), { isVisible, activity });
+    await run(async (context) => notifyResultUnlessVisible(context, 't', ADDED), { isVisible, activity });
     expect(shown()).toEqual(expected);
   },
 );
@@ -40,8 +40,10 @@ test.each([
 test('all that a command tells is one notification, with each button once', async () => {
   const open = { title: 'Open', run: vi.fn() };
   await run(async (context) => {
-    context.notify(ADDED, { offers: [open] });
-    context.forId('t').notify(text('Keys were evicted.'), { severity: 'warning', offers: [open] });
+    context.notify(ADDED, { buttons: [open] });
+    context
+      .forEngineHosting('t')
+      .notify(text('Keys were evicted.'), { severity: 'warning', buttons: [open] });
     context.notify(text('Done.'));
     expect(shown()).toEqual([]);
   });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { copyConnectionCode, copyPassword } from '../../../../src/ui/topologies/access';
+import { copyConnectionCodeCommand, copyPasswordCommand } from '../../../../src/ui/topologies/access';
 import { choices, env, executed, notices } from '../../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
@@ -15,19 +15,19 @@ test.each([
 ])('the password of copied code (%s) is one click away', async (client, note) => {
   const context = contextWith('users', { app: 'secret-of-app', admin: 'secret-of-admin' });
   choices.push(client, 'On this machine');
-  await copyConnectionCode(context, ['t']);
+  await copyConnectionCodeCommand(context, ['t']);
   expect(await env.clipboard.readText()).not.toContain('secret');
   const [notice] = notices;
   expect(notice?.message).toContain(note);
   notice?.press('Copy Password');
   await vi.waitFor(() => expect(executed).toEqual([['redisTopologyLab.copyPassword', 't', 'app']]));
-  await copyPassword(context, ['t', 'app']);
+  await copyPasswordCommand(context, ['t', 'app']);
   expect(await env.clipboard.readText()).toBe('secret-of-app');
 });
 
 test('where there is no password none is offered', async () => {
   choices.push('URL', 'On this machine');
-  await copyConnectionCode(contextWith(), ['t']);
+  await copyConnectionCodeCommand(contextWith(), ['t']);
   expect(notices.map(({ message, buttons }) => [message, buttons])).toEqual([
     ['Copied code for URL.', ['Open in Editor']],
   ]);

@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import { type EngineSession, EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { createCommandContext } from '../../../../src/ui/core/command-context';
 import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
-import { selectRow } from '../../../../src/ui/core/tree/selection';
+import { setSelectedRowId } from '../../../../src/ui/core/tree/selection';
 import { choices, offered } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 /** A window with two engines, each of which has its topologies; the first is the current one. */
-const engines = new Map(['current', 'other'].map((name) => [name, new Store()]));
+const engines = new Map(['current', 'other'].map((name) => [name, new TopologyStore()]));
 const sessions = new EngineSessions((asked = 'current') => {
   const monitor = {
     store: engines.get(asked),
@@ -42,15 +42,15 @@ const replication = (id: string) => {
 
 beforeEach(() => {
   offered.length = 0;
-  for (const [name, store] of engines) store.setEngine({ kind: 'ready', name, version: '1' });
+  for (const [name, store] of engines) store.setEngineStatus({ kind: 'ready', name, version: '1' });
   engines.get('current')?.setTopologies(['alpha', 'beta'].map(replication));
   engines.get('other')?.setTopologies([replication('gamma')]);
 });
-afterEach(() => selectRow(undefined));
+afterEach(() => setSelectedRowId(undefined));
 
 test('a command from the palette offers the selected row first, where Enter takes it', async () => {
   const first = async (row: string | undefined) => {
-    selectRow(row);
+    setSelectedRowId(row);
     choices.push('alpha', 'alpha-n');
     await pickTopology(context, [], text('Which?'), 'verifiable');
     await pickNodes(context, [], text('Which?'), 'stoppable');
@@ -100,7 +100,7 @@ test('the only candidate is taken without asking, unless it would be stopped or 
   expect(offered).toEqual([]);
   choices.push('gamma', 'gamma');
   await pickTopology(context, [], text('Which?'), 'stoppableAll');
-  selectRow('alpha');
+  setSelectedRowId('alpha');
   await pickTopology(context, [], text('Which?'), 'verifiable');
   expect(offered).toEqual([['gamma'], ['gamma']]);
 });

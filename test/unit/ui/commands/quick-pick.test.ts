@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { window } from 'vscode';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { growingQuickPick, quickPickMany } from '../../../../src/ui/core/dialogs/quick-pick';
+import { quickPickMany, quickPickWhileLoading } from '../../../../src/ui/core/dialogs/quick-pick';
 import { FakeInput } from '../../../fixtures/offline/fake-vscode';
 
 const [local, swarm, remote] = [{ label: 'local' }, { label: 'swarm' }, { label: 'remote' }];
@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 
 test('an item can be chosen while the others are still unknown', async () => {
-  const picked = growingQuickPick([local, remote], new Promise(() => {}), {});
+  const picked = quickPickWhileLoading([local, remote], new Promise(() => {}), {});
   expect(list.busy).toBe(true);
   list.choose('remote');
   expect(await picked).toBe(remote);
@@ -22,7 +22,7 @@ test('an item can be chosen while the others are still unknown', async () => {
 
 test('items that arrive late are offered, and Enter still chooses the highlighted one', async () => {
   const all = Promise.resolve([local, swarm, remote]);
-  const picked = growingQuickPick([local, remote], all, {});
+  const picked = quickPickWhileLoading([local, remote], all, {});
   list.activeItems = [remote];
   await all;
   expect(list).toMatchObject({ items: [local, swarm, remote], busy: false });
@@ -31,10 +31,12 @@ test('items that arrive late are offered, and Enter still chooses the highlighte
 });
 
 test('Escape cancels, and an error in fetching the items is reported', async () => {
-  const escaped = growingQuickPick([local], new Promise(() => {}), {});
+  const escaped = quickPickWhileLoading([local], new Promise(() => {}), {});
   list.escape();
   await expect(escaped).rejects.toBeInstanceOf(Cancelled);
-  await expect(growingQuickPick([local], Promise.reject(new Error('EACCES')), {})).rejects.toThrow('EACCES');
+  await expect(quickPickWhileLoading([local], Promise.reject(new Error('EACCES')), {})).rejects.toThrow(
+    'EACCES',
+  );
 });
 
 test('a list with check boxes gives the ticked items, or else the highlighted one', async () => {

@@ -5,13 +5,13 @@ import { Uri, window } from 'vscode';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
-import { saveAsFile } from '../../../../src/ui/topologies/topology-file-commands';
+import { saveAsFileCommand } from '../../../../src/ui/topologies/topology-file-commands';
 import { filesElsewhere, proposed } from '../../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
 
 test('without a folder in the editor, a file is proposed in the user’s own', async () => {
   proposed.length = 0;
-  await expect(saveAsFile(contextWith(), ['t'])).rejects.toBeInstanceOf(Cancelled);
+  await expect(saveAsFileCommand(contextWith(), ['t'])).rejects.toBeInstanceOf(Cancelled);
   expect(proposed).toEqual([posix.join(homedir(), 't.redis-topology.json')]);
 });
 
@@ -19,7 +19,7 @@ test('a topology whose last replica was removed is saved as a file that can recr
   const uri = Uri.file('/work/t.redis-topology.json').with({ scheme: 'vscode-vfs' });
   vi.mocked(window.showSaveDialog).mockResolvedValueOnce(uri);
   const notify = vi.fn();
-  await saveAsFile(Object.assign(contextWith(), { notify }), ['t']);
+  await saveAsFileCommand(Object.assign(contextWith(), { notify }), ['t']);
   // These servers cannot be asked.
   expect(render(notify.mock.calls[0]?.[0])).toContain(
     'Settings that were changed on the servers of t are not included',

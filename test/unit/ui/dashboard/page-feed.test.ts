@@ -4,7 +4,11 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import type { EngineStatus } from '../../../../src/core/monitor/store';
-import { diffPageSnapshots, PageFeed, toPageSnapshot } from '../../../../src/ui/dashboard/page-feed';
+import {
+  DashboardMessageFeed,
+  diffPageSnapshots,
+  toPageSnapshot,
+} from '../../../../src/ui/dashboard/page-feed';
 import { NO_RECORDS } from '../../../fixtures/offline/no-records';
 
 const ready: EngineStatus = { kind: 'ready', name: 'default', version: '20.10' };
@@ -52,7 +56,7 @@ const topology = (nodes: readonly NodeSnapshot[], revision = 1): TopologySnapsho
 
 const seen = (nodes: readonly NodeSnapshot[] | undefined, engine: EngineStatus = ready, listed = true) => ({
   topology: nodes && topology(nodes),
-  listed,
+  areContainersListed: listed,
   engine,
   now: 1000,
 });
@@ -95,7 +99,7 @@ test('a change of the topology’s state alone is sent without nodes', () => {
 });
 
 test('a page is hydrated first, then updated, and hydrated again when it begins anew', () => {
-  const feed = new PageFeed(() => ({ Stop: '停止' }), NO_RECORDS);
+  const feed = new DashboardMessageFeed(() => ({ Stop: '停止' }), NO_RECORDS);
   const [first, ...rest] = feed.nextMessages(seen([a, b]));
   expect(first).toMatchObject({
     kind: 'hydrate',
@@ -112,7 +116,7 @@ test('a page is hydrated first, then updated, and hydrated again when it begins 
 });
 
 test('a removed topology is reported once, only when the list is known; one that returns is hydrated', () => {
-  const feed = new PageFeed(() => ({}), NO_RECORDS);
+  const feed = new DashboardMessageFeed(() => ({}), NO_RECORDS);
   expect(feed.nextMessages(seen(undefined, ready, false))).toEqual([]);
   expect(feed.nextMessages(seen(undefined)).map((m) => m.kind)).toEqual(['gone']);
   expect(feed.nextMessages(seen(undefined))).toEqual([]);
@@ -120,7 +124,7 @@ test('a removed topology is reported once, only when the list is known; one that
 });
 
 test('engine trouble comes with its cause, while it lasts, and its end is told once', () => {
-  const feed = new PageFeed(() => ({}), NO_RECORDS);
+  const feed = new DashboardMessageFeed(() => ({}), NO_RECORDS);
   expect(feed.nextMessages(seen([a], broken)).map((m) => m.kind)).toEqual(['hydrate', 'engine']);
   expect(feed.nextMessages(seen([a], broken))).toEqual([]);
   const [told] = feed.nextMessages(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine');

@@ -7,8 +7,8 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { Store } from '../../../../src/core/monitor/store';
-import { type PageCall, parseToPage } from '../../../../src/protocol';
+import { TopologyStore } from '../../../../src/core/monitor/store';
+import { type PageCall, parseMessageToPage } from '../../../../src/protocol';
 import { PageFailure } from '../../../../src/ui/dashboard/panel';
 import { createPanelBackends, DashboardPanels } from '../../../../src/ui/dashboard/panels';
 import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../../../fixtures/offline/fake-vscode';
@@ -44,8 +44,8 @@ const topology: TopologySnapshot = {
 };
 
 function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof createPanelBackends>) {
-  const store = new Store();
-  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  const store = new TopologyStore();
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies([topology]);
   const monitor = offlineMonitor({
     store,
@@ -324,7 +324,7 @@ test('what a command wants shown is sent once, after what the page needs to know
   expect(panel.sent).toEqual([]);
   panel.say({ kind: 'ready' });
   expect(panel.sent.map((m) => m.kind)).toEqual(['hydrate', 'open']);
-  expect(parseToPage(panel.sent[1])).toEqual({ kind: 'open', drill: 7 });
+  expect(parseMessageToPage(panel.sent[1])).toEqual({ kind: 'open', drill: 7 });
   panel.say({ kind: 'ready' });
   expect(panel.sent.map((m) => m.kind)).toEqual(['hydrate', 'open', 'hydrate']);
 });
@@ -355,7 +355,7 @@ test('engine trouble is told with its cause', () => {
   const panel = only(openedPanels);
   panel.say({ kind: 'ready' });
   const failure = new Failure(text('The engine is not responding'), { why: 'ECONNRESET' });
-  store.setEngine({ kind: 'unavailable', name: 'default', failure });
+  store.setEngineStatus({ kind: 'unavailable', name: 'default', failure });
   vi.advanceTimersByTime(150);
   expect(panel.sent.at(-1)).toMatchObject({ kind: 'engine', trouble: { args: [{}, 'ECONNRESET'] } });
 });
@@ -364,7 +364,7 @@ test('the tab of a removed topology closes, but not one whose engine was switche
   const { panels, store } = setUp();
   panels.open('t1');
   store.clear();
-  store.setEngine({ kind: 'ready', name: 'other', version: '1' });
+  store.setEngineStatus({ kind: 'ready', name: 'other', version: '1' });
   store.setTopologies([]);
   vi.advanceTimersByTime(60_000);
   expect(only(openedPanels).disposed).toBe(false);

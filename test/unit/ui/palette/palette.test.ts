@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
-import { BuiltInNotStarted } from '../../../../src/core/docker/built-in-engine';
+import { BuiltInEngineStartFailure } from '../../../../src/core/docker/built-in-engine';
 import { Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
 import { requireContainer } from '../../../../src/core/model/topology';
-import { Store } from '../../../../src/core/monitor/store';
+import { TopologyStore } from '../../../../src/core/monitor/store';
 import { EngineSessions } from '../../../../src/core/sessions/engine-sessions';
 import { syncContextKeys } from '../../../../src/ui/core/context-keys';
 import { executed } from '../../../fixtures/offline/fake-vscode';
@@ -32,14 +32,14 @@ function offered(): string[] {
     .map(({ command }) => command.replace(/^.*\./, ''));
 }
 
-let store: Store;
+let store: TopologyStore;
 let migrations: MigrationRegistry;
 let keeping: { dispose(): void };
 
 beforeEach(() => {
   executed.length = 0;
   vi.stubEnv('XDG_DATA_HOME', '/nowhere');
-  store = new Store();
+  store = new TopologyStore();
   migrations = new MigrationRegistry();
 });
 afterEach(() => {
@@ -50,7 +50,7 @@ afterEach(() => {
 function keep(...topologies: TopologySnapshot[]): void {
   const session = { id: 'engine:', requestedEngine: undefined, monitor: { store }, dispose() {} };
   keeping = syncContextKeys(new EngineSessions(() => session as never), migrations, silentLog);
-  store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies(topologies);
 }
 
@@ -115,7 +115,7 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
   expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll', 'removeTopology', 'showLogs']));
   for (const not of ['stop', 'stopAll', 'verify', 'openCli']) expect(offered()).not.toContain(not);
 
-  store.setEngine({ kind: 'unavailable', name: 'default', failure: new Failure(text('It is gone')) });
+  store.setEngineStatus({ kind: 'unavailable', name: 'default', failure: new Failure(text('It is gone')) });
   expect(offered()).not.toContain('start');
 });
 
@@ -140,8 +140,8 @@ test('it has one entry for saving and exporting, and one for sample traffic unle
 
 test('a built-in engine that cannot be started is not taken for a Docker engine that does not respond', () => {
   keep();
-  const failure = new BuiltInNotStarted('install "proot"');
-  store.setEngine({ kind: 'unavailable', name: 'Built-in engine', failure });
+  const failure = new BuiltInEngineStartFailure('install "proot"');
+  store.setEngineStatus({ kind: 'unavailable', name: 'Built-in engine', failure });
   expect(executed).toContainEqual(['setContext', 'redisTopologyLab.engine', 'notStarted']);
 });
 

@@ -29,7 +29,7 @@ export interface SlotKeys {
   readonly keys: number;
 }
 
-export interface FoundStrandedKeys {
+export interface StrandedKeyCounts {
   readonly kind: 'found';
   readonly keys: number;
   /** Undefined if the server does not tell in which slots they are. */
@@ -37,4 +37,4 @@ export interface FoundStrandedKeys {
 }
 
 /** `moving`: a migration may explain such keys. `unknown`: the server did not count them. */
-export type StrandedKeys = FoundStrandedKeys | { readonly kind: 'none' | 'moving' | 'unknown' };
+export type StrandedKeys = StrandedKeyCounts | { readonly kind: 'none' | 'moving' | 'unknown' };

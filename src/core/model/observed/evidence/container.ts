@@ -20,7 +20,7 @@ export interface NetworkEvidence {
   readonly isFixed: boolean;
 }
 
-export interface PortBinding {
+export interface PortBindingEvidence {
   readonly inside: number;
   readonly outside: number;
   /** The address of the host; empty or 0.0.0.0 for all. */
@@ -44,7 +44,7 @@ export interface ContainerEvidence extends ProcessFacts {
   /** The host names that resolve to it while it runs. */
   readonly names?: readonly string[];
   readonly mounts: readonly ContainerMount[];
-  readonly ports?: readonly PortBinding[];
+  readonly ports?: readonly PortBindingEvidence[];
   /** Another container that occupies a port this one publishes or, on the host's network, listens on. */
   readonly portTaken?: { readonly port: number; readonly by: string } | undefined;
 }

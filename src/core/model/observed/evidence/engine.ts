@@ -7,8 +7,8 @@ export interface EngineEvidence {
   /** The names of the other servers in its container, also those of other topologies. */
   readonly sharesContainerWith?: readonly string[];
   /** The servers of other topologies that can get at its data files. */
-  readonly otherServers?: readonly OtherServer[];
-  readonly unreadConfig?: UnreadConfig | undefined;
+  readonly otherServers?: readonly ServerSharingDataFiles[];
+  readonly unreadConfig?: UnreadConfigFile | undefined;
   /** Set for a data node that would load its modules twice unless this extension starts it. */
   readonly modules?: ModulesEvidence | undefined;
   /** Set for nodes with TLS that this extension created. Read from the volume, so it is known for stopped nodes too. */
@@ -63,7 +63,7 @@ export interface ModulesEvidence extends BundledModules {
 }
 
 /** A configuration file that its server has not read: it is a folder, or the command does not name it. */
-export interface UnreadConfig {
+export interface UnreadConfigFile {
   /** In the container, and on the engine's host. Without the latter, the file is built into the image. */
   readonly path: string;
   readonly source: string | undefined;
@@ -83,7 +83,7 @@ export interface ServerDataFile {
   readonly writes: boolean;
 }
 
-export interface OtherServer {
+export interface ServerSharingDataFiles {
   readonly id: string;
   readonly name: string;
   readonly files: readonly ServerDataFile[];

@@ -7,11 +7,11 @@ export interface ServerEvidence extends AccessEvidence {
   readonly settings?: ObservedSettings | undefined;
   /** By how much `errors` have grown since the previous evidence. */
   readonly newErrors?: ErrorCounts | undefined;
-  readonly client?: ClientEvidence | undefined;
+  readonly client?: CliAccessEvidence | undefined;
 }
 
 /** How the user reaches a node from a shell, for the commands that we print. */
-export interface ClientEvidence {
+export interface CliAccessEvidence {
   /** The `docker` command with the options that select the node's engine; undefined if it is watched by address. */
   readonly docker: readonly string[] | undefined;
   /** The options with which our command line selects that engine; empty if it does so by itself. */

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type EngineEndpoint, resolveEndpoint } from '../../../../../src/core/docker/endpoint';
-import { openTunnel } from '../../../../../src/core/docker/exec/exec';
+import { type EngineEndpoint, resolveEngineEndpoint } from '../../../../../src/core/docker/endpoint';
+import { openExecTunnel } from '../../../../../src/core/docker/exec/exec';
 import { Failure } from '../../../../../src/core/model/failure';
 import { requireContainer } from '../../../../../src/core/model/topology';
 import { cutOffNodes, removePartition } from '../../../../../src/topologies/partition/cut';
@@ -50,7 +50,7 @@ const docker = (...args: string[]) =>
 
 /** As the extension finds it, in an environment with nothing but the configuration. */
 const endpoint = (setting: string, env: NodeJS.ProcessEnv = {}): Promise<EngineEndpoint> =>
-  resolveEndpoint({ setting, env: { DOCKER_CONFIG: config, ...env }, home: homedir() });
+  resolveEngineEndpoint({ setting, env: { DOCKER_CONFIG: config, ...env }, home: homedir() });
 
 /** Makes a topology on an engine, breaks and mends it, watches what happens, and removes it without a trace. */
 async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
@@ -62,7 +62,7 @@ async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
     const [master, replica] = made.nodes;
     if (!master || !replica) throw new Error('no nodes');
 
-    const tunnel = await openTunnel(engine, requireContainer(master).id, master.port);
+    const tunnel = await openExecTunnel(engine, requireContainer(master).id, master.port);
     tunnel.write('PING\r\n');
     const [said] = (await new Promise<Buffer>((heard) => tunnel.once('data', heard)))
       .toString()

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { resolveEndpoint } from '../../../../../src/core/docker/endpoint';
-import { requireExisting } from '../../../../../src/core/model/failure';
+import { resolveEngineEndpoint } from '../../../../../src/core/docker/endpoint';
+import { requireTopologyExists } from '../../../../../src/core/model/failure';
 import { cli } from '../../../../fixtures/command-line';
 import { Fixture } from '../../../../fixtures/fixture';
 import { copyImage } from '../../../../lab/engines/docker-at';
@@ -20,7 +20,7 @@ describe.each([
 ] as const)('with %s host names', (_, hostName, nameOf, goAway, comeBack) => {
   const config = mkdtempSync(join(tmpdir(), 'docker-config-'));
   const endpoint = () =>
-    resolveEndpoint({ setting: 'swarm:machine-1', env: { DOCKER_CONFIG: config }, home: config });
+    resolveEngineEndpoint({ setting: 'swarm:machine-1', env: { DOCKER_CONFIG: config }, home: config });
   const lab = (...args: string[]) => cli(...args, '--engine', 'swarm:machine-1');
   const status = async () => JSON.parse((await lab('status', 'shop', '--json')).stdout);
   let swarm: Swarm;
@@ -49,12 +49,12 @@ describe.each([
     expect(await lab('add', 'shop', 'replica', '--of', first)).toMatchObject({ code: 0 });
     await window.engine();
     await window.monitor.refresh();
-    const { id, nodes } = requireExisting(window.monitor.store.topologies[0]);
+    const { id, nodes } = requireTopologyExists(window.monitor.store.topologies[0]);
     expect(nodes.map(({ container }) => container?.machine)).toEqual([1, 2, 3].map(nameOf));
 
     expect((await lab('status', 'shop')).stdout).not.toContain('cluster-announce');
 
-    const machine = requireExisting(swarm.machines[2]);
+    const machine = requireTopologyExists(swarm.machines[2]);
     await machine[goAway]();
     await window.see(id, 'the machine is away', 40_000, (now) => now.absentMachines?.[0]?.name === nameOf(3));
     const findings = async () =>
@@ -91,7 +91,7 @@ describe.each([
   }, async () => {
     expect(await lab('up', 'pair', '--image', IMAGE)).toMatchObject({ code: 0 });
     expect(await lab('failover', 'pair', 'pair-6381')).toMatchObject({ code: 0 });
-    const machine = requireExisting(swarm.machines[2]);
+    const machine = requireTopologyExists(swarm.machines[2]);
     expect(await machine.docker('exec', 'pair-6381', 'redis-cli', '-p', '6381', 'role')).toMatch(/^master/);
     await machine[goAway]();
     const refused = await lab('failover', 'pair', '--yes');
@@ -109,7 +109,7 @@ describe.each([
     timeout: 120_000,
   }, async () => {
     const name = (
-      await requireExisting(swarm.machines[1]).docker('network', 'inspect', '-f', '{{.Id}}', 'bridge')
+      await requireTopologyExists(swarm.machines[1]).docker('network', 'inspect', '-f', '{{.Id}}', 'bridge')
     ).slice(0, 3);
     expect(await lab('up', name, '--image', IMAGE)).toMatchObject({ code: 0 });
     expect(await lab('restart', name, `${name}-6380`)).toMatchObject({ code: 0 });
@@ -117,7 +117,7 @@ describe.each([
   });
 
   test('a machine that has joined anew is not missed under its former id', { timeout: 120_000 }, async () => {
-    const machine = requireExisting(swarm.machines[2]);
+    const machine = requireTopologyExists(swarm.machines[2]);
     const token = (await swarm.manager.docker('swarm', 'join-token', '-q', 'worker')).trim();
     await machine.docker('swarm', 'leave');
     await machine.docker('swarm', 'join', '--token', token, '10.213.0.11:2377');

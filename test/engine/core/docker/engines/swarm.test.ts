@@ -7,26 +7,26 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ActivityLogs } from '../../../../../src/core/activity/activity-logs';
 import { MigrationRegistry } from '../../../../../src/core/activity/running-migrations';
 import type { Application } from '../../../../../src/core/application';
-import { resolveEndpoint } from '../../../../../src/core/docker/endpoint';
+import { resolveEngineEndpoint } from '../../../../../src/core/docker/endpoint';
 import { listLeaseVolumes } from '../../../../../src/core/docker/volumes/volumes';
 import { takeLease } from '../../../../../src/core/locks/lease';
 import { slotOwners } from '../../../../../src/core/model/slots/slot-owners';
 import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../../src/core/model/spec';
 import { render } from '../../../../../src/core/model/text';
 import { observedRole, topologyStructure } from '../../../../../src/core/model/topology';
 import { TopologyLocks } from '../../../../../src/core/sessions/topology-locks';
 import { longestWaitMs } from '../../../../../src/drills/drill/drill-result';
 import { executeDrill } from '../../../../../src/drills/drill/run-drill';
-import { createEngineApplication } from '../../../../../src/features';
+import { createHeadlessApplication } from '../../../../../src/features';
 import { createBackup } from '../../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../../src/topologies/backup/restore-backup';
 import { tearDownTopology as removeInAnyCase } from '../../../../../src/topologies/create/create';
-import { readBlueprint } from '../../../../../src/topologies/export/export';
-import { shellScript } from '../../../../../src/topologies/export/shell-script';
+import { readExportBlueprint } from '../../../../../src/topologies/export/export';
+import { generateShellScript } from '../../../../../src/topologies/export/shell-script';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
-import { PartlyRemoved, removeTopology } from '../../../../../src/topologies/removal/remove-topology';
-import { prepareAddition } from '../../../../../src/topologies/scaling/add-nodes';
+import { PartialRemovalFailure, removeTopology } from '../../../../../src/topologies/removal/remove-topology';
+import { prepareNodeAddition } from '../../../../../src/topologies/scaling/add-nodes';
 import { planNodeRemoval } from '../../../../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../../../../src/topologies/scaling/scaling';
 import { moveSlots } from '../../../../../src/topologies/slots/move-slots';
@@ -51,7 +51,7 @@ let swarm: Swarm;
 let fixture: Fixture;
 const config = mkdtempSync(join(tmpdir(), 'docker-config-'));
 const endpoint = () =>
-  resolveEndpoint({ setting: 'swarm:machine-1', env: { DOCKER_CONFIG: config }, home: config });
+  resolveEngineEndpoint({ setting: 'swarm:machine-1', env: { DOCKER_CONFIG: config }, home: config });
 
 beforeAll(async () => {
   swarm = await Swarm.make(3);
@@ -72,7 +72,7 @@ test('one operation at a time has a lease, whatever machine it asks', async () =
   const lease = await takeLease(engine, 'orders', 'first');
   const refused = takeLease(engine, 'orders', 'second').catch((error: unknown) => error);
   expect(await refused).toMatchObject({ name: 'LeaseTaken', holder: 'first' });
-  await lease.prove();
+  await lease.assertHeld();
   await lease.release();
   await (await takeLease(engine, 'orders', 'second')).release();
   expect(await listLeaseVolumes(engine, 'orders')).toEqual([]);
@@ -84,13 +84,13 @@ const machinesOf = (nodes: readonly NodeSnapshot[]) =>
 const mastersOf = ({ nodes }: TopologySnapshot) => nodes.filter((node) => observedRole(node) === 'master');
 
 /** Groups of three nodes, of which no two may share a machine. */
-const TRIOS: Record<Shape, readonly (readonly IntendedRole[])[]> = {
+const TRIOS: Record<TopologyShape, readonly (readonly IntendedRole[])[]> = {
   replication: [['master', 'replica']],
   sentinel: [['master', 'replica'], ['sentinel']],
   cluster: [['master'], ['replica']],
 };
 
-testRows<[Shape]>([['cluster'], ['replication'], ['sentinel']])(
+testRows<[TopologyShape]>([['cluster'], ['replication'], ['sentinel']])(
   'a %s topology is spread over all machines, and fails over to another machine',
   async (shape) => {
     const made = await fixture.create(await fixture.spec(shape, IMAGE));
@@ -115,12 +115,15 @@ test('every machine reports its address and its version of Docker', async () => 
 test('a firewall that blocks the network between machines is named, and nothing is left', async () => {
   const made = await fixture.create(await fixture.spec('replication', IMAGE, { replicas: 1 }));
   // Closing an application disposes of its monitor, which the other tests still need.
-  const app = createEngineApplication(new Fixture(testLog, { endpoint }).monitor, 'this test', '1.1.0');
+  const app = createHeadlessApplication(new Fixture(testLog, { endpoint }).monitor, 'this test', '1.1.0');
   await app.monitor.refresh();
   const reopen = await swarm.machines[2]?.closePort(4789);
   onTestFinished(() => reopen?.());
   const blocked = /^Containers on machine-\d cannot reach those on machine-\d: 10\.[\d.:]+ no response$/;
-  const addition = await prepareAddition(app.monitor, made.id, { kind: 'replica', of: master(made, 0).id });
+  const addition = await prepareNodeAddition(app.monitor, made.id, {
+    kind: 'replica',
+    of: master(made, 0).id,
+  });
   await Promise.all([
     expect(growTopology(app, made, addition, work())).rejects.toThrow(blocked),
     expect(fixture.create(await fixture.spec('replication', IMAGE))).rejects.toThrow(blocked),
@@ -166,11 +169,11 @@ test('the command line creates a topology on all machines, and its exported scri
   await fixture.monitor.refresh();
   const made = fixture.get(fixture.monitor.store.topologies.find(({ name }) => name === 'orders')?.id ?? '');
   expect(machinesOf(made.nodes)).toEqual(['machine-1', 'machine-2', 'machine-3']);
-  const blueprint = await readBlueprint(fixture.monitor, made.id, work().signal, 'script');
+  const blueprint = await readExportBlueprint(fixture.monitor, made.id, work().signal, 'script');
   await succeeds('down', 'orders');
   expect(await fixture.leftovers(made.id)).toEqual([]);
   const options = { env: { ...process.env, DOCKER_HOST: swarm.manager.host }, timeoutMs: 60_000 };
-  await run('sh', ['-c', shellScript(blueprint, render)], options);
+  await run('sh', ['-c', generateShellScript(blueprint, render)], options);
   const { name = '', port } = blueprint.nodes.find(({ role }) => role === 'master') ?? {};
   const info = () => run('docker', ['exec', name, 'redis-cli', '-p', String(port), 'INFO'], options);
   await expect.poll(info, { timeout: 20_000 }).toContain('connected_slaves:2');
@@ -226,7 +229,7 @@ test('a machine that falls silent is one event within seconds; what is removed m
   await machine?.unplug();
   const app = { monitor: fixture.monitor, locks: new TopologyLocks(() => 'this test'), log: testLog };
   const removal = removeInAnyCase(app as unknown as Application, fixture.get(id), work());
-  await expect(removal).rejects.toBeInstanceOf(PartlyRemoved);
+  await expect(removal).rejects.toBeInstanceOf(PartialRemovalFailure);
   expect(machinesOf(fixture.get(id).nodes)).toEqual(['machine-2']);
   await machine?.plugIn();
   await expect.poll(() => fixture.leftovers(id), { timeout: 60_000 }).toEqual([]);
@@ -299,7 +302,7 @@ test('a cluster serves all slots while a machine is switched off, which then tak
 
 test('a cluster is backed up and restored, grows and shrinks, and keeps its keys when the only manager fails', async () => {
   const { id } = await fixture.create(await fixture.spec('cluster', IMAGE, { nodeTimeoutMs: 5000 }));
-  const app = createEngineApplication(fixture.monitor, 'this test', '1.1.0');
+  const app = createHeadlessApplication(fixture.monitor, 'this test', '1.1.0');
   const now = async () => (await fixture.monitor.queryNodes(id)) ?? fixture.get(id);
   await fill(fixture.monitor, await now(), 1);
   await ACTS['is restored from a backup'](app, await now(), work());
@@ -312,7 +315,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
   await restoreBackup(fixture.monitor, backup, id, loading, 0);
   expect(pathOf(loading)).toBe('snapshots');
 
-  const addition = await prepareAddition(app.monitor, (await now()).id, {
+  const addition = await prepareNodeAddition(app.monitor, (await now()).id, {
     kind: 'replica',
     of: master(await now(), 0).id,
   });

@@ -7,15 +7,15 @@ import { basename, dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { render } from '../../../../../src/core/model/text';
-import { groupExplicitly } from '../../../../../src/diagnosis/discovery/explicit-groups';
+import { groupAsOneTopology } from '../../../../../src/diagnosis/discovery/explicit-groups';
 import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
+  editsForUnreadNodes,
   examineForRepair,
-  type FindingPlan,
-  guessedEdits,
+  type FindingRepairPlan,
   readLastingEdits,
 } from '../../../../../src/diagnosis/repair/preview-repairs';
-import { runRepair } from '../../../../../src/diagnosis/repair/run-repair';
+import { executeRepairPlan } from '../../../../../src/diagnosis/repair/run-repair';
 import { plannedSettings } from '../../../../../src/diagnosis/repair-plans/planned-settings';
 import type { ByHand } from '../../../../fixtures/by-hand';
 import { ComposeProject } from '../../../../fixtures/compose-project';
@@ -180,11 +180,11 @@ async function withDockerRun(setup: Setup): Promise<void> {
   }
   await hand.discover();
   // Servers without a working link are not known to belong together.
-  await groupExplicitly(hand.app, servers.map(([name]) => hand.name(name)).join());
+  await groupAsOneTopology(hand.app, servers.map(([name]) => hand.name(name)).join());
 
   const movesData = setup.repairs.some(({ kind }) => kind === 'recreateWithVolume');
   if (movesData) expect(await cli('a', 'SET', 'kept', 'yes')).toBe('OK');
-  const plans: Pick<FindingPlan, 'edits'>[] = [];
+  const plans: Pick<FindingRepairPlan, 'edits'>[] = [];
   const settings: string[][] = [];
   for (const written of setup.repairs) {
     await hand.discover();
@@ -205,9 +205,9 @@ async function withDockerRun(setup: Setup): Promise<void> {
       if (!isPassword && !/^(replicaof|sentinel)/.test(name))
         settings.push([server, name, ...(values ?? [])]);
     }
-    await runRepair({ ...hand.app, resolveConflict: async () => 'leave' }, topology.id, plan, work());
+    await executeRepairPlan({ ...hand.app, resolveConflict: async () => 'leave' }, topology.id, plan, work());
   }
-  const advice = guessedEdits(plans, undefined).map((edit) => render(edit));
+  const advice = editsForUnreadNodes(plans, undefined).map((edit) => render(edit));
   const readSettings = (): Promise<string[]> =>
     Promise.all(
       settings.map(([server = '', name = '']) => cli(server, 'CONFIG', 'GET', name.split(' ')[0] ?? '')),
@@ -241,7 +241,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
     await hand.until('a has kept its key', async () => (await cli('a', 'GET', 'kept')) === 'yes');
   if (definitions.get('a')?.needsRepair) {
     await hand.discover();
-    await groupExplicitly(hand.app, containers.join());
+    await groupAsOneTopology(hand.app, containers.join());
     await hand.repair('a');
   }
   await untilHealthy(hand, setup).catch(despite(advice.join('\n')));

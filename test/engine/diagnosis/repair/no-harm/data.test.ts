@@ -1,7 +1,7 @@
 // @module-tag docker
 import { expect, test, vi } from 'vitest';
-import { LossRefused } from '../../../../../src/core/model/refuse-loss';
-import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
+import { LossNotAcceptedFailure } from '../../../../../src/core/model/refuse-loss';
+import { totalBackupKeys } from '../../../../../src/topologies/backup/backup-layout';
 import { SERVER, UserProject } from '../../../../fixtures/user-project';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -26,7 +26,7 @@ test('across histories, the replica that has all keys of the other becomes maste
   expect(await project.cli('b', 'ROLE')).toMatch(/^master/);
   expect(await project.cli('a', '-n', '3', 'GET', 'new')).toBe('1');
   // It may as well have deleted that key.
-  expect((await project.backups()).map(totalKeys)).toEqual([1]);
+  expect((await project.backups()).map(totalBackupKeys)).toEqual([1]);
 });
 
 test('equal contents need no backup, in whatever order they were written', async () => {
@@ -63,13 +63,13 @@ test('if each has data of its own, the loss needs consent, and is backed up', as
     b: ['MSET k theirs x 1 y 2'],
   });
   const refused = project.repair('a');
-  await expect(refused).rejects.toThrow(LossRefused);
+  await expect(refused).rejects.toThrow(LossNotAcceptedFailure);
   await expect(refused).rejects.toThrow(/-a would discard data that .*-b does not have \(keys: 2\)/);
   expect(await project.cli('a', 'GET', 'k')).toBe('mine');
 
   const remarks = await project.repair('a', { acceptLoss: true });
   const backups = await project.backups();
-  expect(backups.map(totalKeys)).toEqual([2]);
+  expect(backups.map(totalBackupKeys)).toEqual([2]);
   expect(remarks).toContain(backups[0]?.name);
   expect(await project.cli('a', 'GET', 'k')).toBe('theirs');
 });
@@ -82,7 +82,7 @@ test('a replica with other data is backed up before it is reconnected', async ()
   await project.says('b', 'SET own 1', /OK/);
   await project.cli('b', 'REPLICAOF', 'a', '6379');
   expect(await project.repair('a')).toMatch(/previous data of .*-b is in the backup/);
-  expect((await project.backups()).map(totalKeys)).toEqual([1]);
+  expect((await project.backups()).map(totalBackupKeys)).toEqual([1]);
   await project.says('b', 'GET x', /1/);
 });
 

@@ -3,7 +3,7 @@
 
 import { expect, test, vi } from 'vitest';
 import { repairTopology } from '../../../../../src/diagnosis/repair/repair';
-import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../../src/topologies/backup/backup-layout';
 import { openDedicatedConnection } from '../../../../../src/topologies/nodes/node-handle';
 import { work } from '../../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../../fixtures/user-project';
@@ -40,7 +40,7 @@ async function writingTo(
 }
 
 const keysInBackups = async (project: UserProject): Promise<number[]> =>
-  (await project.backups()).map(totalKeys);
+  (await project.backups()).map(totalBackupKeys);
 
 test('the backup of a master that the sentinels have replaced has every write that it accepted during the repair', async () => {
   const project = await UserProject.create();

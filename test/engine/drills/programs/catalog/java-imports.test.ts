@@ -35,7 +35,7 @@ test.for<[JavaLibrary, ClientLibrary, string]>([
   'the advice for %s compiles with only its own imports',
   { timeout: 600_000 },
   async ([title, library, variables]) => {
-    const statements = [library.endpoint, library.leaveOldMaster, library.followMaster]
+    const statements = [library.endpoint, library.leaveOldMasterCode, library.followMasterCode]
       .flatMap((lines) => Object.values(lines ?? {}))
       .map((line) => `${withJavaImports(title, line).replace(/^\./m, 'options.')};`);
     const source = `class Main { void cure(Exception error, String masterName, ${variables}) {\n${statements.join('\n')}\n} }`;

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
 import { DEFAULT_HOLD_DURATION_MS } from '../../../../../src/drills/faults/fault-options';
-import { CLIENT_LIBRARIES, FRAMEWORKS } from '../../../../../src/drills/programs/advice/catalog';
-import type { FailureKind } from '../../../../../src/topologies/connection-code/libraries/failure-kinds';
+import { CLIENT_FRAMEWORKS, CLIENT_LIBRARIES } from '../../../../../src/drills/programs/advice/catalog';
+import type { ClientFailureKind } from '../../../../../src/topologies/connection-code/libraries/failure-kinds';
 import { quickFailover } from '../../../../fixtures/fixture';
 import { isIndirect } from '../../../../fixtures/offline/indirect-advice';
 import { codeBlocks, insertAdvice } from './insert-advice';
@@ -33,7 +33,7 @@ const planned = (oldConnections: string): Situation => ({
   fault: ['--drill', 'failover', '--old-connections', oldConnections],
 });
 
-const SITUATIONS: Readonly<Record<FailureKind, Situation>> = {
+const SITUATIONS: Readonly<Record<ClientFailureKind, Situation>> = {
   silentEndpoint: ENDPOINT,
   blocking: ENDPOINT,
   subscription: ENDPOINT,
@@ -65,7 +65,7 @@ export const IN_TRANSACTION: Variant = {
 
 interface Variant extends Partial<Pick<Program, 'command' | 'takes' | 'quietSeconds'>> {
   readonly title: string;
-  readonly failure: FailureKind;
+  readonly failure: ClientFailureKind;
   readonly situation?: Situation;
   /** For the program, after the failure. */
   readonly argument?: string;
@@ -83,7 +83,7 @@ interface Program {
   readonly says?: RegExp;
   /** A part of the program for which no cure is known. It may still fail the drill, if the report says just that. */
   readonly incurable?: RegExp;
-  readonly situations?: Partial<Record<FailureKind, Situation>>;
+  readonly situations?: Partial<Record<ClientFailureKind, Situation>>;
   readonly variants?: readonly Variant[];
 }
 
@@ -149,11 +149,11 @@ export function testWithoutEntry(title: string, program: Program): void {
 }
 
 export function testEntry(title: string, program: Program): void {
-  const tested = [...FRAMEWORKS, ...CLIENT_LIBRARIES].find((entry) => entry.title === title)?.tested;
+  const tested = [...CLIENT_FRAMEWORKS, ...CLIENT_LIBRARIES].find((entry) => entry.title === title)?.tested;
   if (!tested) throw new Error(`The catalog has no tested entry ${title}`);
   const cures = program.incurable ? 'cures, but for what it calls incurable,' : 'cures';
   describe(title, () => {
-    for (const failure of tested.cures)
+    for (const failure of tested.fixedFailures)
       test(`the printed code ${cures} ${failure}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, title, failure }),
       );
@@ -161,7 +161,7 @@ export function testEntry(title: string, program: Program): void {
       test(`the printed code ${cures} ${variant.failure} ${variant.title}`, LONG, ({ expect }) =>
         expectCured(expect, { ...program, ...variant }),
       );
-    for (const failure of tested.survives ?? [])
+    for (const failure of tested.survivedFailures ?? [])
       test(`it needs no advice for ${failure}`, LONG, async ({ expect }) => {
         const { topology, fault } = SITUATIONS[failure];
         const command = await program.command(

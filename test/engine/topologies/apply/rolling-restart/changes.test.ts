@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
-import { checkRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
+import { testRollingRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
 import { rollingRestart } from '../../../../../src/topologies/apply/rolling-restart/rolling-restart';
-import type { RestartChange } from '../../../../../src/topologies/servers/node-change';
+import type { RollingRestartChange } from '../../../../../src/topologies/servers/node-change';
 import {
   backupsOf,
   containersOf,
@@ -19,11 +19,11 @@ const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
 const LONG = { timeout: 240_000 };
-const adding = (...add: string[]): RestartChange => ({ config: { remove: [], add } });
+const adding = (...add: string[]): RollingRestartChange => ({ config: { remove: [], add } });
 
 async function expectRefusal(
   topology: TopologySnapshot,
-  change: RestartChange,
+  change: RollingRestartChange,
   message: RegExp,
 ): Promise<void> {
   const state = async (): Promise<unknown[]> => [
@@ -80,7 +80,7 @@ test(
       'replication',
       { image: 'redis:8.0', replicas: 1, persistence: 'none' },
       async (topology) => {
-        const restart = async (change: RestartChange): Promise<number> =>
+        const restart = async (change: RollingRestartChange): Promise<number> =>
           (await rollingRestart({ monitor: fixture.monitor, operation: work() }, topology.id, change))
             .restarted.length;
         const values = (name: string): Promise<string[]> =>
@@ -137,9 +137,13 @@ test('a downgrade that the check reports as possible succeeds', { tags: ['releas
   withTopology(fixture, 'replication', { image: 'valkey/valkey:9.1', replicas: 0 }, (topology) =>
     keepingData(fixture, topology, async () => {
       for (const image of ['valkey/valkey:9', 'valkey/valkey:9.1']) {
-        const checked = await checkRestart({ monitor: fixture.monitor, operation: work() }, topology.id, {
-          image,
-        });
+        const checked = await testRollingRestart(
+          { monitor: fixture.monitor, operation: work() },
+          topology.id,
+          {
+            image,
+          },
+        );
         expect(checked.canDowngrade).toBe(true);
         expect(
           (

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { listBackups } from '../../../../../src/core/docker/volumes/volumes';
 import { Cancelled } from '../../../../../src/core/model/failure';
-import type { Shape, Spec } from '../../../../../src/core/model/spec';
+import type { Spec, TopologyShape } from '../../../../../src/core/model/spec';
 import { rollingRestart } from '../../../../../src/topologies/apply/rolling-restart/rolling-restart';
 import {
   backupsOf,
@@ -38,7 +38,7 @@ const POINTS = {
 };
 
 function finishesAfter(
-  shape: Shape,
+  shape: TopologyShape,
   changes: Partial<Spec>,
   interrupt: (id: string) => Promise<void>,
 ): Promise<void> {
@@ -59,7 +59,7 @@ function finishesAfter(
   });
 }
 
-testRows<[Shape, Partial<Spec>, (keyof typeof POINTS)[]]>([
+testRows<[TopologyShape, Partial<Spec>, (keyof typeof POINTS)[]]>([
   ['replication', { replicas: 0 }, ['stopped']],
   ['replication', { replicas: 1 }, ['promoted']],
   forRelease([

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { topologyHealth } from '../../../../../src/core/model/health/topology-health';
-import type { Shape, Spec } from '../../../../../src/core/model/spec';
-import { checkRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
+import type { Spec, TopologyShape } from '../../../../../src/core/model/spec';
+import { testRollingRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
 import { rollingRestart } from '../../../../../src/topologies/apply/rolling-restart/rolling-restart';
 import { restartNodes } from '../../../../../src/topologies/start-stop/lifecycle';
 import {
@@ -23,7 +23,7 @@ const SECURED = { tls: true, auth: 'users' } as const;
 const timeout = 400_000;
 
 function upgrade(
-  shape: Shape,
+  shape: TopologyShape,
   server: keyof typeof IMAGES,
   changes: Partial<Spec>,
   failovers: number,
@@ -34,7 +34,7 @@ function upgrade(
     const containers = await containersOf(fixture, topology);
     const outcome = await keepingData(fixture, topology, async () => {
       const checking = work();
-      const checked = await checkRestart({ monitor: fixture.monitor, operation: checking }, id, change);
+      const checked = await testRollingRestart({ monitor: fixture.monitor, operation: checking }, id, change);
       expect(checking.steps.filter((step) => step.startsWith('Testing a downgrade'))).toHaveLength(1);
       expect(checked.canDowngrade).toBe(false);
       const done = await rollingRestart({ monitor: fixture.monitor, operation: work() }, id, change, checked);

@@ -6,9 +6,9 @@ import type { Login } from '../../../../../src/core/model/secrets';
 import type { UserName } from '../../../../../src/core/model/spec';
 import { observedRole, requireContainer, topologyStructure } from '../../../../../src/core/model/topology';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
-import { cliCommand } from '../../../../../src/topologies/nodes/cli-command';
+import { interactiveRedisCliCommand } from '../../../../../src/topologies/nodes/cli-command';
 import { removeTopology } from '../../../../../src/topologies/removal/remove-topology';
-import { addNodes, prepareAddition } from '../../../../../src/topologies/scaling/add-nodes';
+import { addNodes, prepareNodeAddition } from '../../../../../src/topologies/scaling/add-nodes';
 import { moveSlots } from '../../../../../src/topologies/slots/move-slots';
 import { killNodes, startNodes } from '../../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../../src/topologies/verify/verify-topology';
@@ -56,10 +56,10 @@ async function assertHealthy(id: string): Promise<void> {
   }
 }
 
-const add = async (id: string, request: Parameters<typeof prepareAddition>[2]) =>
+const add = async (id: string, request: Parameters<typeof prepareNodeAddition>[2]) =>
   addNodes(
     { monitor: fixture.monitor, operation: work() },
-    await prepareAddition(fixture.monitor, id, request),
+    await prepareNodeAddition(fixture.monitor, id, request),
   );
 
 onServers('valkey/valkey:9.1', (image) => {
@@ -206,7 +206,7 @@ testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])
     }
     for (const n of fixture.get(id).nodes) {
       const asked = await execInContainer(await fixture.engine(), requireContainer(n).id, [
-        ...cliCommand(n, false),
+        ...interactiveRedisCliCommand(n, false),
         'ACL',
         'WHOAMI',
       ]);

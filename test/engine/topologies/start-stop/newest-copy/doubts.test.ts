@@ -2,10 +2,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
-import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
+import { totalBackupKeys } from '../../../../../src/topologies/backup/backup-layout';
 import { deleteBackup } from '../../../../../src/topologies/backup/create-backup';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
-import { waitUntilVerified } from '../../../../../src/topologies/start-stop/bring-up';
+import { waitUntilTopologyVerified } from '../../../../../src/topologies/start-stop/bring-up';
 import { killNodes, startNodes, stopNodes } from '../../../../../src/topologies/start-stop/lifecycle';
 import { Counter } from '../../../../fixtures/counter';
 import { docker } from '../../../../fixtures/docker-command';
@@ -31,7 +31,7 @@ async function backupsOf(t: TopologySnapshot): Promise<number[]> {
   const engine = await monitor.connect();
   const own = (await listBackups(engine)).saved.filter(({ topology }) => topology.id === t.id);
   for (const { id } of own) onTestFinished(() => deleteBackup(engine, id));
-  return own.map(totalKeys);
+  return own.map(totalBackupKeys);
 }
 
 test('a replica that lacks only a function library is held back', async () => {
@@ -58,7 +58,7 @@ test('an earlier kill is no consent to lose the writes of a master whose contain
   await killNodes(monitor, [master.id], work());
   await fixture.see(t.id, 'the failover', 30_000, (now) => masterChosenBySentinels(now)?.id === replica.id);
   await startNodes(monitor, [master.id], work());
-  await waitUntilVerified(monitor, t.id, 60_000, work());
+  await waitUntilTopologyVerified(monitor, t.id, 60_000, work());
   await runFailover(monitor, t.id, master.id, work());
   await stopNodes(monitor, [replica.id], work());
   await put(master, 15);

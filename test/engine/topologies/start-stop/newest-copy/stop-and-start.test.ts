@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../../src/core/model/text';
 import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
 import { executeDrill } from '../../../../../src/drills/drill/run-drill';
-import { postponeFailover } from '../../../../../src/topologies/holds/holds';
+import { postponeSentinelFailover } from '../../../../../src/topologies/holds/holds';
 import {
   killNodes,
   restartNodes,
@@ -119,7 +119,7 @@ test.each([
   '%s ends the wait that an interrupted restart has left on the sentinels',
   async (command, words, count) => {
     const t = await create('sentinel', IMAGE, { replicas: 1, downAfterMs: 15_000 });
-    await postponeFailover(monitor, await monitor.query(t.id));
+    await postponeSentinelFailover(monitor, await monitor.query(t.id));
     expect(await waits(t)).toContain(120_001);
     await succeed(command, t.name, ...words);
     await monitor.relist();

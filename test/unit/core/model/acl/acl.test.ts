@@ -5,14 +5,14 @@ import {
   sentinelPasswordLines,
 } from '../../../../../src/core/model/config/acl';
 import type { ServerVersion } from '../../../../../src/core/model/images/server-version';
-import { adminLogin, loginAs, randomPassword } from '../../../../../src/core/model/secrets';
-import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../../../src/core/model/spec';
+import { adminLogin, loginForUser, randomPassword } from '../../../../../src/core/model/secrets';
+import { defaultSpec, nodeCount, type Spec, type TopologyShape } from '../../../../../src/core/model/spec';
 import { specProblems } from '../../../../../src/core/model/validate-spec';
 import { fillInLogin } from '../../../../../src/diagnosis/repair/send-commands';
 import { PASSWORD_PLACEHOLDER } from '../../../../../src/diagnosis/repair-plans/repair-step';
 import { generateUserPasswords } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';
-import { exposureWarnings } from '../../../../../src/topologies/create/spec-summary';
+import { networkExposureWarnings } from '../../../../../src/topologies/create/spec-summary';
 import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/server-config/server-config';
 import { migrateAuthArgs } from '../../../../../src/topologies/slots/migrate-keys';
 
@@ -24,13 +24,13 @@ const version = (product: ServerVersion['product'], major: number, minor: number
   full: `${major}.${minor}.0`,
 });
 const redis8 = version('redis', 8, 0);
-const spec = (shape: Shape, changes: Partial<Spec> = {}) =>
+const spec = (shape: TopologyShape, changes: Partial<Spec> = {}) =>
   ({ ...defaultSpec(shape, 'orders', 'redis:8.0'), auth: 'users', ...changes }) as Spec;
 const lineOf = (lines: readonly string[], user: string) =>
   lines.find((line) => line.startsWith(`user ${user} `)) ?? '';
 
 describe('the lines that make users', () => {
-  test.each<Shape>(['replication', 'sentinel', 'cluster'])(
+  test.each<TopologyShape>(['replication', 'sentinel', 'cluster'])(
     '%s: the default user is off and has no password',
     (shape) => {
       for (const lines of [
@@ -112,7 +112,7 @@ test('the admin login and the AUTH arguments of MIGRATE depend on whether there 
     password: 'x',
     isOptional: true,
   });
-  expect(loginAs({}, 'app')).toBeUndefined();
+  expect(loginForUser({}, 'app')).toBeUndefined();
   expect(migrateAuthArgs({ user: 'admin', password: 'x' })).toEqual(['AUTH2', 'admin', 'x']);
   expect(migrateAuthArgs({ password: 'x' })).toEqual(['AUTH', 'x']);
 });
@@ -164,6 +164,6 @@ test('rights without users are refused', () => {
 test('sentinels that are too old for users get none, and a warning if they are published', () => {
   const on = (image: string): Spec => spec('sentinel', { auth: 'password', image });
   expect(sentinelPasswordLines('x', version('redis', 6, 0))).toEqual([]);
-  expect(exposureWarnings(on('redis:6.0'), '0.0.0.0')).toHaveLength(1);
-  expect(exposureWarnings(on('redis:6.2'), '0.0.0.0')).toEqual([]);
+  expect(networkExposureWarnings(on('redis:6.0'), '0.0.0.0')).toHaveLength(1);
+  expect(networkExposureWarnings(on('redis:6.2'), '0.0.0.0')).toEqual([]);
 });

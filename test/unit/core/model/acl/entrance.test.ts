@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseServerAccess } from '../../../../../src/core/model/config/acl';
+import { parseServerAuthRules } from '../../../../../src/core/model/config/acl';
 import {
   describeAuthRules,
   findLoginProblem,
@@ -29,8 +29,8 @@ test.each<[string, readonly string[], ServerAuthRules]>([
   ],
   ['a default user without a password', ['user default on ~* +@all'], { unnamed: 'closed', users: [] }],
 ])('ACL LIST shows who can log in, with and without a user name: %s', (_, lines, access) => {
-  expect(parseServerAccess(lines)).toEqual(access);
-  expect(describeAuthRules(parseServerAccess(lines))).not.toContain('5e88489');
+  expect(parseServerAuthRules(lines)).toEqual(access);
+  expect(describeAuthRules(parseServerAuthRules(lines))).not.toContain('5e88489');
 });
 
 const open: ServerAuthRules = { unnamed: 'open', users: ['default'] };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { endOfStream, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
-import { NO_HISTORY } from '../../../../../src/core/model/copies/data-history';
-import { stoppedCopy } from '../../../../../src/core/model/copies/examined-copy';
+import { endOfStream, UNKNOWN_DATA_COPY } from '../../../../../src/core/model/copies/copy';
+import { EMPTY_DATA_HISTORY } from '../../../../../src/core/model/copies/data-history';
+import { dataCopyOfStoppedServer } from '../../../../../src/core/model/copies/examined-copy';
 import { provablyHasAllWrites } from '../../../../../src/core/model/copies/proofs';
 
 const at = (replicationId: string, offset: number) => ({ replicationId, offset });
@@ -14,15 +14,15 @@ test.each([
 ])(
   'a master whose snapshot is %s counts as having all writes only if that is its last snapshot, unreplaced',
   (_, position, areFilesReplaced, hasAll) => {
-    const master = stoppedCopy(
+    const master = dataCopyOfStoppedServer(
       { kind: 'whole', at: 2000, wasMaster: true, wasEmptied: false, areFilesReplaced },
       {
         files: { kind: 'rdb', path: '', parts: [], content: 'unknown', changedAt: 1000, bytes: 1, position },
-        history: { ...NO_HISTORY, reaches: [endOfStream('x')], endsAt: [endOfStream('x')] },
+        history: { ...EMPTY_DATA_HISTORY, reaches: [endOfStream('x')], endsAt: [endOfStream('x')] },
         stopRecord: undefined,
       },
     );
-    const replica = { ...UNKNOWN_COPY, reaches: [at('x', 300)], endsAt: [endOfStream('x')] };
+    const replica = { ...UNKNOWN_DATA_COPY, reaches: [at('x', 300)], endsAt: [endOfStream('x')] };
     expect(provablyHasAllWrites(master, replica, [])).toBe(hasAll);
   },
 );

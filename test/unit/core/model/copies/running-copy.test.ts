@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { hasReachedPosition } from '../../../../../src/core/model/copies/proofs';
-import { copyFromInfo } from '../../../../../src/core/model/copies/running-copy';
+import { dataCopyFromInfo } from '../../../../../src/core/model/copies/running-copy';
 import { parseInfo } from '../../../../../src/core/model/parse/info';
 
 const copyOf = (fields: Record<string, string>) =>
-  copyFromInfo(new Map(Object.entries({ role: 'master', master_replid: 'y', ...fields })));
+  dataCopyFromInfo(new Map(Object.entries({ role: 'master', master_replid: 'y', ...fields })));
 
 test.each([
   ['has a backlog', '1', '900', true],
@@ -32,6 +32,6 @@ test.each([
 ])(
   'a server without keys that has %s is classified as empty, as having data, or as unknown',
   (_, lines, content) => {
-    expect(copyFromInfo(parseInfo(['role:master', ...lines].join('\r\n'))).content).toBe(content);
+    expect(dataCopyFromInfo(parseInfo(['role:master', ...lines].join('\r\n'))).content).toBe(content);
   },
 );

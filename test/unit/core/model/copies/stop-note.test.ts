@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { endOfStream } from '../../../../../src/core/model/copies/copy';
 import {
-  boundsByRecord,
+  boundsFromStopRecord,
   buildStopRecord,
   isSameStop,
   type StopObservation,
@@ -47,7 +47,7 @@ test.each([
 ])(
   'for a file that %s, a note proves the position only if the file is unchanged or was appended to',
   (_, parts, reaches, endsAt) => {
-    expect(boundsByRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
+    expect(boundsFromStopRecord(noted(), parts)).toMatchObject({ reaches, endsAt });
   },
 );
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { writesInRange } from '../../../../../src/core/model/losses/background-traffic';
+import { likelihoodOfWritesInRange } from '../../../../../src/core/model/losses/background-traffic';
 import { parseInfo } from '../../../../../src/core/model/parse/info';
 import type { SentinelPeer } from '../../../../../src/core/model/snapshot';
 import { master, observed, replica, sentinel, topology } from '../../../../fixtures/offline/observed';
@@ -40,7 +40,9 @@ test.each([
     'possible',
   ],
 ])('under Sentinel, a discarded range with %s is judged for client writes', (_, bytes, info, verdict) => {
-  expect(writesInRange(topology('sentinel', [...dataNodes, ...sentinels]), facts(bytes, info))).toBe(verdict);
+  expect(
+    likelihoodOfWritesInRange(topology('sentinel', [...dataNodes, ...sentinels]), facts(bytes, info)),
+  ).toBe(verdict);
 });
 
 test.each([
@@ -48,17 +50,19 @@ test.each([
   ['one write', 31, 'certain'],
   ['writes that add up to more pings than there was time for', 200 * 2 * PING, 'certain'],
 ])('without sentinels, a discarded range with %s is judged for client writes', (_, bytes, verdict) => {
-  expect(writesInRange(topology('replication', dataNodes), facts(bytes))).toBe(verdict);
+  expect(likelihoodOfWritesInRange(topology('replication', dataNodes), facts(bytes))).toBe(verdict);
 });
 
 test('a link that was silent before it ended may have missed a minute of messages and pings', () => {
   const underSentinel = topology('sentinel', [...dataNodes, ...sentinels]);
-  expect(writesInRange(underSentinel, facts(60 * HELLO, '', false))).toBe('possible');
-  expect(writesInRange(topology('replication', dataNodes), facts(7 * PING, '', false))).toBe('possible');
+  expect(likelihoodOfWritesInRange(underSentinel, facts(60 * HELLO, '', false))).toBe('possible');
+  expect(likelihoodOfWritesInRange(topology('replication', dataNodes), facts(7 * PING, '', false))).toBe(
+    'possible',
+  );
 });
 
 test('nothing is certain of a master that has restarted since', () => {
-  expect(writesInRange(topology('replication', dataNodes), { ...facts(6000), info: undefined })).toBe(
-    'possible',
-  );
+  expect(
+    likelihoodOfWritesInRange(topology('replication', dataNodes), { ...facts(6000), info: undefined }),
+  ).toBe('possible');
 });

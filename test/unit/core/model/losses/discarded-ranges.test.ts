@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Backup } from '../../../../../src/core/model/backup';
 import { findDiscardedRanges } from '../../../../../src/core/model/losses/discarded-ranges';
-import { parseReplicationLog, REPLICATION_LINE } from '../../../../../src/core/model/losses/replication-log';
+import {
+  parseReplicationLog,
+  REPLICATION_LOG_LINE,
+} from '../../../../../src/core/model/losses/replication-log';
 import type { DataAnswer, NodeAnswer } from '../../../../../src/core/model/snapshot';
-import type { Shape } from '../../../../../src/core/model/spec';
+import type { TopologyShape } from '../../../../../src/core/model/spec';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const id = (letter: string): string => letter.repeat(40);
@@ -37,11 +40,15 @@ const tooFar = (asked: number, last: number): string =>
 const otherId = (asked: string, own: string): string =>
   `Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '${id(asked)}', my replication IDs are '${id(own)}' and '${id('0')}')`;
 
-function rangesOf(nodes: [NodeAnswer, string[]][], shape: Shape = 'sentinel', backups: Backup[] = []) {
+function rangesOf(
+  nodes: [NodeAnswer, string[]][],
+  shape: TopologyShape = 'sentinel',
+  backups: Backup[] = [],
+) {
   const parse = (lines: string[]) =>
     parseReplicationLog(
       lines
-        .filter((line) => REPLICATION_LINE.test(line))
+        .filter((line) => REPLICATION_LOG_LINE.test(line))
         .map((message, at) => ({ level: 'notice', at, message })),
     );
   const snapshot = topology(

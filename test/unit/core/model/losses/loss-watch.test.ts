@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { lossEntry } from '../../../../../src/core/activity/loss-entry';
+import { lossToActivityEntry } from '../../../../../src/core/activity/loss-entry';
 import type { Backup } from '../../../../../src/core/model/backup';
 import type { DataLoss } from '../../../../../src/core/model/losses/data-loss';
 import { WriteHistory } from '../../../../../src/core/model/losses/write-history';
@@ -12,8 +12,8 @@ import {
 } from '../../../../../src/core/model/parse/info';
 import type { NodeSnapshot, OperationEffects } from '../../../../../src/core/model/snapshot';
 import { render, text } from '../../../../../src/core/model/text';
-import { describeWrites } from '../../../../../src/core/model/write-count';
-import { Store } from '../../../../../src/core/monitor/store';
+import { describeWriteCount } from '../../../../../src/core/model/write-count';
+import { TopologyStore } from '../../../../../src/core/monitor/store';
 import { observed, topology } from '../../../../fixtures/offline/observed';
 
 const WRITE_BYTES = 30;
@@ -90,7 +90,7 @@ class Server {
   }
 }
 
-let store: Store;
+let store: TopologyStore;
 let losses: DataLoss[];
 let old: Server;
 let heir: Server;
@@ -98,7 +98,7 @@ let heir: Server;
 /** A second passes, and the nodes answer one after the other. */
 function poll(order = [old, heir]): void {
   vi.advanceTimersByTime(1000);
-  for (const server of order) store.setNodes('t', [server.node]);
+  for (const server of order) store.updateNodes('t', [server.node]);
 }
 
 /** For some seconds, a client writes to the first of these servers, and the others receive it. */
@@ -109,7 +109,7 @@ function write(seconds: number, perSecond: number, ...servers: Server[]): void {
   }
 }
 
-const told = (): string[] => losses.map((loss) => render(lossEntry(loss, 'sentinel').what));
+const told = (): string[] => losses.map((loss) => render(lossToActivityEntry(loss, 'sentinel').what));
 const soleWrites = () => store.get('t')?.nodes[0]?.soleWrites;
 const begin = (effects: OperationEffects) => store.runningOperations.begin('t', text('Working'), effects);
 
@@ -126,9 +126,9 @@ function demote(): void {
 
 beforeEach(() => {
   vi.useFakeTimers();
-  store = new Store();
+  store = new TopologyStore();
   losses = [];
-  store.onLoss(({ loss }) => losses.push(loss));
+  store.onDataLoss(({ loss }) => losses.push(loss));
   old = Object.assign(new Server(0), { role: 'master', hasReplicas: true } as const);
   heir = new Server(1);
   store.setTopologies([topology('sentinel', [old.node, heir.node])]);
@@ -201,16 +201,16 @@ describe('a master that goes on beside its heir', () => {
     expect(told()).toEqual([
       'n0 discarded 300 writes that it had acknowledged; the backup "n0 before" has its data',
     ]);
-    expect(losses.map((loss) => lossEntry(loss, 'sentinel').loss)).toEqual(['new']);
+    expect(losses.map((loss) => lossToActivityEntry(loss, 'sentinel').loss)).toEqual(['new']);
   });
 
   test('is counted from its backlog if polling began after the promotion', () => {
     splitBrain();
-    store.forgetWrites('t');
+    store.resetLossTracking('t');
     write(2, 0, old);
     expect(soleWrites()).toEqual({ least: 0 });
     const end = { replicationId: old.id, offset: old.offset };
-    store.countWrites('t', { after: heir.offset, end, count: 300 });
+    store.setBacklogWriteCount('t', { after: heir.offset, end, count: 300 });
     write(1, 20, old);
     expect(soleWrites()).toEqual({ least: 320, most: 320 });
   });
@@ -234,7 +234,7 @@ describe('a master that goes on beside its heir', () => {
       { name: 'kept', at: Date.now(), topology: { id: 't' }, shards: [{ node: 'n0' }] } as unknown as Backup,
     ]);
     poll();
-    const { what, details = [] } = lossEntry(losses[1] as DataLoss, 'sentinel');
+    const { what, details = [] } = lossToActivityEntry(losses[1] as DataLoss, 'sentinel');
     expect([what, ...details].map((one) => render(one)).join(' ')).toMatch(
       /the backup "kept".*a split brain/,
     );
@@ -465,4 +465,4 @@ test.each([
   [{ least: 0, most: 20 }, 'up to 20 writes'],
   [{ least: 1200 }, 'at least 1,200 writes'],
   [{ least: 0 }, 'an unknown number of writes'],
-])('%o is "%s"', (count, words) => expect(render(describeWrites(count))).toBe(words));
+])('%o is "%s"', (count, words) => expect(render(describeWriteCount(count))).toBe(words));

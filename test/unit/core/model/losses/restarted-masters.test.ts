@@ -19,7 +19,7 @@ function lossesWith(change: Partial<FailedResync>, explained: string[] = []) {
     promotions: [],
     refusals: [],
     replicaLostTimes: [],
-    linkTimes: [],
+    syncTimes: [],
     beginsAt: 0,
     failedResyncs: [{ ...RESYNC, ...change }],
   };

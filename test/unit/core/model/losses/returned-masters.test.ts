@@ -3,7 +3,7 @@ import { parseReplicationLog } from '../../../../../src/core/model/losses/replic
 import {
   countClientWrites,
   findReturnedMasters,
-  undoesRollback,
+  isRollbackUndoneBySuccessor,
 } from '../../../../../src/core/model/losses/returned-masters';
 import { lossesToUnrelatedMasters } from '../../../../../src/core/model/losses/unrelated-masters';
 import { hostOf } from '../../../../../src/core/model/topology';
@@ -119,7 +119,9 @@ test('a replica that has copied the empty returned master has lost only what the
   const loss = { kind: 'restartedEmpty', node: 't/n1', stream: FIRST, at: 22, isEverywhere: false } as const;
   const rollback = { loss, replica: 't/n2', linkedAt: 1, hadLoadedKeys: false, bytes: undefined };
   const isUndone = (offset: number) =>
-    find(promotion(10, FIRST), RETURN).some((one) => undoesRollback(one, { ...rollback, offset }));
+    find(promotion(10, FIRST), RETURN).some((one) =>
+      isRollbackUndoneBySuccessor(one, { ...rollback, offset }),
+    );
   expect([isUndone(500), isUndone(501)]).toEqual([true, false]);
 });
 

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { requirepassIn } from '../../../../../src/core/model/config/directives';
-import { configString, quoteConfigArg, splitConfigLine } from '../../../../../src/core/model/quoting';
+import { quoteConfigArg, quoteConfigString, splitConfigLine } from '../../../../../src/core/model/quoting';
 
 test('what is written as a word of a configuration file is one word in one line, and read back', async () => {
   await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.boolean(), (value, bare) => {
-      const line = `masterauth ${bare && value !== '' ? quoteConfigArg(value) : configString(value)} end`;
+      const line = `masterauth ${bare && value !== '' ? quoteConfigArg(value) : quoteConfigString(value)} end`;
       expect(line).not.toMatch(/[\n\r\0]/);
       expect(splitConfigLine(line)).toEqual(['masterauth', value, 'end']);
     }),

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ConnectionInfo } from '../../../../../src/core/model/connection-info';
-import { CODE_GENERATORS } from '../../../../../src/topologies/connection-code/clients';
+import { CONNECTION_CODE_GENERATORS } from '../../../../../src/topologies/connection-code/clients';
 import { HOSTILE } from './hostile-values';
 
 const SHAPES = ['replication', 'sentinel', 'cluster'] as const;
@@ -19,16 +19,16 @@ function info(shape: ConnectionInfo['shape'], name: string): ConnectionInfo {
       nodes: [at, at],
       sentinels: [at],
       natMap: map,
-      containerMap: [],
-      lacksUsers: false,
-      sentinelMap: map,
+      containerNatMap: [],
+      lacksAclSupport: false,
+      sentinelNatMap: map,
     },
     ...{ user: name, readOnly: false, password: true, tls: true, onlyOn: undefined },
   };
 }
 
 const codeOf = (language: string) =>
-  CODE_GENERATORS.filter((client) => client.language === language).map(
+  CONNECTION_CODE_GENERATORS.filter((client) => client.language === language).map(
     ({ name, code }) => [name, code] as const,
   );
 

@@ -8,9 +8,9 @@ import { parse as parseYaml } from 'yaml';
 import { splitConfigLine } from '../../../../../src/core/model/quoting';
 import { defaultSpec } from '../../../../../src/core/model/spec';
 import { render } from '../../../../../src/core/model/text';
-import { blueprintOf } from '../../../../../src/topologies/export/blueprint';
-import { composeFiles } from '../../../../../src/topologies/export/compose';
-import { shellScript } from '../../../../../src/topologies/export/shell-script';
+import { buildExportBlueprint } from '../../../../../src/topologies/export/blueprint';
+import { composeExportFiles } from '../../../../../src/topologies/export/compose';
+import { generateShellScript } from '../../../../../src/topologies/export/shell-script';
 import { master, observed, replica, sentinel, topology } from '../../../../fixtures/offline/observed';
 import { HOSTILE } from './hostile-values';
 
@@ -29,7 +29,7 @@ function blueprint(name: string) {
   ];
   const spec = { ...defaultSpec('sentinel', 't', 'redis:8'), extraConfig: [EXTRA] };
   const snapshot = { ...topology('sentinel', nodes), name, spec };
-  return blueprintOf(snapshot, { server, password: true, entryPoint: ['sh', '-c', name] });
+  return buildExportBlueprint(snapshot, { server, password: true, entryPoint: ['sh', '-c', name] });
 }
 
 let folder: string;
@@ -55,7 +55,7 @@ test.each(HOSTILE)('the exported script passes the name %j on unchanged', (name)
     chmodSync(join(programs, program), 0o755);
   }
   const [words, configuration] = [join(folder, 'words'), join(folder, 'configuration')];
-  execFileSync('sh', ['-c', shellScript(blueprint(name), render)], {
+  execFileSync('sh', ['-c', generateShellScript(blueprint(name), render)], {
     cwd: work,
     env: {
       PATH: `${programs}:${process.env.PATH}`,
@@ -85,7 +85,7 @@ test.each(HOSTILE)('the exported script passes the name %j on unchanged', (name)
 });
 
 test.each(HOSTILE)('exported Compose and configuration files keep the name %j unchanged', (name) => {
-  const files = composeFiles(blueprint(name), undefined, () => 'f'.repeat(40), undefined);
+  const files = composeExportFiles(blueprint(name), undefined, () => 'f'.repeat(40), undefined);
   for (const { path } of files) expect(path).toMatch(/^(?!.*\.\.)[\w-][\w./-]*$/);
   const content = (end: string) => files.find(({ path }) => path.endsWith(end))?.content ?? '';
   const compose = parseYaml(content('compose.yaml')) as Record<string, Record<string, { image: string }>>;
@@ -105,8 +105,8 @@ test.each(HOSTILE)('exported Compose and configuration files keep the name %j un
 
 test('a container name that looks like a number stays a string in the YAML', () => {
   const nodes = [observed(0, master(), { container: { name: '0x10' } })];
-  const made = blueprintOf(topology('replication', nodes), { server, password: false });
-  const [compose] = composeFiles(made, undefined, () => '', undefined);
+  const made = buildExportBlueprint(topology('replication', nodes), { server, password: false });
+  const [compose] = composeExportFiles(made, undefined, () => '', undefined);
   expect(parseYaml(compose?.content ?? '')).toMatchObject({
     services: { '0x10': {} },
     volumes: { '0x10': {} },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../../../src/core/model/snapshot';
 import { ReplicationHistory } from '../../../../../src/core/monitor/history/history-recorder';
-import { Store } from '../../../../../src/core/monitor/store';
-import { HistoryFeed } from '../../../../../src/ui/dashboard/page-feed';
+import { TopologyStore } from '../../../../../src/core/monitor/store';
+import { ReplicationHistoryFeed } from '../../../../../src/ui/dashboard/page-feed';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const at = (answer: NodeAnswer, ms: number): NodeAnswer => ({ ...answer, at: ms }) as NodeAnswer;
@@ -12,7 +12,7 @@ const withId = (answer: NodeAnswer, replicationId: string): NodeAnswer =>
     : answer;
 
 function setUp() {
-  const store = new Store();
+  const store = new TopologyStore();
   let now = 0;
   const history = new ReplicationHistory(store, () => now);
   store.setTopologies([
@@ -23,7 +23,7 @@ function setUp() {
     history,
     say(number: number, answer: NodeAnswer, ms: number) {
       now = ms;
-      store.setNodes('t', [observed(number, answer.kind === 'data' ? at(answer, ms) : answer)]);
+      store.updateNodes('t', [observed(number, answer.kind === 'data' ? at(answer, ms) : answer)]);
     },
   };
 }
@@ -74,7 +74,7 @@ test('a missing reply or a pause in polling is a gap in the history', () => {
 
 test('a page is sent each point once; it is forgotten with its topology', () => {
   const { store, history, say } = setUp();
-  const feed = new HistoryFeed(history);
+  const feed = new ReplicationHistoryFeed(history);
   say(0, master(1000), 1000);
   expect(Object.keys(feed.readAll('t'))).toEqual(['t/n0']);
   expect(feed.readNew('t')).toEqual({});

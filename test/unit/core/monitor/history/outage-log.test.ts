@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { outageOf } from '../../../../../src/core/model/health/outage';
-import { certainOutage, OutageLog } from '../../../../../src/core/monitor/history/outage-log';
+import { findConfirmedOutage, OutageLog } from '../../../../../src/core/monitor/history/outage-log';
 import { replication, withNode } from '../../../../page/snapshots/replication';
 import { stopped } from '../../../../page/snapshots/states';
 
@@ -26,11 +26,11 @@ test('an outage covers neither a time when all was well nor one when nobody look
 
 test('a stopped master is recorded, but not one that was asked just after it had handed over', () => {
   const down = { ...withNode(replication(), 'cache-6379', stopped), spec: undefined };
-  expect(certainOutage(down)?.lostMaster?.name).toBe('cache-6379');
+  expect(findConfirmedOutage(down)?.lostMaster?.name).toBe('cache-6379');
   const demoted = withNode(replication(), 'cache-6379', (n) => ({
     ...n,
     answer: down.nodes[1]?.answer ?? n.answer,
   }));
   expect(outageOf({ ...demoted, spec: undefined })).toBeDefined();
-  expect(certainOutage({ ...demoted, spec: undefined })).toBeUndefined();
+  expect(findConfirmedOutage({ ...demoted, spec: undefined })).toBeUndefined();
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { MAX_SERIES_POINTS, RingBuffer } from '../../../../../src/core/monitor/history/ring-buffer';
+import { MAX_SERIES_POINTS, TimeSeriesBuffer } from '../../../../../src/core/monitor/history/ring-buffer';
 
 test('keeps the newest points, in order', () => {
-  const ring = new RingBuffer();
+  const ring = new TimeSeriesBuffer();
   expect([...ring]).toEqual([]);
   expect(ring.last).toBeUndefined();
   for (let i = 1; i <= MAX_SERIES_POINTS + 7; i++) ring.push(i * 1000, i);
@@ -13,7 +13,7 @@ test('keeps the newest points, in order', () => {
 });
 
 test('a point that is not newer than the last is ignored', () => {
-  const ring = new RingBuffer();
+  const ring = new TimeSeriesBuffer();
   ring.push(5, 1);
   ring.push(5, 2);
   ring.push(4, 3);
@@ -21,7 +21,7 @@ test('a point that is not newer than the last is ignored', () => {
 });
 
 test('points survive JSON with gaps as null, all of them or only those after a given time', () => {
-  const ring = new RingBuffer();
+  const ring = new TimeSeriesBuffer();
   for (const [at, value] of [
     [1, 10],
     [2, Number.NaN],
@@ -31,7 +31,7 @@ test('points survive JSON with gaps as null, all of them or only those after a g
   expect(JSON.stringify({ ring })).toBe('{"ring":{"at":[1,2,3],"value":[10,null,30]}}');
   expect(ring.toJSON(2)).toEqual({ at: [3], value: [30] });
   expect(ring.pointsAfter(1).map((p) => p.at)).toEqual([2, 3]);
-  const page = new RingBuffer();
+  const page = new TimeSeriesBuffer();
   page.append(JSON.parse(JSON.stringify(ring)));
   expect([...page].map((p) => p.value)).toEqual([10, Number.NaN, 30]);
   page.append({ at: [3, 4], value: [99, 40] });

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { MasterFacts, NodeAnswer, ReplicaFacts } from '../../../../../src/core/model/snapshot';
 import {
   backlogCoverageSeconds,
-  behindBytes,
+  bytesBehindMaster,
   historySampleOf,
-  offsetRate,
   predictResync,
-  secondsSinceContact,
+  replicationBytesPerSecond,
+  secondsSinceMasterContact,
 } from '../../../../../src/core/monitor/history/replication-history';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
@@ -19,15 +19,15 @@ const withFacts = (answer: NodeAnswer, change: Partial<ReplicaFacts>): NodeAnswe
 describe('the rate of a master', () => {
   const mark = (replicationId: string, offset: number, at: number) => ({ replicationId, offset, at });
   test('is the growth of the offset per second between two polls', () => {
-    expect(offsetRate(mark('a', 1000, 0), mark('a', 3000, 500))).toBe(4000);
-    expect(offsetRate(mark('a', 1000, 0), mark('a', 1000, 500))).toBe(0);
+    expect(replicationBytesPerSecond(mark('a', 1000, 0), mark('a', 3000, 500))).toBe(4000);
+    expect(replicationBytesPerSecond(mark('a', 1000, 0), mark('a', 1000, 500))).toBe(0);
   });
   test('is unknown at the first poll, after a new replication id, and if the offset fell', () => {
-    expect(offsetRate(undefined, mark('a', 3000, 500))).toBeNaN();
-    expect(offsetRate(mark('a', 9000, 0), mark('b', 10_000, 1000))).toBeNaN();
-    expect(offsetRate(mark('a', 9000, 0), mark('b', 10, 1000))).toBeNaN();
-    expect(offsetRate(mark('a', 9000, 0), mark('a', 10, 1000))).toBeNaN();
-    expect(offsetRate(mark('a', 9000, 1000), mark('a', 9100, 1000))).toBeNaN();
+    expect(replicationBytesPerSecond(undefined, mark('a', 3000, 500))).toBeNaN();
+    expect(replicationBytesPerSecond(mark('a', 9000, 0), mark('b', 10_000, 1000))).toBeNaN();
+    expect(replicationBytesPerSecond(mark('a', 9000, 0), mark('b', 10, 1000))).toBeNaN();
+    expect(replicationBytesPerSecond(mark('a', 9000, 0), mark('a', 10, 1000))).toBeNaN();
+    expect(replicationBytesPerSecond(mark('a', 9000, 1000), mark('a', 9100, 1000))).toBeNaN();
   });
 });
 
@@ -35,8 +35,8 @@ describe('how far a replica is behind', () => {
   test('is taken from the master’s report while the link is up', () => {
     const nodes = [observed(0, master(1000, [[1, 900]])), observed(1, replica(0))];
     const t = topology('replication', nodes);
-    expect(behindBytes(nodes[1] as never, t)).toBe(100);
-    expect(secondsSinceContact(nodes[1] as never, t)).toBe(0);
+    expect(bytesBehindMaster(nodes[1] as never, t)).toBe(100);
+    expect(secondsSinceMasterContact(nodes[1] as never, t)).toBe(0);
     expect(historySampleOf(nodes[1] as never, t, undefined)).toEqual({
       lagBytes: 100,
       lagSeconds: 0,
@@ -49,15 +49,15 @@ describe('how far a replica is behind', () => {
     const down = observed(1, replica(0, 'down', undefined, 100));
     const other = observed(1, withFacts(replica(0, 'down'), { replicationId: 'y' }));
     const m = observed(0, master(1000));
-    expect(behindBytes(down, topology('replication', [m, down]))).toBe(900);
-    expect(secondsSinceContact(down, topology('replication', [m, down]))).toBe(12);
-    expect(behindBytes(other, topology('replication', [m, other]))).toBeNaN();
+    expect(bytesBehindMaster(down, topology('replication', [m, down]))).toBe(900);
+    expect(secondsSinceMasterContact(down, topology('replication', [m, down]))).toBe(12);
+    expect(bytesBehindMaster(other, topology('replication', [m, other]))).toBeNaN();
   });
   test('is unknown if the master does not respond, or the link was never up', () => {
     const r = observed(1, withFacts(replica(0, 'down'), { linkDownSeconds: -1 }));
     const t = topology('replication', [observed(0, { kind: 'notRunning', since: 1 }), r]);
-    expect(behindBytes(r, t)).toBeNaN();
-    expect(secondsSinceContact(r, t)).toBeNaN();
+    expect(bytesBehindMaster(r, t)).toBeNaN();
+    expect(secondsSinceMasterContact(r, t)).toBeNaN();
   });
 });
 

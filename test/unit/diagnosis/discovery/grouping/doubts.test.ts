@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { requireExisting } from '../../../../../src/core/model/failure';
+import { requireTopologyExists } from '../../../../../src/core/model/failure';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { countSlots, type SlotRange } from '../../../../../src/core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render } from '../../../../../src/core/model/text';
 import { toDiscoveredTopology } from '../../../../../src/diagnosis/discovery/grouping/discovered-topology';
-import { doubtAbout } from '../../../../../src/diagnosis/discovery/grouping/doubts';
+import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/doubts';
 import { groupServers } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
 import type {
   ContainerObservation,
@@ -17,7 +17,7 @@ import { clusterNode, master, replica, row, sentinel, server } from '../servers'
 /** The topologies of these servers, by the names of their nodes. */
 function topologiesOf(servers: readonly ContainerObservation[]): Record<string, TopologySnapshot> {
   const groups = groupServers(servers);
-  const context = { engine: '', previous: undefined, answerOf: () => undefined, now: 0 };
+  const context = { engine: '', previousSnapshot: undefined, answerOf: () => undefined, now: 0 };
   return Object.fromEntries(
     groups.map((group) => {
       const name = group.members
@@ -26,7 +26,7 @@ function topologiesOf(servers: readonly ContainerObservation[]): Record<string, 
         .join();
       return [
         name,
-        toDiscoveredTopology(group, { id: name, name, doubt: doubtAbout(group, groups) }, context),
+        toDiscoveredTopology(group, { id: name, name, doubt: findGroupingDoubt(group, groups) }, context),
       ];
     }),
   );
@@ -34,7 +34,7 @@ function topologiesOf(servers: readonly ContainerObservation[]): Record<string, 
 
 /** `allowed`, or why not. */
 function answerTo(repair: Repair, topology: TopologySnapshot | undefined): string {
-  const planned = planRepair(repair, requireExisting(topology), new Map());
+  const planned = planRepair(repair, requireTopologyExists(topology), new Map());
   return planned.kind === 'cannot' ? render(planned.why) : 'allowed';
 }
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memberAddressesOf } from '../../../../../src/diagnosis/discovery/grouping/addressed-topology';
-import { doubtAbout } from '../../../../../src/diagnosis/discovery/grouping/doubts';
+import { findGroupingDoubt } from '../../../../../src/diagnosis/discovery/grouping/doubts';
 import {
   groupServers,
   type ServerGroup,
@@ -67,7 +67,7 @@ function answerOf(service: Service, setup: Setup, head: Service): LiveAnswer {
 
 const rowOf = ({ name, network, project, services }: Container) =>
   row(name, network === 'host' ? undefined : network === 'holder' ? '172.17.0.9' : services[0]?.ip, {
-    joins: network === 'holder' ? 'id-holder' : undefined,
+    networkContainerId: network === 'holder' ? 'id-holder' : undefined,
     networks: [network === 'holder' ? 'bridge' : network],
     rawLabels: project ? { 'com.docker.compose.project': project } : {},
   });
@@ -104,7 +104,7 @@ test('however containers package a working setup, it is one topology with each s
       const groups = groupServers(shuffled([...own, proxy, ...holder], keys));
       expectEachServerOnce(groups, setup);
       expect(new Set(groups[0]?.members)).toEqual(new Set(own));
-      expect(groups.map((group) => doubtAbout(group, groups))).toEqual([undefined]);
+      expect(groups.map((group) => findGroupingDoubt(group, groups))).toEqual([undefined]);
     },
   );
   await fc.assert(property, { numRuns: 150 });

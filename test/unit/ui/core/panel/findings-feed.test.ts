@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../../../src/core/model/rules/rule';
-import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
-import { parseToPage } from '../../../../../src/protocol';
+import { evaluateRulesWithoutDelay } from '../../../../../src/diagnosis/findings/evaluate-rules';
+import { parseMessageToPage } from '../../../../../src/protocol';
 import { answering, changed, replication } from '../../../../fixtures/offline/broken';
 import { feedOf, NO_RECORDS } from '../../../../fixtures/offline/no-records';
 import { master } from '../../../../fixtures/offline/observed';
@@ -12,7 +12,7 @@ test('a page is sent findings only when they change, after a reload, and when th
   let now: readonly Finding[] = [];
   const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, findingsOf: () => now } });
   expect(news()?.findings).toBeUndefined();
-  now = evaluateNow(two, 1);
+  now = evaluateRulesWithoutDelay(two, 1);
   expect(news()?.findings).toBe(now);
   expect(news()?.findings).toBeUndefined();
   feed.reset();
@@ -23,8 +23,10 @@ test('a page is sent findings only when they change, after a reload, and when th
 });
 
 test('the page accepts a message with findings, and refuses a malformed one', () => {
-  const message = { kind: 'findings', findings: evaluateNow(two, 1) };
-  expect(parseToPage(JSON.parse(JSON.stringify(message)))).toEqual(JSON.parse(JSON.stringify(message)));
-  expect(parseToPage({ kind: 'findings', findings: [{ id: 'x' }] })).toBeUndefined();
-  expect(parseToPage({ kind: 'findings' })).toBeUndefined();
+  const message = { kind: 'findings', findings: evaluateRulesWithoutDelay(two, 1) };
+  expect(parseMessageToPage(JSON.parse(JSON.stringify(message)))).toEqual(
+    JSON.parse(JSON.stringify(message)),
+  );
+  expect(parseMessageToPage({ kind: 'findings', findings: [{ id: 'x' }] })).toBeUndefined();
+  expect(parseMessageToPage({ kind: 'findings' })).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseToPage } from '../../../../../src/protocol';
+import { parseMessageToPage } from '../../../../../src/protocol';
 import { diffPageSnapshots } from '../../../../../src/ui/dashboard/page-feed';
 import { cluster, hundredNodes } from '../../../../page/snapshots/cluster';
 
@@ -46,7 +46,7 @@ test('an update whose cluster field is neither a view nor “same” is refused'
     },
     now: 1,
   });
-  expect(parseToPage(message('same'))).toBeDefined();
-  expect(parseToPage(message('other'))).toBeUndefined();
-  expect(parseToPage(message(7))).toBeUndefined();
+  expect(parseMessageToPage(message('same'))).toBeDefined();
+  expect(parseMessageToPage(message('other'))).toBeUndefined();
+  expect(parseMessageToPage(message(7))).toBeUndefined();
 });

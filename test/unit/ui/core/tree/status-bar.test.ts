@@ -18,7 +18,7 @@ beforeEach(() => {
   sessions = sessionsWith();
   locks = new TopologyLocks(() => 'here');
   bar = showStatusBar(sessions, locks);
-  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  sessions.main.monitor.store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
 });
 afterEach(() => {
   bar.dispose();
@@ -89,6 +89,6 @@ test('it names the operation that this window is running, until it ends or somet
   put(sessions.main, shop);
   // There is no engine to lock it on.
   await expect(held).rejects.toThrow('no engine');
-  sessions.main.monitor.store.setEngine({ kind: 'ready', name: 'default', version: '1' });
+  sessions.main.monitor.store.setEngineStatus({ kind: 'ready', name: 'default', version: '1' });
   expect(shown()).toBe('$(database) shop: healthy');
 });

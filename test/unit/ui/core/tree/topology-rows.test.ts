@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
-import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
-import { withManualMode } from '../../../../../src/learn/exercises/manual-mode';
+import { evaluateRulesWithoutDelay } from '../../../../../src/diagnosis/findings/evaluate-rules';
+import { withExerciseManualMode } from '../../../../../src/learn/exercises/manual-mode';
 import { type TreeRow, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
 import {
   answering,
@@ -65,7 +65,7 @@ test.each<[string, TopologySnapshot]>([
   ['2 findings', changed(replication(), { n1: writable, n2: answering(master()) })],
   ['needs attention', changed(replication(), { n1: stopped })],
 ])('a topology’s row has room for a few words: %s', (words, snapshot) => {
-  const { view } = topologyRow(snapshot, evaluateNow(snapshot, 1));
+  const { view } = topologyRow(snapshot, evaluateRulesWithoutDelay(snapshot, 1));
   expect(view.description).toBe(words);
 });
 
@@ -102,7 +102,7 @@ test.each<[string, NodeSnapshot[], string[]]>([
 test('in an exercise, replicas of each other do not look like healthy replicas of the master', () => {
   const nodes = [observed(0, master()), observed(1, replica(2)), observed(2, replica(1))];
   const [head, ...apart] = topologyRow(
-    withManualMode({
+    withExerciseManualMode({
       ...topology('replication', nodes),
       exercise: { shape: 'replication', done: 1 },
     }),

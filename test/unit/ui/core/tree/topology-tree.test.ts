@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeAnswer, NodeSnapshot } from '../../../../../src/core/model/snapshot';
-import { TopologyTree } from '../../../../../src/ui/core/tree/topology-tree';
+import { TopologyTreeProvider } from '../../../../../src/ui/core/tree/topology-tree';
 import { executed, registered } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
@@ -8,7 +8,7 @@ import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-
 test('a click opens a topology’s dashboard or inspects a node, without arguments that VS Code could forget', async () => {
   const sessions = sessionsWith();
   put(sessions.main, on('t1', 'c1'));
-  const tree = new TopologyTree(sessions, async () => {});
+  const tree = new TopologyTreeProvider(sessions, async () => {});
   const clicks = ['t1', 't1/n0'].map((id) => tree.getTreeItem(id).command);
   expect(clicks.map((click) => click?.arguments)).toEqual([undefined, undefined]);
   executed.length = 0;
@@ -25,7 +25,7 @@ test('a click opens a topology’s dashboard or inspects a node, without argumen
 
 test('a row gets a new id when it gets its first children, and only then', async () => {
   const sessions = sessionsWith();
-  const tree = new TopologyTree(sessions, async () => {});
+  const tree = new TopologyTreeProvider(sessions, async () => {});
   const head = observed(0, master());
   const idAmong = async (...nodes: NodeSnapshot[]) => {
     const updated = new Promise((resolve) => tree.onDidChangeTreeData(resolve));
@@ -49,7 +49,7 @@ function watchedTree(...first: NodeSnapshot[]) {
   const sessions = sessionsWith();
   const show = (...nodes: NodeSnapshot[]) => put(sessions.main, topology('replication', nodes));
   show(...first);
-  const tree = new TopologyTree(sessions, async () => {});
+  const tree = new TopologyTreeProvider(sessions, async () => {});
   const sent: number[] = [];
   const began = performance.now();
   tree.onDidChangeTreeData(() => sent.push(performance.now() - began));

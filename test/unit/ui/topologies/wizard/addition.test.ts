@@ -4,7 +4,7 @@ import { defaultSpec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import { planAddition } from '../../../../../src/topologies/scaling/plan-addition';
 import type { AdditionInput } from '../../../../../src/topologies/scaling/scaling';
-import { askForReplica, askForShard } from '../../../../../src/ui/topologies/wizard/addition';
+import { askForReplicaAddition, askForShardAddition } from '../../../../../src/ui/topologies/wizard/addition';
 import { beginShowing, input, inputsShown } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../../../fixtures/offline/observed';
 
@@ -30,7 +30,7 @@ const words = async (n: number): Promise<string> => JSON.stringify((await input(
 beforeEach(beginShowing);
 
 test('one Enter accepts a shard with a replica and slots, and nothing says that it has none', async () => {
-  const done = askForShard(cluster, propose);
+  const done = askForShardAddition(cluster, propose);
   expect(await words(1)).toContain('An equal share');
   expect(await words(1)).not.toMatch(/no slots|empty/);
   (await input(1)).enter();
@@ -39,7 +39,7 @@ test('one Enter accepts a shard with a replica and slots, and nothing says that 
 });
 
 test('changes are planned again, and the summary shows their consequences', async () => {
-  const done = askForShard(cluster, propose);
+  const done = askForShardAddition(cluster, propose);
   for (const [i, label] of ['Replicas', '0 replicas', 'Slots', 'None for now'].entries())
     (await input(i + 1)).choose(label);
   expect(await words(5)).toMatch(/Without replicas.*stays empty/);
@@ -49,7 +49,7 @@ test('changes are planned again, and the summary shows their consequences', asyn
 });
 
 test('Escape returns from a question, and cancels in the summary', async () => {
-  const done = askForShard(cluster, propose);
+  const done = askForShardAddition(cluster, propose);
   (await input(1)).choose('Slots');
   (await input(2)).escape();
   (await input(3)).escape();
@@ -61,7 +61,7 @@ test.each([
   ['the clicked master', 't/n1', 't/n1'],
   ['the master of the clicked replica', 't/n3', 't/n0'],
 ])('a new replica follows %s', async (_, clicked, of) => {
-  const done = askForReplica(cluster, clicked, propose);
+  const done = askForReplicaAddition(cluster, clicked, propose);
   (await input(1)).enter();
   expect((await done).request).toEqual({ kind: 'replica', of });
 });

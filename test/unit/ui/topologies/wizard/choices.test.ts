@@ -1,64 +1,64 @@
 import { describe, expect, test } from 'vitest';
 import { OFFICIAL_IMAGES } from '../../../../../src/core/model/images/official-images';
 import { passwordProblem, randomPassword } from '../../../../../src/core/model/secrets';
-import { defaultSpec, type Shape } from '../../../../../src/core/model/spec';
+import { defaultSpec, type TopologyShape } from '../../../../../src/core/model/spec';
 import { render } from '../../../../../src/core/model/text';
 import { imageProblem, specProblems } from '../../../../../src/core/model/validate-spec';
 import { generatePassword } from '../../../../../src/topologies/create/new-secrets';
 import {
-  describeSize,
   describeSizeRequirements,
-  SUGGESTED_SIZES,
-  sizeOf,
-  sizeWarnings,
+  describeTopologySize,
+  SUGGESTED_TOPOLOGY_SIZES,
   summarizeSpec,
-  withSize,
+  topologySizeOf,
+  topologySizeWarnings,
+  withTopologySize,
 } from '../../../../../src/topologies/create/spec-summary';
-import { parseWholeNumber } from '../../../../../src/ui/core/dialogs/prompt';
+import { parseWholeNumberInput } from '../../../../../src/ui/core/dialogs/prompt';
 import {
-  initialDraft,
-  namesInUse,
-  withNumber,
-  withShape,
+  draftWithShape,
+  initialWizardDraft,
+  specWithNumberField,
+  unavailableTopologyNames,
 } from '../../../../../src/ui/topologies/wizard/draft';
 import {
   imageChoices,
-  localFirst,
-  looksLikeServer,
+  looksLikeServerImage,
+  sortLocalImagesFirst,
 } from '../../../../../src/ui/topologies/wizard/name-image';
-import { portProblem } from '../../../../../src/ui/topologies/wizard/options';
+import { specPortProblem } from '../../../../../src/ui/topologies/wizard/options';
 
-const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
+const shapes: TopologyShape[] = ['replication', 'sentinel', 'cluster'];
 
 describe('sizes', () => {
   test.each(shapes)('every usual size of a %s may be created, and the first is the default', (shape) => {
     const spec = defaultSpec(shape, 'orders', 'redis:8.0');
-    expect(SUGGESTED_SIZES[shape][0]).toEqual(sizeOf(spec));
-    for (const size of SUGGESTED_SIZES[shape]) {
-      const errors = specProblems(withSize(spec, size), []).filter((p) => p.severity === 'error');
+    expect(SUGGESTED_TOPOLOGY_SIZES[shape][0]).toEqual(topologySizeOf(spec));
+    for (const size of SUGGESTED_TOPOLOGY_SIZES[shape]) {
+      const errors = specProblems(withTopologySize(spec, size), []).filter((p) => p.severity === 'error');
       expect(errors).toEqual([]);
     }
   });
 
   test('are described in words, with the containers and quorum that they need', () => {
     const spec = defaultSpec('sentinel', 's', 'redis');
-    expect(render(describeSize(sizeOf(spec)))).toBe('1 master, 2 replicas, 3 sentinels');
+    expect(render(describeTopologySize(topologySizeOf(spec)))).toBe('1 master, 2 replicas, 3 sentinels');
     expect(render(describeSizeRequirements(spec))).toBe('6 containers · quorum 2');
-    expect(render(describeSize({ shape: 'cluster', masters: 3, replicasPerMaster: 1 }))).toBe(
+    expect(render(describeTopologySize({ shape: 'cluster', masters: 3, replicasPerMaster: 1 }))).toBe(
       '3 masters, 1 replica each',
     );
   });
 
   test('a cluster without replicas gets a warning', () => {
-    const bare = withSize(defaultSpec('cluster', 'c', 'redis'), {
+    const bare = withTopologySize(defaultSpec('cluster', 'c', 'redis'), {
       shape: 'cluster',
       masters: 3,
       replicasPerMaster: 0,
     });
-    expect(sizeWarnings(bare) && render(sizeWarnings(bare) ?? { key: '', args: [] })).toContain(
-      'Without replicas',
-    );
-    expect(sizeWarnings(defaultSpec('cluster', 'c', 'redis'))).toBeUndefined();
+    expect(
+      topologySizeWarnings(bare) && render(topologySizeWarnings(bare) ?? { key: '', args: [] }),
+    ).toContain('Without replicas');
+    expect(topologySizeWarnings(defaultSpec('cluster', 'c', 'redis'))).toBeUndefined();
   });
 });
 
@@ -108,7 +108,7 @@ describe('images', () => {
     const choices = imageChoices(['docker.io/library/redis:7.2', 'valkey/valkey:9']);
     const local = choices.filter((choice) => choice.local).map(({ image }) => image);
     expect(local).toEqual(['valkey/valkey:9', 'redis:7.2']);
-    expect(localFirst(choices).map(({ image }) => image)).toEqual([
+    expect(sortLocalImagesFirst(choices).map(({ image }) => image)).toEqual([
       ...local,
       ...OFFICIAL_IMAGES.filter((image) => !local.includes(image)),
     ]);
@@ -127,7 +127,7 @@ describe('images', () => {
       'oliver006/redis_exporter',
       'rediscommander/redis-commander:1',
     ]) {
-      expect(looksLikeServer(image)).toBe(false);
+      expect(looksLikeServerImage(image)).toBe(false);
     }
     for (const image of [
       'redis',
@@ -135,7 +135,7 @@ describe('images', () => {
       'redis/redis-stack-server:7.4',
       'localhost:5000/valkey:9.1',
     ]) {
-      expect(looksLikeServer(image)).toBe(true);
+      expect(looksLikeServerImage(image)).toBe(true);
     }
   });
 
@@ -189,7 +189,7 @@ describe('passwords', () => {
 
 describe('names', () => {
   test('a container or volume such as cache-7000 also makes the name before its port taken', () => {
-    const taken = namesInUse(
+    const taken = unavailableTopologyNames(
       ['orders', 'bridge'],
       ['redis-6379', 'shop-sentinel-1', 'postgres', 'cache-7000'],
     );
@@ -201,9 +201,9 @@ describe('names', () => {
 
   test('another shape brings its own sizes, but keeps what the user chose', () => {
     const taken = ['demo'];
-    const first = initialDraft(taken);
+    const first = initialWizardDraft(taken);
     expect(first.spec.name).toBe('demo-2');
-    expect(withShape(first, 'cluster').spec.name).toBe('demo-2');
+    expect(draftWithShape(first, 'cluster').spec.name).toBe('demo-2');
     const own = {
       spec: {
         ...first.spec,
@@ -214,25 +214,25 @@ describe('names', () => {
       },
       password: 'x',
     };
-    const changed = withShape(own, 'sentinel');
+    const changed = draftWithShape(own, 'sentinel');
     expect(changed.spec).toMatchObject({ shape: 'sentinel', name: 'shop', image: 'redis:7.0', quorum: 2 });
     expect(changed.spec).toMatchObject({ auth: 'password', extraConfig: ['hz 20'], firstPort: 6379 });
     expect(changed.password).toBe('x');
-    expect(withShape(own, 'replication')).toBe(own);
+    expect(draftWithShape(own, 'replication')).toBe(own);
   });
 });
 
 describe('numbers and ports', () => {
   test('only whole numbers are numbers', () => {
-    expect(parseWholeNumber(' 12 ')).toBe(12);
+    expect(parseWholeNumberInput(' 12 ')).toBe(12);
     for (const typed of ['', '-1', '1.5', '1e3', 'x', '9999999999'])
-      expect(parseWholeNumber(typed)).toBeUndefined();
+      expect(parseWholeNumberInput(typed)).toBeUndefined();
   });
 
   test('sentinels keep off the data nodes’ ports', () => {
     const spec = defaultSpec('sentinel', 's', 'redis');
     const problem = (port: number) =>
-      portProblem(withNumber(spec, 'firstSentinelPort', port), 'firstSentinelPort');
+      specPortProblem(specWithNumberField(spec, 'firstSentinelPort', port), 'firstSentinelPort');
     expect(problem(26379)).toBeUndefined();
     expect(problem(6381)).toBeDefined();
     expect(problem(6377)).toBeDefined();

@@ -4,9 +4,9 @@ import type { SwarmMachineInfo } from '../../../../../src/core/model/machines';
 import type { AbsentMachine } from '../../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
-import { askSteps } from '../../../../../src/ui/core/dialogs/prompt';
-import { passwordStep } from '../../../../../src/ui/topologies/wizard/access';
-import { initialDraft } from '../../../../../src/ui/topologies/wizard/draft';
+import { runPromptSteps } from '../../../../../src/ui/core/dialogs/prompt';
+import { authenticationStep } from '../../../../../src/ui/topologies/wizard/access';
+import { initialWizardDraft } from '../../../../../src/ui/topologies/wizard/draft';
 import type { WizardCorrection } from '../../../../../src/ui/topologies/wizard/wizard';
 import { SUMMARY_STEP_INDEX, wizardSteps } from '../../../../../src/ui/topologies/wizard/wizard';
 import { beginShowing, input, inputsShown } from '../../../../fixtures/offline/fake-vscode';
@@ -33,14 +33,14 @@ async function run({ correction, ...around }: Around = {}) {
     absentMachines: around.absentMachines ?? [],
     machineFacts: around.machineFacts ?? [],
     needsHostClients: around.needsHostClients ?? false,
-    takenNames: async () => taken,
-    localImages: async () => around.images ?? ['redis:8.0', 'redis:7.0', 'ubuntu:24.04'],
+    listTakenNames: async () => taken,
+    listLocalImages: async () => around.images ?? ['redis:8.0', 'redis:7.0', 'ubuntu:24.04'],
     withFreePorts: around.ports ?? (async (spec: Spec) => spec),
-    holderOfPorts: async () => undefined,
+    describePortRangeOwner: async () => undefined,
   };
   const sequence = { title: 'Create Topology', firstStep: correction && SUMMARY_STEP_INDEX };
   const steps = wizardSteps(surroundings, correction);
-  const draft = await askSteps(sequence, steps, correction?.draft ?? initialDraft(taken));
+  const draft = await runPromptSteps(sequence, steps, correction?.draft ?? initialWizardDraft(taken));
   if (!draft) throw new Error('went back from the first step');
   return draft;
 }
@@ -239,7 +239,7 @@ test('a typed password is preselected and kept when its question is opened again
 });
 
 test('a misspelled configuration line is named while it is typed, and can be corrected with all answers kept', async () => {
-  const { spec } = initialDraft([]);
+  const { spec } = initialWizardDraft([]);
   const draft = {
     spec: { ...spec, name: 'shop', extraConfig: ['maxmemory-polcy noeviction'] },
     password: undefined,
@@ -326,7 +326,7 @@ test('an image of the user’s own is checked and used', async () => {
 });
 
 test('after an image could not be had, only the image is asked again, and Enter takes one that is there', async () => {
-  const draft = { ...initialDraft([]), password: 'x' };
+  const draft = { ...initialWizardDraft([]), password: 'x' };
   const spec = { ...draft.spec, name: 'shop', image: 'redis:8' };
   const done = run({
     images: ['redis:7.2'],
@@ -376,7 +376,10 @@ test('the master name and the clients of a Sentinel topology are among the optio
 test.each(['No password', 'Generate a password'])(
   'the chosen machines are kept after “%s”',
   async (label) => {
-    const done = askSteps({ title: 'Options' }, [passwordStep], { ...initialDraft([]), machines: ['two'] });
+    const done = runPromptSteps({ title: 'Options' }, [authenticationStep], {
+      ...initialWizardDraft([]),
+      machines: ['two'],
+    });
     (await next()).choose(label);
     expect((await done)?.machines).toEqual(['two']);
   },

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../../../src/core/model/failure';
 import { render, text } from '../../../../../src/core/model/text';
-import { findRejectedLine, suggestSpelling } from '../../../../../src/topologies/create/rejected-line';
+import {
+  findRejectedConfigLine,
+  suggestDirectiveSpelling,
+} from '../../../../../src/topologies/create/rejected-line';
 
 const SPEC = {
   name: 'shop',
@@ -11,7 +14,7 @@ const SPEC = {
 const exited = (why: string): Failure => new Failure(text('shop-6379: its server exited'), { why });
 
 test('a line that the server quotes is named, with the setting that is probably meant', () => {
-  const failure = findRejectedLine(
+  const failure = findRejectedConfigLine(
     exited(">>> 'maxmemory-polcy allkeys-lru' Bad directive or wrong number of arguments"),
     SPEC,
   );
@@ -19,16 +22,16 @@ test('a line that the server quotes is named, with the setting that is probably 
     'rejects the configuration line “maxmemory-polcy allkeys-lru”',
   );
   expect(failure?.next && render(failure.next)).toContain('Did you mean “maxmemory-policy”?');
-  const value = findRejectedLine(exited(">>> 'appendfsync often' argument(s) must be one of"), SPEC);
+  const value = findRejectedConfigLine(exited(">>> 'appendfsync often' argument(s) must be one of"), SPEC);
   expect(value?.why).toContain('must be one of');
 });
 
 test('other exits are not blamed on the user’s lines', () => {
-  expect(findRejectedLine(exited(">>> 'tls-port 6379' Bad directive"), SPEC)).toBeUndefined();
-  expect(findRejectedLine(exited('out of memory'), SPEC)).toBeUndefined();
+  expect(findRejectedConfigLine(exited(">>> 'tls-port 6379' Bad directive"), SPEC)).toBeUndefined();
+  expect(findRejectedConfigLine(exited('out of memory'), SPEC)).toBeUndefined();
 });
 
 test.each(['hz 20', 'HZ 20', '# maxmemory-polcy', '', 'search-timeout 5', 'mine.size 1'])(
   '“%s” is no misspelling',
-  (line) => expect(suggestSpelling(line)).toBeUndefined(),
+  (line) => expect(suggestDirectiveSpelling(line)).toBeUndefined(),
 );
